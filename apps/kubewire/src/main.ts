@@ -1,4 +1,5 @@
-// Entry of `kubewire`: runs the command line; a word that begins with `__` is a helper process of the demo.
+// The entry point of `kubewire`. A first argument that starts with `__` selects a helper process of `kubewire up`
+// instead of a command.
 
 import { exitCode, printInternalError } from './exit-code.ts'
 import { watchStreams } from './output/broken-streams.ts'
@@ -6,7 +7,7 @@ import { processOutput } from './output/output.ts'
 import { runCli } from './run-cli.ts'
 
 watchStreams()
-// Node would exit with 1, which means findings.
+// Node.js would exit with 1 on an uncaught exception, but for kubewire 1 means that there are findings.
 process.on('uncaughtException', (error) => {
   process.stderr.write(printInternalError(error))
   process.exit(exitCode.internal)

@@ -1,9 +1,9 @@
-// Input of unknown length, up to the size limit.
+// Reads standard input or a pipe, whose size is not known in advance, while enforcing the input size limit.
 
 import { decodeText } from '@kubewire/kube-model/manifest'
 import { checkSize } from '@kubewire/manifests/internal'
 
-/** The whole stream as text. */
+/** Returns the whole stream as text. `name` identifies the stream in the error for oversized input. */
 export async function readStream(stream: AsyncIterable<Buffer>, name: string): Promise<string> {
   const chunks: Buffer[] = []
   let bytes = 0

@@ -1,4 +1,5 @@
-// Finds a command by its words, reads its flags, runs it. What it throws becomes a message and an exit code.
+// Dispatches a command line for main.ts: finds the command, parses its flags and runs it. It also prints the help, and
+// turns thrown errors into a message and an exit code.
 
 import { ArgumentError } from '@kubewire/analysis/errors'
 import { parseFlags, printFlags } from '@kubewire/daemon-kit'
@@ -13,7 +14,7 @@ import { version } from './version.ts'
 
 const pflag = { dialect: 'pflag' } as const
 
-/** Runs one command line (without program name). */
+/** Runs one command line. `argv` does not include the program name. */
 export async function runCli(argv: readonly string[], output: Output): Promise<ExitCode> {
   const [first = '', second = ''] = argv
   if (first === '--version' || first === 'version') {
@@ -60,7 +61,7 @@ async function runCommandLine(
     if (problem !== undefined) throw new UsageError(problem.message)
     const [word] = parsed.args
     if (word !== undefined && command.takesWords !== true) {
-      // `-f *.yaml` after the shell: only the first file would belong to the flag.
+      // The usual cause is `-f *.yaml`. After the shell expands it, only the first file belongs to the flag.
       throw new UsageError(`expected flags only, found ${quoteFound(word)}; each file takes its own -f`)
     }
     const isVerbose = parsed.given.has('verbose')
@@ -88,14 +89,20 @@ async function runCommandLine(
   }
 }
 
+/**
+ * Returns the flag values for a command, with an environment of kubewire.yaml applied unless the command chooses its
+ * own.
+ */
 async function valuesFor(command: Command, parsed: object, given: ReadonlySet<string>): Promise<object> {
-  // `--allow-downloads=false` forbids what `-k` does by default.
+  // Leave `--allow-downloads` undefined if it was not given. `-k` downloads by default, and only an explicit `false`
+  // forbids that.
   const values = { ...parsed, ...(!given.has('allow-downloads') && { 'allow-downloads': undefined }) }
   if (!('env' in command.flags) || command.choosesEnvironments) return values
   const { chosenEnvironments, inEnvironment } = await import('./input/environment-values.ts')
   return inEnvironment(values, given, chosenEnvironments(values as OriginValues)[0])
 }
 
+/** Handles a command line that matches no command. For an area such as `dns`, it lists the subcommands. */
 function refuse(argv: readonly string[], output: Output): ExitCode {
   const [first = ''] = argv
   const inArea = commands.filter(({ name }) => name.startsWith(`${first} `))
@@ -112,7 +119,7 @@ function refuse(argv: readonly string[], output: Output): ExitCode {
   return isHelp ? exitCode.fine : exitCode.usage
 }
 
-// The verb without its area, or a slip of the fingers.
+// Returns a "did you mean" hint for a subcommand given without its area (`render`), or for a typo.
 function meantCommands(word: string): string {
   const meant = commands
     .map(({ name }) => name)

@@ -1,4 +1,5 @@
-// OLD and NEW of a diff: each rendered from its own files, once or for each environment whose files differ.
+// Reads the two sides (OLD and NEW) of a diff command, each rendered from its own files. With a kubewire.yaml, there is
+// one pair of inputs for each environment whose files differ. Without it, there is a single pair.
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { type Input, readManifests } from '@kubewire/analysis'
@@ -42,34 +43,37 @@ import { maskedChanges } from './masked-changes.ts'
 import { environmentOptions, type InputValues, readFiles } from './read-input.ts'
 import { type OutsideChanges, type SideFiles, unreadChanges } from './unread-changes.ts'
 
-/** The flags that say what is compared. */
+/** The flag values that determine what a diff reads. */
 export interface SideValues extends Omit<InputValues, 'filename' | 'kustomize'> {
   readonly kustomize: boolean
   readonly live: boolean
   readonly env: string
-  /** The file of accepted changes, from the directory of each side. Absent for commands that accept nothing. */
+  /**
+   * The file of accepted changes, relative to each side's directory. `''` means the one that kubewire.yaml names.
+   * Absent for commands without `--accepted`.
+   */
   readonly accepted?: string
 }
 
-/** Two inputs to compare. */
+/** The old and the new input of one environment. */
 export interface Pair {
   readonly before: Input
   readonly after: Input
-  /** As the old side declares it, unless it is new. */
+  /** The environment as the old side declares it, or as the new side does if it was added. */
   readonly environment?: Environment | undefined
 }
 
-/** All that a diff compares. */
+/** Everything that a diff compares. */
 export interface Sides {
   readonly pairs: readonly Pair[]
-  /** What differs outside every pair. */
+  /** The differences that no pair shows, such as edits of files that no environment reads. */
   readonly rest?: OutsideChanges
   readonly accepted?: AcceptedFile | undefined
-  /** From the old side, so that a change cannot excuse itself. */
+  /** The `diff` settings of the old side's kubewire.yaml, so that a change cannot relax the checks that apply to it. */
   readonly settings?: Settings['diff']
 }
 
-/** Reads OLD and NEW: paths or git revisions, or the cluster and a path. */
+/** Reads OLD and NEW, each a path or git revision. With `--live`, `args` has only NEW, and OLD is the cluster. */
 export async function readSides(args: readonly string[], given: SideValues, output: Output): Promise<Sides> {
   if (args.length !== (given.live ? 1 : 2))
     throw new UsageError(given.live ? 'expected only NEW: with --live, OLD is the cluster' : 'expected OLD and NEW')
@@ -114,7 +118,10 @@ export async function readSides(args: readonly string[], given: SideValues, outp
   }
 }
 
-/** Revisions from before kubewire.yaml take that of the work tree, so that a team can try it on its history. */
+/**
+ * Returns the work tree's kubewire.yaml for both sides. It is used when neither side has its own, so that a team can
+ * try kubewire on older revisions.
+ */
 function configsOfWorkTree(sides: readonly Side[], output: Output): readonly Config[] {
   const current = configAt(sides.at(-1)?.inWorkTree ?? '')
   if (current === undefined) return []
@@ -147,6 +154,7 @@ async function readOnePair(
     shared.map((file) => `both sides are rendered with the same ${file}, so a change of it does not show`),
   )
   const files: Input[] = []
+  // Read the new side first. If it renders and the old side does not, the change is a repair rather than an error.
   for (const side of sides.toReversed()) {
     const { path, own, read } = side
     const paths = { filename: values.kustomize ? [] : [path], kustomize: values.kustomize ? [path] : [] }
@@ -179,9 +187,9 @@ function pairOf(inputs: readonly Input[], values: SideValues, environment: Envir
 interface DeclaredSide {
   readonly side: Side
   readonly config: Config
-  /** The content of its own kubewire.yaml. */
+  /** The content of this side's own kubewire.yaml, if it has one. */
   readonly written: Settings | undefined
-  /** It has no kubewire.yaml, and takes the environments of the other side. */
+  /** Whether this side has no kubewire.yaml, and uses the environments of the other side. */
   readonly isBorrowed: boolean
 }
 
@@ -189,10 +197,10 @@ interface IndexedSide extends Omit<SideFiles, 'unread'> {
   readonly side: Side
   readonly config: Config
   readonly index: FileIndex
-  /** The commits of those that are not checked out. */
+  /** The paths and commits of the submodules that are not checked out, as one string to compare. */
   readonly submodules: string
   readonly byName: ReadonlyMap<string, Environment>
-  /** Filled as the environments are rendered. */
+  /** This list and `readPaths` are filled while the environments are rendered. */
   readonly templates: SideFiles['templates'][number][]
   readonly readPaths: string[]
 }
@@ -234,7 +242,8 @@ async function readEnvironments(
   const isExcluded = excludedBy(old.config, values.exclude)
   const render = async ({ side, byName, templates, readPaths }: IndexedSide, name: string): Promise<Input> => {
     const environment = byName.get(name)
-    // Another environment may render what this one does not.
+    // Templates are collected per side, not per pair, because a template without output here may have output in another
+    // environment.
     const { templates: own = [], ...input } = await side.read(() =>
       environment ? loadEnvironment(environment, environmentOptions(values)) : readManifests([]),
     )
@@ -259,7 +268,8 @@ async function readEnvironments(
       sides[0].readPaths.push(...(after.readPaths ?? []))
     }
   }
-  // An environment that may read a changed file has been rendered, so the others need not be.
+  // Every environment that may read a changed file has been rendered. A changed file that is missing from `readPaths`
+  // is therefore read by none.
   const acceptedId = relative(old.config.root, join(old.config.directory, values.accepted ?? ''))
   const differs = (id: string): boolean => id !== acceptedId && sides[0].index.hashOf(id) !== sides[1].index.hashOf(id)
   const filesOf = (one: IndexedSide): SideFiles => ({
@@ -287,7 +297,10 @@ async function readEnvironments(
   return { pairs, rest, settings }
 }
 
-/** A change that repairs the old side is no error, but has nothing to be compared with. */
+/**
+ * Describes a rendering error of the old side as a repair, which is reported as not compared. Rethrows any error other
+ * than an InputError.
+ */
 function repairOf(old: Side, error: unknown): string {
   if (!(error instanceof InputError)) throw error
   return `what only the new side renders: ${old.shown(error.message)}`
@@ -297,7 +310,10 @@ const allFieldsOf = (input: Input): readonly EditedField[] => editedFields(readM
 
 type Valued = Parameters<typeof changedValues>[0]
 
-/** Other sources or exclusions could hide a change, so kubewire.yaml is compared too. */
+/**
+ * Returns the values of each side's kubewire.yaml. They are compared too, because an edit of sources or exclusions
+ * could hide a change.
+ */
 function writtenSettings(old: DeclaredSide, now: DeclaredSide): readonly [Valued, Valued] {
   if (old.isBorrowed && !now.config.settings.exclude?.length) return [[], []]
   const valued = ({ written }: DeclaredSide): Valued =>
@@ -305,7 +321,7 @@ function writtenSettings(old: DeclaredSide, now: DeclaredSide): readonly [Valued
   return [valued(old), valued(now)]
 }
 
-/** The cluster, and the cluster with the files applied. */
+/** Returns two inputs: the cluster as it is, and the cluster with the files applied. */
 async function liveInputs(files: readonly Input[], values: ClusterValues, output: Output): Promise<readonly Input[]> {
   const { readClusterInput } = await import('./read-cluster.ts')
   const planned = files.flatMap(({ objects }) => objects)
@@ -318,7 +334,7 @@ async function liveInputs(files: readonly Input[], values: ClusterValues, output
     objects,
     snapshot: snapshotOf(assumeObjects(objects.filter(isReadKind).map(withApiDefaults)).objects),
     problems: objects === live ? [] : files.flatMap(({ problems }) => problems.filter(isUnreadable)),
-    // What the files hold and was not rendered may differ from the cluster.
+    // Keep the parts of the files that were not rendered, because they may differ from the cluster.
     skipped: objects === live ? [] : files.flatMap(({ skipped = [] }) => skipped),
     positions: new Map(),
     ...(objects === live && wasAskedFor ? { wasAskedFor } : {}),

@@ -1,4 +1,4 @@
-// One file or standard input, as text.
+// Reads a file that is named on the command line, with a size limit.
 
 import { createReadStream } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
@@ -9,7 +9,7 @@ import type { Output } from '../output/output.ts'
 import { readStream } from '../read-stream.ts'
 
 /**
- * The text of a file, or of standard input for `-`.
+ * Returns the text of a file, or of standard input for `-`.
  *
  * @throws InputError when it cannot be read or is too large
  */
@@ -18,7 +18,7 @@ export async function readText(path: string, output: Output): Promise<string> {
   try {
     const info = await stat(path)
     checkSize(info.size, path)
-    // The size of a pipe is not known in advance.
+    // The size of a pipe is not known in advance, so it is checked while reading.
     return info.isFile() ? decodeText(await readFile(path)) : await readStream(createReadStream(path), path)
   } catch (cause) {
     throw cause instanceof InputError ? cause : unreadable(path, cause)

@@ -1,27 +1,32 @@
-// What happens when standard output or standard error cannot be written.
+// Handles write errors on standard output and standard error, such as a closed pipe or a full disk. main.ts installs
+// the handlers.
 
-/** How the process ends then. */
+/** How the process exits after a write to standard output has failed. */
 export interface StreamEnd {
   readonly exitCode: number
-  /** For standard error; none where nobody needs to hear it. */
+  /** The message for standard error. Absent for a silent exit. */
   readonly message?: string
 }
 
-/** A reader that stops reading (`| head`) ends us as the signal would, without a word; anything else is said. */
+/**
+ * Chooses the exit for a write error. A closed pipe (`| head`) exits silently, as SIGPIPE would. Any other error is
+ * reported.
+ */
 export function endOfOutput({ code = '', message }: NodeJS.ErrnoException): StreamEnd {
-  // 128 + SIGPIPE, which Node.js ignores.
+  // 141 is 128 + SIGPIPE. Node.js ignores the signal itself.
   if (code === 'EPIPE') return { exitCode: 141 }
   const why = code === 'ENOSPC' ? 'no space left on the device' : message
   return { exitCode: 3, message: `kubewire: standard output cannot be written: ${why}\n` }
 }
 
-/** Watches the streams of this process. */
+/** Installs the error handlers on this process's standard output and standard error. */
 export function watchStreams(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     const { exitCode, message = '' } = endOfOutput(error)
     if (message === '') process.exit(exitCode)
     process.stderr.write(message, () => process.exit(exitCode))
   })
-  // There is nowhere left to say it, and the data is what counts.
+  // Ignore errors of standard error. They cannot be reported anywhere, and the result on standard output is still
+  // valid.
   process.stderr.on('error', () => {})
 }

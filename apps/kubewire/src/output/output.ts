@@ -1,5 +1,5 @@
-// Where a command writes: data on standard output, everything else on standard error. Colours only on a terminal and
-// without NO_COLOR.
+// The streams that commands write to, and the functions that report problems there. Results go to standard output, and
+// everything else to standard error. Colours are used only on a terminal, and not if NO_COLOR is set.
 
 import { isUnreadable } from '@kubewire/analysis/internal'
 import {
@@ -16,22 +16,25 @@ import { createProgressLine } from './progress.ts'
 import { shortenExplanation } from './shorten-explanation.ts'
 import { printTextOrJson } from './text-or-json.ts'
 
-/** The outside of a command; tests pass their own. */
+/** A command's standard streams. Tests pass their own implementation. */
 export interface Output {
-  /** Data, and only data. */
+  /** Writes the command's result to standard output. */
   data(text: string): void
-  /** Progress, problems, hints. */
+  /** Writes problems and hints to standard error. */
   note(text: string): void
-  /** Says what takes its time; seen on a terminal only, and only while it lasts. */
+  /**
+   * Shows the current step on a temporary line, on a terminal only. `isSlow` shows it at once instead of after a
+   * second.
+   */
   progress?(text: string, isSlow?: boolean): void
   readStdin(): Promise<string>
   /** Whether standard error may be coloured. */
   readonly hasColour: boolean
-  /** `-v`: every assumption is told. */
+  /** Whether `-v` was given, which lists every assumption and skipped file. */
   readonly isVerbose?: boolean
 }
 
-/** The output of this process. */
+/** Returns an `Output` for the standard streams of this process. */
 export function processOutput(): Output {
   const line = createProgressLine({
     isTerminal: process.stderr.isTTY === true,
@@ -51,16 +54,20 @@ export function processOutput(): Output {
   }
 }
 
-/** Notes lines that may hold user text. */
+/** Writes lines to standard error, escaping control characters because the lines may contain text from the input. */
 export function noteLines(output: Output, lines: readonly string[]): void {
   for (const line of lines) output.note(`${escapeLine(line)}\n`)
 }
 
 /**
- * Notes problems one a line and gives the exit code they mean: unreadable input before findings before fine. What was
- * assumed about objects is summed up in one line, unless it is little or `-v` is given.
+ * Writes problems to standard error, one per line. Returns `unreadable` if some input could not be read, `findings` if
+ * a problem is an error, and otherwise `fine`.
  *
- * @param about - objects that the answer is about (`printRef`): assumptions about them are always told
+ * Assumptions (addresses and endpoints that a cluster would assign, and that manifests lack) are summarized in one
+ * line, unless there are few or `-v` is given.
+ *
+ * @param about - the objects that the result is about, formatted by `printRef`. Assumptions about them are always
+ * listed.
  */
 export function reportProblems(
   output: Output,
@@ -74,18 +81,21 @@ export function reportProblems(
   return problems.some((problem) => problem.severity === 'error') ? exitCode.findings : exitCode.fine
 }
 
-/** The same where something is only shown: problems are told, and are no findings of the command. */
+/**
+ * Like `reportProblems`, for commands that only display something. Errors in objects are reported, but do not give exit
+ * code 1.
+ */
 export function reportShown(output: Output, problems: readonly Problem[]): ExitCode {
   const code = reportProblems(output, problems)
   return code === exitCode.findings ? exitCode.fine : code
 }
 
-/** What each assumption stands in for, as the sum names it. */
+/** What is assumed, by problem code, as named in the summary line. */
 const assumptions: { readonly [code: string]: string } = {
   CLI_ASSUMED_ADDRESS: 'addresses',
   CLI_ASSUMED_ENDPOINTS: 'endpoints',
 }
-// So few are told one by one.
+// Up to this many assumptions are listed individually.
 const fewAssumptions = 2
 
 function sortAssumptions(
@@ -108,8 +118,8 @@ function sumUp(summed: readonly Problem[]): string {
 }
 
 /**
- * Writes an explanation and notes the problems. The question was answered whatever else is wrong with the objects:
- * problems are no findings here.
+ * Prints the result of an `explain` command, and reports the related problems. Problems of unrelated objects are only
+ * counted, unless `-v` is given. Errors in objects do not give exit code 1, because the trace was still produced.
  */
 export function reportExplained(
   output: Output,
@@ -137,7 +147,10 @@ export function reportExplained(
   return code === exitCode.findings ? exitCode.fine : code
 }
 
-/** A whole file, the controller's settings, or what was left out of the input may be what the answer lacks. */
+/**
+ * Reports whether a problem can affect any trace, because it concerns a whole file, a ConfigMap with settings, or
+ * unreadable input.
+ */
 function concernsAll(problem: Problem): boolean {
   return isUnreadable(problem) || ['ConfigMap', 'File'].includes(problem.object.kind)
 }

@@ -1,5 +1,6 @@
-// Hosts as data in words: each host with its paths and where they go, the classes of settings that they enter, and which
-// hosts keep a server block and why.
+// Prints the routing table for `kubewire ingress render`. ingress-ts keeps most hosts as data in this table instead of
+// in server blocks. Each route refers to a settings class: an nginx location that all routes with the same directives
+// share.
 
 import {
   type ConfigNode,
@@ -12,7 +13,10 @@ import {
   type RouteEntry,
 } from '@kubewire/nginx-gen'
 
-/** The hosts, then the classes and server blocks; of one host where it is given. */
+/**
+ * Prints each host with its paths, then the hosts that need their own server block and why, then the nginx
+ * configuration of the settings classes and server blocks. If `host` is given, prints only what concerns it.
+ */
 export function printRoutes(routed: RoutedConfig, host: string | undefined): string {
   const lookup = lookupIn(routed.table)
   const names = Object.keys(routed.table).filter((name) => host === undefined || name === host)
@@ -49,6 +53,7 @@ function printHost(name: string, entry: HostEntry): string {
 
 function printRoute(route: RouteEntry | undefined): string {
   if (route === undefined) return ''
+  // `route.set` is a flat list of nginx variables: name, value, name, value, …
   const of = (name: string): string => route.set[route.set.indexOf(name) + 1] ?? ''
   const known = ['namespace', 'ingress_name', 'service_name', 'service_port', 'location_path', 'proxy_upstream_name']
   const more = route.set
@@ -68,7 +73,8 @@ function classesOf(entry: HostEntry | undefined): readonly string[] {
   return entry?.kind === 'host' ? entry.routes.map((route) => route.class) : []
 }
 
-// Classes are locations of the router's server; hosts that are no data are servers.
+// Returns the nginx blocks to print: the location of each settings class in `classes`, and the server block of each
+// host in `own`.
 function nodesOf(tree: ConfigTree, classes: ReadonlySet<string>, own: ReadonlySet<string>): readonly ConfigNode[] {
   const inHttp = tree.flatMap((node) => (node.kind === 'block' && node.name === 'http' ? node.children : []))
   const servers = inHttp.filter((node) => node.kind === 'block' && node.name === 'server')
@@ -81,6 +87,7 @@ function nodesOf(tree: ConfigTree, classes: ReadonlySet<string>, own: ReadonlySe
 function serverNameOf(server: ConfigNode): string {
   const names = server.kind === 'block' ? server.children.find(isServerName) : undefined
   const text = names === undefined ? '' : firstWord(names)
+  // A wildcard host appears as a regular expression in `server_name`. Convert it back to `*.example.org`.
   const wildcard = /^~\^\(\?<subdomain>\[\\w-\]\+\)\\\.(.*)\$$/.exec(text)?.[1]
   return wildcard === undefined ? text : `*.${wildcard.replaceAll('\\.', '.')}`
 }

@@ -1,8 +1,9 @@
-// Tables as kubectl prints them: a line of capitals, columns three blanks apart, nothing after the last word.
+// Formats tables as kubectl does: an upper-case header, columns three spaces apart, and no trailing spaces. The
+// `ingress` listing commands use it.
 
 import { escapeLine } from '@kubewire/kube-model'
 
-/** Rows under a head; nothing at all when there is no row. */
+/** Formats the rows under a header. Returns `''` if there are no rows. */
 export function printTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   if (rows.length === 0) return ''
   const lines = [head.map((word) => word.toUpperCase()), ...rows.map((row) => row.map(escapeLine))]

@@ -1,26 +1,27 @@
-// One line on a terminal that says what is being done, when it takes longer than a second; nothing anywhere else.
+// A progress line on standard error, for commands that take longer than a second. Nothing is written unless standard
+// error is a terminal.
 
 import { escapeLine } from '@kubewire/kube-model'
 
-/** Where the line is written, and the time. */
+/** The terminal and the clock, which tests replace. */
 export interface ProgressPorts {
   readonly isTerminal: boolean
   readonly write: (text: string) => void
   readonly nowMs: () => number
 }
 
-/** The line. */
+/** A single line that is overwritten in place. */
 export interface ProgressLine {
-  /** Shows what is done now, if it is time to or the step `isSlow`. */
+  /** Shows `text`, but not in the first second or within 100 ms of the last update. `isSlow` bypasses both limits. */
   show(text: string, isSlow?: boolean): void
-  /** Takes the line away before something else is written. */
+  /** Erases the line. Call it before writing anything else. */
   clear(): void
 }
 
 const patienceMs = 1000
 const betweenMs = 100
 
-/** A line that shows itself after a second; time counts from here. */
+/** Creates a progress line. Its initial delay of one second starts now. */
 export function createProgressLine({ isTerminal, write, nowMs }: ProgressPorts): ProgressLine {
   const beginMs = nowMs()
   let shownMs = 0
@@ -31,6 +32,8 @@ export function createProgressLine({ isTerminal, write, nowMs }: ProgressPorts):
       if (!isTerminal || (!isSlow && (now - beginMs < patienceMs || now - shownMs < betweenMs))) return
       shownMs = now
       isShown = true
+      // Return to the start of the line and erase it. The text is cut so that it does not wrap on an 80-column
+      // terminal.
       write(`\r\u001b[K${escapeLine(text).slice(0, 78)}`)
     },
     clear() {

@@ -1,10 +1,11 @@
-// What an explanation repeats is said once in text; `-v` and JSON have it all. Pure.
+// Removes repetition from a trace for the text output of the `explain` commands. `-v` and JSON output show the full
+// trace.
 
 import type { Explanation } from '@kubewire/kube-model'
 
 /**
- * Joins plugins that hand on an answer (`plugin errors > cache > kubernetes: …`), and of several ways that are picked at
- * random shows the first in full, the others by their first and last step.
+ * Merges DNS plugins that only pass an answer on into one step (`plugin errors > cache > kubernetes: …`). Of several
+ * randomly chosen branches, shows the first in full and only the result of the others.
  */
 export function shortenExplanation(explanation: Explanation): Explanation {
   const steps = (explanation.steps ?? []).map(shortenExplanation)
@@ -13,13 +14,14 @@ export function shortenExplanation(explanation: Explanation): Explanation {
   return { ...explanation, steps: sayOnce(explanation, shortenWays(steps)) }
 }
 
+/** Merges a plugin step with its only child if both have the same result. Otherwise returns `undefined`. */
 function passedOn({ where, what, kind, name }: Explanation, steps: readonly Explanation[]): Explanation | undefined {
   const [only] = steps
   if (only === undefined || steps.length > 1 || only.what !== what || kind !== 'plugin') return undefined
   return { ...only, where: `${where} > ${only.name}`, name: `${name} > ${only.name}` }
 }
 
-// Longer than this, an answer is not worth its repetition.
+// A plugin's answer with more characters than this is not repeated if the parent step already shows it.
 const longAnswer = 60
 
 function sayOnce({ what }: Explanation, steps: readonly Explanation[]): readonly Explanation[] {

@@ -1,17 +1,16 @@
-// `-o text|json` of the commands that have these two.
+// The `-o` flag of the commands whose only output formats are text and JSON.
 
 import { printJson } from '@kubewire/analysis/internal'
 import { UsageError } from '../exit-code.ts'
 
-/** The flag. */
 export const textOrJson = {
   output: { kind: 'string', default: 'text', help: 'text or json', shorthand: 'o' },
 } as const
 
 /**
- * The text, or the value as JSON; only what is asked for is made.
+ * Returns the output in the given format. Only the callback for that format is called.
  *
- * @throws UsageError when the format is neither
+ * @throws UsageError when the format is neither `text` nor `json`
  */
 export function printTextOrJson(format: string, text: () => string, value: () => unknown): string {
   if (format === 'text') return text()

@@ -1,4 +1,4 @@
-// What `init` tells the user about the files that it cannot use as they are.
+// The advice that `kubewire init` prints about files and settings that need the user's attention.
 
 import type { Input } from '@kubewire/analysis'
 import { controllersOf, listed, networkingKindsIn } from '@kubewire/analysis/internal'
@@ -14,7 +14,10 @@ import {
 const choiceOfVersions =
   'some charts are remote, or bases of kustomizations, so diff fails on each new version of one. Either give diff --allow-downloads, which compares what the versions render, or enable the lines about versions under harmlessValues, such as chart.version, which trust them'
 
-/** What `diff` will not be able to compare, and what to do about it. */
+/**
+ * Returns messages about what `kubewire diff` will be unable to compare (files in no environment, templates without
+ * output, remote charts), and what to do about it.
+ */
 export function adviceOn(config: Config, inputs: readonly Input[]): readonly string[] {
   const hasRemoteCharts = inputs
     .flatMap(({ skipped = [] }) => skipped.flatMap(({ values = {} }) => Object.keys(values)))
@@ -59,7 +62,10 @@ function choiceOfTemplates(templates: readonly Template[]): readonly string[] {
 /** The ConfigMap entries under which ingress-nginx accepts snippets. */
 export const snippetSettings = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' } as const
 
-/** Whether an Ingress is rejected for a snippet only because the input says nothing about its controller. */
+/**
+ * Reports whether an Ingress is rejected for a snippet annotation only because the input has neither the controller's
+ * ConfigMap nor its arguments.
+ */
 export function needsSnippetSettings(environment: Environment, input: Input): boolean {
   const controllers = controllersOf(input, { ...controllerOptionsIn(environment), watchWithoutClass: true })
   return (
@@ -70,7 +76,7 @@ export function needsSnippetSettings(environment: Environment, input: Input): bo
   )
 }
 
-/** Names the Flux variables without a value, and the edit that sets them. */
+/** Returns a message that names the Flux variables without a value, and shows how to set them in kubewire.yaml. */
 export function adviceOnVariables({ name }: Environment, { unresolvedVariables = [] }: Input): readonly string[] {
   if (unresolvedVariables.length === 0) return []
   const entries = unresolvedVariables.map((variable) => `${variable}: VALUE`).join(', ')

@@ -1,4 +1,5 @@
-// What `kubewire init --ci` adds to kubewire.yaml: rule tests, the workflow, and a copy of the command line.
+// Plans the files that `kubewire init --ci` writes in addition to kubewire.yaml: scenario files, a GitHub workflow, and
+// a copy of kubewire for the workflow to run.
 
 import { existsSync, readdirSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -7,16 +8,18 @@ import { bundleFiles, isCopyOf } from './copy-bundle.ts'
 import { type PlannedTests, passesLint, planTests, type Rendered, testsDirectory } from './plan-tests.ts'
 import { copyPath, printWorkflow, workflowGaps, workflowPath } from './workflow.ts'
 
-/** A file or directory that `init` writes, unless it exists. */
+/** A file or directory that `init` writes, unless it already exists. */
 export interface StarterFile {
   readonly path: string
   /** The text of a file, or the files of a directory. */
   readonly content: string | ReadonlyMap<string, Buffer>
-  /** Why the existing one is out of date. */
+  /** If the file already exists, the ways in which it is out of date. */
   readonly gaps: readonly string[]
 }
 
-/** The files, and what the user should know about them. */
+/**
+ * Returns the files to write, and notes for the user. The copy of kubewire is included only if the workflow runs it.
+ */
 export async function ciFiles(
   config: Config,
   rendered: readonly Rendered[],
@@ -37,10 +40,10 @@ export async function ciFiles(
   }
 }
 
-/** From the current directory. */
+/** Returns the workflow's path, relative to the current directory. */
 export const workflowIn = ({ root }: Config): string => relative('.', join(root, workflowPath))
 
-/** Whether the directory of the generated tests has any scenario file. */
+/** Reports whether the directory of the generated tests contains a YAML file. */
 export function hasTests(config: Config): boolean {
   const directory = testsDirectory(config)
   return (

@@ -1,4 +1,5 @@
-// The files of the running command line, for a copy that a repository commits.
+// Collects the files of the running kubewire bundle, which `kubewire init --ci` copies into the user's repository for
+// the workflow to run.
 
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -6,9 +7,9 @@ import { UsageError } from '../exit-code.ts'
 import { version } from '../version.ts'
 
 /**
- * By their paths in the copy, without source maps.
+ * Returns the contents of the bundle's files by relative path, without source maps.
  *
- * @throws UsageError when the command line runs from source
+ * @throws UsageError when kubewire runs from source
  */
 export function bundleFiles(): ReadonlyMap<string, Buffer> {
   const directory = dirname(realpathSync(process.argv[1] ?? '.'))
@@ -20,9 +21,9 @@ export function bundleFiles(): ReadonlyMap<string, Buffer> {
   const manifest = { private: true, type: 'module', version, license: 'Apache-2.0' }
   return new Map([
     ...files,
-    // Node reads the nearest package.json, which may be that of a CommonJS project.
+    // Node.js takes the module type from the nearest package.json, which could otherwise be that of a CommonJS project.
     ['package.json', Buffer.from(`${JSON.stringify(manifest, undefined, 2)}\n`)],
-    // Many repositories ignore `*.js`, or convert line endings.
+    // Override repository settings that ignore `*.js` or convert line endings.
     ['.gitignore', Buffer.from('!*\n')],
     ['.gitattributes', Buffer.from('* -text linguist-vendored\n')],
   ])
@@ -34,7 +35,7 @@ function withoutMapComment(name: string, content: Buffer): Buffer {
     : content
 }
 
-/** Whether a directory has these files with this content. */
+/** Reports whether `directory` contains all of `files` with identical content. */
 export function isCopyOf(files: ReadonlyMap<string, Buffer>, directory: string): boolean {
   return [...files].every(([name, content]) => {
     const path = join(directory, name)

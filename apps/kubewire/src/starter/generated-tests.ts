@@ -1,18 +1,19 @@
-// The scenario files of `init`. Each generated assertion is one line that ends in a checksum of its content. An assertion
-// without a matching checksum was written or edited by a user, and is never changed.
+// Writes and updates the text of the scenario files that `kubewire init` generates. Each generated assertion is one
+// line that ends in a checksum of its content. An assertion without a matching checksum was written or edited by a
+// user, and is never changed.
 
 import { createHash } from 'node:crypto'
 import { digestOf } from '@kubewire/analysis/internal'
 import { Document, isMap, isNode, isScalar, isSeq, parseDocument, visit } from 'yaml'
 
-/** The assertions of one environment, by the key of their list. */
+/** The assertions of one environment, by their top-level key in the scenario file. */
 export type Assertions = { readonly [list in (typeof lists)[number]]: readonly object[] }
 
 /** A scenario file after an update. */
 export interface UpdatedTests {
-  /** `undefined` if nothing but generated content was in the file, and none is left. */
+  /** The new text, or `undefined` if nothing but the generated header would be left, so that no file is needed. */
   readonly text: string | undefined
-  /** The number of assertions that are the user's. */
+  /** The number of assertions that a user wrote or edited. */
   readonly kept: number
 }
 
@@ -39,10 +40,12 @@ function printLine(list: string, assertion: object, indent: string): string {
 }
 
 /**
- * Edits the text, so that every other byte of it stays. The result is `undefined` if the file does not parse, is for
- * another environment, or has a list that is not in block style.
+ * Adds the missing `wanted` assertions to a scenario file, and removes generated ones that are no longer wanted. The
+ * text is edited in place, so comments and formatting are preserved.
  *
- * @param old - `undefined` for a new file
+ * Returns `undefined` if the file does not parse, is for another environment, or has a list that is not in block style.
+ *
+ * @param old - the current text, or `undefined` for a new file
  */
 export function updateTests(
   environment: string,
@@ -93,9 +96,11 @@ function updateList(text: string, list: string, wanted: readonly object[]): { te
   const added = wanted.filter((one) => !present.has(digestOf(one))).map((one) => printLine(list, one, indent))
   const end = items.at(-1)?.to ?? text.length
   const keyLine = { from: lineStart(pair.key.range[0]), to: lineEnd(pair.key.range[1]) }
+  // If the list becomes empty, remove its key too.
   const removed = stale.length === items.length && added.length === 0 ? [keyLine, ...stale] : stale
   const extended = added.length === 0 ? text : terminated(text.slice(0, end)) + added.join('') + text.slice(end)
   return {
+    // Remove from the end, so that the earlier offsets stay valid.
     text: removed.reduceRight((rest, { from, to }) => rest.slice(0, from) + rest.slice(to), extended),
     kept: items.filter(({ isGenerated }) => !isGenerated).length,
   }

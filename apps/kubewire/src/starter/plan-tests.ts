@@ -1,4 +1,5 @@
-// The rule tests of each environment as they should be today, and whether lint passes.
+// Computes the scenario file that `kubewire init` generates for each environment, with assertions of what holds today.
+// Also checks whether `kubewire lint` would pass.
 
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,28 +15,31 @@ import {
 } from '@kubewire/manifests/internal'
 import { type Assertions, type UpdatedTests, updateTests } from './generated-tests.ts'
 
-/** An environment, and its objects if it renders. */
+/** An environment of kubewire.yaml. `input` is absent if it failed to render. */
 export interface Rendered {
   readonly environment: Environment
   readonly input?: Input
 }
 
-/** One scenario file. */
+/** The planned update of one scenario file. */
 export interface PlannedTests {
   readonly path: string
-  /** Its present text, if it exists. */
+  /** The file's current text, if it exists. */
   readonly old: string | undefined
   /** `undefined` if the file exists and cannot be updated. */
   readonly updated: UpdatedTests | undefined
 }
 
-/** The directory of the generated tests. */
+/** Returns the directory of the generated tests, next to kubewire.yaml. */
 export const testsDirectory = ({ directory }: Config): string => join(directory, 'kubewire-tests')
 
 const isReadable = (input: Input | undefined): input is Input =>
   input !== undefined && !input.problems.some(isUnreadable)
 
-/** Also covers the files of environments that are no longer declared. */
+/**
+ * Plans one scenario file per environment. Files of environments that are no longer declared lose their generated
+ * assertions.
+ */
 export async function planTests(
   config: Config,
   rendered: readonly Rendered[],
@@ -71,7 +75,10 @@ export async function planTests(
   return { files: [...files, ...orphans], notes }
 }
 
-/** With the `lint` settings of kubewire.yaml. */
+/**
+ * Reports whether `kubewire lint` would pass in every environment, with the `lint` settings of kubewire.yaml. If a
+ * baseline is configured, findings are assumed to be in it.
+ */
 export function passesLint({ settings }: Config, rendered: readonly Rendered[]): boolean {
   const { failOn = 'warning', skip = [], baseline } = settings.lint ?? {}
   const failing: readonly string[] = baseline ? [] : severities.slice(0, severities.indexOf(failOn) + 1)

@@ -1,4 +1,5 @@
-// The text of a new kubewire.yaml.
+// Prints the kubewire.yaml that `kubewire init` proposes: the environments, followed by default `diff` and `lint`
+// settings.
 
 import type { Environment } from '@kubewire/manifests/internal'
 import { stringify } from 'yaml'
@@ -64,7 +65,7 @@ const snippetComment = `  # Assumed, because an Ingress has a snippet and the co
   # Remove this if your controller rejects snippets, or once its ConfigMap is among the sources.
 `
 
-/** @param broken - environments to comment out */
+/** Returns the text of the file. The `broken` environments, which do not render, are commented out. */
 export function printConfig(environments: readonly Environment[], broken: readonly Environment[]): string {
   return `# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\nenvironments:\n${printEnvironments(environments, '  ')}${printEnvironments(broken, '  # ')}${settings}`
 }

@@ -1,13 +1,17 @@
-// The GitHub workflow of `init --ci`. It runs a copy of the command line in the repository, or builds one from git.
+// Generates the GitHub workflow of `kubewire init --ci`, and checks an existing one. The workflow runs a copy of
+// kubewire that is committed in the repository, or installs kubewire from git.
 
 import { join, relative } from 'node:path'
 import type { Config } from '@kubewire/manifests/internal'
 import { UsageError } from '../exit-code.ts'
 import { defaultAcceptedFile } from '../input/accepted-file.ts'
 
-/** From the root of the repository. */
+/** The workflow's path, relative to the repository root. */
 export const workflowPath = '.github/workflows/kubewire.yml'
-/** Under `.github`, so that one CODEOWNERS rule covers the workflow and what it runs. */
+/**
+ * The directory of the committed copy of kubewire. It is under `.github`, so that one CODEOWNERS rule covers the
+ * workflow and the code that it runs.
+ */
 export const copyPath = '.github/kubewire'
 
 /** Which of the optional steps the workflow has. */
@@ -17,8 +21,8 @@ export interface Steps {
 }
 
 /**
- * The argument of `npm install` for `URL#COMMIT`. Only a full commit ID pins what runs, and npm would look anything but a
- * URL up in its registry.
+ * Converts `URL#COMMIT` into an argument of `npm install`. A full commit ID is required because only that pins the
+ * code. A URL is required because npm would look anything else up in its registry.
  *
  * @throws UsageError for any other form, and for a URL with a password
  */
@@ -41,7 +45,11 @@ function commandsOf({ settings }: Config, { hasLint, hasTests }: Steps): readonl
   ]
 }
 
-/** @param gitPackage - from `gitPackageOf`; without it, the workflow runs the copy at `copyPath` */
+/**
+ * Returns the text of the workflow.
+ *
+ * @param gitPackage - from `gitPackageOf`; without it, the workflow runs the copy at `copyPath`
+ */
 export function printWorkflow(config: Config, steps: Steps, gitPackage: string | undefined): string {
   const { root, directory } = config
   const inner = relative(root, directory)
@@ -69,7 +77,10 @@ jobs:
 ${gitPackage ? install : ''}${runs.join('')}`
 }
 
-/** What an existing workflow lacks, or has in excess. Teams edit theirs, so only the commands are looked for. */
+/**
+ * Describes the missing and superfluous steps of an existing workflow. Teams edit their workflows, so this searches for
+ * the commands instead of comparing the whole text.
+ */
 export function workflowGaps(
   text: string,
   { settings }: Config,
