@@ -1,38 +1,43 @@
-// What the page gets of the input: objects as they were read, with what nobody should hand on taken out.
+// The JSON document that `kubewire ui` serves to the browser. It contains the input objects, with sensitive data
+// removed, and the flags that the simulation needs.
 
 import type { Corefile, IngressOptions, Input, RuleFinding } from '@kubewire/analysis'
 import type { KubeObject, Position, Problem } from '@kubewire/kube-model'
 
-/** The input as JSON. */
+/** The content of `/cluster.json`. */
 export interface ClusterDocument {
-  /** What was read, in the words of the command line: `examples/shop`. */
+  /** The input as the command line names it, such as `examples/shop`. */
   readonly source: string
-  /** Whether a cluster was asked: its objects need no assumptions. */
+  /** Whether the objects come from a live cluster, so that no addresses or endpoints need to be assumed. */
   readonly isCluster: boolean
-  /** Counts up whenever the input changed. */
+  /** Increases whenever the input changes. */
   readonly generation: number
-  /** Objects of kinds that generators read. */
+  /** The objects of the kinds that the DNS, proxy and ingress libraries read. */
   readonly objects: readonly KubeObject[]
-  /** The others; only lint rules look at them. */
+  /** The objects of all other kinds, such as workloads and policies. */
   readonly others: readonly KubeObject[]
-  /** What RBAC hid, and what was not rendered. */
+  /** The kinds that RBAC allowed to be listed only in part. `skipped` lists what was not rendered. */
   readonly partial?: Input['partial']
   readonly skipped?: Input['skipped']
-  /** Problems of reading. */
+  /** The problems found while reading the input. */
   readonly problems: readonly Problem[]
+  /** The file and line of each object. */
   readonly positions: readonly (readonly [ref: string, position: Position])[]
-  /** `YYYY-MM-DD`, for findings that are set aside until a day. */
+  /** The date as `YYYY-MM-DD`, for findings that are suppressed until a date. */
   readonly today: string
-  /** As `kubewire lint` reports them; the page cannot make them itself, without Secrets and files. */
+  /**
+   * The findings of `kubewire lint`. The server computes them, because the browser has neither the Secrets nor the
+   * files.
+   */
   readonly findings?: readonly RuleFinding[]
   readonly flags: DocumentFlags
-  /** Why the input could not be read at all; everything else is then that of the last time it could, or empty. */
+  /** Why the input could not be read at all. The other fields then come from the last successful read, or are empty. */
   readonly failure?: string
 }
 
-/** What the command line decided about the daemons. */
+/** The flags of `kubewire ui` that configure the simulated daemons. */
 export interface DocumentFlags {
-  /** The values of the flags; `--set` is withheld, since it may hold secrets. */
+  /** The raw flag values. `--set` is omitted, because it may contain secrets. */
   readonly ingress: object
   readonly ingressOptions?: IngressOptions
   readonly 'cluster-cidr': readonly string[]

@@ -1,8 +1,9 @@
-// The simulators need an address for every Service, Pod and node, so files get some. The page shows whose it is instead.
+// Hides made-up IP addresses in the web UI. The simulators need an address for every Service, Pod and node, so
+// addresses are assumed where manifests have none. The page shows a placeholder such as `‹IP of shop/tea›` instead.
 
 import { type ClusterSnapshot, type KubeObject, keyOf } from '@kubewire/kube-model'
 
-/** Each address that no object states, with the words that stand for it. */
+/** Maps each address that is in the snapshot but in none of the input `objects` to its placeholder. */
 export function assumedAddresses(
   objects: readonly KubeObject[],
   { services, pods, endpointSlices, nodes }: ClusterSnapshot,
@@ -22,12 +23,13 @@ export function assumedAddresses(
   ])
 }
 
-/** A copy of plain data in which the words replace these addresses. */
+/** Returns a copy of JSON data in which the assumed addresses are replaced by their placeholders. */
 export function withoutAddresses<T>(value: T, words: ReadonlyMap<string, string>): T {
   if (words.size === 0) return value
   const replace = (text: string): string =>
     text.replaceAll(/\b\d+(?:\.\d+){3}\b|\b[\da-f]+(?::[\da-f]*){2,7}/g, (address) => words.get(address) ?? address)
-  // Cards refer to each other by ids that may hold addresses, and two may get the same words.
+  // Leave the IDs that link the diagram's cards unchanged. They may contain addresses, and two addresses may have the
+  // same placeholder.
   return JSON.parse(JSON.stringify(value), (key, part) =>
     typeof part === 'string' && !['id', 'from', 'to'].includes(key) ? replace(part) : part,
   )

@@ -1,5 +1,5 @@
-// The libraries over one input, for the page: pure but for being slow the first time something is asked of a part.
-// Runs in a worker, so that a question about thousands of objects never holds up the page.
+// The analysis behind the web UI: traces DNS queries, packets and HTTP requests through one input. Expensive models are
+// built on first use. The engine runs in a Web Worker (worker.ts), so that a large input never blocks the page.
 
 import { type Diagnosis, explain, type Input, type RuleFinding } from '@kubewire/analysis'
 import { ArgumentError } from '@kubewire/analysis/errors'
@@ -66,20 +66,23 @@ import {
 import { type ClusterSummary, type MapService, summarizeCluster } from './summarize-cluster.ts'
 import { type ServiceSurvey, surveyService } from './survey-service.ts'
 
-/** What the page can ask. Answers reject with `UsageError` or `InputError` where the question means nothing here. */
+/** The operations that the page can request. */
 export interface Engine {
   readonly summary: ClusterSummary
+  /** Traces a request. Rejects if the request is malformed or names something that is not in the input. */
   ask(question: Question): Promise<PathAnswer>
-  /** Who may call a Service of the summary, and what `explain` says about its ways from outside. */
+  /**
+   * Determines which Pods may call a Service, and the verdict of `explain` for each of its entry points from outside.
+   */
   survey(service: MapService): Promise<ServiceSurvey>
-  /** Problems of the generators: of reading, of the Corefile, of Services, of Ingresses. */
+  /** Returns the problems found in the input files, the Corefile, the Services and the Ingresses. */
   problems(): readonly Problem[]
   findings(): readonly RuleFinding[]
-  /** The object as it was read, or else as it is assumed; `undefined` when there is none. */
+  /** Returns an object of the input, or else an assumed one. Returns `undefined` if there is neither. */
   object(ref: ObjectRef): unknown
 }
 
-/** Prepares the libraries for an input. */
+/** Creates the engine for one version of the input. */
 export function createEngine(document: ClusterDocument): Engine {
   const { objects, flags, isCluster } = document
   const { snapshot, problems: assumptions } = document.isCluster
@@ -119,6 +122,7 @@ export function createEngine(document: ClusterDocument): Engine {
     return connectionPath(ruleset, trace, index())
   }
   const askUrl = (asked: UrlAsked): PathAnswer => {
+    // The client is 192.0.2.99, a documentation address that represents the internet.
     const request = requestOf([asked.method, asked.url], asked.headers, '192.0.2.99')
     const { value: model } = ingress()
     const { gateway: traced, branches } = simulateController(model, request)
@@ -144,6 +148,7 @@ export function createEngine(document: ClusterDocument): Engine {
   }
   const options = { ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
   const diagnose = ({ from, to: words }: ExplainAsked): Promise<Diagnosis> => {
+    // The text is `[METHOD] URL`, so the URL is the last word.
     const [to = '', method = 'GET'] = words.split(/\s+/).reverse()
     return explain(input, { from, to, method }, options)
   }
@@ -159,6 +164,7 @@ export function createEngine(document: ClusterDocument): Engine {
         return askUrl(question)
     }
   }
+  // Returns the HTTP rules and the TCP/UDP/TLS ports of all Gateways, including those of other controllers.
   const routed = (): readonly [ReturnType<typeof servedRules>, ReturnType<typeof servedStreams>] => {
     if (routesOf(snapshot).length === 0) return [[], []]
     const { value: model } = ingress()
@@ -183,6 +189,8 @@ export function createEngine(document: ClusterDocument): Engine {
     survey: async (service) => {
       const fromOutside: Parameters<typeof surveyService>[2] = async (to) => {
         const found = await explainVerdict(input, { from: '', to }, options)
+        // An `unknown` verdict is refined if the reason is that the route requires authentication or restricts source
+        // ranges.
         const asked =
           found.verdict === 'unknown' && readTarget({ to }).request ? explainAuth(input, { to }, options) : undefined
         if (asked?.login === 'required') return { ...asked.diagnosis, verdict: 'login' }
@@ -218,7 +226,8 @@ function generatorProblems(
   return [...corefileProblems(dns), ...ofProxy, ...ofIngress]
 }
 
-// A Corefile that cannot be used is a problem of the cluster here, not the end of the page.
+// Returns the Corefile's problems. An unusable Corefile becomes one more problem, so that the rest of the page still
+// works.
 function corefileProblems(dns: () => ClusterDns): readonly Problem[] {
   try {
     return dns().problems

@@ -1,4 +1,4 @@
-// What goes between the page and the worker that holds the libraries.
+// The messages between the web UI's page (page.ts) and the Web Worker that runs the analysis (worker.ts).
 
 import type { RuleFinding } from '@kubewire/analysis'
 import type { ObjectRef, Problem } from '@kubewire/kube-model'
@@ -7,18 +7,21 @@ import type { Question } from './question.ts'
 import type { ClusterSummary } from './summarize-cluster.ts'
 import type { ServiceSurvey } from './survey-service.ts'
 
-/** Page to worker. */
+/**
+ * A message from the page to the worker. The reply to `ask` repeats its `turn`, so that the page can discard outdated
+ * replies.
+ */
 export type EngineRequest =
-  /** Fetch the input and start over it. */
+  /** Fetches the input and creates a new engine for it. */
   | { readonly kind: 'load' }
   | { readonly kind: 'ask'; readonly turn: number; readonly question: Question }
   | { readonly kind: 'check' }
   | { readonly kind: 'read-object'; readonly ref: ObjectRef }
 
-/** Worker to page. */
+/** A message from the worker to the page. */
 export type EngineReply =
   | { readonly kind: 'loaded'; readonly summary: ClusterSummary }
-  /** Follows `loaded`, for one Service after the other. */
+  /** Sent after `loaded`, once for each Service. */
   | { readonly kind: 'surveyed'; readonly ref: ObjectRef; readonly survey: ServiceSurvey }
   | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'answered'; readonly turn: number; readonly answer: PathAnswer }

@@ -1,8 +1,9 @@
-// The kinds of question, as the page, the engine and the address bar know them.
+// The four kinds of trace that a user can request in the web UI. The forms, the page's URL and the engine share these
+// types.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 
-/** A name asked of DNS. */
+/** A DNS query to trace. */
 export interface NameAsked {
   readonly kind: 'name'
   readonly name: string
@@ -11,47 +12,49 @@ export interface NameAsked {
   readonly client: string
 }
 
-/** A packet sent through the rules of a node. */
+/** A packet to trace through the rules of a node. */
 export interface ConnectionAsked {
   readonly kind: 'connection'
   readonly from: string
   readonly to: string
-  /** Empty: that of the Service port, else tcp. */
+  /** If empty, the protocol of the Service port, or else tcp. */
   readonly protocol: string
-  /** Empty: the first Node. */
+  /** If empty, the node of the source or destination, or else the first Node. */
   readonly node: string
 }
 
-/** A request sent through the configuration of nginx. */
+/** An HTTP request to trace through the nginx configuration. */
 export interface UrlAsked {
   readonly kind: 'url'
   readonly method: string
   readonly url: string
-  /** `Name: value`. */
+  /** Each in the form `Name: value`. */
   readonly headers: readonly string[]
 }
 
-/** A connection followed through every hop, as by `kubewire explain`. */
+/** A connection to trace end to end, as `kubewire explain` does. */
 export interface ExplainAsked {
   readonly kind: 'explain'
-  /** Empty: a client on the internet. */
+  /** The client. If empty, a client on the internet. */
   readonly from: string
   /** `[METHOD] URL` or `HOST:PORT`. */
   readonly to: string
 }
 
-/** What a person asks. */
+/** Any trace that the user can request. */
 export type Question = ExplainAsked | NameAsked | ConnectionAsked | UrlAsked
 
-/** The kind of a question. */
 export type QuestionKind = Question['kind']
 
-/** A Pod or workload as `ExplainAsked.from` names it. */
+/** Formats a Pod or workload for `ExplainAsked.from`, such as `deploy/shop/web`. */
 export function clientName({ kind, namespace, name }: ObjectRef): string {
   return `${kind.toLowerCase().replace(/^deployment$/, 'deploy')}/${namespace}/${name}`
 }
 
-/** A Service port such as `53/UDP` as a client names it, so that explaining it includes DNS. */
+/**
+ * Formats a Service port such as `53/UDP` as `NAME.NAMESPACE.svc:53/udp`. The DNS name is used so that the trace
+ * includes the lookup.
+ */
 export function serviceAddress({ namespace, name }: ObjectRef, port = ''): string {
   return `${name}.${namespace}.svc:${port.replace('/TCP', '').toLowerCase()}`
 }

@@ -1,5 +1,5 @@
-// What the page knows of the cluster without asking: who is there, for the map and for completing what is typed.
-// Small next to the objects themselves; the objects stay in the worker.
+// Builds the summary of the cluster that the worker sends to the web UI's page, for the map of Services and for
+// autocompletion. It is much smaller than the objects, which stay in the worker.
 
 import {
   describeSkipped,
@@ -24,34 +24,37 @@ import {
 import { anyHostname, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import type { ClusterDocument } from '../cluster-document.ts'
 
-/** A Service as the map draws it. */
+/** A Service as shown on the map. */
 export interface MapService {
   readonly ref: ObjectRef
   readonly type: string
   /** The first cluster IP if the input states it, `headless`, or the external name. */
   readonly address: string
-  /** `http 80/TCP`. */
+  /** Each in the form `http 80/TCP`. */
   readonly ports: readonly string[]
   readonly firstPort: number | undefined
+  /** The Service's entry points from outside the cluster. */
   readonly ways: readonly MapWay[]
   /** Absent if the input has no EndpointSlice or running Pod for it. */
   readonly endpoints?: readonly MapEndpoint[]
-  /** An Ingress or route names it, but the input does not have it. */
+  /** Whether an Ingress or route refers to the Service, but the input does not contain it. */
   readonly isMissing?: boolean
 }
 
-/** A way from outside to a Service: a host and path, a load balancer or a node port. */
+/**
+ * An entry point from outside the cluster to a Service: a host and path, a load balancer, a node port or an external
+ * IP.
+ */
 export interface MapWay {
   readonly url: string
   readonly host: string
   readonly path: string
-  /** Only some requests take it. */
+  /** Whether it belongs to a canary Ingress, so that only some requests take it. */
   readonly isCanary: boolean
-  /** A TLS, TCP or UDP port: `url` is then `HOST:PORT`, and `path` names the port. */
+  /** Whether it is a TLS, TCP or UDP port. `url` is then `HOST:PORT`, and `path` names the port. */
   readonly isStream?: boolean
 }
 
-/** An endpoint of a Service. */
 export interface MapEndpoint {
   readonly address: string
   readonly isReady: boolean
@@ -59,23 +62,29 @@ export interface MapEndpoint {
   readonly node: string | undefined
 }
 
-/** What is there. */
+/** What the page knows about the input without sending a request to the worker. */
 export interface ClusterSummary {
   readonly source: string
   readonly generation: number
   readonly failure: string | undefined
-  /** What was not rendered or read, and so is missing from the map: one line for each reason. */
+  /**
+   * Describes the input that was not rendered or read, and is therefore missing from the map. There is one line per
+   * reason.
+   */
   readonly gaps: readonly string[]
   readonly counts: readonly (readonly [kind: string, count: number])[]
   readonly services: readonly MapService[]
   readonly nodes: readonly string[]
   /** Pods and workloads, as `deploy/shop/web`. */
   readonly clients?: readonly string[]
-  /** `shop/tea-1`. */
+  /** The Pods that have an IP address, such as `shop/tea-1`. */
   readonly pods: readonly string[]
 }
 
-/** Reads the snapshot once. The addresses in `assumed`, and the objects that have them, are left out. */
+/**
+ * Builds the summary. `assumed` contains the addresses that were made up for the simulation. Such a cluster IP is
+ * omitted, and so are a Service's endpoints if all of them are assumed.
+ */
 export function summarizeCluster(
   document: ClusterDocument,
   snapshot: GatewaySnapshot,
@@ -159,13 +168,14 @@ function mapService(service: Service, ways: readonly MapWay[], slices: readonly 
   }
 }
 
-/** A host and path that several listeners serve is shown once, with HTTPS if it has that. */
+/** Keeps one entry point per host and path, preferring HTTPS, because several listeners may serve the same path. */
 function distinctWays(ways: readonly MapWay[]): readonly MapWay[] {
   return [...groupBy(ways, ({ host, path }) => host + path).values()].flatMap(
     (alike) => alike.find(({ url }) => url.startsWith('https:')) ?? alike.slice(0, 1),
   )
 }
 
+/** Returns the entry points that the Service's own spec creates: its load balancer, node ports or external IPs. */
 function ownWays(service: Service): readonly MapWay[] {
   const { type, ports = [], externalIPs = [] } = service.spec ?? {}
   const balancer = isInternalBalancer(service) ? 'internal load balancer' : 'load balancer'
@@ -177,7 +187,10 @@ function ownWays(service: Service): readonly MapWay[] {
   })
 }
 
-/** One entry a Pod, or an address where no Pod is named; a second family is no second endpoint. */
+/**
+ * Returns one endpoint per Pod, or per address if the slice names no Pod. A dual-stack endpoint is counted once, by its
+ * IPv4 address.
+ */
 function endpointsOf(slices: readonly EndpointSlice[]): readonly MapEndpoint[] {
   const found = new Map<string, MapEndpoint>()
   const ordered = [...slices].sort((a, b) => compareText(a.addressType ?? '', b.addressType ?? ''))
@@ -215,7 +228,10 @@ function ingressWay({ ingress, host, path, isCanary }: ServedPath): MapWay {
   return { url, host, path, isCanary }
 }
 
-/** A backend that was not found is not resolved, so its name comes from the route as written. */
+/**
+ * Returns `namespace/name` of a rule's Service. A missing Service has no resolved backend, so its name is read from the
+ * route object.
+ */
 function backendKey(snapshot: GatewaySnapshot, { route, index, target }: ServedRule): string | undefined {
   if (target.backend !== undefined) return keyOf(target.backend.service)
   const [{ kind = 'Service', namespace = route.namespace, name } = {}] =
@@ -225,7 +241,8 @@ function backendKey(snapshot: GatewaySnapshot, { route, index, target }: ServedR
 
 function routeWay({ listener: { object }, hostname, match }: ServedRule): MapWay {
   const host = hostname === anyHostname ? '' : hostname
-  // The listeners of a Gateway that is not in the input have made-up low ports.
+  // Omit the default port. Also omit ports below 80, which are made up for the listeners of a Gateway that is not in
+  // the input.
   const port = object.port < 80 || object.port === (object.protocol === 'HTTPS' ? 443 : 80) ? '' : `:${object.port}`
   const path = match.path || '/'
   const start = match.pathType === 'RegularExpression' ? literalStart(path.replace(/^(\(\?i\))?\^?/, '')) : path
@@ -244,7 +261,9 @@ function streamWay({ listener: { object }, hostname, port }: ServedStream): MapW
   return { url, host, path, isCanary: false, isStream: true }
 }
 
-/** The part of a path before its first sign of a regex. A single dot stays: it matches itself either way. */
+/**
+ * Returns the part of a path before its first regex metacharacter. A plain dot is kept, because it also matches itself.
+ */
 function literalStart(path: string): string {
   const [start = '/'] = path.replaceAll('\\.', '.').split(/\.[*+?{]|[(\\[*+?|^$]/)
   return start === '' ? '/' : start

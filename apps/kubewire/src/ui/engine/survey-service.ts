@@ -1,22 +1,26 @@
-// What the map says about one Service. Every verdict comes from `explain`, so a click on it shows the same.
+// Computes the "survey" of a Service for the web UI's map: which Pods may call it, and whether each entry point from
+// outside works. Every verdict comes from `explain`, so it agrees with the trace that a click on it opens.
 
 import type { Diagnosis } from '@kubewire/analysis'
 import type { ServiceCallers } from '@kubewire/analysis/internal'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapService } from './summarize-cluster.ts'
 
-/** `login` means that a client gets no further without credentials, and `restricted` that source ranges decide. */
+/**
+ * The verdict for an entry point. `login` means that the client needs credentials, and `restricted` that the result
+ * depends on source ranges.
+ */
 export type WayVerdict = Diagnosis['verdict'] | 'login' | 'restricted'
 
-/** Who may call a Service, and which of its ways from outside work. */
+/** The callers of a Service, and the verdicts for its entry points from outside. */
 export interface ServiceSurvey extends ServiceCallers {
-  /** By `MapWay.url`. */
+  /** The verdicts by `MapWay.url`. */
   readonly verdicts: { readonly [url: string]: { readonly verdict: WayVerdict; readonly summary: string } }
 }
 
 type Conclusion = ServiceSurvey['verdicts'][string] & Pick<Diagnosis, 'backends'>
 
-/** A way that cannot be asked about is `unknown`. */
+/** Calls `explain` for each entry point of the Service. If that fails, the verdict is `unknown`. */
 export async function surveyService(
   { ref, ways }: MapService,
   callers: ServiceCallers,
@@ -32,7 +36,10 @@ export async function surveyService(
   return { ...callers, verdicts }
 }
 
-/** Another rule may take the URL, or this one may need a header. That the URL works then says nothing about the Service. */
+/**
+ * Downgrades `reaches` to `unknown` if the URL reaches a different Service. That happens when another rule takes
+ * precedence, or this Service's rule needs a header.
+ */
 function verdictFor(
   service: ObjectRef,
   { verdict, summary, backends = [] }: Conclusion,

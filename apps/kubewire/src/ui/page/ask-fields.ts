@@ -1,4 +1,4 @@
-// The fields of each kind of question, and what they say as a question.
+// The input fields of the web UI's four trace forms, which ask-form.ts combines.
 
 import type { ConnectionAsked, ExplainAsked, NameAsked, Question, UrlAsked } from '../engine/question.ts'
 import type { Drafts } from '../view/page-state.ts'
@@ -6,20 +6,23 @@ import type { SuggestField } from '../view/suggest.ts'
 import type { Combobox } from './combobox.ts'
 import { h } from './element.ts'
 
-/** The fields of one kind. */
+/** The fields of one form. */
 export interface AskFields<Q extends Question = Question> {
   readonly element: HTMLElement
-  /** Where typing starts. */
+  /** The field that gets the focus. */
   readonly first: HTMLInputElement
+  /** Returns the trace request that the fields describe. */
   read(): Q
-  /** Fills them in; what is being typed stays. */
+  /**
+   * Fills the fields from the drafts. A field that already has its value is not touched, so typing is not disturbed.
+   */
   show(drafts: Drafts): void
 }
 
-/** Makes one field that suggests what the cluster has. */
+/** Creates a text field with suggestions from the cluster. */
 export type MakeCombobox = (id: SuggestField, label: string, placeholder: string, isRequired?: boolean) => Combobox
 
-/** A client and what it connects to. */
+/** Creates the fields for an end-to-end trace: client and destination. */
 export function createExplainFields(combobox: MakeCombobox): AskFields<ExplainAsked> {
   const from = combobox('source', 'Client', 'deploy/shop/web; empty: the internet')
   const to = combobox('target', 'Destination', 'http://api/cups or db.data:5432', true)
@@ -35,7 +38,7 @@ export function createExplainFields(combobox: MakeCombobox): AskFields<ExplainAs
   }
 }
 
-/** A name, its type, and who asks. */
+/** Creates the fields for a DNS query: name, type and client. */
 export function createNameFields(combobox: MakeCombobox, onChange: () => void): AskFields<NameAsked> {
   const name = combobox('name', 'Name', 'tea.shop.svc.cluster.local', true)
   const type = createSelect('ask-type', 'Type', ['A', 'AAAA', 'SRV', 'CNAME', 'PTR', 'TXT', 'SOA', 'NS'], onChange)
@@ -57,7 +60,7 @@ export function createNameFields(combobox: MakeCombobox, onChange: () => void): 
   }
 }
 
-/** Where a packet comes from and goes to, and whose rules it meets. */
+/** Creates the fields for a packet: source, destination, protocol, and the node whose rules apply. */
 export function createConnectionFields(combobox: MakeCombobox, onChange: () => void): AskFields<ConnectionAsked> {
   const from = combobox('from', 'From', '192.0.2.99 or pod/shop/toolbox', true)
   const to = combobox('to', 'To', 'service/shop/tea or 10.96.10.1:80', true)
@@ -91,7 +94,7 @@ export function createConnectionFields(combobox: MakeCombobox, onChange: () => v
   }
 }
 
-/** A method, a URL, a header. */
+/** Creates the fields for an HTTP request: method, URL and one header. */
 export function createUrlFields(combobox: MakeCombobox, onChange: () => void): AskFields<UrlAsked> {
   const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
   const method = createSelect('ask-method', 'Method', methods, onChange)
@@ -137,7 +140,7 @@ function fill(input: HTMLInputElement, value: string): void {
   if (input.value.trim() !== value) input.value = value
 }
 
-// A link may name a type that the list does not hold.
+// Selects a value, adding it as an option if needed, because a shared link may use a value that the list lacks.
 function fillSelect(select: HTMLSelectElement, value: string): void {
   if (![...select.options].some((option) => option.value === value)) select.append(h('option', { value }, value))
   select.value = value

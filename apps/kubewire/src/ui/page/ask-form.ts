@@ -1,4 +1,5 @@
-// The forms: a whole path, a name, a connection, a URL. Only one is shown; each keeps what was typed.
+// The web UI's trace form, with one tab each for an end-to-end explanation, a DNS query, a packet and an HTTP request.
+// Each tab keeps its input while another is shown.
 
 import type { QuestionKind } from '../engine/question.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
@@ -15,12 +16,12 @@ import {
 import { createCombobox } from './combobox.ts'
 import { h } from './element.ts'
 
-/** The forms. */
+/** The form with its tabs. */
 export interface AskForm {
   readonly element: HTMLElement
-  /** Brings the fields in line with the state; what is being typed stays. */
+  /** Updates the tabs and fields from the page state, without disturbing typing. */
   show(state: PageState): void
-  /** Puts the cursor into the first field of the form. */
+  /** Focuses the first field of the current tab. */
   focus(): void
 }
 
@@ -31,7 +32,7 @@ const kinds: readonly (readonly [kind: QuestionKind, label: string, key: string]
   ['url', 'URL', 'u'],
 ]
 
-/** Makes the forms. */
+/** Creates the form. `state` returns the current page state, from which suggestions are taken. */
 export function createAskForm(state: () => PageState, emit: (event: PageEvent) => void): AskForm {
   let kind: QuestionKind = 'explain'
   const onChange = (): void => emit({ kind: 'drafted', question: fields[kind].read() })
@@ -55,7 +56,7 @@ export function createAskForm(state: () => PageState, emit: (event: PageEvent) =
   }
   const onsubmit = (event: Event): void => {
     event.preventDefault()
-    // A URL or an arrow in any first field says what is meant.
+    // If the first field contains a URL or `FROM → TO`, trace that, whichever tab is open.
     const typed = readTyped(fields[kind].first.value)
     const isOtherKind = typed !== undefined && typed.kind !== kind && typed.kind !== 'name'
     emit({ kind: 'asked', question: isOtherKind ? typed : fields[kind].read() })
@@ -85,7 +86,7 @@ export function createAskForm(state: () => PageState, emit: (event: PageEvent) =
         const radio = radios[at]
         if (radio !== undefined) radio.checked = value === wanted
         element.hidden = value !== wanted
-        // Fields of the other forms are not asked for.
+        // Disable the fields of hidden tabs, so that their `required` attribute does not block submission.
         for (const input of element.querySelectorAll('input')) input.disabled = value !== wanted
         show(drafts)
       }

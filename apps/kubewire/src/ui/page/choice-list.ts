@@ -1,21 +1,24 @@
-// The list under a field: options one can point at, walked by the keys of the field it belongs to.
+// The drop-down list of suggestions under a text field. combobox.ts opens it and moves the selection with the arrow
+// keys.
 
 import type { Suggestion } from '../view/suggest.ts'
 import { h } from './element.ts'
 
-/** A list of choices. */
 export interface ChoiceList {
   readonly element: HTMLElement
   isOpen(): boolean
   open(choices: readonly Suggestion[]): void
   close(): void
-  /** Marks the next choice, or the one before; beyond either end none is marked. */
+  /** Highlights the next or previous choice. Moving past either end highlights none. */
   move(step: 1 | -1): void
-  /** The marked choice. */
+  /** Returns the highlighted choice. */
   marked(): Suggestion | undefined
 }
 
-/** Makes the list of `input`, which says to assistive technology what is open and marked. */
+/**
+ * Creates the list for `input`, and keeps the ARIA attributes of `input` up to date. `take` is called when a choice is
+ * clicked.
+ */
 export function createChoiceList(
   input: HTMLInputElement,
   id: string,
@@ -48,14 +51,14 @@ export function createChoiceList(
       show(choices.length > 0)
     },
     close: () => show(false),
-    // One place beside the choices is the field itself.
+    // Cycle through the choices plus one extra position, -1, which is the text field itself.
     move: (step) => mark(((active + 1 + step + choices.length + 1) % (choices.length + 1)) - 1),
     marked: () => choices[active],
   }
 }
 
 function drawChoice(choice: Suggestion, id: string, take: (choice: Suggestion) => void): HTMLElement {
-  // Before the field loses focus and closes the list.
+  // Use `pointerdown`, because before a `click` the field would lose focus and close the list.
   const onpointerdown = (event: PointerEvent): void => {
     event.preventDefault()
     take(choice)

@@ -1,29 +1,27 @@
-// A field with a list of what could be meant (WAI-ARIA combobox, list autocomplete): arrows choose, Enter takes, Escape
-// closes. What is typed counts as it is; the list only helps.
+// A text field with suggestions for the web UI's forms (WAI-ARIA combobox with list autocomplete). The arrow keys
+// highlight a suggestion, Enter accepts it, and Escape closes the list. Text that matches no suggestion is also valid.
 
 import { matchSuggestions, type Suggestion } from '../view/suggest.ts'
 import { createChoiceList } from './choice-list.ts'
 import { h } from './element.ts'
 
-/** A labelled field. */
+/** A text field with its label and list. */
 export interface Combobox {
   readonly element: HTMLElement
   readonly input: HTMLInputElement
 }
 
-/** What a field is. */
 export interface ComboboxOptions {
   readonly id: string
   readonly label: string
   readonly placeholder: string
   readonly isRequired?: boolean
-  /** Everything that could be meant, now. */
+  /** Returns all current suggestions, before they are filtered by the typed text. */
   readonly all: () => readonly Suggestion[]
   /** Called after every change. */
   readonly onChange: () => void
 }
 
-/** Makes a field. */
 export function createCombobox({ id, label, placeholder, isRequired, all, onChange }: ComboboxOptions): Combobox {
   const input = h('input', {
     id,

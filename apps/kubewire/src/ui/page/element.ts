@@ -1,6 +1,7 @@
-// Elements in one expression: `h('p', { class: 'note' }, text, child)`. Text is always text: there is no way to hand in HTML.
+// Helpers with which the web UI builds DOM elements: `h('p', { class: 'note' }, text, child)`. Strings always become
+// text nodes, so input cannot inject HTML.
 
-/** What an element can hold. */
+/** A child of an element. `undefined` and `false` are skipped, which allows `condition && child`. */
 export type Child = Node | string | undefined | false
 
 interface Attributes {
@@ -9,7 +10,10 @@ interface Attributes {
 
 const svgNamespace = 'http://www.w3.org/2000/svg'
 
-/** An HTML element. `on…` attributes are listeners; `true` is an attribute without value; `undefined` and `false` none. */
+/**
+ * Creates an HTML element. A function under an `on…` name becomes a listener. `true` sets an attribute without a value,
+ * and `undefined` or `false` omits it.
+ */
 export function h<K extends keyof HTMLElementTagNameMap>(
   name: K,
   attributes: Attributes = {},
@@ -18,7 +22,7 @@ export function h<K extends keyof HTMLElementTagNameMap>(
   return fill(document.createElement(name), attributes, children)
 }
 
-/** An SVG element. */
+/** Creates an SVG element, like `h`. */
 export function s<K extends keyof SVGElementTagNameMap>(
   name: K,
   attributes: Attributes = {},
@@ -27,13 +31,13 @@ export function s<K extends keyof SVGElementTagNameMap>(
   return fill(document.createElementNS(svgNamespace, name), attributes, children)
 }
 
-/** Sets a custom property or a style; a policy of the page forbids style attributes. */
+/** Sets CSS properties through the CSSOM, because the page's Content Security Policy forbids `style` attributes. */
 export function styled<T extends HTMLElement | SVGElement>(element: T, style: Readonly<Record<string, string>>): T {
   for (const [name, value] of Object.entries(style)) element.style.setProperty(name, value)
   return element
 }
 
-/** The element of the page's own HTML with this id. */
+/** Returns the element with this ID, or throws if there is none. */
 export function byId(id: string): HTMLElement {
   const element = document.getElementById(id)
   if (element === null) throw new Error(`the page has no #${id}`)

@@ -1,4 +1,5 @@
-// What is wrong or will surprise: lint findings and problems of the generators, the worst first.
+// The web UI's Findings view: lint findings, the most severe first, followed by collapsed lists of assumptions and
+// configuration problems.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { type Problem, printRef } from '@kubewire/kube-model'
@@ -7,7 +8,7 @@ import type { PageEvent, PageState } from '../view/page-state.ts'
 import { h } from './element.ts'
 import { objectChip } from './object-chip.ts'
 
-/** The view; `show` draws what has changed. */
+/** The view. `show` redraws it only if the findings have changed. */
 export interface FindingsView {
   readonly element: HTMLElement
   show(state: PageState): void
@@ -15,7 +16,6 @@ export interface FindingsView {
 
 const mostRows = 300
 
-/** Makes the view. */
 export function createFindingsView(emit: (event: PageEvent) => void): FindingsView {
   const body = h('div', {})
   const element = h('section', { class: 'view findings-view', 'aria-label': 'Findings' }, h('h1', {}, 'Findings'), body)
@@ -70,7 +70,7 @@ function drawRows(rows: readonly FindingRow[], open: (ref: ObjectRef) => void): 
   return [list, h('p', { class: 'quiet' }, `and ${rows.length - mostRows} more; kubewire lint prints them all`)]
 }
 
-/** One line of the list. */
+/** Draws one finding as a list item. If `open` is given, the item has a button that opens the object. */
 export function drawFinding(row: FindingRow, open: ((ref: ObjectRef) => void) | undefined): HTMLElement {
   const { severity, message, aftermath, object, path, code, place, suppression } = row
   return h(

@@ -1,6 +1,13 @@
-// Waits for the server to say that the input changed, again and again; where it is gone, asks now and then.
+// Long-polls the `kubewire ui` server for changes of the input, so that the page can reload it. If the server does not
+// respond, it retries every two seconds.
 
-/** Never ends. `onChange` is told of each new generation, `onLive` of whether the server answers. */
+/**
+ * Polls forever.
+ *
+ * @param generation - returns the version of the input that the page shows, or `undefined` before the first load
+ * @param onChange - called when the server has another version
+ * @param onLive - called after each poll with whether the server responded
+ */
 export async function followChanges(
   generation: () => number | undefined,
   onChange: () => void,
@@ -13,7 +20,7 @@ export async function followChanges(
     onLive(next !== undefined)
     if (next === undefined) await pause(2000)
     else if (known === 0 && generation() === undefined) {
-      // The first reading is on its way; what it will be is not known yet.
+      // The first load is still in progress, so there is no version to compare with yet.
       await pause(200)
     } else if (next !== known && next !== generation()) {
       known = next

@@ -1,4 +1,5 @@
-// The map as a picture. Screen readers and the keyboard use the table below it, which has every connection.
+// Draws the web UI's map of Services and their callers as an SVG diagram. Screen readers and keyboard users use the
+// table below it, which lists every connection.
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import { boxSizes, layoutMap, type MapLayout, type PlacedBox } from '../view/layout-map.ts'
@@ -7,18 +8,17 @@ import type { PageState } from '../view/page-state.ts'
 import { h, s, styled } from './element.ts'
 import { explainLink, marks } from './map-row.ts'
 
-/** The picture; it is drawn once every Service has its survey. */
+/** The diagram. It is drawn once the worker has sent the survey (callers and verdicts) of every Service. */
 export interface MapPicture {
   readonly element: HTMLElement
   show(services: readonly MapService[], surveys: PageState['surveys']): void
 }
 
-/** With more lines than this, namespaces start folded. */
+/** If the boxes have more text lines than this in total, namespaces start collapsed. */
 const mostUnfolded = 60
-/** More than this can be neither laid out quickly nor read. */
+/** A diagram with more boxes and arrows than this is not drawn, because it would be slow to lay out and unreadable. */
 const mostParts = 700
 
-/** Makes the picture. */
 export function createMapPicture(): MapPicture {
   const element = h('div', { class: 'map-picture' })
   const folded = new Map<string, boolean>()
@@ -53,7 +53,7 @@ export function createMapPicture(): MapPicture {
       element.hidden = services.length === 0
       if (services === drawn || element.hidden) return
       const surveyOf = ({ ref }: MapService): PageState['surveys'][string] | undefined => surveys[printRef(ref)]
-      // Surveys arrive in order, so the last Service is the quickest to find without one.
+      // Surveys arrive in order, so searching from the end finds a missing one soonest.
       if (services.findLast((one) => surveyOf(one) === undefined)) {
         element.replaceChildren(h('p', { class: 'waiting' }, 'Following the connections …'))
         return
@@ -102,7 +102,7 @@ function drawLayout({ width, height, boxes, arrows }: MapLayout, toggle: (namesp
     ),
     ...boxes.map((box) => drawBox(box, toggle)),
   )
-  // It shrinks a little to fit, and then scrolls.
+  // The diagram shrinks to 80% to fit its container, and scrolls beyond that.
   return styled(picture, { 'max-width': `${width}px`, 'min-width': `${0.8 * width}px` })
 }
 

@@ -1,4 +1,5 @@
-// One Service on the map, with its ways from outside and its callers. Each of them links to its explanation.
+// One row of the table in the web UI's map: a Service, its entry points from outside, and the Pods that may call it.
+// Each entry point and caller links to its trace.
 
 import type { CalledPorts, Callers } from '@kubewire/analysis/internal'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
@@ -9,7 +10,7 @@ import { printAddress } from '../view/address.ts'
 import type { FindingRow } from '../view/finding-rows.ts'
 import { type Child, h } from './element.ts'
 
-/** A row, which is filled in when its survey arrives. */
+/** A table row. It is completed when the worker sends the Service's survey (its callers and verdicts). */
 export interface MapRow {
   readonly element: HTMLElement
   show(survey: ServiceSurvey | undefined): void
@@ -17,11 +18,11 @@ export interface MapRow {
 
 type Open = (ref: ObjectRef) => void
 
-/** A sign for each verdict. */
+/** The symbol for each verdict. */
 export const marks = { reaches: '✓', fails: '✕', partly: '✕', unknown: '?', login: '⊙', restricted: '◐' } as const
 const shownAtFirst = 5
 
-/** Makes a row. */
+/** Creates the row of a Service. `found` are the lint findings about it. */
 export function createMapRow(service: MapService, found: readonly FindingRow[], open: Open): MapRow {
   const { ref, type, address, ports, ways } = service
   const backends = h('span', {})
@@ -59,7 +60,10 @@ export function createMapRow(service: MapService, found: readonly FindingRow[], 
   }
 }
 
-/** Readiness is known only where EndpointSlices were read. Otherwise the workloads are named. */
+/**
+ * Describes a Service's backends: the number of ready endpoints if they are known, and otherwise the names of its
+ * workloads.
+ */
 function printBackends({ endpoints, isMissing }: MapService, survey: ServiceSurvey | undefined): string {
   if (isMissing) return ''
   if (endpoints !== undefined)
@@ -118,7 +122,7 @@ function drawList(items: readonly HTMLElement[], label?: Child): HTMLElement {
   )
 }
 
-/** The address of a connection's explanation. */
+/** Returns the link to the trace of a connection. */
 export function explainLink(from: string, to: string): string {
   return printAddress({ view: 'path', card: '', question: { kind: 'explain', from, to } })
 }
@@ -136,7 +140,7 @@ function drawCount(found: readonly FindingRow[], ref: ObjectRef, open: Open): HT
   )
 }
 
-/** `1 Service`, `2 Services`. */
+/** Formats a count with a noun: `1 Service`, `2 Services`. */
 export function plural(count: number, word: string): string {
   return `${count} ${word}${count === 1 ? '' : 's'}`
 }

@@ -1,4 +1,4 @@
-// The cluster at a glance: a picture, and a row for each Service, grouped by namespace.
+// The web UI's Map view: a diagram of the cluster, and a table with a row for each Service, grouped by namespace.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
@@ -9,13 +9,12 @@ import { h } from './element.ts'
 import { createMapPicture } from './map-picture.ts'
 import { createMapRow, type MapRow, plural } from './map-row.ts'
 
-/** The view; `show` draws what has changed. */
+/** The view. `show` redraws only the parts whose state has changed. */
 export interface MapView {
   readonly element: HTMLElement
   show(state: PageState): void
 }
 
-/** Makes the view. */
 export function createMapView(emit: (event: PageEvent) => void): MapView {
   const filter = h('input', {
     id: 'map-filter',
@@ -35,6 +34,7 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
   const element = h('section', { class: 'view map-view', 'aria-label': 'Map' }, head, gaps, picture.element, body)
   const openObject = (ref: ObjectRef): void => emit({ kind: 'object-wanted', ref })
   const rows = new Map<string, MapRow>()
+  // The summary, filter, row limit and findings of the last draw, to detect changes.
   let drawn: readonly unknown[] = []
 
   const draw = ({ summary, filter: wanted, shown, findings }: PageState): readonly HTMLElement[] => {

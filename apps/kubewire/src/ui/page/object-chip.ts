@@ -1,15 +1,14 @@
-// The name of an object as a button that opens it.
+// A "chip" in the web UI: a small button with an object's kind and name, which opens the object.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import { h } from './element.ts'
 
-/** A list of chips; nothing for no objects. */
+/** Returns a paragraph of chips, or an empty array if there are no objects. */
 export function objectChips(refs: readonly ObjectRef[], open: (ref: ObjectRef) => void): readonly HTMLElement[] {
   if (refs.length === 0) return []
   return [h('p', { class: 'chips' }, ...refs.map((ref) => objectChip(ref, open)))]
 }
 
-/** One chip. */
 export function objectChip(ref: ObjectRef, open: (ref: ObjectRef) => void): HTMLElement {
   const key = ref.namespace === undefined ? ref.name : `${ref.namespace}/${ref.name}`
   return h(

@@ -1,4 +1,4 @@
-// One object as YAML, with what was found about it, in a dialog over the page.
+// The web UI's modal dialog that shows one object as YAML, with its lint findings.
 
 import { printRef } from '@kubewire/kube-model'
 import { findingRows, rowsByObject } from '../view/finding-rows.ts'
@@ -6,13 +6,12 @@ import type { PageEvent, PageState } from '../view/page-state.ts'
 import { h } from './element.ts'
 import { drawFinding } from './findings-view.ts'
 
-/** The dialog; `show` opens, fills and closes it. */
+/** The dialog. `show` opens, fills or closes it according to the page state. */
 export interface ObjectDialog {
   readonly element: HTMLElement
   show(state: PageState): void
 }
 
-/** Makes the dialog. */
 export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDialog {
   const title = h('h2', { id: 'object-title' })
   const found = h('ul', { class: 'findings' })
@@ -31,7 +30,7 @@ export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDial
     text,
   )
   element.addEventListener('close', () => emit({ kind: 'object-closed' }))
-  // A click beside the dialog's content is one on its backdrop.
+  // A click whose target is the dialog element itself, not its content, is a click on the backdrop.
   element.addEventListener('click', (event) => event.target === element && element.close())
   let drawn: PageState['object']
   return {

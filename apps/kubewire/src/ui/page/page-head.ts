@@ -1,18 +1,17 @@
-// The head of the page: whose cluster this is, how big, whether it is still followed, and the way to the findings.
+// The web UI's header: the name of the input, its object counts, links to the views, and the state of the connection to
+// the server.
 
 import { findingRows, severities } from '../view/finding-rows.ts'
 import type { PageState } from '../view/page-state.ts'
 import { h, s } from './element.ts'
 
-/** The head. */
 export interface PageHead {
   readonly element: HTMLElement
   show(state: PageState): void
-  /** Whether the server still answers. */
+  /** Shows or hides the "not connected" notice. */
   showLive(isLive: boolean): void
 }
 
-/** Makes the head. */
 export function createPageHead(): PageHead {
   const source = h('p', { class: 'source' })
   const counts = h('p', { class: 'counts' })
@@ -40,6 +39,7 @@ export function createPageHead(): PageHead {
       source.textContent = summary?.source ?? ''
       counts.textContent =
         summary?.counts
+          // Use the singular for a count of 1: "services" becomes "service", and "ingresses" becomes "ingress".
           .map(([kind, count]) => `${count} ${count === 1 ? kind.replace(/(?<=ss)es$|s$/, '') : kind}`)
           .join(' · ') ?? ''
       document.title = summary === undefined ? 'kubewire' : `${summary.source} · kubewire`

@@ -1,4 +1,5 @@
-// The page: one state, events in, effects out, each part draws what it shows of the state.
+// The entry point of the web UI in the browser. It holds the page state and passes every event to `stepPage`, which
+// returns the next state and the effects to run. Each view then redraws from that state.
 
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
 import type { QuestionKind } from '../engine/question.ts'
@@ -60,7 +61,7 @@ function emit(event: PageEvent): void {
   state = step.state
   if (!isDrawing) {
     isDrawing = true
-    // Many events of one moment are drawn once.
+    // Draw once per animation frame, however many events arrive.
     requestAnimationFrame(draw)
   }
   for (const effect of step.effects) run(effect)
@@ -95,7 +96,7 @@ function draw(): void {
 
 function choose(kind: QuestionKind): void {
   emit({ kind: 'form-chosen', form: kind })
-  // At once: whoever pressed the key is typing already.
+  // Draw now rather than in the next frame, because the field must be visible and focused before the next keystroke.
   draw()
   form.focus()
 }

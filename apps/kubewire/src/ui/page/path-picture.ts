@@ -1,20 +1,23 @@
-// Cards and wires of a path. Cards are buttons over a drawing of the wires; arrow keys walk from card to card.
+// Draws the diagram of a trace in the web UI. Each step is a card (a button), placed over an SVG of the wires
+// (connecting lines). The arrow keys move between cards.
 
 import type { Path } from '../path/path.ts'
 import { type Arrow, cardTowards } from '../view/choose-card.ts'
 import { layoutPath, type PathLayout, type PlacedCard, type PlacedWire } from '../view/layout-path.ts'
 import { h, s, styled } from './element.ts'
 
-/** The picture of one path. */
+/** The diagram of one trace. */
 export interface PathPicture {
   readonly element: HTMLElement
-  /** Lays it out again where its width has changed. */
+  /** Redraws the diagram if its width has changed. */
   resize(): void
-  /** Marks the card whose lines are shown. */
+  /** Highlights the card with this ID as selected. */
   choose(card: string): void
 }
 
-/** Draws a path; `onChoose` gets the id of a card that was clicked. */
+/**
+ * Creates the diagram, which is first drawn by `resize`. `onChoose` receives the ID of the card that the user selects.
+ */
 export function createPathPicture(path: Path, onChoose: (card: string) => void): PathPicture {
   const element = h('div', {
     class: path.isList ? 'picture is-list' : 'picture',
@@ -32,7 +35,7 @@ export function createPathPicture(path: Path, onChoose: (card: string) => void):
       card.setAttribute('aria-pressed', String(isChosen))
       card.tabIndex = isChosen ? 0 : -1
     }
-    // One stop for the Tab key: the chosen card, else the first.
+    // The diagram is a single Tab stop: the selected card, or else the first.
     if (!cards.some(({ tabIndex }) => tabIndex === 0) && cards[0] !== undefined) cards[0].tabIndex = 0
   }
   const onKey = (event: KeyboardEvent): void => {

@@ -1,4 +1,5 @@
-// A question's answer: the headline, the picture, what the chosen card holds, and every step in words.
+// The web UI's view of a trace result: the verdict, the diagram, the details of the selected card (a step in the
+// diagram), and all steps as text.
 
 import { type Explanation, type ObjectRef, printPercent } from '@kubewire/kube-model'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
@@ -11,13 +12,12 @@ import { h } from './element.ts'
 import { objectChips } from './object-chip.ts'
 import { createPathPicture, type PathPicture } from './path-picture.ts'
 
-/** The view; `show` draws what has changed. */
+/** The view. `show` redraws the diagram only if the result has changed. */
 export interface PathView {
   readonly element: HTMLElement
   show(state: PageState): void
 }
 
-/** Makes the view. */
 export function createPathView(emit: (event: PageEvent) => void): PathView {
   const verdict = h('div', { class: 'verdict', role: 'status', 'aria-live': 'polite' })
   const stage = h('div', { class: 'stage' })
@@ -34,7 +34,7 @@ export function createPathView(emit: (event: PageEvent) => void): PathView {
     drawn = answer
     picture = createPathPicture(answer.path, (card) => emit({ kind: 'card-chosen', card }))
     stage.replaceChildren(picture.element)
-    // A list shows every step already.
+    // A diagram in list form already shows the text of every step.
     steps.hidden = answer.path.isList === true
     element.classList.toggle('has-list', steps.hidden)
     steps.replaceChildren(h('h2', {}, 'All steps'), drawSteps([answer.explanation], openObject))
@@ -113,7 +113,8 @@ function drawSample({ text, question }: SampleQuestion): HTMLElement {
 function drawInspector(card: Card, openObject: (ref: ObjectRef) => void): readonly HTMLElement[] {
   return [
     h('p', { class: 'eyebrow' }, card.place ?? card.label),
-    // A hop is titled by its object, which has a chip, and its own card shows the whole note.
+    // For a hop of `explain`, omit the title and note. The title would repeat the object's button, and the card already
+    // shows the whole note.
     ...(card.isHop ? [] : [h('h2', { class: 'mono' }, card.title)]),
     ...(card.isHop || card.note === undefined ? [] : [h('p', { class: 'quiet' }, card.note)]),
     ...objectChips(card.objects, openObject),
@@ -131,7 +132,7 @@ function drawLine({ text, note, isLit }: CardLine): HTMLElement {
 }
 
 function drawSteps(steps: readonly Explanation[], openObject: (ref: ObjectRef) => void): HTMLElement {
-  // Of ways that part, only the first is open: the others mostly say the same.
+  // Expand only the first branch, because the others are mostly the same.
   const firstWay = steps.findIndex(({ steps: inner = [] }) => inner.length > 0)
   const items = steps.map((step, at) => drawStep(step, at === firstWay, openObject))
   return h('ol', { class: 'step-list' }, ...items)

@@ -1,15 +1,15 @@
-// Keys that work wherever nothing is being typed.
+// The web UI's single-key shortcuts. They are inactive while a text field has the focus or a dialog is open.
 
 import { h } from './element.ts'
 
-/** A key, what it does, and how. */
+/** A shortcut. `meaning` is its description in the help dialog. */
 export interface Shortcut {
   readonly key: string
   readonly meaning: string
   readonly run: () => void
 }
 
-/** Listens for the keys; `?` shows them. Returns the dialog that lists them. */
+/** Registers the shortcuts, and returns the help dialog that `?` opens. */
 export function createShortcuts(shortcuts: readonly Shortcut[]): HTMLDialogElement {
   const close = h(
     'button',

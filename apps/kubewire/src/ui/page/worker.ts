@@ -1,4 +1,5 @@
-// The worker: fetches the input, holds the libraries, answers one request after the other.
+// The web UI's Web Worker. It fetches the input from the server, creates the analysis engine, and answers the requests
+// of page.ts.
 
 import { printRef } from '@kubewire/kube-model'
 import type { ClusterDocument } from '../cluster-document.ts'
@@ -47,7 +48,10 @@ async function load(): Promise<Engine> {
   return createEngine((await response.json()) as ClusterDocument)
 }
 
-/** Pauses between Services, so that questions are answered meanwhile. It ends when another input is loaded. */
+/**
+ * Sends the callers and verdicts of each Service to the page. It yields between Services so that trace requests are
+ * answered meanwhile, and stops when a newer input is loaded.
+ */
 async function surveyServices(loading: Promise<Engine>): Promise<void> {
   const ready = await loading
   for (const service of ready.summary.services) {

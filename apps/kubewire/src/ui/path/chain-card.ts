@@ -1,4 +1,5 @@
-// One chain as a card: what led to it, the rules that decided with their neighbours, the object it was made for.
+// Builds the card (a box in the web UI's trace diagram) for an iptables chain that a packet visited. connection-path.ts
+// calls it.
 
 import { printSaveRule, type Rule, type Ruleset } from '@kubewire/iptables-gen'
 import type { Explanation } from '@kubewire/kube-model'
@@ -6,10 +7,15 @@ import type { ChainVisit } from './chain-walk.ts'
 import { type Card, type CardLine, plainCard } from './path.ts'
 import { uniqueRefs } from './unique-refs.ts'
 
-/** A card whose column is not known yet. */
+/** A card whose column is not assigned yet. */
 export type CardDraft = Omit<Card, 'layer'>
 
-/** The card of a visited chain; `leading` is the comment of the rule that jumped there, `stepAt` explains a rule. */
+/**
+ * Returns the card of a visited chain, with the rules that applied and their neighbours.
+ *
+ * @param leading - the comment of the rule that jumped to the chain
+ * @param stepAt - returns the trace step of a rule, given a location such as `nat PREROUTING rule 1`
+ */
 export function chainCard(
   ruleset: Ruleset,
   { id, table, hook, chain, rules }: ChainVisit,
@@ -30,18 +36,20 @@ export function chainCard(
     title: chain,
     ...(note === undefined ? {} : { note }),
     lines: linesOf(all, rules, ruleset, (position) => stepAt(`${place} rule ${position}`)),
-    // A chain that serves every Service is nobody's.
+    // Link to an object only if the chain was generated for exactly one. KUBE-SERVICES, for example, serves all
+    // Services.
     objects: origins.length === 1 ? origins : [],
   }
 }
 
-/** The comment of a rule. */
+/** Returns the text of a rule's `-m comment` match. */
 export function commentOf(rule: Rule | undefined): string | undefined {
   const comment = rule?.matches.find((match) => match.kind === 'comment')
   return comment?.kind === 'comment' ? comment.text : undefined
 }
 
-// Shorter chains are shown whole; of others the rules that decided, with so many before and behind.
+// Chains of up to `shortChain` rules are shown in full. Of longer ones, only the rules that applied are shown, with
+// `around` rules before and after each.
 const shortChain = 10
 const around = 2
 

@@ -1,37 +1,41 @@
-// A packet's trace → the chains it visited, how it came from one to the other, and how likely each way is.
+// Converts a packet trace into a graph for connection-path.ts: the visited chains, the transitions between them, and
+// the probability of each transition.
 
 import type { Outcome, TableName } from '@kubewire/iptables-gen'
 
-/** A chain of one hook, with the rules that decided there. */
+/** A chain as visited from one netfilter hook. */
 export interface ChainVisit {
   readonly id: string
   readonly table: TableName
   readonly hook: string
   readonly chain: string
-  /** Positions, from 1. */
+  /** The 1-based positions of the rules that applied. */
   readonly rules: Set<number>
 }
 
-/** A way from one chain to another, or into the packet's end. */
+/** A transition from a chain to another chain or to the packet's outcome. */
 export interface ChainWay {
   readonly from: string
   readonly to: string
-  /** Probability that a packet takes it. */
+  /** The probability that a packet takes this transition. */
   share: number
 }
 
-/** What was walked. */
+/** The visited chains by `chainId`, and the transitions. */
 export interface ChainWalk {
   readonly visits: ReadonlyMap<string, ChainVisit>
   readonly ways: readonly ChainWay[]
 }
 
-/** Name of a chain in a path. */
+/** Returns the ID of a chain's card in the diagram. */
 export function chainId(table: string, hook: string, chain: string): string {
   return `${table} ${hook} ${chain}`
 }
 
-/** Follows all outcomes from `start`; `endOf` names the card that an outcome ends in. */
+/**
+ * Merges the steps of all outcomes into one graph. `start` is the ID of the first card, and `endOf` returns the ID of
+ * an outcome's last card.
+ */
 export function walkChains(
   outcomes: readonly Outcome[],
   start: string,
@@ -52,7 +56,7 @@ export function walkChains(
       const id = chainId(table, hook, chain)
       if (`${table} ${hook}` !== stage) seen = new Set()
       stage = `${table} ${hook}`
-      // A chain that was left by a jump and is back is walked on, not entered again.
+      // A return to a chain that was already visited in this table and hook is not a new transition.
       if (!seen.has(id)) go(before, id, outcome.probability)
       seen.add(id)
       before = id

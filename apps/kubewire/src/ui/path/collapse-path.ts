@@ -1,8 +1,12 @@
-// A column of fifty endpoints helps nobody: what is beyond a handful becomes one card that lists the others.
+// Keeps the web UI's trace diagram readable. In a column with many cards, such as fifty endpoints, the surplus is
+// replaced by one card that lists them.
 
 import type { Card, Path, Wire } from './path.ts'
 
-/** At most `most` cards a column; lit ones stay before dim ones. */
+/**
+ * Limits each column to `most` cards, preferring the lit ones (those that the request passes). Columns whose cards have
+ * fixed rows are not collapsed.
+ */
 export function collapsePath(path: Path, most = 8): Path {
   const columns = new Map<number, Card[]>()
   for (const card of path.cards) columns.set(card.layer, [...(columns.get(card.layer) ?? []), card])
@@ -39,6 +43,7 @@ function moreCard(layer: number, rest: readonly Card[]): Card {
   }
 }
 
+/** Redirects the wires of collapsed cards to the card that replaces them, and merges duplicates. */
 function rewire(wires: readonly Wire[], standIns: ReadonlyMap<string, string>): readonly Wire[] {
   const byEnds = new Map<string, Wire>()
   for (const wire of wires) {
@@ -48,7 +53,7 @@ function rewire(wires: readonly Wire[], standIns: ReadonlyMap<string, string>): 
     const key = `${from}\0${to}`
     const known = byEnds.get(key)
     const isJoined = from !== wire.from || to !== wire.to
-    // The share of a bundle is nobody's in particular.
+    // Drop the percentage label, because a merged wire represents several branches.
     if (isJoined) byEnds.set(key, { from, to, isLit: wire.isLit || known?.isLit === true })
     else byEnds.set(key, wire)
   }

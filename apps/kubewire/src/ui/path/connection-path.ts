@@ -1,5 +1,5 @@
-// A packet's trace as a path: the chains it walks as cards, jumps as wires, endpoints at the end. Chains that its own
-// chains could have led to are drawn dim, so that the way taken can be told from the ways not taken.
+// Converts a packet trace into the web UI's diagram. Chains become cards (boxes), jumps become wires (lines), and the
+// endpoints come last. Chains that the packet could have jumped to, but did not, are drawn dimmed.
 
 import { explainPacket, type Outcome, printSaveRule, type Ruleset, type Trace } from '@kubewire/iptables-gen'
 import { type Explanation, joinHostPort, printPercent } from '@kubewire/kube-model'
@@ -12,7 +12,7 @@ import { type Card, type PathAnswer, plainCard, type Wire } from './path.ts'
 
 const start = 'question'
 
-/** Where a packet goes, chain by chain. */
+/** Returns the diagram, headline and steps of a packet trace. */
 export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectIndex): PathAnswer {
   const walk = walkChains(trace.outcomes, start, endId)
   const explanation = explainPacket(trace)
@@ -40,7 +40,10 @@ export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectInde
   return { ...summary(trace, index), path: collapsePath({ cards, wires }), explanation }
 }
 
-/** The kernel's own chain and what it jumps to stand in one column. */
+/**
+ * Reports whether a wire leads from a built-in chain to a chain of the same table and hook. Both are then drawn in one
+ * column.
+ */
 function startsAtHook(from: string, to: string): boolean {
   const [table, hook, chain] = from.split(' ')
   return hook !== undefined && hook === chain && to.startsWith(`${table} ${hook} `)
@@ -59,16 +62,17 @@ function questionCard({ packet }: Trace, index: ObjectIndex): CardDraft {
   }
 }
 
-/** A wire says its share where the way before it parted. */
+/** Returns the wires that the packet takes. Where the path branches, each is labelled with its probability. */
 function litWires({ ways }: ChainWalk): readonly Wire[] {
   return ways.map(({ from, to, share }) => {
+    // 0.9999 rather than 1 allows for rounding errors in the summed probabilities.
     const isPart = ways.some((other) => other.from === from && other.to !== to && other.share < 0.9999)
     const label = isPart && share < 0.9999 ? { label: printPercent(share) } : {}
     return { from, to, isLit: true, ...label }
   })
 }
 
-/** What the rule that jumped into the chain says of itself. */
+/** Returns the comment of the rule that jumped to the chain. */
 function leadingComment(ruleset: Ruleset, { visits, ways }: ChainWalk, { id, chain }: ChainVisit): string | undefined {
   for (const { from } of ways.filter(({ to }) => to === id)) {
     const visit = visits.get(from)
@@ -82,7 +86,7 @@ function leadingComment(ruleset: Ruleset, { visits, ways }: ChainWalk, { id, cha
   return undefined
 }
 
-/** Chains that visited chains could have jumped to. */
+/** Returns dimmed cards and wires for the chains that visited chains could have jumped to. */
 function dimChains(
   ruleset: Ruleset,
   { visits }: ChainWalk,
@@ -91,7 +95,7 @@ function dimChains(
   const wires = new Map<string, Wire>()
   for (const [from, { table, hook, chain }] of visits) {
     const rules = ruleset.tables[table]?.get(chain)?.rules ?? []
-    // Of a long chain only its last way out is worth a card.
+    // For a long chain, such as KUBE-SERVICES, consider only the last rule.
     for (const rule of rules.length > 10 ? rules.slice(-1) : rules) {
       if (rule.target?.kind !== 'jump') continue
       const id = chainId(table, hook, rule.target.chain)
@@ -185,7 +189,7 @@ function placeOf({ destination, destinationPort }: Outcome['packet']): string {
   return hostPort(destination.text, destinationPort)
 }
 
-/** Every step of an explanation by its place: `nat PREROUTING rule 1`. */
+/** Indexes the steps of an explanation by their location, such as `nat PREROUTING rule 1`. */
 function stepsByPlace(explanation: Explanation, into = new Map<string, Explanation>()): Map<string, Explanation> {
   if (!into.has(explanation.where)) into.set(explanation.where, explanation)
   for (const step of explanation.steps ?? []) stepsByPlace(step, into)

@@ -1,4 +1,5 @@
-// The answer of `explain` as a path: one card for each hop, with the hop that decides marked.
+// Converts the result of `explain` into the web UI's diagram, with one card per hop (DNS, Service, policy, route,
+// backend).
 
 import type { Diagnosis, Hop } from '@kubewire/analysis'
 import { furtherFailures } from '@kubewire/analysis/internal'
@@ -22,7 +23,7 @@ const tones: { readonly [verdict in Hop['verdict']]: Tone } = {
   unknown: 'plain',
 }
 
-/** Draws the hops in their order. */
+/** Returns the hops as a list of cards, with the verdict, cause and fix. A hop that does not pass is highlighted. */
 export function hopPath(
   from: string,
   to: string,

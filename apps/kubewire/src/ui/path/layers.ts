@@ -1,13 +1,20 @@
-// Which column each card stands in: one after everything that leads to it, or the same where a wire runs down.
+// Assigns the cards (boxes) of the web UI's packet diagram to columns, so that each card comes after the cards that
+// lead to it.
 
-/** A wire, and how many columns further it leads: 1 unless given. */
+/**
+ * A connection between two cards. `span` is the minimum number of columns between them: 1 by default, or 0 to allow the
+ * same column.
+ */
 export interface LayerWire {
   readonly from: string
   readonly to: string
   readonly span?: 0 | 1
 }
 
-/** Longest way from the cards that nothing leads to. A ring, which no path should have, ends the count. */
+/**
+ * Returns each card's column, which is the length of the longest path to it. The number of rounds is limited, so an
+ * unexpected cycle cannot cause an endless loop.
+ */
 export function layersOf(ids: readonly string[], wires: readonly LayerWire[]): ReadonlyMap<string, number> {
   const layers = new Map(ids.map((id) => [id, 0]))
   for (let round = 0; round < ids.length; round++) {

@@ -1,21 +1,24 @@
-// Addresses → the objects that have them: a Service by its addresses, a Pod or an endpoint by its own.
+// Looks up the Service or Pod that has an IP address, so that the web UI's diagrams can link to it.
 
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
 import { joinHostPort, refOf, serviceNameLabel } from '@kubewire/kube-model'
 import type { AssumedPod } from '@kubewire/kube-model/infer'
 
-/** Objects by address, made once a snapshot. */
+/** An index of one snapshot's objects by IP address. */
 export interface ObjectIndex {
-  /** Who has this address, most telling first. */
+  /** Returns the objects that have this address: Services first, then Pods, then the owners of endpoints. */
   ofAddress(address: string): readonly ObjectRef[]
-  /** Title and label of an endpoint's card: its workload, if the address is only assumed. */
+  /**
+   * Returns the texts for an endpoint in a diagram. If the address was made up for the simulation, they name the
+   * workload instead.
+   */
   endpoint(
     address: string,
     port: number | undefined,
   ): { readonly title: string; readonly label: string; readonly name: string }
 }
 
-/** Reads every Service, Pod and EndpointSlice once. */
+/** Indexes the snapshot's Services, Pods and EndpointSlices. `pods` are the Pods assumed for workloads in manifests. */
 export function createObjectIndex(snapshot: ClusterSnapshot, pods: readonly AssumedPod[]): ObjectIndex {
   const byAddress = new Map<string, ObjectRef[]>()
   const add = (address: string | undefined, ref: ObjectRef): void => {
@@ -58,7 +61,7 @@ export function createObjectIndex(snapshot: ClusterSnapshot, pods: readonly Assu
     endpoint: (address, port) => {
       const pod = assumed.get(address)
       const name = port === undefined ? address : joinHostPort(address, port)
-      // The port is in the label, where a long title cannot cut it off.
+      // Put the port in the label, because a long title is truncated.
       if (pod === undefined) return { title: address, label: `endpoint :${port}`, name }
       const [kind, , workload = ''] = pod.origin.split(/[ /]/)
       return { title: workload, label: `${kind} :${port}`, name: `${pod.origin} on port ${port}` }

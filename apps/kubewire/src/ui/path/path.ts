@@ -1,69 +1,70 @@
-// A path as it is drawn: cards in layers, wires between them. Plain data: an engine in a worker makes it, a page lays
-// it out; neither needs the other's world.
+// The data model of the web UI's trace diagrams: cards (boxes) in columns, connected by wires (lines). What the traced
+// request passes is "lit", and the rest is dimmed. It is plain data, because the worker builds it and sends it to the
+// page for layout.
 
 import type { Explanation, ObjectRef } from '@kubewire/kube-model'
 
-/** What a card stands for; decides its mark. */
+/** What a card represents, which determines its style. `question` is the traced request itself. */
 export type CardKind = 'question' | 'plugin' | 'chain' | 'server' | 'location' | 'backend' | 'endpoint' | 'outcome'
 
-/** How it ended there: it works, it does not, or neither. */
+/** Whether a step or result is a success, a failure, or neither. */
 export type Tone = 'plain' | 'good' | 'bad'
 
-/** One line of what a card holds: a rule, a directive, a record. */
+/** One line of a card's details, such as a rule, a directive or a record. */
 export interface CardLine {
   readonly text: string
-  /** What it did to this question. */
+  /** What this line did to the traced request. */
   readonly note?: string
   readonly isLit: boolean
 }
 
-/** One card. */
+/** One box of the diagram. */
 export interface Card {
-  /** A hop of `explain`. */
+  /** Whether the card is a hop of `explain`. */
   readonly isHop?: boolean
   readonly id: string
   readonly kind: CardKind
-  /** Small word above the title: `nat`. */
+  /** The short caption above the title, such as `nat`. */
   readonly label: string
-  /** Where exactly, for whoever looks closer: `nat · PREROUTING`; the label where that says it all. */
+  /** A more exact location for the details panel, such as `nat · PREROUTING`. Defaults to `label`. */
   readonly place?: string
   readonly title: string
-  /** One sentence. */
+  /** A short description below the title. */
   readonly note?: string
-  /** Whether the question came here. */
+  /** Whether the traced request passes this card. */
   readonly isLit: boolean
   readonly tone: Tone
-  /** Column, from 0; the question stands in the first. Cards of one column that lead to each other stand below each other. */
+  /** The column, from 0; the request is in the first. Connected cards of one column are stacked vertically. */
   readonly layer: number
-  /** Row, where a path has rows of its own (the names of a search list). */
+  /** The row, in a diagram with fixed rows (one per name of a DNS search list). */
   readonly row?: number
   readonly lines: readonly CardLine[]
   readonly objects: readonly ObjectRef[]
 }
 
-/** One wire between two cards. */
+/** A line between two cards, identified by their IDs. */
 export interface Wire {
   readonly from: string
   readonly to: string
   readonly isLit: boolean
-  /** `33.3%`. */
+  /** The probability of this branch, such as `33.3%`. */
   readonly label?: string
 }
 
-/** Cards and wires. */
+/** The diagram of one trace. */
 export interface Path {
   readonly cards: readonly Card[]
   readonly wires: readonly Wire[]
-  /** The cards follow each other, and are shown as a list with all their text. */
+  /** Whether the cards form a single sequence, which is shown as a list with their full text. */
   readonly isList?: boolean
 }
 
-/** The answer to one question. */
+/** The result of one trace, as the page shows it. */
 export interface PathAnswer {
-  /** One line, capital letter, no full stop. */
+  /** The result in one line, capitalized and without a full stop. */
   readonly headline: string
   readonly tone: Tone
-  /** What to know about the headline: masqueraded, assumed, only a running nginx knows. */
+  /** Qualifications of the headline, such as that the packet is masqueraded or that something was assumed. */
   readonly remarks: readonly string[]
   /** What could still fail, each with a command that checks it. */
   readonly assumptions?: readonly { readonly what: string; readonly check: string }[]
@@ -71,5 +72,5 @@ export interface PathAnswer {
   readonly explanation: Explanation
 }
 
-/** What a card has where nothing is said. */
+/** Default values for a card. */
 export const plainCard = { tone: 'plain', isLit: true, lines: [], objects: [] } as const
