@@ -1,4 +1,5 @@
-// The matchers of all packages, for jest's `expect` and without any `expect`.
+// Collects the matchers of the DNS, Service and Ingress simulators and those of match-reach.ts. `matchers` is for
+// jest's `expect.extend`, and `assertThat` offers the same checks to test runners without `expect`.
 
 import { AssertionError } from 'node:assert'
 import { dnsMatchers } from '@kubewire/dns-core/testing'
@@ -11,7 +12,8 @@ import { toIsolate, toReach, toRequireLogin } from './match-reach.ts'
 /**
  * All matchers, for jest. Importing this package declares their types. With vitest, import `@kubewire/testing/vitest`.
  *
- * A matcher throws, also under `.not`, for a malformed argument, an unknown name, or an answer that the input cannot decide.
+ * A matcher throws, even under `.not`, if an argument is malformed, a name is unknown, or the manifests do not
+ * determine the result.
  *
  * @example
  * expect.extend(matchers)
@@ -76,7 +78,7 @@ export const matchers: {
   ...requestMatchers,
 }
 
-/** The matchers as methods that throw. Those that return a promise must be awaited. */
+/** The matchers as methods that throw on failure. Those that return a promise must be awaited. */
 export type Assertions = {
   readonly [Name in keyof typeof matchers]: (typeof matchers)[Name] extends (
     cluster: never,
@@ -97,10 +99,15 @@ export function assertThat(cluster: ClusterUnderTest): Assertions & { readonly n
   return { ...assertions(cluster, true), not: assertions(cluster, false) }
 }
 
+/**
+ * Binds each matcher to the cluster. The methods throw unless the matcher's `pass` equals `expected`, which is false
+ * for `.not`.
+ */
 function assertions(cluster: ClusterUnderTest, expected: boolean): Assertions {
   const entries = Object.entries(matchers).map(([name, matcher]) => {
     const assert = (...args: readonly unknown[]): unknown => {
       const check = ({ pass, message }: MatchResult): void => {
+        // `stackStartFn` makes the stack trace start in the user's test.
         if (pass !== expected) throw new AssertionError({ message: message(), stackStartFn: assert })
       }
       const result = (matcher as (...all: readonly unknown[]) => MatchResult | Promise<MatchResult>)(cluster, ...args)

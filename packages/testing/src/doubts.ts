@@ -1,4 +1,6 @@
-// Where the simulators answer from what the files lack. `.not` never passes there.
+// Detects simulation results that are inconclusive because the manifests lack something that a live cluster has, such
+// as Pods or a status. Each function returns a "doubt": a message that says why, or `undefined` if the result is
+// certain. `loadCluster` hands these functions to the matchers, which throw the message instead of letting `.not` pass.
 
 import type { ExplainOptions, Input } from '@kubewire/analysis'
 import { isDeniedByGateway, plainListener, requestUncertainty, startClusterDns } from '@kubewire/analysis/internal'
@@ -8,7 +10,13 @@ import type { SimulatedRequest, Trace } from '@kubewire/nginx-gen'
 import { decideRequest } from '@kubewire/nginx-gen/internal'
 import type { IngressUnderTest } from '@kubewire/nginx-gen/testing'
 
-/** Another controller or routing API, input that is not rendered, or a 503 for Pods that are not in the files. */
+/**
+ * Returns why the simulated response to an HTTP request is inconclusive. Another controller or routing API may serve
+ * the host, some input was not rendered, or the response is a 503 because the backend's Pods are not in the files.
+ *
+ * @param front - the simulated ingress controller
+ * @param isServed - whether the simulated controller serves the request
+ */
 export function servingDoubt(
   input: Input,
   { isComplete, ingress }: Pick<ExplainOptions, 'isComplete' | 'ingress'>,
@@ -21,12 +29,19 @@ export function servingDoubt(
   const service = targets[0]?.backend.service
   return (
     front.doubt?.(request, trace, isServed) ??
+    // A test that names an ingress class is about that controller only, so other routes to the host do not matter.
     (ingress?.ingressClass === undefined ? requestUncertainty(input, request, isServed) : undefined) ??
     (kind === 'no-endpoints' && service && !isComplete ? absentPods(input, service) : undefined)
   )
 }
 
-/** A query that is forwarded, that depends on a status, or that is for a headless Service whose Pods are not in the files. */
+/**
+ * Returns why the simulated reply to a DNS query is inconclusive. The query may be forwarded out of the cluster, depend
+ * on a missing status, or name a headless Service whose Pods are not in the files.
+ *
+ * `question` has the form `NAME [TYPE]`. `isComplete` declares that the files are the whole cluster. `isMet` says
+ * whether the reply matched the expectation, and `namesObject` whether that was an object such as `svc/shop/api`.
+ */
 export async function answerDoubt(
   input: Input,
   corefile: string,
@@ -43,14 +58,18 @@ export async function answerDoubt(
       : undefined
   }
   const { outcome, steps = [] } = await traceQuery(input, corefile, name, type)
-  // The addresses of Services and Pods come from the cluster's own zone.
+  // A forwarded query certainly does not resolve to a Service or Pod, because their addresses come from the cluster's
+  // own zone.
   if (outcome === 'forwarded') return namesObject ? undefined : 'the query is forwarded to a server outside the cluster'
   return steps.some(isDeniedByGateway) && lacksStatus(input)
     ? 'k8s_gateway takes addresses from the status of objects, which the files lack'
     : undefined
 }
 
-/** Whether an object that gets its address from the cluster has no status. */
+/**
+ * Reports whether an Ingress, Gateway or LoadBalancer Service lacks the status in which a cluster would publish its
+ * address.
+ */
 function lacksStatus({ objects }: Input): boolean {
   return objects.some((object) => {
     const { kind, spec, status } = object as Service
@@ -58,12 +77,17 @@ function lacksStatus({ objects }: Input): boolean {
   })
 }
 
+/** Returns a doubt if the Service's selector matches no Pod or workload in the files. */
 function absentPods({ problems }: Input, service: ObjectRef): string | undefined {
   return problems.some(({ code, object }) => code === 'CLI_NO_PODS' && printRef(object) === printRef(service))
     ? `the Pods of ${printRef(service)} are not in the files; pass isComplete if there are none`
     : undefined
 }
 
+/**
+ * Runs one query through a temporary in-process DNS server with the Corefile `text`, and returns the steps of its
+ * plugins.
+ */
 async function traceQuery({ snapshot }: Input, text: string, name: string, type: string): Promise<QueryExplanation> {
   const { server } = startClusterDns(snapshot, { text, fileName: 'Corefile' })
   try {

@@ -1,4 +1,5 @@
-// Rule tests from manifest files, under any test runner.
+// Tests the DNS, Service and Ingress behaviour of manifest files without a cluster, under any test runner. Start with
+// `loadCluster`.
 
 import './jest-types.ts'
 

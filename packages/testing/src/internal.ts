@@ -1,4 +1,4 @@
-// These exports have moved to `@kubewire/manifests/internal`. Not covered by the compatibility promise.
+// Re-exports functions that are defined in `@kubewire/manifests/internal`. They may change in any release.
 export {
   checkSize,
   type FileValues,

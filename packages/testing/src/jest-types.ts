@@ -1,4 +1,5 @@
-// The types of `expect.extend(matchers)` under jest. They need neither jest nor vitest to be installed.
+// Declares the types of the matchers that `expect.extend(matchers)` adds under jest. The declarations compile whether
+// or not jest or vitest is installed.
 
 import type { ExpectedReply } from '@kubewire/dns-core/cases'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
@@ -8,8 +9,9 @@ import type { LoginOptions, ReachOptions } from './match-reach.ts'
 
 declare global {
   namespace jest {
-    // The methods are not inherited, so that a project's own declarations of them become overloads instead of errors.
-    // vitest extends this interface, so each signature must equal the one for vitest.
+    // The methods are declared here instead of inherited. If a project declares them too, its declarations then become
+    // overloads instead of errors. vitest extends this interface, so each signature must equal the one that is declared
+    // for vitest.
     interface Matchers<R> {
       /**
        * Asserts the reply of cluster DNS to the query `NAME. TYPE`. It must be awaited.
@@ -51,7 +53,8 @@ declare global {
   }
 }
 
-// For the `expect` of @jest/globals. A declaration file may augment a module that is not installed.
+// Declares the matchers for the `expect` of @jest/globals. The published declaration file may augment this module even
+// if it is not installed.
 // biome-ignore lint/suspicious/noTsIgnore: it is an error only where the module is not installed
 // @ts-ignore
 declare module 'expect' {

@@ -1,4 +1,5 @@
-// A user's own files as the subject of every matcher.
+// `loadCluster`, the main export of the package. It reads a user's manifests and builds the simulated cluster that the
+// matchers and the snapshot methods work on.
 
 import { type ExplainOptions, type IngressOptions, type Input, InputError } from '@kubewire/analysis'
 import {
@@ -21,7 +22,7 @@ import { answerDoubt, servingDoubt } from './doubts.ts'
 import { readSource } from './read-source.ts'
 import { printNginx, printRules, printZones } from './snapshots.ts'
 
-/** How files are read, and the parts of the cluster that they do not describe. */
+/** Options of `loadCluster`: how to read the files, and settings of the cluster that the files do not describe. */
 export interface LoadOptions {
   /** The environment to read, if the path is a kubewire.yaml or its directory; default: the only one. */
   readonly env?: string
@@ -35,15 +36,24 @@ export interface LoadOptions {
   readonly set?: readonly string[]
   /** The release name of a Helm chart; default `release-name`. */
   readonly release?: string
-  /** Whether to fetch remote charts and kustomize bases or skip them; default: only for a kustomization that is named. */
+  /**
+   * Whether to fetch remote charts and kustomize bases instead of skipping them. By default they are fetched only for a
+   * kustomization that is given as a path.
+   */
   readonly allowsDownloads?: boolean
   /** Flux variables that the repository does not define, such as those of a Secret. */
   readonly variables?: { readonly [name: string]: string }
-  /** The files are the whole cluster, so the matchers take what they lack not to exist. */
+  /**
+   * Declares that the files are the whole cluster, so that the matchers treat a missing object as nonexistent instead
+   * of unknown.
+   */
   readonly isComplete?: boolean
   /** The node whose Service rules are tested; default: the first Node in the files, else `node-1`. */
   readonly node?: string
-  /** The Pod network, such as `10.42.0.0/16`; two families are separated by a comma. It says which client addresses are Pods. */
+  /**
+   * The Pod CIDR, such as `10.42.0.0/16`, which determines the client addresses that count as Pods. Separate two IP
+   * families with a comma.
+   */
   readonly podCidr?: string
   /** The text of a Corefile; default: ConfigMap `kube-system/coredns` in the files, else that of kubeadm. */
   readonly corefile?: string
@@ -51,23 +61,35 @@ export interface LoadOptions {
   readonly ingress?: IngressOptions
 }
 
-/** Manifests with what a cluster would add to them. Pass it to `expect` or `assertThat`. */
+/**
+ * The loaded manifests, plus what a cluster would add to them, such as cluster IPs and Pods. Pass it to `expect` or
+ * `assertThat`.
+ */
 export interface ClusterUnderTest extends PacketSetup, DnsUnderTest, IngressUnderTest {
-  /** What was read, for the functions of `@kubewire/analysis`. */
+  /** The loaded manifests, in the form that the functions of `@kubewire/analysis` take. */
   readonly input: Input
   /** The objects of the kinds that affect networking, as they were read. */
   readonly objects: readonly KubeObject[]
   /** The options that `toReach` passes to `explain`. */
   readonly explainOptions: ExplainOptions
-  /** The node's iptables rules, for a snapshot. Assumed addresses appear as the names of their objects. */
+  /**
+   * Returns the node's iptables rules, for a snapshot test. Addresses that the simulation made up appear as the names
+   * of their objects.
+   */
   rules(options?: { readonly family?: 4 | 6 }): string
-  /** The cluster's DNS zone, for a snapshot. Assumed addresses appear as the names of their objects. */
+  /**
+   * Returns the cluster's DNS zone, for a snapshot test. Addresses that the simulation made up appear as the names of
+   * their objects.
+   */
   zone(): string
-  /** Every Ingress, Gateway, route and exposed Service, with backends, weights and access rules, for a snapshot. */
+  /**
+   * Lists every Ingress, Gateway, route and exposed Service with its backends, weights and access rules, for a snapshot
+   * test.
+   */
   routes(): string
-  /** For each Service port, the clients that NetworkPolicy lets call it, for a snapshot. */
+  /** Lists the clients that NetworkPolicy allows to call each Service port, for a snapshot test. */
   connections(): string
-  /** The `server` blocks of nginx.conf, of all hosts or of one, for a snapshot. */
+  /** Returns the `server` blocks of nginx.conf for all hosts or for one, for a snapshot test. */
   nginxConfig(options?: { readonly host?: string }): string
 }
 
@@ -89,6 +111,7 @@ export function loadCluster(
   options: LoadOptions = {},
 ): ClusterUnderTest {
   const { input, environment } = readSource(paths, options)
+  // `environment` is set if the path is a kubewire.yaml. Its settings are defaults, which `options` override.
   if (environment === undefined) return clusterOf(input, options)
   const { complete: isComplete = false, networks } = environment
   return clusterOf(input, {
@@ -99,11 +122,16 @@ export function loadCluster(
   })
 }
 
+/**
+ * Builds the simulated cluster. Throws `InputError` if a manifest is unreadable or invalid, or if `options.node` is not
+ * among the Nodes.
+ */
 function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
   const input = options.podCidr
     ? { ...loaded, podCidrs: options.podCidr.split(',').map((text) => text.trim()) }
     : loaded
   const rejected = input.problems.filter(
+    // `CLI_REFUSED` marks an object that fails API validation.
     (problem) => isUnreadable(problem) || ['CLI_REFUSED', 'CLI_UNKNOWN_FIELD'].includes(problem.code),
   )
   if (rejected.length > 0) throw new InputError(rejected.map(printProblem).join('\n'))
@@ -114,6 +142,7 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
     throw new InputError(`expected a node among ${nodes.join(', ')}, found ${node}`)
   const objects = input.objects.filter(isReadKind)
   const { corefile = corefileOf(snapshot).text } = options
+  // Builds the simulated ingress controller for an input, and caches it per input.
   const frontOf = oncePer((one: Input) =>
     ingressOf(
       one.objects.filter(isReadKind),
@@ -126,7 +155,10 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
   return {
     ...dnsOf(objects, { corefile }),
     ...front,
+    // The oldest object wins a routing conflict, but manifests have no creation time. This gives a controller for each
+    // other creation order that could matter for the host.
     inOtherOrders: ({ host }) => otherCreationOrders(input, host.replace(/:\d+$/, '').toLowerCase()).map(frontOf),
+    // `doubt` and `doubtAbout` return why an HTTP or DNS result is inconclusive, if it is (see doubts.ts).
     doubt: (request, trace, isServed) => servingDoubt(input, options, front, request, trace, isServed),
     doubtAbout: (question, assertion) => answerDoubt(input, corefile, isComplete, question, assertion),
     input,

@@ -1,4 +1,6 @@
-// The matchers over `explain`. Only a certain verdict counts: `unknown` throws, with and without `.not`.
+// The matchers `toReach`, `toRequireLogin` and `toIsolate`. They follow a connection through DNS, Service rules,
+// NetworkPolicy and routes with the `explain` functions of `@kubewire/analysis`. If the manifests do not determine the
+// result, they throw, with or without `.not`.
 
 import { explain, printDiagnosis, type Question } from '@kubewire/analysis'
 import { explainAnyPath, explainAuth } from '@kubewire/analysis/internal'
@@ -6,13 +8,16 @@ import { printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
 import type { ClusterUnderTest } from './load-cluster.ts'
 
-/** The method and headers of the request, and the client's credentials. */
+/** Options of `toReach`: the method and headers of the request, and the client's credentials. */
 export type ReachOptions = Pick<Question, 'method' | 'headers' | 'credentials'>
 
-/** The client, and the method and headers of its request. */
+/** Options of `toRequireLogin`: the client, and the method and headers of its request. */
 export type LoginOptions = Pick<Question, 'from' | 'method' | 'headers'>
 
-/** Passes if `explain` finds that the client reaches the destination. An uncertain verdict throws. */
+/**
+ * Passes if the client reaches the destination. Throws if the result is `unknown` or `partly`, or if the Service is not
+ * in the input.
+ */
 export async function toReach(
   cluster: ClusterUnderTest,
   from: string,
@@ -31,7 +36,8 @@ export async function toReach(
   const { verdict, cause, hops } = diagnosis
   const message = (): string =>
     printDiagnosis({ ...diagnosis, hops: verdict === 'reaches' ? hops : [], notes: [], assumptions: [] }).trimEnd()
-  // A misspelt name fails too, and so would satisfy `.not`.
+  // A connection to a misspelt Service fails too, which would satisfy `.not`. Throw instead. An empty `field` means
+  // that the cause of the failure is the Service as a whole.
   const isAbsent =
     cause?.object?.kind === 'Service' &&
     cause.field === '' &&
@@ -41,7 +47,10 @@ export async function toReach(
   return { pass: verdict === 'reaches', message }
 }
 
-/** Passes if the URL denies a client without credentials. It returns no promise, so a forgotten `await` cannot hide a failure. */
+/**
+ * Passes if the URL denies a client without credentials. It is synchronous, so a forgotten `await` cannot hide a
+ * failure.
+ */
 export function toRequireLogin(cluster: ClusterUnderTest, url: string, options: LoginOptions = {}): MatchResult {
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
   if (Object.keys(options).some((key) => !['from', 'method', 'headers'].includes(key)))
@@ -53,11 +62,15 @@ export function toRequireLogin(cluster: ClusterUnderTest, url: string, options: 
   return { pass, message: () => `expected ${pass ? 'no' : 'a'} login; without credentials, found ${found}` }
 }
 
-/** Passes if the client has no network path to the destination. It returns no promise, so a forgotten `await` cannot hide a failure. */
+/**
+ * Passes if the client has no network path to the destination. It is synchronous, so a forgotten `await` cannot hide a
+ * failure.
+ */
 export function toIsolate(cluster: ClusterUnderTest, from: string, to: string): MatchResult {
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
   if (typeof from !== 'string' || typeof to !== 'string')
     throw new Error(`expected a client and a Service or workload, found ${quoteFound([from, to])}`)
+  // This diagnoses the most open of all network paths, so `fails` means that every path fails.
   const diagnosis = explainAnyPath(cluster.input, { from, to }, cluster.explainOptions)
   const message = (): string => printDiagnosis({ ...diagnosis, notes: [] }).trimEnd()
   if (diagnosis.verdict === 'unknown') throw new Error(`expected a certain verdict, found ${message()}`)

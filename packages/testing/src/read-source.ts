@@ -9,7 +9,11 @@ import { decodeText } from '@kubewire/kube-model/manifest'
 import type { ManifestOptions } from '@kubewire/manifests'
 import { loadPaths, validateObject } from '@kubewire/manifests/internal'
 
-/** @throws InputError when paths are mixed with other input, or there is no object */
+/**
+ * Loads manifests from paths, or from objects and manifest text. `source` may be one value or nested iterables of them.
+ *
+ * @throws InputError when paths are mixed with other input, or there is no object
+ */
 export function readSource(source: unknown, options: ManifestOptions): ReturnType<typeof loadPaths> {
   const parts = flatten(source, [])
   if (parts.every(isPath)) return loadPaths(parts, options)
@@ -22,6 +26,10 @@ export function readSource(source: unknown, options: ManifestOptions): ReturnTyp
   return { input }
 }
 
+/**
+ * Flattens nested iterables. Strings and byte arrays stay whole, and an iterable that contains itself is not entered
+ * again.
+ */
 function flatten(source: unknown, ancestors: readonly unknown[]): readonly unknown[] {
   if (typeof source !== 'object' || source === null || ArrayBuffer.isView(source) || !(Symbol.iterator in source))
     return [source]
@@ -29,12 +37,19 @@ function flatten(source: unknown, ancestors: readonly unknown[]): readonly unkno
   return [...(source as Iterable<unknown>)].flatMap((part) => flatten(part, [...ancestors, source]))
 }
 
+/**
+ * Reports whether a value is a path. A string with a line break or a leading `{` is manifest text, unless such a file
+ * exists.
+ */
 function isPath(part: unknown): part is string | URL {
   if (typeof part !== 'string') return part instanceof URL
   return !/\n|^\s*\{/.test(part) || existsSync(part)
 }
 
-/** A file for each text, and one for the objects between two texts. They stay in order, since the last definition wins. */
+/**
+ * Turns the parts into in-memory files: one for each text, and one for each run of consecutive objects. The order is
+ * kept, because the last definition of an object wins.
+ */
 function manifestFiles(parts: readonly unknown[]): readonly { readonly name: string; readonly text: string }[] {
   const groups: (string | unknown[])[] = []
   for (const part of parts) {
@@ -52,7 +67,10 @@ function manifestFiles(parts: readonly unknown[]): readonly { readonly name: str
   })
 }
 
-/** As text, objects are checked like files, and client-node's dates become strings. Its list items have no apiVersion. */
+/**
+ * Prints objects as JSON lines, so that they are validated like files and client-node's dates become strings. Throws
+ * `InputError` for an invalid object.
+ */
 function printObjects(source: ObjectSource): string {
   const { items, problems: ofSource } = sourceItems(source)
   const { objects, problems } = receivedObjects(items.map(typedObject))
@@ -60,6 +78,7 @@ function printObjects(source: ObjectSource): string {
   if (errors.length > 0) throw new InputError(errors.map(printProblem).join('\n'))
   return objects
     .map((object) =>
+      // The items of a client-node list have no `apiVersion`.
       JSON.stringify({ ...object, apiVersion: object.apiVersion ?? builtInVersions.get(object.kind ?? '') }),
     )
     .join('\n')

@@ -1,4 +1,6 @@
-// Generated configuration as text for snapshot tests: the same on every run, and with names for assumed addresses.
+// Prints the generated iptables rules, DNS zones and nginx configuration for the snapshot methods of `loadCluster`. The
+// text is the same on every run. Manifests usually lack Pod and Service addresses, so the simulation assumes some;
+// these are printed as the names of their objects.
 
 import { ArgumentError, type Input } from '@kubewire/analysis'
 import { forwardZones, isReadKind, proxyOptionsOf, startClusterDns } from '@kubewire/analysis/internal'
@@ -8,13 +10,16 @@ import { type IpFamily, keyOf } from '@kubewire/kube-model'
 import { appliedObjects, assumedPods } from '@kubewire/kube-model/infer'
 import { type Model, printConfig, renderConfig } from '@kubewire/nginx-gen'
 
-/** The input of iptables-restore. */
+/** Returns the node's rules in the format of iptables-restore. */
 export function printRules(input: Input, node: string, family: IpFamily): string {
   const { ruleset } = buildRuleset(input.snapshot, proxyOptionsOf(input.snapshot, { node }, family))
   return withNames(printRestore(ruleset), input)
 }
 
-/** The zone files, without the serial number, which is a time. */
+/**
+ * Returns the cluster's zone files, without the reverse zones. The SOA serial number is a timestamp, so it is replaced
+ * by `<serial>`.
+ */
 export function printZones(input: Input, corefile: string): string {
   const { snapshot } = input
   const { server } = startClusterDns(snapshot, { text: corefile, fileName: 'Corefile' })
@@ -26,7 +31,10 @@ export function printZones(input: Input, corefile: string): string {
   }
 }
 
-/** The server blocks of the hosts. */
+/**
+ * Returns the `server` blocks of nginx.conf for one host, or for all hosts if `host` is `undefined`. Throws
+ * `ArgumentError` for an unknown host.
+ */
 export function printNginx(model: Model, host: string | undefined): string {
   const hosts = model.servers.map((server) => server.host)
   if (host !== undefined && !hosts.includes(host))
@@ -44,6 +52,10 @@ export function printNginx(model: Model, host: string | undefined): string {
   return printConfig(servers)
 }
 
+/**
+ * Replaces each assumed Pod or Service address with a name such as `<svc/shop/api>`. Addresses from the manifests are
+ * kept.
+ */
 function withNames(text: string, { objects, snapshot, problems }: Input): string {
   const names = new Map<string | undefined, string>()
   for (const pod of assumedPods(appliedObjects(objects.filter(isReadKind))))
@@ -52,6 +64,7 @@ function withNames(text: string, { objects, snapshot, problems }: Input): string
     const service = snapshot.services.get(object.name, object.namespace) ?? {}
     for (const ip of service.spec?.clusterIPs ?? []) names.set(ip, `svc/${keyOf(service)}`)
   }
+  // Assumed IPv6 addresses all start with `fd00:10:`.
   return text.replaceAll(/\b(?:\d+\.){3}\d+\b|\bfd00:10:[\da-f:]+/g, (ip) =>
     names.has(ip) ? `<${names.get(ip)}>` : ip,
   )

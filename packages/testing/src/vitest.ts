@@ -6,11 +6,14 @@ import '@kubewire/nginx-gen/testing/vitest'
 import { expect } from 'vitest'
 import { type LoginOptions, type ReachOptions, toIsolate, toReach, toRequireLogin } from './match-reach.ts'
 
-/** The matchers that this package adds to those of the generators. */
+/**
+ * The matchers that follow a connection end to end. This entry also adds the DNS, Service and Ingress matchers of the
+ * generator packages.
+ */
 export interface ReachMatchers {
   /**
-   * Asserts that a client reaches a URL or port through DNS, Service rules, NetworkPolicy and routes. With `.not`, that
-   * it certainly fails. Any other verdict throws either way. It must be awaited.
+   * Asserts that a client reaches a URL or port through DNS, Service rules, NetworkPolicy and routes. With `.not`,
+   * asserts that the connection certainly fails. An uncertain result throws in both cases. It must be awaited.
    *
    * @param from - `deploy/shop/web`, `pod/shop/web-0`, an address, or `''` for a client on the internet
    * @param to - a URL, `HOST:PORT` or `svc/shop/db:5432`
@@ -25,7 +28,7 @@ export interface ReachMatchers {
    */
   toIsolate(from: string, to: string): void
   /**
-   * Asserts that a URL refuses a client without a password, a session or a client certificate. It throws, also with
+   * Asserts that a URL denies a client without a password, a session or a client certificate. It throws, even with
    * `.not`, if that is not known. Under `satisfy: any`, give the client's address as `from`.
    */
   toRequireLogin(url: string, options?: LoginOptions): void
