@@ -1,6 +1,7 @@
 // Detects simulation results that are inconclusive because the manifests lack something that a live cluster has, such
 // as Pods or a status. Each function returns a "doubt": a message that says why, or `undefined` if the result is
-// certain. `loadCluster` hands these functions to the matchers, which throw the message instead of letting `.not` pass.
+// certain. `loadCluster` hands these functions to `toServe` and `toAnswer`, which throw the message instead of passing
+// or failing on a guess.
 
 import type { ExplainOptions, Input } from '@kubewire/analysis'
 import { isDeniedByGateway, plainListener, requestUncertainty, startClusterDns } from '@kubewire/analysis/internal'
