@@ -10,6 +10,7 @@ import { WatchError } from './api/watch-error.ts'
  */
 export async function discoverGatewayKinds(cluster: Cluster): Promise<ReadonlyMap<GatewayKind, string>> {
   const versions = new Map<GatewayKind, string>()
+  // The oldest version comes first, so that a newer one overwrites it.
   for (const version of ['v1alpha2', 'v1alpha3', 'v1beta1', 'v1']) {
     const list = await cluster
       .request<{ readonly resources?: readonly { readonly kind: string }[] }>({

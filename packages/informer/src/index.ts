@@ -63,7 +63,7 @@ export { createWorkQueue, type WorkQueue, type WorkQueueOptions } from './workqu
 export { type Leadership, type LeaseOptions, runAsLeader, watchLeadership } from './leader-election/leadership.ts'
 export type { Lease, LeaseSpec } from './leader-election/lease-machine.ts'
 
-// The parts of an informer: a watch, a store, and their clock
+// The building blocks of an informer: the watch, the store and the clock
 
 export { watchResource } from './watch/watch-resource.ts'
 export { shareWatch } from './watch/share-watch.ts'
@@ -76,7 +76,7 @@ export { deltas, reflectInto } from './store/reflect.ts'
 export { createStore, type Store, type StoreOptions, type StoreWriter } from './store/store.ts'
 export { type Clock, systemClock } from './clock.ts'
 
-// The state machine under `watchResource`
+// The state machine that `watchResource` runs
 
 export { watchStep } from './watch/watch-machine.ts'
 export {

@@ -71,6 +71,7 @@ export function waitForSync(status: BehaviorSubject<InformerStatus>, signal: Abo
     const abort = (): void => finish(() => reject(whyNotSynced(signal?.reason, status.value)))
     const finish = (then: () => void): void => {
       signal?.removeEventListener('abort', abort)
+      // This is deferred because `finish` can run during `subscribe`, before `subscription` is assigned.
       queueMicrotask(() => subscription.unsubscribe())
       then()
     }
@@ -105,6 +106,7 @@ const idleStatus: InformerStatus = {
   lastError: undefined,
 }
 
+/** Maps the phases of the watch state machine to the coarser public ones. */
 const phases: { readonly [P in WatchState['phase']]: InformerStatus['phase'] } = {
   idle: 'idle',
   listing: 'listing',

@@ -91,6 +91,7 @@ export function createInformer<T extends KubeObject, Index extends string = neve
 ): Informer<T, Index> {
   const { clock = systemClock, resyncPeriodMs = 0 } = options
   const errors = new Subject<WatchError>()
+  // Drops repeated transform and index errors, which every relist would report again.
   const reported = createReportFilter()
   const reportError = (error: WatchError): void => {
     if (!reported.isNew(error)) return
@@ -101,8 +102,8 @@ export function createInformer<T extends KubeObject, Index extends string = neve
     ...(options.indexers === undefined ? {} : { indexers: options.indexers }),
     onError: reportError,
   })
-  // Events are published in batches, so that a subscriber that joins during a batch gets those objects only once, from
-  // the store.
+  // The changes of one watch event are published as one batch, after the store has been updated. A subscriber that
+  // joins in the middle of a batch gets those objects from the store, and does not receive that batch too.
   const batches = new Subject<readonly InformerEvent<T>[]>()
   const tracker = createStatusTracker()
   const { status } = tracker
@@ -138,6 +139,7 @@ export function createInformer<T extends KubeObject, Index extends string = neve
         return informer
       }
       signal?.addEventListener('abort', () => void informer.close(), { once: true, signal: lifetime.signal })
+      // Closing the cluster closes the informer. The registration is removed if the informer closes first.
       const forget = source.onClose?.(informer.close)
       lifetime.signal.addEventListener('abort', () => forget?.())
       running = runWatch(source, options, {

@@ -22,7 +22,9 @@ export function isOlder(a: string | undefined, b: string | undefined): boolean {
   return order !== undefined && order < 0
 }
 
-/** Returns the newer of two versions. If they cannot be compared, returns `next` unless it is empty. */
+/**
+ * Returns the newer of two versions, or `next` if they cannot be compared. A missing or empty `next` gives `current`.
+ */
 export function newerVersion(current: string | undefined, next: string | undefined): string | undefined {
   if (next === undefined || next === '') return current
   return isOlder(next, current) ? current : next

@@ -75,8 +75,8 @@ export function projectObject<T extends KubeObject>(resource: Resource<T>, raw: 
   const kept = object.metadata
   if (kept !== undefined && kept.uid === uid && kept.resourceVersion === resourceVersion) return object
   const identity = { ...(uid ? { uid } : {}), ...(resourceVersion ? { resourceVersion } : {}) }
-  // Modify the metadata in place if the transform created it. Copying it for each of 100,000 objects would be half the
-  // cost of a list.
+  // Copy the metadata if it is missing, frozen or shared with `raw`. Otherwise the transform created it, and it is
+  // modified in place: copying it for each of 100,000 objects would be half the cost of a list.
   if (kept === undefined || kept === raw.metadata || !Object.isExtensible(kept)) {
     return { ...object, metadata: { ...kept, ...identity } }
   }

@@ -41,6 +41,8 @@ export async function connectCluster(options: ConnectOptions | LoadedKubeConfig 
   if ('applyToHTTPSOptions' in options) return clientNodeCluster(options, {})
   if (options.kubeConfig !== undefined) return clientNodeCluster(options.kubeConfig, options)
   const found = await findContext(options)
+  // `findContext` returns an error, instead of throwing it, if no context is selected. In a Pod, the service account is
+  // then used.
   if (!(found instanceof WatchError)) return connectContext(found, options)
   const { env = process.env, text } = options
   if (text !== undefined || !env['KUBERNETES_SERVICE_HOST']) throw found

@@ -50,7 +50,8 @@ export function typedResource(
 ): Resource<KubeObject> {
   if (typeof given === 'function') {
     if (!isModel(given)) throw new Error('expected a class of @kubernetes/client-node, such as V1Deployment')
-    // Nested objects are built from our copy of client-node, whose models may lack fields that the caller's have.
+    // If the class is not from this package's copy of client-node, the nested objects are still built from that copy.
+    // Its models may lack fields that the caller's version has, so unknown fields are kept.
     const keepsUnknown = ![...exported.values()].includes(given)
     return transformed(builtInResource(given, apiVersion), (object) => toModel(given, object, keepsUnknown))
   }
@@ -73,9 +74,12 @@ function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resour
   // client-node.
   const modelName = [...exported].find(([, value]) => value === model)?.[0] ?? model.name
   const [, modelVersion, kind = ''] = /(V\d+(?:(?:alpha|beta)\d+)?)(\w+)$/.exec(modelName) ?? []
+  // Derive the name of the API class: `networking.k8s.io/v1` gives `NetworkingV1Api`.
   const parts = [...(group || 'core').replace(/\.k8s\.io$/, '').split('.'), version, 'api']
   const api = exported.get(parts.map((part) => part.charAt(0).toUpperCase() + part.slice(1)).join(''))
   const has = (method: string): boolean => typeof api === 'function' && method in api.prototype
+  // Every built-in group ends in `.k8s.io`, except these five. This rejects misspellings such as `networking` and
+  // `apps.k8s.io`, which would give a valid class name.
   const isGroup = ['', 'apps', 'autoscaling', 'batch', 'policy'].includes(group) !== group.endsWith('.k8s.io')
   const isNamespaced = has(`listNamespaced${kind}`)
   if (!isGroup || modelVersion?.toLowerCase() !== version || !(isNamespaced || has(`list${kind}`)))
@@ -130,6 +134,7 @@ function toField(value: unknown, type: string, keepsUnknown: boolean): unknown {
 
 function unknownFields(model: ModelClass<object>, json: object): object {
   const known = model.getAttributeTypeMap()
+  // `__proto__` counts as known, because copying it would replace the prototype of the instance.
   const isKnown = (key: string): boolean => key === '__proto__' || known.some(({ baseName }) => baseName === key)
   return Object.fromEntries(Object.entries(json).filter(([key, value]) => value !== null && !isKnown(key)))
 }

@@ -109,6 +109,7 @@ export async function runAsLeader(
   if (lease.signal.aborted) stop()
   lease.signal.addEventListener('abort', stop)
   const forget = cluster.onClose?.(() => lifetime.abort(clusterClosed))
+  // The running call of `lead`, if any: the controller of its signal, and a promise for its end.
   let term: { readonly loss: AbortController; readonly work: Promise<void> } | undefined
   let failure: { readonly error: unknown } | undefined
   const begin = (): void => {
@@ -150,10 +151,12 @@ export async function runAsLeader(
   if (failure !== undefined) throw failure.error
 }
 
+/** `LeaseOptions` with the defaults filled in. */
 interface Election {
   readonly candidate: LeaseCandidate
   readonly renewDeadlineMs: number
   readonly retryMs: number
+  /** Whether to release the Lease on shutdown (`releaseOnAbort`). */
   readonly isReleased: boolean
   readonly clock: Clock
   readonly random: () => number
@@ -193,6 +196,8 @@ async function campaign(
   const { clock, retryMs, random } = election
   let state = initialLeaseState
   let reported: Leadership | undefined
+  // True if the shutdown interrupted an attempt. Its write may have been stored, so this candidate may hold the Lease
+  // without knowing it.
   let isWriteInDoubt = false
   const announce = async (isLeader: boolean): Promise<void> => {
     const leadership = { isLeader, leader: leaseHolder(state) }
@@ -205,6 +210,7 @@ async function campaign(
     state = attempt.state
     isWriteInDoubt = signal.aborted && !attempt.isDecided
     if (signal.aborted) break
+    // After an undecided attempt, only a leader needs to report, because it may have passed its renew deadline.
     if (attempt.isDecided || reported?.isLeader) await announce(stillLeads(state, election))
     const pauseMs = reported?.isLeader ? retryMs : retryMs * (1 + jitterFactor * random())
     await clock.sleep(Math.min(pauseMs, msUntilRenewDeadline(state, election, reported?.isLeader === true)), signal)
@@ -243,10 +249,13 @@ async function tryAcquireOrRenew(
   signal: AbortSignal,
 ): Promise<Attempt> {
   const { candidate: candidate, clock } = election
-  // One attempt may not outlive the renew deadline, or a hanging request would hide the loss of leadership.
+  // A leader's requests time out at the renew deadline, but get at least a second. Without the timeout, a hanging
+  // request would hide the loss of leadership.
   const timeoutMs = Math.max(1000, msUntilRenewDeadline(state, election, holdsLease(state, candidate, clock.nowMs())))
   const limits = { signal, timeoutMs: Math.min(timeoutMs, election.renewDeadlineMs) }
   try {
+    // The leader first tries to renew without reading the Lease. After a conflict it continues like any other
+    // candidate.
     if (holdsLease(state, candidate, clock.nowMs())) {
       const renewed = await writeLease(cluster, election, state, limits)
       if (renewed !== undefined) return { state: renewed, isDecided: true }

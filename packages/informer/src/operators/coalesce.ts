@@ -34,6 +34,7 @@ export function coalesce(options: CoalesceOptions): OperatorFunction<unknown, vo
   return (source) =>
     new Observable((subscriber) => {
       let lastAtMs = Number.NEGATIVE_INFINITY
+      // True while a change is waiting for the end of the `minMs` interval.
       let isDirty = false
       let timer: Subscription | undefined
       const emit = (): void => {

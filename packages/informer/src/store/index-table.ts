@@ -66,6 +66,7 @@ export class IndexTable<T extends KubeObject> {
       if (values === undefined) return none
       return typeof values === 'string' ? [values] : values
     } catch (error) {
+      // Only an error for the new object is reported. An error for the old one was reported when that was stored.
       if (isNew) this.#onThrow(error, object)
       return none
     }

@@ -90,6 +90,7 @@ export class ContentWriter<T extends KubeObject> {
     this.#next = undefined
     this.#hasSynced = true
     this.#changed.clear()
+    // After a loss of history, such as an etcd restore, deleted objects may exist again with older versions.
     if (this.#isHistoryUncertain) this.#deletedUids.clear()
     return events
   }
@@ -108,6 +109,10 @@ export class ContentWriter<T extends KubeObject> {
     return [{ type: 'updated', key, object, previous: before, cause: 'watch', isReplaced: isReplaced(before, object) }]
   }
 
+  /**
+   * Applies a deletion from the watch. `isHidden` means that the object still exists but the transform filtered it out,
+   * so its uid is not remembered as deleted.
+   */
   #deleteLive(object: T, isHidden: boolean): readonly InformerEvent<T>[] {
     const { content } = this.#current
     const key = keyOf(object)
@@ -131,6 +136,8 @@ export class ContentWriter<T extends KubeObject> {
 
   #remember({ metadata }: T): void {
     if (metadata?.uid === undefined) return
+    // A Map iterates in insertion order. Deleting first moves the uid to the end, so that the first key is always the
+    // oldest.
     this.#deletedUids.delete(metadata.uid)
     this.#deletedUids.set(metadata.uid, metadata.resourceVersion)
     if (this.#deletedUids.size <= rememberedDeletions) return
@@ -164,6 +171,7 @@ function relistEvents<T extends KubeObject>(
       changes.push({ type: 'updated', key, object, previous, cause: 'relist', isReplaced: isOther })
     }
   }
+  // If the sizes add up, nothing was deleted.
   if (before.size + additions === after.size) return changes
   const deletions: InformerEvent<T>[] = []
   for (const [key, object] of before) {

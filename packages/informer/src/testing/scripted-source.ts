@@ -177,6 +177,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
     this.frame(frame)
   }
 
+  /** Records a request, and then hangs or throws if `stall` or `refuse` was called for its verb. */
   async #answer(verb: Verb, query: object, signal: AbortSignal): Promise<void> {
     this.requests.push(`${verb} ${printOptions(query)}`.trim())
     if (this.#stalled.has(verb)) {

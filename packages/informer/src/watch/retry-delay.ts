@@ -21,7 +21,10 @@ export interface RetryDelays {
   reset(): void
 }
 
-/** Creates the delay policy. If the caller passes its `customBackoff` backoff, that replaces the ten initial retries too. */
+/**
+ * Creates the delay policy. A `customBackoff` replaces both the exponential backoff and the ten quick retries before
+ * it.
+ */
 export function createRetryDelays(customBackoff: Backoff | undefined, clock: Clock, random: () => number): RetryDelays {
   const backoff = customBackoff ?? exponentialBackoff({ clock, random })
   // Jitter keeps many clients from reconnecting at the same moment.

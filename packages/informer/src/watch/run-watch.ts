@@ -66,10 +66,12 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   #landmark: Landmark | undefined
   // The requests and timers that `close` must wait for.
   readonly #pending = new Set<Promise<void>>()
+  // `#wake` interrupts the sleep of `#guardSilence`, which would otherwise last until `#asleepUntilMs`.
   #wake = new AbortController()
   #asleepUntilMs = Number.POSITIVE_INFINITY
   #reportedAliveAtMs = Number.NEGATIVE_INFINITY
   #lastDelayMs = 0
+  // Whether the current request has received successful response headers.
   #hasResponse = false
 
   constructor(source: ResourceSource<T>, options: WatchResourceOptions, sink: WatchOutput<T>) {
@@ -102,10 +104,13 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     // long as the previous one.
     if (signal.kind === 'page' && before.listing?.repeats) this.#delays.reset()
     if (signal.kind === 'opened') this.#hasResponse = true
+    // A request that failed before it got a successful response may be retried quickly, without backoff (see
+    // retry-delay.ts).
     const refusal = signal.kind === 'failed' && !this.#hasResponse ? signal.error : undefined
     const delayMs = this.#delayOf(commands, refusal)
     for (const command of commands) this.#execute(command, delayMs)
     if (state !== before) this.#sink.state?.(state)
+    // If the deadline moved earlier, the timer must be set again.
     if (state.deadlineMs !== undefined && state.deadlineMs < this.#asleepUntilMs) this.#wake.abort()
   }
 
@@ -153,6 +158,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     this.#dispatch({ kind: 'elapsed' })
   }
 
+  /** Aborts the previous request and runs `read` as the current one. Its failure becomes a `failed` signal. */
   async #read(step: WatchStep, read: (signal: AbortSignal) => Promise<void>): Promise<void> {
     this.#connection.abort()
     this.#connection = new AbortController()
@@ -167,6 +173,10 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     }
   }
 
+  /**
+   * Reads one page. A probe only checks that the server has not lost history, so its objects and errors are not
+   * emitted.
+   */
   async #readList(options: ListOptions, isProbe: boolean, signal: AbortSignal): Promise<void> {
     const page = await this.#source.list(options, signal)
     if (signal.aborted) return
@@ -205,6 +215,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     if (!signal.aborted) this.#dispatch({ kind: 'ended' })
   }
 
+  /** Reports whether a frame is one of the existing objects that a streamed list (`sendInitialEvents`) starts with. */
   #isInitial(frame: WatchFrame<T>): frame is Extract<WatchFrame<T>, { readonly type: 'ADDED' | 'MODIFIED' }> {
     return this.#state.phase === 'streaming' && (frame.type === 'ADDED' || frame.type === 'MODIFIED')
   }

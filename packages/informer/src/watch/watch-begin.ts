@@ -5,6 +5,10 @@
 import type { ListOptions, WatchOptions } from '../api/source.ts'
 import type { Listing, WatchContext, WatchState, WatchTransition } from './watch-state.ts'
 
+/**
+ * With `initialList: 'auto'`, a streamed list is abandoned after this much silence without the bookmark that marks its
+ * end.
+ */
 const unmarkedStreamMs = 10_000
 
 /**
@@ -40,9 +44,12 @@ function beginStreaming<T>(state: WatchState, context: WatchContext): WatchTrans
 /** Starts an ordinary list at its first page. `isFull` requests all objects without pagination. */
 export function beginList<T>(state: WatchState, context: WatchContext, isFull = false): WatchTransition<T> {
   const { settings } = context
+  // Version "0" allows a response from the server's watch cache, and an empty version requests the most recent state.
   const first = settings.listSemantics === 'any' ? '0' : ''
   const version = state.isVersionUnavailable ? '' : (state.lastVersion ?? first)
-  // The watch cache serves a list at a specific version only if it has no limit (client-go `Reflector.list`).
+  // A relist at a specific version is normally sent without a limit, because only then does the watch cache serve it
+  // (client-go `Reflector.list`). It is still paged if the caller set `pageSize` or the server paginates cached lists
+  // anyway.
   const isRealVersion = version !== '' && version !== '0'
   const isPaged = !isFull && (settings.isPageSizeExplicit || state.isPaginated || !isRealVersion)
   const options: ListOptions = {

@@ -30,7 +30,10 @@ import type {
 
 /** The client waits this much longer than `timeoutSeconds` for the server to end the watch. */
 const timeoutGraceMs = 15_000
-/** A resumed watch replays missed events immediately, so an awaited deletion is not coming after this much silence. */
+/**
+ * The idle timeout while the deletion of a missing landmark is awaited. A resumed watch replays missed events
+ * immediately, so the deletion is not coming after this much silence.
+ */
 const replayIdleMs = 5000
 /** The precision of `lastFrameAtMs`. */
 const activityPrecisionMs = 1000
@@ -62,6 +65,10 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
   }
 }
 
+/**
+ * Continues after a backoff delay: retries the failed page if there is one, and otherwise does what `resumeWith` says
+ * (`state` means a relist).
+ */
 function resume<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   if (state.listing !== undefined) return beginPage(state, state.listing, context)
   if (state.resumeWith === 'state') return beginFullSync(state, context)
@@ -76,6 +83,8 @@ function opened<T>(state: WatchState, context: WatchContext): WatchTransition<T>
     const isFirst = listing?.page === 1
     const commands: readonly WatchCommand<T>[] = isFirst ? [{ kind: 'emit', event: initEvent(state) }] : []
     return {
+      // The objects of this page are about to be emitted, so it can no longer be retried. Clearing the token records
+      // that.
       state: { ...state, listing: listing && { ...listing, continue: undefined }, deadlineMs: undefined },
       commands,
     }
@@ -140,6 +149,7 @@ function pageDone<T>(
   const { listing } = state
   if (state.phase !== 'listing' || !listing) return stay(state)
   if (page.continue) {
+    // A second page for version "0" shows that this server paginates even the lists that may come from its cache.
     const next: WatchState = { ...state, isPaginated: state.isPaginated || listing.version === '0' }
     return beginPage(next, { ...listing, page: listing.page + 1, continue: page.continue, repeats: 0 }, context)
   }
@@ -188,8 +198,8 @@ function probeDone<T>(
 ): WatchTransition<T> {
   const { landmark, lastVersion } = state
   const found = page.landmark
-  // Every change up to `lastVersion` was seen, so a different landmark at or before that version means that history was
-  // rewritten.
+  // Every change up to `lastVersion` was seen. If the probed object differs from the landmark but is not newer than
+  // `lastVersion`, the server's history must have been rewritten.
   const isRewritten =
     landmark !== undefined &&
     found !== undefined &&
@@ -224,6 +234,8 @@ function onFrame<T>(
   const seen = recordActivity(state, connection, phase === 'watching' && frame.type === 'BOOKMARK', context)
   if (phase === 'streaming') return streamedFrame(seen, frame, landmark, context)
   const step = watchedFrame(seen, frame)
+  // If the probe did not find the landmark, the watch must deliver its deletion. If the watch reaches the probe's
+  // version without doing so, the server has lost history.
   const { awaitedDeletion } = state
   if (awaitedDeletion === undefined) return step
   if (frame.type === 'DELETED' && isSameObject(awaitedDeletion.landmark, frame.object as KubeObject)) {
@@ -279,6 +291,7 @@ function followVersion<T>(state: WatchState, frame: UsableFrame<T>): WatchState 
   const changed = landmarkOf(frame.object as KubeObject)
   // A late event does not move the version or the landmark back.
   if (changed === undefined || isOlder(changed.version, state.lastVersion)) return state
+  // A deleted object cannot be the landmark. A deletion keeps the previous landmark, unless that is the deleted object.
   const survivor = state.landmark?.uid === changed.uid ? undefined : state.landmark
   const landmark = frame.type === 'DELETED' ? survivor : changed
   return { ...state, lastVersion: newerVersion(state.lastVersion, changed.version), landmark }

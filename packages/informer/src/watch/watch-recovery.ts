@@ -31,6 +31,7 @@ const maxFailedResumes = 3
 export function recover<T>(state: WatchState, outage: Outage, context: WatchContext): WatchTransition<T> {
   if (outage.kind === 'failed' && outage.error.code === 'INF_EXPIRED') {
     const isResumed = state.phase === 'connecting' || state.phase === 'watching'
+    // The landmark is missing, and the events that could show its deletion have expired.
     if (isResumed && state.awaitedDeletion) return relistAfterLostHistory(state, context)
     if (state.hasWaited) return expiredWhileWaiting(state, outage.error, context)
   }
@@ -48,7 +49,8 @@ export function recover<T>(state: WatchState, outage: Outage, context: WatchCont
     case 'watching':
       if (outage.kind === 'ended') return watchEnded(state, context)
       if (outage.kind === 'silent' && state.awaitedDeletion) return relistAfterLostHistory(state, context)
-      // An idle server may send no bookmarks, so silence is an error only once they have begun.
+      // An idle server may send no bookmarks, so silence is an error only if this watch has received one. Otherwise
+      // reconnect without reporting anything.
       if (outage.kind === 'silent' && !state.connection?.hasBookmark)
         return disconnected(beginProbe({ ...state, failedResumes: 0 }, context))
       return watchBroke(state, errorOf(state, outage), context)
@@ -98,6 +100,8 @@ function listFailed<T>(state: WatchState, error: WatchError, context: WatchConte
   }
   const wait = waitAfter<T>(state, error, 'state')
   const repeats = (listing?.repeats ?? 0) + 1
+  // After a transient error, retry the same page instead of the whole list. That needs its continue token, which is
+  // cleared once the response starts.
   if (listing?.continue === undefined || !isTransient(error) || repeats > maxPageRepeats) return wait
   return { ...wait, state: { ...wait.state, listing: { ...listing, repeats } } }
 }
@@ -151,6 +155,10 @@ function watchEnded<T>(state: WatchState, context: WatchContext): WatchTransitio
   return disconnected(beginProbe(state, context))
 }
 
+/**
+ * Handles an error of an open watch. A lost or idle connection is resumed without delay, unless it broke right after it
+ * opened.
+ */
 function watchBroke<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
   switch (error.code) {
     case 'INF_CONNECT':
@@ -186,11 +194,18 @@ function isTransient(error: WatchError): boolean {
   return isUnreachable(error) || error.code === 'INF_FORBIDDEN'
 }
 
+/**
+ * Reports whether the server cannot take requests at the moment. That includes throttling and failed authentication.
+ */
 function isUnreachable({ code, status }: WatchError): boolean {
   if (code === 'INF_SERVER') return status?.retryAfterSeconds !== undefined
   return code === 'INF_CONNECT' || code === 'INF_TLS' || code === 'INF_THROTTLED' || code === 'INF_UNAUTHORIZED'
 }
 
+/**
+ * Reports the error and starts a backoff delay. `resumeWith` says what follows: a relist (`state`), a watch, or a probe
+ * and then a watch.
+ */
 function waitAfter<T>(state: WatchState, error: WatchError, resumeWith: WatchState['resumeWith']): WatchTransition<T> {
   const next: WatchState = {
     ...state,
@@ -205,6 +220,7 @@ function waitAfter<T>(state: WatchState, error: WatchError, resumeWith: WatchSta
   return { state: next, commands: [{ kind: 'disconnect' }, { kind: 'report', error }, { kind: 'wait', atLeastMs }] }
 }
 
+/** Prepends the command that aborts the open request. */
 function disconnected<T>({ state, commands }: WatchTransition<T>): WatchTransition<T> {
   return { state, commands: [{ kind: 'disconnect' } satisfies WatchCommand<T>, ...commands] }
 }

@@ -56,6 +56,10 @@ export interface Landmark {
 
 /** The state of one watch. Start with `initialWatchState` and advance it with `watchStep`. */
 export interface WatchState {
+  /**
+   * `listing` reads a paged list, and `streaming` the initial events of a watch. `probing` checks for lost history
+   * before a watch resumes. `connecting` awaits the headers of a watch, and `waiting` is the backoff delay.
+   */
   readonly phase: 'idle' | 'listing' | 'streaming' | 'probing' | 'connecting' | 'watching' | 'waiting'
   /** What to do after the backoff delay: relist (`state`), watch, or probe and then watch. */
   readonly resumeWith: 'state' | 'watch' | 'probe'

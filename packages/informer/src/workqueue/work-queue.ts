@@ -49,12 +49,15 @@ class KeyedQueue<K> implements WorkQueue<K> {
   readonly #keyOf: (item: K) => unknown
   readonly #rateLimiter: RateLimiter<unknown>
   readonly #queue: K[] = []
+  // The keys that need processing: those in `#queue` and those in `#again`.
   readonly #dirty = new Set<unknown>()
   readonly #processing = new Set<unknown>()
   // Items that were added while their key was being processed. `done` queues them.
   readonly #again = new Map<unknown, K>()
   readonly #delayed = new Map<unknown, { readonly dueMs: number; readonly cancel: AbortController }>()
+  // The callbacks of the pending `take` calls.
   readonly #takers: ((item: K | undefined) => void)[] = []
+  // The callbacks of the `shutDown` calls, which run when nothing is queued or being processed.
   readonly #drains: (() => void)[] = []
   #isShutDown = false
 
@@ -151,6 +154,10 @@ class KeyedQueue<K> implements WorkQueue<K> {
     this.#feed()
   }
 
+  /**
+   * Hands queued items to the pending `take` calls. After a shutdown, it also resolves the calls that have nothing left
+   * to wait for.
+   */
   #feed(): void {
     while (this.#takers.length > 0 && this.#queue.length > 0) {
       const item = this.#queue.shift() as K

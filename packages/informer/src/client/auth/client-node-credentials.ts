@@ -52,6 +52,7 @@ export function clientNodeCredentials(config: LoadedKubeConfig): Login {
     server,
     credentials: async (signal) => {
       const { headers, tls } = await readRequestOptions(view)
+      // As in kubectl, static credentials take precedence over the exec plugin.
       if (plugin === undefined || 'Authorization' in headers || tls.cert) return { headers, tls }
       const { token, clientCertificateData: cert, clientKeyData: key } = await plugin.credentials(signal)
       return {
@@ -73,10 +74,12 @@ export function contextView(config: LoadedKubeConfig, context?: string): LoadedK
   const view = writableView(config)
   try {
     view.setCurrentContext(selected)
+    // This call only tests that the view works. It throws if the method reads private fields.
     view.getCurrentCluster()
     return view
   } catch (error) {
-    // A view cannot access the private fields of a custom class, so select the context on the object itself.
+    // A view cannot access the private fields of a custom class, which causes a TypeError. Select the context on
+    // `config` itself then.
     if (!(error instanceof TypeError) || config.getCurrentContext !== undefined) throw error
     config.setCurrentContext(selected)
     return config
@@ -96,6 +99,7 @@ function writableView(config: LoadedKubeConfig): LoadedKubeConfig {
 // cannot cancel it and does not set KUBERNETES_EXEC_INFO. The view always has a user, because client-node would
 // otherwise not apply the cluster's CA.
 function withoutExecPlugin(config: LoadedKubeConfig): LoadedKubeConfig {
+  // A custom implementation without this optional method gets no view, and `config` itself must not be modified.
   if (config.getCurrentContext === undefined) return config
   const view = contextView(config)
   view.getCurrentUser = () => {

@@ -25,6 +25,7 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
     ca: file(cluster['certificate-authority'], directory),
     cert: file(user['client-certificate']),
     key: file(user['client-key']),
+    // If both `tokenFile` and `token` are set, `token` is used only until the file can be read.
     token: user.tokenFile ? fileReader(resolve(userDirectory, user.tokenFile), user.token || undefined) : undefined,
   }
   // A command with a slash is relative to the kubeconfig; a bare name is looked up in $PATH.
@@ -100,6 +101,7 @@ function impersonation(user: UserEntry): Credentials['headers'] {
 
 /** Percent-encodes the characters that are not allowed in a header name. */
 function headerToken(text: string): string {
+  // `encodeURIComponent` leaves parentheses alone, but a header name cannot contain them.
   return encodeURIComponent(text).replaceAll('(', '%28').replaceAll(')', '%29')
 }
 

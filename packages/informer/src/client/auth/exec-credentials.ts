@@ -30,6 +30,7 @@ export function execCredentials(
   }
   return {
     credentials: (signal) => {
+      // Without an expiration time, `Date.parse` gives NaN and this is false, so the credentials are kept.
       const isExpiring = Date.parse(cached?.expirationTimestamp ?? '') - renewBeforeMs <= Date.now()
       if (cached !== undefined && !isExpiring) return Promise.resolve(cached)
       running ??= renew(signal).finally(() => {

@@ -46,6 +46,7 @@ export interface KubeconfigContext {
   readonly userDirectory?: string
 }
 
+/** A kubeconfig file or entry with the directory against which its relative paths are resolved. */
 type Located<T> = T & { readonly directory: string }
 
 /**
@@ -78,7 +79,9 @@ export async function findContext(options: KubeconfigOptions): Promise<Kubeconfi
         ? 'current-context is not set; set it with `kubectl config use-context`'
         : `context "${contextName}" does not exist in the kubeconfig`
     const error = kubeconfigError(isMissing ? `no kubeconfig found at ${paths}` : problem)
+    // A context or path that was requested explicitly must exist.
     if (contextName !== '' || (isMissing && path)) throw error
+    // With the `server` option, no context is needed.
     if (!server) return error
   }
   if (!server) throw kubeconfigError(`cluster "${context?.cluster ?? ''}" has no server in the kubeconfig`)
@@ -94,8 +97,8 @@ export async function findContext(options: KubeconfigOptions): Promise<Kubeconfi
 }
 
 /**
- * Adds a missing URL scheme, or converts it to lower case. COMPAT: for kubectl, `host:port` is plain HTTP even if the
- * cluster has a CA.
+ * Converts the URL scheme to lower case, or adds `http://` if there is none. COMPAT: kubectl treats `host:port` as
+ * plain HTTP, even if the cluster has a CA.
  */
 export function serverUrl(server: string): string {
   return server.includes('://') ? server.replace(/^\w+/, (scheme) => scheme.toLowerCase()) : `http://${server}`
@@ -128,6 +131,7 @@ function homeDirectory(): string {
   }
 }
 
+/** Reads the files of a `$PATH`-style list, and skips the missing ones. `isDefault` is true for `~/.kube/config`. */
 async function readFiles(paths: string, isDefault: boolean): Promise<readonly Located<KubeconfigFile>[]> {
   const files: Located<KubeconfigFile>[] = []
   for (const name of paths.split(delimiter)) {

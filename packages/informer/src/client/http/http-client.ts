@@ -62,8 +62,10 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
   const { clock = systemClock } = options
   const transport = createTransport(options)
   const warn = onceEach(options.onWarning ?? ((text) => process.emitWarning(text, 'KubernetesWarning')))
+  // `close` aborts this controller, which cancels the pending delays and credential plugins.
   let closing = sharedController()
 
+  // Sends the request with the current credentials, and follows redirects.
   const attempt = async (request: ApiHttpRequest): Promise<WireResponse> => {
     const { method, body, signal, idleTimeoutMs } = request
     // Only closing the client cancels a credential plugin. It must outlive this request, because signing in with a
@@ -72,6 +74,7 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
     const headers = requestHeaders(request, credentials, options)
     let server = new URL(auth.server)
     let path = server.pathname.replace(/\/$/, '') + request.target
+    // `!` to `~` is printable ASCII without the space.
     if (/[^!-~]/.test(path)) throw new Error('the path has characters that are not escaped')
     for (let redirects = 0; ; redirects++) {
       const response = await transport.send(server, credentials.tls, {
@@ -110,6 +113,7 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
     (request: ApiHttpRequest) =>
     (thrown: unknown): never => {
       const error = transportError(thrown, request)
+      // A certificate may have been rotated, so the next request reloads the credentials.
       if (error.code === 'INF_TLS') auth.refresh()
       throw error
     }
@@ -142,8 +146,8 @@ function requestHeaders(
   for (const [name, value] of Object.entries(credentials.headers)) {
     // Node encodes header values as Latin-1, but the API server expects UTF-8.
     const values = [value].flat().map((text) => Buffer.from(text.trim()).toString('latin1'))
-    // HTTP/2 may silently drop an invalid header. Without an impersonation header, the request would run as a different
-    // user.
+    // Throw for an invalid value, because HTTP/2 may silently drop such a header. If that were an impersonation header,
+    // the request would run as a different user.
     for (const text of values) validateHeaderValue(name, text)
     headers[name.toLowerCase()] = values
   }

@@ -27,6 +27,8 @@ export interface ObjectParser {
 
 /** Creates a parser that drops `managedFields` unless `keepsManagedFields` is set. */
 export function createObjectParser(options: { readonly keepsManagedFields?: boolean } = {}): ObjectParser {
+  // The last search: its buffer, its start offset, and the offset of the match or -1. The result still applies to a
+  // later `start` that is not past the match.
   let searched: Buffer | undefined
   let searchedFrom = 0
   let found = -1
@@ -83,7 +85,9 @@ export function closingQuote(bytes: Buffer, open: number): number {
 // other objects, such as a Pod template.
 function isInMetadata(bytes: Buffer, start: number, at: number, metadataDepth: number): boolean {
   let depth = 0
+  // Whether the latest string at the API object's top level was `"metadata"`.
   let isKeyMetadata = false
+  // Whether the latest object or array that was opened at that level is the value of `"metadata"`.
   let isInside = false
   for (let i = start; i < at; i++) {
     const byte = bytes[i]

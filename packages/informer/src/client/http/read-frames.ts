@@ -26,6 +26,7 @@ export async function* readFrames<T extends KubeObject>(
     for await (const chunk of body) {
       const frames: WatchFrame<T>[] = []
       splitter.push(chunk, (bytes, start, end) => {
+        // The 2 is the nesting depth of the API object, which is inside the event's own object.
         collectFrames(parser.parse(bytes, start, end, 2) as RawFrame, kind, resource, frames)
       })
       for (const frame of frames) yield frame
@@ -45,6 +46,7 @@ interface RawFrame {
   readonly object?: KubeObject & { readonly code?: number }
 }
 
+/** Appends the frames for one parsed line to `frames`. A transform that throws gives two: `INVALID` and `DELETED`. */
 function collectFrames<T extends KubeObject>(
   raw: RawFrame | null,
   kind: string,
@@ -78,6 +80,7 @@ function collectFrames<T extends KubeObject>(
   } else collectProjected(type, object, resource, frames)
 }
 
+/** Applies the resource's transform to an object, and appends the resulting frames. */
 function collectProjected<T extends KubeObject>(
   type: 'ADDED' | 'MODIFIED' | 'DELETED',
   raw: KubeObject,

@@ -8,6 +8,7 @@ import { receiveObject } from './receive-object.ts'
 import { badJson, transformError } from './response-errors.ts'
 import { createListSplitter } from './split-list.ts'
 
+/** The fields of a list response other than `items`. */
 interface Envelope {
   readonly kind?: string
   readonly metadata?: { resourceVersion?: string; continue?: string; remainingItemCount?: number }

@@ -12,6 +12,8 @@ export function receiveObject(raw: KubeObject, { group, version, kind }: Resourc
   const typed = raw as { kind?: string; apiVersion?: string }
   typed.kind ??= kind
   typed.apiVersion ??= group === '' ? version : `${group}/${version}`
+  // The group of a custom resource always contains a dot. Groups under `k8s.io` count as built in, except the group of
+  // CRDs.
   const isBuiltIn = !group.includes('.') || (group.endsWith('.k8s.io') && group !== 'apiextensions.k8s.io')
   return isBuiltIn ? withoutNulls(raw) : raw
 }

@@ -38,10 +38,13 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
   // the items, which includes `metadata` for custom resources.
   let head: Buffer | undefined
   let rest: Buffer = empty
+  // The chunks that have arrived but are not yet appended to `rest`.
   let waiting: Buffer[] = []
   let waitingBytes = 0
   let separator: Buffer | undefined
 
+  // Parses the complete items at the start of `rest` and removes them from it. `isLast` is true at the end of the
+  // response.
   const takeItems = (isLast: boolean): unknown[] => {
     const items: unknown[] = []
     let start = 0
@@ -49,12 +52,15 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
       separator ??= separatorOf(rest, start)
       const hit = separator === undefined ? -1 : rest.indexOf(separator, start)
       if (hit < 0) break
+      // The separator starts with `},`, so the item ends after its first byte, and the next item starts after its
+      // second.
       const item = tryParse(start, hit + 1)
       if (item === undefined) break
       items.push(item)
       start = hit + 2
     }
-    // The fast path found no more items. Count brackets at the end of the list, or if the separator is unreliable.
+    // The fast path found no more items. If the next separator has simply not arrived yet, wait for it. Otherwise count
+    // brackets: the list has ended, there is no usable separator, or a match was not the end of an item.
     const isGuessing =
       separator !== undefined && rest.length - start < longestGuessBytes && rest.indexOf(separator, start) < 0
     if (isLast || !isGuessing) {
@@ -117,6 +123,7 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     end: () => {
       gather()
       const at = head === undefined ? findItems(rest) : 0
+      // The document has no `items` array, so all of it is the envelope.
       if (at === undefined) return { items: [], envelope: JSON.parse(rest.toString('utf8')) as unknown }
       head ??= rest.subarray(0, at)
       rest = rest.subarray(at)

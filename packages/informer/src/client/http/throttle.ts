@@ -47,6 +47,7 @@ export function withRetries(client: HttpClient): HttpClient {
   }
 }
 
+/** Returns the delay before the next retry, or `undefined` if the request must not be retried. */
 function retryDelayMs({ method }: ApiHttpRequest, error: WatchError, retries: number): number | undefined {
   if (errorCode(error.cause) === 'ECONNRESET') return method === 'GET' && retries === 0 ? afterResetMs : undefined
   const { code = 0, retryAfterSeconds } = error.status ?? {}

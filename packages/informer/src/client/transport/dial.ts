@@ -45,6 +45,7 @@ export type Dial = (signal: AbortSignal) => Promise<HttpConnection>
  * causes an exception.
  */
 export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
+  // The TLS options for the proxy and for the server. `undefined` means that this peer does not use TLS.
   const toProxy = proxy?.protocol === 'https:' ? proxyTrust(socketAddress(proxy).host, tls, env) : undefined
   const toServer = server.protocol === 'https:' ? serverTrust(socketAddress(server).host, tls, env) : undefined
   // client-go honours the same environment variable.
@@ -53,6 +54,7 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
 
   const negotiate = async (tcp: Socket, signal: AbortSignal, trust = toServer): Promise<HttpConnection> => {
     const socket = toProxy ? await step('the TLS handshake', signal, () => handshake(tcp, toProxy)) : tcp
+    // Plain HTTP through an HTTP proxy needs no tunnel. Each request goes to the proxy with an absolute URL.
     if (proxy && !isSocks(proxy) && !toServer)
       return http1Connection(socket, {
         headers: { ...direct.headers, ...proxyHeaders(proxy) },
@@ -76,6 +78,9 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
       return await negotiate(tcp, signal, trust)
     } catch (error) {
       tcp.destroy()
+      // OpenSSL rejects a certificate with anyExtendedKeyUsage, which Go accepts. If that was the cause and the
+      // cluster's CA signed the certificate, dial once more with options that trust it. `trust` is set only in that
+      // second attempt.
       const peer = trust === undefined && error instanceof Error ? rejectedForUsage.get(error) : undefined
       const second = peer && anyUsageTrust(socketAddress(server).host, tls, peer)
       if (second === undefined) throw error

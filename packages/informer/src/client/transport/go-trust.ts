@@ -53,6 +53,8 @@ export function checkName(host: string, certificate: Buffer | string): Error | u
 function hasName(certificate: X509Certificate, name: string): boolean {
   // OpenSSL would treat a leading dot as matching any subdomain.
   if (name === '' || name.startsWith('.')) return false
+  // OpenSSL's wildcard matching is off, so a wildcard is looked up literally: `a.example.org` also tries
+  // `*.example.org`.
   const wildcard = name.replace(/^[^.]+(?=\.)/, '*')
   return [name, wildcard].some((text) => certificate.checkHost(text, { subject: 'never', wildcards: false }))
 }

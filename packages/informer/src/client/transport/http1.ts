@@ -60,6 +60,7 @@ function exchange(agent: Agent, target: Http1Target, wire: WireRequest): Promise
     let response: IncomingMessage | undefined
     // Do not destroy a finished response, because its connection may already carry the next request.
     const abort = (): void => void (response?.readableEnded || (response ?? request).destroy(abortError()))
+    // A response that has fully arrived is drained instead of destroyed, which keeps the connection reusable.
     const cancel = (): void => void (response?.complete ? response.resume() : abort())
     signal.addEventListener('abort', abort)
     request.once('close', () => signal.removeEventListener('abort', abort))

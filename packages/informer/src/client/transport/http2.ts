@@ -30,6 +30,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
   const session = connect(origin, {
     createConnection: () => wire,
     settings: { enablePush: false, initialWindowSize: streamWindowBytes },
+    // This option is in megabytes.
     maxSessionMemory: connectionWindowBytes >> 20,
   })
   await new Promise((resolve, reject) => {
@@ -50,6 +51,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
     for (const exchange of open) exchange.fail(error)
     socket.destroy()
   }
+  // Once no request is open, closes a retired connection, or else lets the process exit while the connection is idle.
   const release = (): void => {
     if (open.size > 0) return
     if (isRetired || session.closed) destroy(lostError())

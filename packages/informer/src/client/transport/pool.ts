@@ -6,7 +6,8 @@ import { connectionError, errorCode, type HttpConnection, type WireRequest, type
 import type { Dial } from './dial.ts'
 
 /**
- * If a request is aborted after waiting this long for response headers, the pool's connections are no longer reused.
+ * If a request is aborted after waiting this long for response headers, the server may be stuck. The pool then retires
+ * its connections: they take no new requests, and close when their open ones end.
  */
 const suspectAfterMs = 1000
 const maxRepeats = 3
@@ -83,8 +84,8 @@ export class HttpConnectionPool {
     const sentAtMs = performance.now()
     const { signal } = request
     if (signal.aborted) throw abortError()
-    // Retires the reusable connections. The cause of a hung request, such as a load balancer, may block the next
-    // request too, which would cost another timeout.
+    // Whatever made this request hang, such as a stuck load balancer, may affect the other connections too. Retire
+    // them, so that the next request does not wait for another timeout.
     const retireReusable = (): void => {
       for (const other of this.#connections) if (other.canSend()) other.retire()
     }
@@ -106,6 +107,7 @@ export class HttpConnectionPool {
     }
   }
 
+  /** Waits for a new connection. With HTTP/2, concurrent requests share one connection attempt. */
   async #awaitConnection(signal: AbortSignal): Promise<void> {
     if (this.#isClosed || signal.aborted) throw abortError()
     const shared = this.#isMultiplexed ? [...this.#dialings].find(({ stop }) => !stop.signal.aborted) : undefined
@@ -129,7 +131,8 @@ export class HttpConnectionPool {
   }
 
   #add(connection: HttpConnection): void {
-    // Fail the request, because dialing again immediately could loop forever.
+    // A new connection that cannot take a request fails the waiting requests, because dialing again immediately could
+    // loop forever.
     if (this.#isClosed || !connection.canSend()) {
       connection.destroy()
       throw connectionError('ECONNRESET', 'the API server takes no request on a new connection')

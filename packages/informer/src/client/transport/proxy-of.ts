@@ -31,9 +31,11 @@ function isExempt(entry: string, host: string, port: string): boolean {
   const ip = parseIp(host)
   const cidr = parseCidr(entry)
   if (cidr !== undefined) return ip !== undefined && contains(cidr, ip)
+  // Split `[host]:port` or `host:port`. An entry without a port matches every port.
   const [, bracketed, plain, wantedPort = port] = /^(?:\[(.*)\]|([^:]*)):(\d+)$/.exec(entry) ?? []
   const name = (bracketed ?? plain ?? entry).replace(/^\*\./, '.')
   if (wantedPort !== port) return false
   if (ip !== undefined) return parseIp(name)?.text === ip.text
+  // `.example.org` matches only subdomains, whereas `example.org` also matches the domain itself.
   return name.startsWith('.') ? host.endsWith(name) : host === name || host.endsWith(`.${name}`)
 }

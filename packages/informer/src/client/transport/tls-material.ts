@@ -1,4 +1,5 @@
-// Public declarations refer to this type, so it is kept apart from trust.ts, whose own need @types/node 16.
+// The TLS options type of the client. It is not in trust.ts because public declarations import it, and the declarations
+// of trust.ts would make users need @types/node 16.
 
 /** TLS options of a connection, as `node:tls` names them. */
 export interface TlsMaterial {

@@ -25,6 +25,7 @@ export function proxyTrust(host: string, material: TlsMaterial, env: Environment
   return trust(host, () => [...listedIn(material), ...systemAuthorities(env)], material)
 }
 
+/** The OIDs of the extended key usages anyExtendedKeyUsage and serverAuth. */
 const [anyUsage, serverAuth] = ['2.5.29.37.0', '1.3.6.1.5.5.7.3.1']
 /** An OpenSSL X509_CERT_AUX structure that marks a certificate as trusted for serverAuth. */
 const trustedForServers = Buffer.from('300c300a06082b06010505070301', 'hex')
@@ -45,6 +46,7 @@ export function anyUsageTrust(
   const isIssuer = (pem: string): boolean => {
     try {
       const issuer = new X509Certificate(pem)
+      // Node's `keyUsage` lists the extended key usages. A certificate without that extension may be used for a server.
       const usages = [peer, issuer].map(({ keyUsage = [serverAuth] }) => keyUsage)
       const isAllowed = usages.every((usage) => usage.includes(anyUsage) || usage.includes(serverAuth))
       const hasSigned = issuer.ca && peer.checkIssued(issuer) && peer.verify(issuer.publicKey)
@@ -70,6 +72,7 @@ function listedIn({ ca }: TlsMaterial): Authorities {
   return ca ? [ca, ...certificatesIn(String(ca))] : []
 }
 
+/** Builds TLS options that verify `host` against the CAs. `authorities` is not called if verification is off. */
 function trust(host: string, authorities: () => Authorities, material: TlsMaterial): ConnectionOptions {
   const { cert, key } = material
   const name = host.replace(/\.$/, '')
