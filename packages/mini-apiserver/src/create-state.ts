@@ -42,7 +42,9 @@ export function createState(options: StateOptions, tokens: Tokens): ServerState 
     hasWatchList: options.hasWatchList ?? true,
     pageCap: options.pageCap ?? 0,
   }
+  // Create the collections now, so that their history starts at the first version.
   for (const kind of builtInKinds) storage.collection(kind.storage)
+  // The `kubernetes` Service gets the first usable address of the primary Service CIDR.
   const range = parseCidr(serviceCidrs[0] ?? '')
   createFirstObjects(state, range && ipOf(range.family, range.first + 1n).text)
   return state

@@ -52,6 +52,7 @@ export function applyDirectly(state: ServerState, given: KubeObject): void {
   const raw = JSON.parse(JSON.stringify(given)) as JsonObject
   const { object } = decodeRaw(raw, [], kind, 'Ignore')
   const metadata = isObject(object['metadata']) ? object['metadata'] : {}
+  // A manifest exported from another cluster has these fields, and they would conflict with the stored object.
   delete metadata['resourceVersion']
   delete metadata['uid']
   delete metadata['managedFields']
@@ -74,6 +75,10 @@ export function applyDirectly(state: ServerState, given: KubeObject): void {
   writeStatus(state, kind, written, raw, request)
 }
 
+/**
+ * Merges the manifest's `status` into the stored object, because a create or update usually ignores it. Namespaces are
+ * skipped, since the server manages their phase.
+ */
 function writeStatus(
   state: ServerState,
   kind: ApiKind,

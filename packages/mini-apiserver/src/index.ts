@@ -1,6 +1,6 @@
 // A small Kubernetes API server. Start with `createMiniApiServer`.
 
-// A server and what it is made with
+// The server, its options and helpers
 
 export { createMiniApiServer } from './mini-apiserver.ts'
 export type { MiniApiServer, MiniApiServerOptions } from './mini-apiserver.ts'
@@ -12,12 +12,12 @@ export type { ServerCertificate } from './http/certificate.ts'
 export type { RecordedRequest } from './http/serve-request.ts'
 export type { FollowedDirectory, FollowOptions } from './manifests/follow-directory.ts'
 
-// Faults
+// Fault injection
 
 export { type FaultKind, faultKinds } from './faults/fault-kinds.ts'
 export type { FaultRule } from './faults/faults.ts'
 export { parseFault } from './faults/parse-fault.ts'
 
-// Codes of the problems with manifests
+// The codes of the problems that `followManifests` reports
 
 export { apiProblemCodes } from './problem-codes.ts'

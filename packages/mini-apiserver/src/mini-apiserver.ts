@@ -119,6 +119,7 @@ export async function createMiniApiServer(options: MiniApiServerOptions = {}): P
   const hosts = ['localhost', 'kubernetes', 'kubernetes.default.svc', '127.0.0.1', '::1', ...(options.hosts ?? [])]
   if (address !== '0.0.0.0' && address !== '::' && !hosts.includes(address)) hosts.push(address)
   const certificate = isPlain ? undefined : (options.certificate ?? (await makeCertificate(hosts)))
+  // The listener is passed as a function, because it is created afterwards and needs `faults` itself.
   const faults = createFaultRules((rule) => runServerFault(state, () => listener, rule))
   const listener: HttpListener = await listen(
     { address, port, ...(certificate ? { certificate } : {}) },
@@ -140,6 +141,7 @@ export async function createMiniApiServer(options: MiniApiServerOptions = {}): P
   return serverOf(state, listener, address, adminToken, certificate, faults, stops)
 }
 
+/** Executes an injected fault that affects the whole server. `faultKinds` describes each one. */
 function runServerFault(state: ServerState, listener: () => HttpListener, rule: FaultRule): void {
   const act = (): void => {
     if (rule.kind === 'rollback') state.storage.rollBack(Math.max(1, state.storage.version() - (rule.by ?? 1)))

@@ -19,6 +19,7 @@ export interface Distribution {
 /** Distributes endpoints of one address family and one set of ports over the slices that exist for them. */
 export function distributeEndpoints(slices: readonly JsonObject[], endpoints: readonly JsonObject[]): Distribution {
   const waiting = new Map(endpoints.map((endpoint) => [identityOf(endpoint), endpoint]))
+  // Each existing slice keeps those of its endpoints that are still wanted. `isChanged` means that it lost some.
   const shares = slices.map((slice) => {
     const held = objectsAt(slice, 'endpoints')
     const endpoints: JsonObject[] = []
@@ -29,6 +30,7 @@ export function distributeEndpoints(slices: readonly JsonObject[], endpoints: re
     return { endpoints, isChanged: endpoints.length < held.length }
   })
   const left = [...waiting.values()]
+  // A slice that must be written anyway is filled up with new endpoints first.
   for (const { endpoints, isChanged } of shares) {
     if (isChanged && endpoints.length > 0) endpoints.push(...left.splice(0, maxEndpoints - endpoints.length))
   }
@@ -44,6 +46,9 @@ export function distributeEndpoints(slices: readonly JsonObject[], endpoints: re
   return { kept: shares.map((share) => share.endpoints), added }
 }
 
+/**
+ * Identifies an endpoint by its Pod's uid and its addresses, so that it stays in its slice when its conditions change.
+ */
 function identityOf(endpoint: JsonObject): string {
   return `${textAt(objectAt(endpoint, 'targetRef'), 'uid')} ${textsAt(endpoint, 'addresses').join(' ')}`
 }

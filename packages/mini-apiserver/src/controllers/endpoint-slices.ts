@@ -28,6 +28,7 @@ export function runEndpointSliceController(state: ServerState): () => void {
   const { storage, clock } = state
   const [services, pods, slices] = [storage.collection('services'), storage.collection('pods'), slicesOf(state)]
   const indexes: Indexes = { selectors: createSelectorIndex(), pods: createLabelIndex(), slices: createLabelIndex() }
+  // The keys of the Services that need reconciling.
   const dirty = new Set<string>()
   let cancel: (() => void) | undefined
   const schedule = (): void => {
@@ -47,6 +48,8 @@ export function runEndpointSliceController(state: ServerState): () => void {
     for (const key of keys) dirty.add(key)
     schedule()
   }
+  // Rebuilds the indexes and reconciles every Service. It runs at startup and after the storage is rolled back, as by a
+  // simulated etcd restore.
   const begin = (): void => {
     for (const index of Object.values(indexes)) index.clear()
     for (const pod of pods.list()) indexes.pods.replace(undefined, pod)

@@ -1,7 +1,7 @@
 // The garbage collector, which the server runs in place of kube-controller-manager's. When an object is deleted, it
 // deletes the dependents that name it in `metadata.ownerReferences`. With `Orphan` propagation it removes those
-// references instead, and with `Foreground` the owner remains until its dependents are gone. References to owners that
-// never existed are ignored. So is `blockOwnerDeletion`: every dependent blocks its owner.
+// references instead. With `Foreground` the owner remains until all its dependents are gone, whatever their
+// `blockOwnerDeletion`. References to owners that never existed are ignored.
 
 import { type ApiObject, type JsonObject, keyOfObject, storageKey, textAt } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
@@ -17,9 +17,11 @@ interface StorageRef {
 
 /** Starts the garbage collector and returns a function that stops it. */
 export function runGarbageCollector(state: ServerState): () => void {
+  // Maps an owner's uid to its dependents.
   const dependents = new Map<string, Map<string, StorageRef>>()
   // The terminating owners that have an orphan or foreground finalizer, by uid.
   const waiting = new Map<string, StorageRef>()
+  // The uids of the deleted or terminating owners to process in the next turn.
   const dirty = new Set<string>()
   let cancel: (() => void) | undefined
 
@@ -42,6 +44,7 @@ export function runGarbageCollector(state: ServerState): () => void {
     for (const uid of ownersOf(before)) {
       dependents.get(uid)?.delete(`${resource} ${key}`)
       if (dependents.get(uid)?.size === 0) dependents.delete(uid)
+      // A terminating owner may have been waiting for this dependent to be deleted.
       if (!after && waiting.has(uid)) mark(uid)
     }
     for (const uid of ownersOf(after)) {
@@ -55,6 +58,7 @@ export function runGarbageCollector(state: ServerState): () => void {
     } else waiting.delete(uid)
     if (!after && dependents.has(uid)) mark(uid)
   }
+  // Rebuilds the maps from the stored objects, at startup and after the storage is rolled back.
   const begin = (): void => {
     dependents.clear()
     waiting.clear()

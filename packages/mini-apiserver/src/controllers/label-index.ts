@@ -34,6 +34,7 @@ export function createLabelIndex(): LabelIndex {
     matching: (namespace, labels) => {
       const wanted = Object.entries(labels)
       const sets = wanted.map(([label, value]) => byLabel.get(indexKeyOf(namespace, label, value)))
+      // Scan only the objects of the rarest label, and check the other labels on each of them.
       let smallest = sets[0]
       for (const set of sets) {
         if (!set || !smallest) return []

@@ -59,6 +59,7 @@ export function planSlices(
 ): SlicePlan {
   const spec = objectAt(service, 'spec')
   const wanted: WantedSlice[] = []
+  // The existing slices that have no endpoints assigned yet. Those that remain are deleted or reused as placeholders.
   const free = new Set(slices)
   for (const addressType of textsAt(spec, 'ipFamilies')) {
     for (const { ports, endpoints } of groupsOf(service, pods, addressType, zoneOf)) {
@@ -76,7 +77,8 @@ export function planSlices(
     }
   }
   const removed = [...free]
-  // A family without endpoints has a placeholder slice, whose lists the server sends as null.
+  // An IP family without endpoints still gets one empty placeholder slice. An unused slice is reused for it if
+  // possible.
   for (const addressType of textsAt(spec, 'ipFamilies')) {
     if (wanted.some((each) => each.addressType === addressType)) continue
     const at = removed.findIndex((each) => each['addressType'] === addressType)
@@ -192,6 +194,7 @@ function targetPort(pod: ApiObject, port: JsonObject, protocol: string): number 
   const podSpec = objectAt(pod, 'spec')
   const containers = [
     ...objectsAt(podSpec, 'containers'),
+    // Init containers with `restartPolicy: Always` are sidecars, whose ports count too.
     ...objectsAt(podSpec, 'initContainers').filter((each) => each['restartPolicy'] === 'Always'),
   ]
   for (const container of containers) {

@@ -17,6 +17,8 @@ export interface SelectorIndex {
 
 export function createSelectorIndex(): SelectorIndex {
   const index = createLabelIndex()
+  // The label index files objects under `metadata.labels`. It is therefore given a copy of the Service whose only label
+  // is the first one of its selector.
   const entryOf = (service: ApiObject | undefined): ApiObject | undefined => {
     const first = service && isSelecting(service) ? Object.entries(serviceSelector(service))[0] : undefined
     return service && first && { ...service, metadata: { ...service.metadata, labels: Object.fromEntries([first]) } }

@@ -108,8 +108,13 @@ function viewOf(object: ApiObject, apiVersion: string): ApiObject {
   return view
 }
 
+/**
+ * Decodes a custom object. `metadata` is decoded like that of a built-in kind, and the other fields are pruned by the
+ * CRD's schema.
+ */
 function decodeCustom(raw: JsonObject, schema: Schema): DecodedObject {
   const { kind: _kind, apiVersion: _version, metadata = {}, ...rest } = raw
+  // Any built-in type would do here, because only its `metadata` field is used.
   const decoded = decodeJson({ metadata }, 'apiext.CustomResourceDefinition')
   const unknownFields = decoded.unknownFields.filter((path) => path.startsWith('metadata.'))
   const found: string[] = []

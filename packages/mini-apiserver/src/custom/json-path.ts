@@ -9,6 +9,7 @@ const step = /\.([\w-]+|\['[^']+'\])|\[(\d+|\*)\]|\['([^']+)'\]|\[\?\(@\.([\w.-]
 /** Returns the first value at `path`, or `undefined` if there is none or the syntax is not supported. */
 export function readJsonPath(value: Json, path: string): Json | undefined {
   let found: Json | undefined = value
+  // Hide escaped dots, as in `app\.kubernetes\.io`, behind a placeholder so that they do not separate steps.
   const text = path.replaceAll('\\.', '\u0001')
   let end = 0
   for (const match of text.matchAll(step)) {
@@ -22,5 +23,6 @@ export function readJsonPath(value: Json, path: string): Json | undefined {
     } else found = found[index === '*' ? 0 : Number(index)]
     if (found === undefined) return undefined
   }
+  // Text that remains after the last step is unsupported syntax.
   return end === text.length ? found : undefined
 }

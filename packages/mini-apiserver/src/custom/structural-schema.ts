@@ -10,8 +10,9 @@ export type Schema = JsonObject
 const keeps = 'x-kubernetes-preserve-unknown-fields'
 
 /**
- * Returns a copy of `value` with sorted keys and without the fields that the schema does not allow. Their paths are
- * appended to `unknown`.
+ * Returns a copy of `value` with sorted keys and without the fields that the schema does not allow. The paths of those
+ * fields are appended to `unknown`. `keepsAll` says that the parent preserves unknown fields, which a schema without
+ * `properties` inherits.
  */
 export function prune(value: Json, schema: Schema, path: string, unknown: string[], keepsAll = false): Json {
   const keepsHere = schema[keeps] === true || (keepsAll && schema['properties'] === undefined)
@@ -37,6 +38,10 @@ export function prune(value: Json, schema: Schema, path: string, unknown: string
   return result
 }
 
+/**
+ * Reports whether `key` is the `apiVersion`, `kind` or `metadata` of an embedded Kubernetes object, which are never
+ * pruned.
+ */
 function isEmbedded(schema: Schema, key: string): boolean {
   return schema['x-kubernetes-embedded-resource'] === true && ['apiVersion', 'kind', 'metadata'].includes(key)
 }

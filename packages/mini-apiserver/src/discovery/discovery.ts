@@ -51,6 +51,7 @@ function aggregatedVersion(accept: string | undefined): string | undefined {
       parameters.get('as') === 'APIGroupDiscoveryList' && parameters.get('g') === 'apidiscovery.k8s.io'
     const version = parameters.get('v')
     if (isAggregated && (version === 'v2' || version === 'v2beta1')) return version
+    // A clause without `as` requests the legacy format, and the client listed it first.
     if (!parameters.has('as')) return undefined
   }
   return undefined

@@ -12,6 +12,10 @@ import {
 } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 
+/**
+ * The schema name prefixes that do not follow the pattern `io.k8s.api.<group>.v1`, by the group's name in the field
+ * tables.
+ */
 const packages: { readonly [group: string]: string } = {
   admission: 'io.k8s.api.admissionregistration.v1',
   apiext: 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1',
@@ -64,8 +68,10 @@ export function schemasOf(kinds: readonly ApiKind[], refPrefix: string): JsonObj
 /** The extension that ties a schema or an operation to a kind. */
 export const gvkKey = 'x-kubernetes-group-version-kind'
 
+/** Returns the schema of a struct, which the field tables call a message, as protobuf does. */
 function messageSchema({ fields }: MessageSchema, refPrefix: string): JsonObject {
   const properties = Object.fromEntries(fields.map((field) => [field.name, fieldSchema(field, refPrefix)]))
+  // `isAlwaysWritten` means that the Go field has no `omitempty`.
   const always = fields.filter((field) => field.isAlwaysWritten && isPlain(field.type) && !field.isPointer)
   const required = always.map(({ name }) => name)
   return {

@@ -95,6 +95,7 @@ function pathsOf(kind: ApiKind): [string, JsonObject][] {
     requestBody: { content },
     responses: { '200': { description: 'OK', content } },
   })
+  // Review kinds, such as TokenReview, can only be created.
   if (kind.review) return [[collection, { post: operation('post') }]]
   return [
     [collection, { post: operation('post') }],

@@ -57,6 +57,7 @@ export interface FaultRules {
   list(): readonly FaultRule[]
 }
 
+/** A rule with its remaining counts: `skip` matching requests still pass, and then `left` are affected. */
 interface Waiting {
   readonly rule: FaultRule
   skip: number

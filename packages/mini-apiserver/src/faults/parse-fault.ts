@@ -36,8 +36,11 @@ export function faultOf(given: JsonObject): { readonly rule: FaultRule } | { rea
   return { rule }
 }
 
+/** Returns the `FaultRule` field and value for one option, or `undefined` if the option is invalid. */
 function readField(key: string, value: string, kind: FaultKind): readonly [string, string | number] | undefined {
   if (texts.includes(key)) return [key, value]
+  // `by` is a number of versions for `rollback`, and otherwise a duration. Keys such as `afterMs` take plain
+  // milliseconds.
   const isNumber = numbers.includes(key) || (key === 'by' && kind === 'rollback') || key.endsWith('Ms')
   if (isNumber) return /^[0-9]+$/.test(value) ? [key, Number(value)] : undefined
   const field = durations[key] ?? (key === 'by' ? 'by' : undefined)

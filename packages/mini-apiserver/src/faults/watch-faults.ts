@@ -43,6 +43,7 @@ export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
   }
 }
 
+/** The faults that end the stream without using the frame that triggers them. */
 const endings: readonly string[] = ['dropWatch', 'reset', 'gone', 'futureVersion']
 
 /** Reports whether the fault acts at the start of a watch, without waiting for a frame. */
@@ -53,6 +54,7 @@ export function actsAtOnce({ kind, frames = 0 }: FaultRule): boolean {
 /** Applies a fault for which `actsAtOnce` is true. */
 export function actAtOnce(rule: FaultRule, next: FaultOutput): void {
   if (rule.kind === 'splitFrames') next.chunk(rule.chunk ?? 1)
+  // The frame is a dummy, which a fault that ends the stream ignores.
   else actionOf(rule, next)({ type: 'BOOKMARK', object: {} })
 }
 
@@ -114,6 +116,7 @@ function onceAction(rule: FaultRule, next: FaultOutput): FrameFilter {
   }
 }
 
+/** `held` is the frame that was kept back, if any, and `last` is the previous frame. */
 interface Memory {
   readonly held: WatchEvent | undefined
   readonly last: WatchEvent | undefined
@@ -142,6 +145,7 @@ function applyOnce(
       return 'done'
     case 'reorder':
       if (!held) return 'hold'
+      // Two events of the same object keep their order.
       for (const each of nameOf(held) === nameOf(frame) ? [held, frame] : [frame, held]) next.frame(each)
       return 'done'
     case 'staleEvent':
@@ -193,6 +197,7 @@ function malformedLine({ kind }: FaultRule, { object }: WatchEvent, next: FaultO
   }
 }
 
+/** Returns a bookmark that falsely marks the end of the initial events, at the version of this event. */
 function earlyEnd({ object }: WatchEvent): WatchEvent {
   const { resourceVersion } = object['metadata'] as JsonObject
   const metadata = { resourceVersion, annotations: { 'k8s.io/initial-events-end': 'true' } }

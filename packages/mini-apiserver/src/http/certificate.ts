@@ -21,6 +21,7 @@ export async function makeCertificate(
   // A bundler exposes a CommonJS module only as `default`, whereas Node also provides named exports.
   const loaded: Selfsigned & { readonly default?: Selfsigned } = await import('selfsigned')
   const { generate } = loaded.default ?? loaded
+  // The types are the GeneralName tags of RFC 5280: 7 is an IP address, and 2 is a DNS name.
   const altNames = hosts.map((host) =>
     /^[0-9.]+$|:/.test(host) ? { type: 7 as const, ip: host } : { type: 2 as const, value: host },
   )

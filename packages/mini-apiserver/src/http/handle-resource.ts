@@ -87,9 +87,12 @@ async function checkGetVersion(state: ServerState, version: string): Promise<voi
   if (Number(version) > state.storage.version()) await waitForVersion(state, Number(version))
 }
 
+/** Throws a 405 error unless the kind supports the verb and the verb fits the path. */
 function checkMethod(kind: ApiKind, { namespace, name }: ResourceRoute, verb: string): void {
   const isCollection = name === ''
   const isEverywhere = kind.isNamespaced && namespace === ''
+  // A list needs a collection path, and a watch takes any path. A create or deletecollection needs a collection, and
+  // the other verbs need an object name. For a namespaced kind, only lists, watches and reviews may omit the namespace.
   const fits =
     verb === 'list' || verb === 'watch'
       ? isCollection || verb === 'watch'
@@ -144,6 +147,7 @@ async function create(
 ): Promise<ApiResponse> {
   const options = parseWriteOptions(request.query, 'CreateOptions', request.userAgent)
   const { object, warnings } = decodeBody(await request.body(), request.contentType, kind, options.fieldValidation)
+  // A review, such as TokenReview, is answered without being stored.
   if (kind.review) {
     const reviewed = kind.review(object as ApiObject, request.user, state)
     return { kind: 'object', status: 201, of: kind, object: reviewed, headers: warningHeaders(warnings) }

@@ -52,6 +52,7 @@ export async function listen(options: ListenOptions, handle: RequestHandler): Pr
             if (isClosed) server.close()
           },
           () => {
+            // The port could not be bound, so try again shortly.
             timer = setTimeout(reopen, 50)
           },
         )

@@ -94,6 +94,7 @@ function renderList(list: ObjectList, options: ResponseRenderOptions): RenderedR
   const isUsual = form.as === 'object' && form.mediaType === 'application/json' && !isPretty
   if (!isUsual) return renderDocument(200, listForm(list, options), {}, options)
   const { kind, metadata, items } = list
+  // Drop the closing brace, so that `items` can be appended.
   const head = JSON.stringify({ kind: kind.listKind, apiVersion: apiVersionOf(kind), metadata }).slice(0, -1)
   const texts = items.map(kind.isCustom ? serialise : serialiseItem)
   return finish(200, { 'content-type': 'application/json' }, `${head},"items":[${texts.join(',')}]}\n`, acceptsGzip)
@@ -130,6 +131,7 @@ function renderDocument(
   return finish(status, { 'content-type': form.mediaType, ...headers }, text, acceptsGzip)
 }
 
+/** Adds the default headers and encodes the body, which is compressed if it is large and the client accepts gzip. */
 function finish(status: number, headers: ResponseHeaders, text: string, acceptsGzip = false): RenderedResponse {
   const all: OutgoingHttpHeaders = { 'cache-control': 'no-cache, private' }
   for (const [name, value] of Object.entries(headers)) all[name] = typeof value === 'string' ? value : [...value]

@@ -44,6 +44,7 @@ interface RequestContext {
   readonly message: IncomingMessage
   readonly response: ServerResponse
   readonly url: URL
+  /** The injected faults that apply to this request. */
   readonly rules: readonly FaultRule[]
 }
 
@@ -90,6 +91,10 @@ async function applyConnectionFaults({ rules, message, response, state }: Reques
   return rules.some(({ kind }) => kind === 'hang')
 }
 
+/**
+ * Reports whether this fault's `afterMs` delays the whole response. Watch faults apply their delay to the stream
+ * instead.
+ */
 function isRequestDelay({ kind }: FaultRule): boolean {
   return ['throttle', 'serverError', 'unauthorized', 'forbidden', 'expired', 'garbage', 'refuseConnection'].includes(
     kind,
@@ -113,6 +118,7 @@ function failureResponse(error: unknown): ApiResponse {
   throw error
 }
 
+/** Writes the response in the negotiated format, or starts the watch stream. Returns the HTTP status that was sent. */
 function respond(exchange: RequestContext, result: ApiResponse): number {
   const { state, message, response, url, rules } = exchange
   const include = includeOf(url.searchParams)

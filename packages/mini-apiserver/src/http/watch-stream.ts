@@ -45,6 +45,10 @@ export function startWatchStream(
   response.on('close', stop)
 }
 
+/**
+ * Wraps the output in one filter for each watch fault. A filter passes frames on unchanged until its `afterMs` has
+ * elapsed.
+ */
 function withFaults(output: FaultOutput, rules: readonly FaultRule[], clock: Clock): FaultOutput {
   let front = output
   for (const rule of rules.filter(({ kind }) => scopeOfFault(kind) === 'watch')) {

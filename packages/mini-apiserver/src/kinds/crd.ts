@@ -17,6 +17,7 @@ import type { WriteContext } from './write-context.ts'
 function setDefaults(crd: ApiObject): void {
   const spec = objectAt(crd, 'spec')
   const names = objectAt(spec, 'names')
+  // `objectAt` returns a new object if the field is missing, so attach it.
   spec['names'] = names
   const kind = textAt(names, 'kind')
   if (textAt(names, 'singular') === '') names['singular'] = kind.toLowerCase()
@@ -46,6 +47,7 @@ function establish(crd: ApiObject, context: WriteContext): void {
   }
 }
 
+/** Updates `status.acceptedNames` from the spec, or builds the whole status if it has no stored versions. */
 function keepStatus(crd: ApiObject, _old: ApiObject, context: WriteContext): void {
   const status = objectAt(crd, 'status')
   if (textsAt(status, 'storedVersions').length === 0) establish(crd, context)

@@ -23,7 +23,10 @@ export interface ApiKind {
   readonly subresources: readonly Subresource[]
   /** The name of the storage collection. Kinds can share one, as the two Event kinds do. */
   readonly storage: string
-  /** The type's name in kube-model's field tables, such as `core.Service`. `undefined` for custom kinds. */
+  /**
+   * The type's name, such as `core.Service`, in kube-model's field tables, which describe the Go types of the built-in
+   * kinds. `undefined` for custom kinds.
+   */
   readonly typeName: string | undefined
   /** Decodes raw JSON as this kind, and reports the unknown fields. */
   readonly decode: (raw: JsonObject) => DecodedObject
@@ -78,11 +81,13 @@ export interface Subresource {
 
 /** The kind-specific steps of a write. They receive a private copy of the object, which they may modify. */
 export interface KindRules {
-  /** Clears the fields that clients cannot set and initializes a new object. Runs before `setDefaults`. */
+  /** Clears the fields that clients cannot set and initializes a new object. Runs after `setDefaults`. */
   readonly prepareCreate?: (object: ApiObject, context: WriteContext) => void
-  /** Copies the fields that clients cannot change from the old object. Runs before `setDefaults`. */
+  /** Copies the fields that clients cannot change from the old object. `setDefaults` runs both before and after it. */
   readonly prepareUpdate?: (object: ApiObject, old: ApiObject, context: WriteContext) => void
-  /** Like `prepareUpdate`, for a write to the status subresource. */
+  /**
+   * Prepares a write to the status subresource, in place of `prepareUpdate`. `sent` is the object in the request body.
+   */
   readonly prepareStatus?: (object: ApiObject, old: ApiObject, context: WriteContext, sent: ApiObject) => void
   readonly setDefaults?: (object: ApiObject, context: WriteContext) => void
   /** Validates the defaulted object. `old` is set for an update. */

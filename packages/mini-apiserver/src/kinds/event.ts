@@ -25,6 +25,7 @@ const renamed: readonly (readonly [string, string])[] = [
   ['reportingComponent', 'reportingController'],
 ]
 
+/** Caches the events.k8s.io/v1 form of each stored Event. */
 const views = new WeakMap<ApiObject, ApiObject>()
 
 function toNewer(event: ApiObject): ApiObject {
@@ -44,12 +45,18 @@ function toOlder(event: ApiObject): ApiObject {
   return view
 }
 
+/**
+ * Renames the top-level fields. `from` and `to` index the pairs in `renamed`: 0 is core/v1, and 1 is events.k8s.io/v1.
+ */
 function rename(event: ApiObject, from: 0 | 1, to: 0 | 1): ApiObject {
   const names = new Map(renamed.map((pair) => [pair[from], pair[to]]))
   const entries = Object.entries(event).map(([key, value]) => [names.get(key) ?? key, value])
   return withoutUndefined(Object.fromEntries(entries)) as ApiObject
 }
 
+/**
+ * Checks that an Event is in the namespace of the object that it is about, or in `default` for a cluster-scoped object.
+ */
 function namespaceCauses(event: ApiObject, field: 'involvedObject' | 'regarding'): FieldError[] {
   const about = textAt(objectAt(event, field), 'namespace')
   const own = event.metadata.namespace ?? ''
@@ -97,6 +104,7 @@ function selectableOf(about: 'involvedObject' | 'regarding'): { [field: string]:
   }
 }
 
+/** Returns the `kubectl get` columns. `view` converts an Event to the core/v1 form, which the cells read. */
 function columnsOf(view: (event: ApiObject) => JsonObject): readonly TableColumn[] {
   const seen = (event: JsonObject) => event['lastTimestamp'] ?? event['firstTimestamp'] ?? event['eventTime'] ?? null
   const cell = (name: string, of: (event: JsonObject, nowMs: number) => string, priority = 0): TableColumn => ({

@@ -80,13 +80,16 @@ function hasFixedTag(image: string): boolean {
 function setVolumeDefaults(volume: JsonObject): void {
   for (const source of ['secret', 'configMap', 'projected', 'downwardAPI']) {
     const value = volume[source]
+    // 420 is the file mode 0644.
     if (isObject(value)) value['defaultMode'] ??= 420
   }
   const host = volume['hostPath']
   if (isObject(host)) host['type'] ??= ''
+  // A volume that has only a name defaults to `emptyDir`.
   if (Object.keys(volume).length === 1) volume['emptyDir'] = {}
 }
 
+/** The tolerations that the DefaultTolerationSeconds admission plugin adds to a new Pod. */
 const tolerations: readonly JsonObject[] = ['not-ready', 'unreachable'].map((reason) => ({
   key: `node.kubernetes.io/${reason}`,
   operator: 'Exists',
@@ -157,7 +160,7 @@ function policyCauses(spec: JsonObject): FieldError[] {
   return [...enumCauses(spec, 'restartPolicy', restartPolicies), ...enumCauses(spec, 'dnsPolicy', dnsPolicies)]
 }
 
-// Checks that a field has one of the allowed values. COMPAT: the message lists them unsorted.
+// Checks that a field has one of the allowed values. COMPAT: kube-apiserver's message lists them unsorted.
 function enumCauses(spec: JsonObject, key: string, allowed: readonly string[]): FieldError[] {
   const found = textAt(spec, key)
   if (allowed.includes(found)) return []

@@ -5,6 +5,7 @@ import { type ApiObject, isObject, type JsonObject, objectAt, textAt, textsAt } 
 import { mayReadPath, mayUseResource, type Tokens, type User } from '../users.ts'
 import { type ApiKind, defineKind, type KindDefinition } from './define-kind.ts'
 
+/** Defines a review kind. `answer` computes the `status` of the response. */
 function review(
   group: string,
   kind: string,
@@ -32,6 +33,10 @@ function isAllowed(spec: JsonObject, user: User): JsonObject {
   return allowed ? { allowed, reason: 'this user may do everything here' } : { allowed }
 }
 
+/**
+ * Returns the user that a SubjectAccessReview is about. An unknown user is an administrator only if it is in
+ * `system:masters`.
+ */
 function namedUser(spec: JsonObject, tokens: Tokens): User {
   const name = textAt(spec, 'user')
   const groups = textsAt(spec, 'groups')

@@ -43,6 +43,7 @@ export function dropUnneeded(service: ApiObject, old: ApiObject): void {
   const isExternal = type === 'NodePort' || type === 'LoadBalancer'
   if (isExternal) keepNodePorts(spec, before)
   else {
+    // The new type has no node ports. Drop those that the Service already had; a newly requested one is rejected later.
     const had = nodePortsOf(before)
     for (const port of objectsAt(spec, 'ports')) if (had.has(numberAt(port, 'nodePort') ?? -1)) delete port['nodePort']
     if (textsAt(spec, 'externalIPs').length === 0) dropFor(spec, before, ['externalTrafficPolicy'])
@@ -51,6 +52,7 @@ export function dropUnneeded(service: ApiObject, old: ApiObject): void {
   const needsHealthPort = type === 'LoadBalancer' && (spec['externalTrafficPolicy'] ?? 'Cluster') === 'Local'
   if (needsHealthPort) spec['healthCheckNodePort'] ??= before['healthCheckNodePort']
   else dropFor(spec, before, ['healthCheckNodePort'])
+  // The `??=` assignments above copy `undefined` if the old Service lacks the field.
   for (const key of Object.keys(spec)) if (spec[key] === undefined) delete spec[key]
 }
 
@@ -102,8 +104,13 @@ export function allocateService(service: ApiObject, context: WriteContext, old?:
   return causes.length > 0 ? causes : allocatePorts(spec, context, before)
 }
 
+/**
+ * Sets `ipFamilies` and `ipFamilyPolicy` from the requested values and the cluster's IP families. Returns errors if
+ * they conflict.
+ */
 function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   const requested = textsAt(spec, 'clusterIPs').filter((address) => address !== 'None' && address !== '')
+  // Such a Service has neither a cluster IP nor Pods, so it may use IP families that the cluster lacks.
   const isHeadlessWithoutSelector = spec['clusterIP'] === 'None' && Object.keys(objectAt(spec, 'selector')).length === 0
   const families = textsAt(spec, 'ipFamilies') as Family[]
   const given = textAt(spec, 'ipFamilyPolicy')
@@ -151,10 +158,12 @@ function allocateAddresses(
     spec['clusterIPs'] = ['None']
     return []
   }
+  // The Service's current addresses count as taken in the pools, but it may keep them.
   const owned = new Set(before ? textsAt(before, 'clusterIPs') : [])
   const requested = textsAt(spec, 'clusterIPs').filter((address) => address !== '')
   for (const address of requested) {
     if (owned.has(address)) continue
+    // `trustsAddresses` is set for manifests and `server.apply`, whose addresses may come from another cluster.
     const problem =
       !trustsAddresses && !pools.isInRange(address)
         ? 'the provided network does not match the current range'
@@ -177,10 +186,12 @@ function allocateAddresses(
   return []
 }
 
+/** Validates the requested node ports, and allocates the missing ones and the health check port. */
 function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContext, before?: JsonObject): FieldError[] {
   const type = textAt(spec, 'type')
   const wantsPorts = type === 'NodePort' || (type === 'LoadBalancer' && spec['allocateLoadBalancerNodePorts'] !== false)
   const ports = objectsAt(spec, 'ports')
+  // The Service's current ports count as taken in the pools, but it may keep them.
   const owned = new Set(before ? [...nodePortsOf(before), numberAt(before, 'healthCheckNodePort') ?? -1] : [])
   const chosen = new Set(nodePortsOf(spec))
   for (const [i, port] of ports.entries()) {

@@ -22,6 +22,8 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
     if (!range) throw new Error(`expected a service range in CIDR form, got ${JSON.stringify(text)}`)
     return cidrOf(range.address, range.bits)
   })
+  // These count the Services that use each address and each `PROTOCOL/port`. A count can exceed 1, because `server.put`
+  // skips validation.
   const addresses = new Map<string, number>()
   const ports = new Map<string, number>()
   const count = (map: Map<string, number>, keys: readonly string[], by: 1 | -1) => {
@@ -72,6 +74,7 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
 
 function freeAddress(range: Cidr, random: () => number, isTaken: (text: string) => boolean): string | undefined {
   const hostBits = familyBits(range.family) - range.bits
+  // Only the first 2³⁰ addresses of a larger range are used, so that the offsets are exact as numbers.
   const size = hostBits > 30 ? 2 ** 30 : 2 ** hostBits
   // The first and last addresses of the range are never allocated.
   const usable = Math.max(1, size - 2)

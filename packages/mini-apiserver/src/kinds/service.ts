@@ -18,8 +18,8 @@ import {
 import { type ApiKind, ageColumn, defineKind, nameColumn, type TableColumn } from './define-kind.ts'
 import { allocateService, dropUnneeded } from './service-allocation.ts'
 
-// Defaults `ipMode` in the status. COMPAT: this depends on the Service type in the request body, not in the stored
-// object.
+// Defaults `ipMode` in the status. COMPAT: kube-apiserver checks the Service type in the request body (`sent`), not in
+// the stored object.
 function prepareServiceStatus(service: ApiObject, _old: ApiObject, _context: unknown, sent: ApiObject): void {
   const balancer = objectAt(objectAt(service, 'status'), 'loadBalancer')
   if (textAt(objectAt(sent, 'spec'), 'type') !== 'LoadBalancer') return

@@ -90,6 +90,7 @@ export function createFollower(
 ): { update(files: ReadonlyMap<string, ReadFile>): void } {
   let contents = new Map<string, FileContent>()
   let written = new Map<string, Declared>()
+  // The problems of the previous update, as JSON, so that each is reported only once.
   let known = new Set<string>()
   return {
     update: (files) => {
@@ -112,12 +113,17 @@ export function createFollower(
   }
 }
 
+/**
+ * Deletes the objects that are no longer declared, and applies the new and changed ones. Returns a problem for each
+ * rejected object.
+ */
 function writeDifference(
   state: ServerState,
   written: ReadonlyMap<string, Declared>,
   wanted: ReadonlyMap<string, Declared>,
 ): Problem[] {
   const problems: Problem[] = []
+  // Delete in reverse order of creation, so that Namespaces and CRDs go last.
   for (const [key, { object }] of [...written].reverse()) if (!wanted.has(key)) removeDeclared(state, object)
   for (const [key, each] of wanted) {
     const before = written.get(key)
@@ -131,6 +137,7 @@ function writeDifference(
   return problems
 }
 
+/** Reports whether the server serves the object's kind. It does not check that the object is stored. */
 function exists(state: ServerState, object: KubeObject): boolean {
   try {
     kindOfObject(state, object)

@@ -52,6 +52,7 @@ async function readOne(directory: string, name: string): Promise<ScannedFile> {
     const text = decodeText(await readFile(path), { fatal: true })
     return { name, kind: 'text', text }
   } catch (error) {
+    // The decoder throws a TypeError for bytes that are not valid text.
     const isText = error instanceof TypeError
     return { name, kind: 'unreadable', reason: isText ? 'expected UTF-8 text' : (error as Error).message }
   }

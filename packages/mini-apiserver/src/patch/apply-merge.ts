@@ -74,6 +74,10 @@ export function withoutPaths(object: JsonObject, paths: Iterable<ManagedFieldPat
   return result
 }
 
+/**
+ * Deletes the value at a path in place. An element is `f:name` for a field, `k:{…}` for an item of a keyed list, or
+ * `v:…` for a value in a set.
+ */
 function removePath(
   parent: Json | undefined,
   elements: readonly string[],

@@ -141,7 +141,8 @@ function walk(
 ): void {
   const owned = ownership(value, type, field)
   if (owned === 'leaf') {
-    // An empty object gets the same value as a non-empty one, so that only its fields count as changes.
+    // An empty object is recorded as `''`, like an object with fields. Adding its first field then changes only that
+    // field's path.
     paths.set(path, isObject(value) && Object.keys(value).length === 0 ? '' : JSON.stringify(value))
     return
   }

@@ -7,6 +7,8 @@ import { childPath, type ManagedFieldPath, pathElements } from './field-paths.ts
 /** Returns the `fieldsV1` form of a set of paths, with sorted keys. */
 export function printFieldSet(paths: Iterable<ManagedFieldPath>): JsonObject {
   const root: JsonObject = {}
+  // Sorting puts a path before its descendants, so the node of a path's last element is always new and gets its `.`
+  // key.
   for (const path of [...paths].sort()) {
     let node = root
     const elements = pathElements(path)

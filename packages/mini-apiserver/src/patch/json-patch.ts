@@ -21,6 +21,7 @@ export function applyJsonPatch(document: Json, operations: readonly Json[]): Jso
   return root.value
 }
 
+/** Wraps the document, so that an operation with the empty path can replace all of it. */
 interface Root {
   value: Json
 }
@@ -39,6 +40,7 @@ function applyOperation(
       remove(root, path)
       return
     case 'replace':
+      // This throws if the path does not exist.
       read(root, path)
       if (path.length > 0) remove(root, path)
       add(root, path, copyJson(operation['value'] ?? null))

@@ -65,6 +65,8 @@ function mergeField(
   const field = fieldOf(type, key)
   const valueType = field?.type ?? (type?.kind === 'map' ? type.of : undefined)
   if (isObject(value)) return mergeObject(isObject(old) ? old : {}, value, valueType, field?.retainsKeys)
+  // A list without a merge key is replaced. An empty merge key marks a list of primitive values, which is merged as a
+  // set.
   if (!Array.isArray(value) || field?.mergeKey === undefined) return copyJson(value)
   const list = asList(old)
   if (field.mergeKey === '') return mergeSet(list, value)
@@ -76,7 +78,8 @@ function mergeSet(old: readonly Json[], added: readonly Json[]): Json[] {
   return [...old, ...added.filter((item) => !old.some((known) => deepEqual(known, item)))]
 }
 
-// Merges a list by its merge key. COMPAT: without `$setElementOrder`, new elements come before the existing ones.
+// Merges a list by its merge key. COMPAT: kube-apiserver puts new elements before the existing ones, unless the patch
+// has a `$setElementOrder` (`hasOrder`).
 function mergeKeyed(
   old: readonly Json[],
   patches: readonly Json[],

@@ -75,7 +75,7 @@ export function decodeRaw(
   }
   const { group, version } = kind
   const apiVersion = group === '' ? version : `${group}/${version}`
-  // COMPAT: custom objects are printed with sorted keys, built-in ones with the kind first.
+  // COMPAT: kube-apiserver prints custom objects with sorted keys, and built-in ones with `kind` first.
   const identity = kind.isCustom ? { apiVersion, kind: kind.kind } : { kind: kind.kind, apiVersion }
   const object = { ...identity, ...decoded.object }
   return { object, warnings: validation === 'Warn' ? messages : [] }

@@ -43,6 +43,7 @@ function readField(field: string, object: ApiObject, kind: ApiKind): string {
 function checkField(field: string, kind: ApiKind): void {
   if (field === 'metadata.name' || (field === 'metadata.namespace' && kind.isNamespaceSelectable)) return
   if (Object.hasOwn(kind.selectable, field)) return
+  // kube-apiserver has two messages. Custom kinds and those with their own selectable fields get the first.
   throw badRequest(
     kind.selectorStyle === 'own'
       ? `field label not supported: ${field}`
@@ -50,6 +51,7 @@ function checkField(field: string, kind: ApiKind): void {
   )
 }
 
+/** Splits at the commas that are not escaped with a backslash. */
 function splitUnescaped(text: string): string[] {
   return text.match(/(?:\\.|[^,\\])+/gs) ?? []
 }

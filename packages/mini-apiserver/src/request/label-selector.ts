@@ -14,6 +14,7 @@ export function parseLabelSelector(text: string): Selector {
 const labelRule =
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
 
+/** Approximates kube-apiserver's message for a selector that is known to be invalid. */
 function explainSyntaxError(text: string): string {
   if (/={3}|!=\s*=/.test(text)) return "found '=', expected: identifier"
   if (/^\s*,|,\s*,|,\s*$/.test(text)) return "found ',', expected: !, identifier, or 'end of string'"

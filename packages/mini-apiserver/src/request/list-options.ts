@@ -1,4 +1,5 @@
-// Parses and validates the query parameters of list and watch requests (apimachinery `ListQuery`).
+// Parses and validates the query parameters of list and watch requests, for `handleResource`. The rules are those of
+// apimachinery's ListOptions.
 
 import { forbiddenField, notSupported } from '@kubewire/kube-model/internal/api'
 import { badRequest, type FieldError, internalError, invalid } from '../api-status.ts'

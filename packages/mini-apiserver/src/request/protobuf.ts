@@ -32,12 +32,14 @@ export function decodeProtobufType(body: Uint8Array, typeName: string): JsonObje
   }
 }
 
+/** Decodes a `runtime.Unknown`, whose field 1 is the TypeMeta and whose field 2 is the encoded object. */
 function decodeEnvelope(bytes: Uint8Array, typeName: string): JsonObject {
   const envelope = protobuf.Reader.create(bytes)
   let raw: Uint8Array = new Uint8Array()
   const identity: JsonObject = {}
   while (envelope.pos < envelope.len) {
     const tag = envelope.uint32()
+    // Here and below, `tag >>> 3` is the field number, and `tag & 7` is the wire type.
     if (tag >>> 3 === 1) readTypeMeta(protobuf.Reader.create(envelope.bytes()), identity)
     else if (tag >>> 3 === 2) raw = envelope.bytes()
     else envelope.skipType(tag & 7)
@@ -59,6 +61,8 @@ function readMessage(reader: Reader, message: MessageSchema): JsonObject {
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
     const field = message.fields.find((each) => each.inlineNumber === undefined && each.number === tag >>> 3)
+    // A struct that Go inlines in JSON is a nested message in protobuf. Its fields have that message's number as
+    // `inlineNumber`.
     const inlined = message.fields.filter((each) => each.inlineNumber === tag >>> 3)
     if (field) readField(reader, field, result)
     else if (inlined.length > 0) Object.assign(result, readInlined(reader, inlined, message))
@@ -142,6 +146,7 @@ function readValue(reader: Reader, type: FieldType): Json {
   }
 }
 
+/** Reads a nested message whose fields all have the same type, and returns the values by field number. */
 function readNumbered(parent: Reader, read: (reader: Reader) => Json): { [number: number]: Json } {
   const reader = protobuf.Reader.create(parent.bytes())
   const found: { [number: number]: Json } = {}

@@ -40,6 +40,8 @@ async function readBody(message: IncomingMessage): Promise<Uint8Array> {
   let bytes = 0
   for await (const chunk of message as AsyncIterable<Buffer>) {
     bytes += chunk.length
+    // An oversized body is read to its end and discarded. Leaving the loop would destroy the connection before the 413
+    // is sent.
     if (bytes <= maxBodyBytes) chunks.push(chunk)
   }
   if (bytes <= maxBodyBytes) return Buffer.concat(chunks)

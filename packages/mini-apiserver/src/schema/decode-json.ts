@@ -42,6 +42,7 @@ export function decodeJson(value: JsonObject, typeName: string): DecodedObject {
   return { object, unknownFields }
 }
 
+/** The position of a value, for error messages: `root` is the object's Go type name, and `path` is the field path. */
 interface DecodeContext {
   readonly root: string
   readonly path: string
@@ -63,6 +64,10 @@ function decodeMessage(value: JsonObject, message: MessageSchema, context: Decod
   return result
 }
 
+/**
+ * Returns the value of a field as Go would marshal it, or `undefined` to omit it. `isAlwaysWritten` means that the
+ * field has no `omitempty`. A pointer field keeps an empty value such as 0.
+ */
 function decodeField(value: Json | undefined, field: FieldSchema, context: DecodeContext): Json | undefined {
   if (value === undefined || value === null) {
     if (!field.isAlwaysWritten) return undefined

@@ -2,6 +2,10 @@
 
 const token = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g
 
+/**
+ * An open object or array. For an object, `keys` has the keys so far and `key` is the current one. For an array, `keys`
+ * is `undefined` and `index` is the current position.
+ */
 interface Level {
   readonly path: string
   readonly keys: Set<string> | undefined

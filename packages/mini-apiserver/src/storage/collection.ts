@@ -96,6 +96,7 @@ export function createCollection(startVersion: number, historySize: number): Wri
       oldest = Math.max(oldest, version)
     },
     reset: (next, version) => {
+      // Copy first, because `next` may be the internal array that `sorted.clear` empties.
       const kept = [...next]
       objects.clear()
       sorted.clear()
@@ -109,6 +110,7 @@ export function createCollection(startVersion: number, historySize: number): Wri
   }
 }
 
+/** Returns the index of the first change that is newer than `version`. */
 function firstAfter(history: readonly StorageChange[], version: number): number {
   let low = 0
   let high = history.length
@@ -120,6 +122,7 @@ function firstAfter(history: readonly StorageChange[], version: number): number 
   return low
 }
 
+/** Returns the objects as they were before `changes`. */
 function undo(objects: ReadonlyMap<string, ApiObject>, changes: readonly StorageChange[]): Map<string, ApiObject> {
   const earlier = new Map(objects)
   for (const { key, before } of [...changes].reverse()) {

@@ -27,7 +27,10 @@ export interface Storage {
   subscribe(listener: (resource: string, change: StorageChange) => void): () => void
   /** Calls `listener` after each `rollBack`, so that it can rebuild state derived from the objects. */
   onRollBack(listener: () => void): () => void
-  /** Increments the counter without a write, as kube-apiserver's own Lease renewals appear to do. */
+  /**
+   * Increments the counter without changing any object, to simulate unrelated writes such as kube-apiserver's own Lease
+   * renewals.
+   */
   tick(): void
 }
 
@@ -88,6 +91,7 @@ export function createStorage({ firstVersion = 1000, historySize = 1000 }: Stora
       for (const each of collections.values()) each.compact(version)
     },
     rollBack: (to) => {
+      // A collection whose history does not reach back that far keeps its current objects.
       for (const each of collections.values()) each.reset(each.listAt(to) ?? each.list(), to)
       version = to
       for (const listener of [...rollBackListeners]) listener()

@@ -58,6 +58,7 @@ function scaleOf(object: ApiObject): JsonObject {
   return {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
+    // The JSON round trip drops the `undefined` fields.
     metadata: JSON.parse(JSON.stringify({ name, namespace, uid, resourceVersion, creationTimestamp })) as JsonObject,
     spec: replicas ? { replicas } : {},
     status: {

@@ -31,6 +31,7 @@ export interface TestServer {
 export function createTestServer(options: StateOptions = {}): TestServer {
   const clock = createManualClock()
   let seed = 1
+  // The Park–Miller pseudorandom number generator.
   const random = (): number => {
     seed = (seed * 16807) % 2147483647
     return seed / 2147483647

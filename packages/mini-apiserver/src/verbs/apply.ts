@@ -77,6 +77,7 @@ export function applyObject(
   const difference = compareFields(fieldPaths(live, type, true), fieldPaths(decoded.object, type, true))
   const conflicts = conflictsOf(others, difference.changed, fields)
   if (conflicts.length > 0 && !options.isForced) throw applyConflict(conflicts)
+  // The other managers lose the fields that this apply changes, which requires force, and the fields that were removed.
   const lost = [...[...difference.changed].filter((path) => fields.has(path)), ...difference.removed]
   const managedFields = printOwners([...others.map((owner) => without(owner, lost)), applierEntry])
   const updateOptions = { subresource: options.subresource, isPatch: true, managedFields }

@@ -72,6 +72,7 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
   const complete = inOrder(object, kind)
   if (request.isDryRun) return complete
   const written = kind.fromStorage(state.storage.put(kind.storage, kind.toStorage(complete)))
+  // If the object is a CRD, start serving its kinds.
   createCustomKinds(state, written)
   return written
 }
@@ -90,6 +91,7 @@ function resetStatus(object: ApiObject, kind: ApiKind): void {
   else object['status'] = copyJson(status)
 }
 
+/** Copies the name and namespace from the URL into the object. Throws a 400 error if the body has different ones. */
 function checkUrl(object: ApiObject, kind: ApiKind, { namespace, name }: WriteRequest): void {
   const { metadata } = object
   if (name !== '' && (metadata.name ?? '') !== '' && metadata.name !== name)
@@ -138,7 +140,7 @@ function newMetadata(
     ...(generateName ? { generateName } : {}),
     ...(kind.isNamespaced ? { namespace } : {}),
     uid: makeUid(state.random),
-    // COMPAT: kinds without a generation keep what the client sent.
+    // COMPAT: for a kind that does not track generations, kube-apiserver keeps the value that the client sent.
     ...(kind.hasGeneration ? { generation: 1 } : generation === undefined ? {} : { generation }),
     creationTimestamp: printTime(state.clock.nowMs()),
     ...(labels ? { labels } : {}),

@@ -20,6 +20,7 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
   const graceSeconds = graceOf(kind, object, options)
   const finalizers = finalizersFor(object, options.propagationPolicy)
   if (graceSeconds > 0 || finalizers.length > 0) {
+    // A repeated delete writes again only if it shortens the grace period or changes the finalizers.
     const isMarked =
       object.metadata.deletionTimestamp !== undefined &&
       (object.metadata.deletionGracePeriodSeconds ?? 0) <= graceSeconds &&
@@ -31,6 +32,8 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
   // COMPAT: when a scheduled Pod is deleted immediately, watchers first see it marked with a grace period of 0.
   const last = isOnNode(kind, object) ? mark(state, kind, object, 0, false) : object
   const removed = removeObject(state, kind, object) ?? object
+  // A scheduled Pod is returned in that terminating state. Any other object is returned with the resourceVersion of its
+  // deletion.
   return responseBody(kind, kind.answersDeleteWithObject && last === object ? removed : last)
 }
 
@@ -68,6 +71,7 @@ function responseBody(kind: ApiKind, object: ApiObject): JsonObject {
   }
 }
 
+/** Marks an object as terminating by setting its `deletionTimestamp` and grace period. */
 function mark(
   state: ServerState,
   kind: ApiKind,
@@ -92,6 +96,7 @@ function isOnNode(kind: ApiKind, object: ApiObject): boolean {
   return kind.storage === 'pods' && typeof spec?.['nodeName'] === 'string' && spec['nodeName'] !== ''
 }
 
+/** Returns the grace period in seconds. Only a Pod that is scheduled and has not finished gets one. */
 function graceOf(kind: ApiKind, object: ApiObject, { gracePeriodSeconds }: DeleteOptions): number {
   if (!isOnNode(kind, object)) return 0
   const status = object['status'] as JsonObject | undefined
@@ -131,7 +136,7 @@ function checkPreconditions(kind: ApiKind, { metadata }: ApiObject, { uid, resou
   }
 }
 
-// COMPAT: here the details and the message name the Kind, not the resource.
+// Creates the 409 error for a failed precondition. COMPAT: kube-apiserver names the kind here, instead of the resource.
 function preconditionFailed(kind: ApiKind, name: string, why: string): ApiStatusError {
   const named = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`
   return new ApiStatusError({

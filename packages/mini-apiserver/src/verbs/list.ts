@@ -49,7 +49,9 @@ function firstPage(
   requested: number,
 ): ObjectList {
   const { resourceVersion, resourceVersionMatch } = options
+  // kube-apiserver serves version "0" from its watch cache, which ignores `limit`.
   const isFromCache = resourceVersion === '0'
+  // Without `resourceVersionMatch`, a specific version combined with a limit also means exactly that version.
   const isExact =
     resourceVersionMatch === 'Exact' ||
     (resourceVersionMatch === '' && options.limit > 0 && resourceVersion !== '' && !isFromCache)
@@ -70,6 +72,7 @@ function nextPage(
   token: PageToken,
 ): ObjectList {
   const collection = state.storage.collection(kind.storage)
+  // Version -1 is in the replacement token that the 410 below offers. It continues the list from the current state.
   const isInconsistent = token.version < 0
   const version = isInconsistent ? state.storage.version() : token.version
   const objects = isInconsistent ? collection.list() : collection.listAt(version)
@@ -114,6 +117,7 @@ function page(
   }
   const metadata: JsonObject = { resourceVersion: String(from.version) }
   if (remaining > 0) {
+    // Appending NUL gives the smallest key after the last one returned.
     metadata['continue'] = printPageToken({ version: from.version, start: `${last}\0` })
     if (!selection.isNarrowed) metadata['remainingItemCount'] = remaining
   } else if (kind.isCustom) metadata['continue'] = ''

@@ -58,6 +58,7 @@ export function updateObject(
   if (isStatus) kind.rules.prepareStatus?.(next, old, context, object)
   else {
     kind.rules.prepareUpdate?.(next, old, context)
+    // Defaults are filled in again, because `prepareUpdate` may have dropped fields.
     kind.rules.setDefaults?.(next, context)
   }
   if (kind.hasGeneration) next.metadata.generation = nextGeneration(next, old, kind)
@@ -82,6 +83,10 @@ function ownersSent(body: JsonObject, old: ApiObject): readonly FieldOwner[] {
   return parseOwners(sent !== undefined && sent.length > 0 ? sent : old.metadata.managedFields)
 }
 
+/**
+ * Stores the updated object unless nothing changed. An update that removes the last finalizer of a terminating object
+ * deletes it, if it has no grace period.
+ */
 function store(state: ServerState, kind: ApiKind, next: ApiObject, old: ApiObject, isDryRun: boolean): ApiObject {
   if (isUnchanged(next, old)) return old
   const result = { ...next, metadata: { ...next.metadata, resourceVersion: old.metadata.resourceVersion ?? '' } }
@@ -91,6 +96,7 @@ function store(state: ServerState, kind: ApiKind, next: ApiObject, old: ApiObjec
     return result
   }
   const written = kind.fromStorage(state.storage.put(kind.storage, kind.toStorage(result)))
+  // If the object is a CRD, update the kinds that it defines.
   createCustomKinds(state, written)
   return written
 }
@@ -126,6 +132,10 @@ function checkIdentity(
   if (version !== '' && version !== old.metadata.resourceVersion) throw conflict(kind, name)
 }
 
+/**
+ * Returns the metadata after an update. The client sets the labels, annotations, owner references and finalizers, and
+ * the other fields come from the old object.
+ */
 function carriedMetadata({ metadata }: ApiObject, old: ApiObject): ApiObject['metadata'] {
   const { name, generateName, namespace, uid, generation, creationTimestamp, deletionTimestamp } = old.metadata
   const { deletionGracePeriodSeconds } = old.metadata
@@ -164,6 +174,10 @@ function keepStatus(next: ApiObject, old: ApiObject, kind: ApiKind): void {
   else next['status'] = copyJson(old['status'])
 }
 
+/**
+ * Increments the generation if anything outside `metadata` and `status` changed. For some kinds, the labels or
+ * annotations count too (`generationCounts`).
+ */
 function nextGeneration(next: ApiObject, old: ApiObject, { generationCounts: counts }: ApiKind): number {
   const content = ({ metadata, status: _s, ...rest }: ApiObject) => [rest, (counts && metadata[counts]) ?? {}]
   const before = old.metadata.generation ?? 1

@@ -52,11 +52,17 @@ export function watchObjects(
   const run = (): void => startFrames(state, kind, selection, options, sink, stops, timeoutMs, end)
   stops.push(state.clock.after(timeoutMs, end))
   const requested = Number(options.resourceVersion || '0')
+  // Only a watch with `sendInitialEvents` waits for a version that the server has not reached, and fails if it does not
+  // come. An ordinary watch starts at once and skips the changes up to that version.
   if (options.sendsInitialEvents === undefined || requested <= state.storage.version()) run()
   else stops.push(waitThen(state, requested, run, (error) => fail(sink, error, end)))
   return stop
 }
 
+/**
+ * Sends the existing objects or replays the history, and then subscribes to later changes. Cleanup functions are
+ * appended to `stops`.
+ */
 function startFrames(
   state: ServerState,
   kind: ApiKind,
@@ -69,7 +75,9 @@ function startFrames(
 ): void {
   const collection = state.storage.collection(kind.storage)
   const requested = Number(options.resourceVersion || '0')
+  // By default, a watch without a version or from "0" starts with the existing objects.
   const showsState = options.sendsInitialEvents ?? requested === 0
+  // The version up to which the client is current. Only later changes are sent from the subscription.
   let shown = state.storage.version()
   if (showsState) {
     for (const stored of collection.list()) {
@@ -104,6 +112,9 @@ function sendInitialBookmark(kind: ApiKind, options: ListQuery, version: number,
   if (isMarked || options.resourceVersion === '0') sink.send(bookmark(kind, version, isMarked))
 }
 
+/**
+ * Sends the event for one change. An object that starts or stops matching the selectors appears as ADDED or DELETED.
+ */
 function sendChange(
   { before, after, version }: StorageChange,
   kind: ApiKind,
@@ -118,6 +129,10 @@ function sendChange(
   else if (was) sink.send({ type: 'DELETED', object: atVersion(old, version) })
 }
 
+/**
+ * Sends a bookmark at each interval, and one more two seconds before the timeout so that the client can resume from a
+ * recent version. Returns the functions that cancel the timers.
+ */
 function scheduleBookmarks(
   state: ServerState,
   kind: ApiKind,
@@ -151,6 +166,10 @@ function fail(sink: WatchSink, error: ApiStatusError, end: () => void): void {
   end()
 }
 
+/**
+ * Calls `run` once the server has reached `version`, or `failed` after `futureWaitMs`. Returns a function that cancels
+ * the wait.
+ */
 function waitThen(
   state: ServerState,
   version: number,
