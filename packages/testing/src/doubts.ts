@@ -15,8 +15,7 @@ import type { IngressUnderTest } from '@kubewire/nginx-gen/testing'
  * Returns why the simulated response to an HTTP request is inconclusive. Another controller or routing API may serve
  * the host, some input was not rendered, or the response is a 503 because the backend's Pods are not in the files.
  *
- * @param front - the simulated ingress controller
- * @param isServed - whether the simulated controller serves the request
+ * `front` is the simulated ingress controller, and `isServed` says whether it serves the request.
  */
 export function servingDoubt(
   input: Input,
