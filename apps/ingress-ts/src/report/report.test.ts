@@ -14,7 +14,7 @@ it.each([
 ])('logs a failing reload %s', (_, reports, errors) => {
   const log = { debug() {}, info() {}, error: vi.fn() }
   const controllerMetrics = { reloaded() {}, configHash() {} }
-  const base = { log, controllerMetrics, events: { tell() {} }, flags: {}, pod: {} }
+  const base = { log, controllerMetrics, events: { record() {} }, flags: {}, pod: {} }
   const reporter = createReporter(base, { outputs: {} }, undefined)
   for (const report of reports) reporter.report(report)
   expect(log.error).toHaveBeenCalledTimes(errors)

@@ -40,7 +40,7 @@ it.each([
   // With tables but no stream port, nginx is not started.
   const wanted = { hasStreams: false, hasPassthrough: true, tables: new Map([['hosts', '']]), model: { stream: [] } }
   const outcome = await new Promise((resolve) => {
-    const events = { tell: ({ type }) => resolve(type) }
+    const events = { record: ({ type }) => resolve(type) }
     const streams = startStreams(
       { flags: {}, log: { error() {}, debug() {} }, events, controllerMetrics: { reloaded() {} } },
       { pipeline: { streams: wanted }, files: { runDir }, push: { isOwner }, onPorts: () => resolve('accepted') },

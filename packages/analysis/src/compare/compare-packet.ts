@@ -56,20 +56,20 @@ export function comparePacket(
 function causeOf(running: PacketResult, generated: PacketResult): string | undefined {
   if (isSameDistribution(running.outcomes, generated.outcomes))
     return running.affinitySeconds === generated.affinitySeconds ? undefined : 'other session affinity'
-  const outcomes = ({ outcomes: fate }: PacketResult): string => [...fate.keys()].sort().join()
-  const targets = (answer: PacketResult): string => outcomes(answer).replaceAll(' masqueraded', '')
+  const outcomeKeys = ({ outcomes }: PacketResult): string => [...outcomes.keys()].sort().join()
+  const targets = (answer: PacketResult): string => outcomeKeys(answer).replaceAll(' masqueraded', '')
   if (targets(running) === targets(generated))
-    return outcomes(running) === outcomes(generated)
+    return outcomeKeys(running) === outcomeKeys(generated)
       ? 'other shares of the endpoints'
       : 'other masquerading; --config must be that of the node'
   if (targets(running) === 'untouched') return 'only Kubewire has a rule'
   if (targets(generated) === 'untouched') return 'only the node has a rule'
-  return [running, generated].some(({ outcomes: fate }) => fate.has('drop') || fate.has('reject'))
+  return [running, generated].some(({ outcomes }) => outcomes.has('drop') || outcomes.has('reject'))
     ? 'refused otherwise'
     : 'other endpoints'
 }
 
-function printAnswer({ outcomes: fate, affinitySeconds, unknown }: PacketResult): string {
+function printAnswer({ outcomes, affinitySeconds, unknown }: PacketResult): string {
   if (unknown !== undefined) return `depends on ${unknown}`
-  return `${printDistribution(fate)}${affinitySeconds === 0 ? '' : `; affinity for ${affinitySeconds} s`}`
+  return `${printDistribution(outcomes)}${affinitySeconds === 0 ? '' : `; affinity for ${affinitySeconds} s`}`
 }

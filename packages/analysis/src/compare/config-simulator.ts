@@ -80,7 +80,7 @@ export function configSimulator(
     const satisfiesAny = argumentOf(levels, 'satisfy') === 'any'
     const way = {
       answer: answerOf(request, trace, levels),
-      demands: [...certificateRequirements(request, levels), ...authRequirements(trace, levels, satisfiesAny)],
+      requirements: [...certificateRequirements(request, levels), ...authRequirements(trace, levels, satisfiesAny)],
       simulatedFilter,
       satisfiesAny,
     }

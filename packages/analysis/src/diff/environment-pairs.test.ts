@@ -11,9 +11,9 @@ const repository = (root, directories) =>
     })),
   )
 const pairsOf = (before, after) => environmentPairs([repository('old', before), repository('new', after)])
-const summary = ({ pairs, left }) => [
+const summary = ({ pairs, uncovered }) => [
   ...pairs.map(({ directory }) => directory),
-  ...left.map((line) => line.replaceAll('default/', '')),
+  ...uncovered.map((line) => line.replaceAll('default/', '')),
 ]
 const portsOf = ({ snapshot }) =>
   [...snapshot.services].map(({ metadata, spec }) => `${metadata.name}:${spec.ports[0].port}`).sort()

@@ -15,18 +15,18 @@ const isIngressNginx = oncePer(runsIngressNginx)
 
 /** A hop if external authentication cannot admit the client. It still counts as a login, since it admits no request. */
 export function authServiceHop(
-  scene: ExplainContext,
+  context: ExplainContext,
   model: Model,
   { requirements: demands = [], protections: { authUrl }, satisfiesAny }: RequestAccess,
   request: WebRequest,
   fields: { readonly url: Field; readonly signIn: Field },
 ): Hop | undefined {
   if (authUrl === undefined || !demands.some(({ kind }) => kind === 'external authentication')) return undefined
-  const error = serviceError(scene, authUrl)
+  const error = serviceError(context, authUrl)
   if (error !== undefined) {
     const what = `the auth subrequest fails, so the controller answers 500: ${error.what}`
     if (!satisfiesAny) return fails('route', { ...fields.url, what, fix: error.fix, needsLogin: true })
-    scene.notes.add(`for clients that need a session, ${what}`)
+    context.notes.add(`for clients that need a session, ${what}`)
   }
   const page = protectedSignIn(...simulationOf(model, { ...request, credentials: [] }))
   if (page === undefined) return undefined
@@ -38,21 +38,21 @@ export function authServiceHop(
       fix: 'serve that path from an Ingress without auth-url',
       needsLogin: true,
     })
-  scene.notes.add(`without a session: ${what}`)
+  context.notes.add(`without a session: ${what}`)
   return undefined
 }
 
 /** What the input does not decide becomes a note. */
-function serviceError(scene: ExplainContext, url: string): ReturnType<typeof describeAuthError> | undefined {
-  const service = authServiceOf(scene.snapshot, url)
-  if (service === undefined || (service.error === 'absent' && !scene.knows('Service', service.ref.namespace))) {
-    scene.notes.add(`the authentication service at ${url} is not in the input, and is assumed to answer`)
+function serviceError(context: ExplainContext, url: string): ReturnType<typeof describeAuthError> | undefined {
+  const service = authServiceOf(context.snapshot, url)
+  if (service === undefined || (service.error === 'absent' && !context.knows('Service', service.ref.namespace))) {
+    context.notes.add(`the authentication service at ${url} is not in the input, and is assumed to answer`)
     return undefined
   }
   if (service.error === undefined) return undefined
   const error = describeAuthError(service)
   if (service.error !== 'short name') return error
-  const isAffected = isIngressNginx(scene.input.objects)
-  if (isAffected === undefined) scene.notes.add(`${error.what}, although ingress-ts does; ${error.fix}`)
+  const isAffected = isIngressNginx(context.input.objects)
+  if (isAffected === undefined) context.notes.add(`${error.what}, although ingress-ts does; ${error.fix}`)
   return isAffected ? error : undefined
 }

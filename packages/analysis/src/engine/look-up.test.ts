@@ -11,9 +11,9 @@ const base = [pod('shop/client', '10.1.0.2'), service('shop/web', { clusterIP: '
 const corefile = (text) => configMap('kube-system/coredns', { Corefile: text })
 const block = (...lines) => corefile(`. {\n  ${lines.join('\n  ')}\n}`)
 const ask = async (objects, name, { from = 'pod/client', options = {}, inputOf = toInput } = {}) => {
-  const scene = createExplainContext(inputOf([...base, ...objects]), options)
-  const lookup = await lookUp(scene, readClients(scene, { from })[0], name, 'fallback')
-  return { ...lookup, addresses: lookup.addresses.map(({ text }) => text), notes: [...scene.notes] }
+  const context = createExplainContext(inputOf([...base, ...objects]), options)
+  const lookup = await lookUp(context, readClients(context, { from })[0], name, 'fallback')
+  return { ...lookup, addresses: lookup.addresses.map(({ text }) => text), notes: [...context.notes] }
 }
 
 it('asks for each name of the search list until one has an address', async () => {

@@ -130,9 +130,9 @@ describe('the clients of a Deployment on a cluster', () => {
   it('are at most 20, and a note says so', () => {
     const members = Array.from({ length: 21 }, (_, at) => member(at + 1, on(`node-${at}`)))
     const notesFor = (pods) => {
-      const scene = createExplainContext(clusterInput([live(), ...pods]), {})
-      expect(readClients(scene, { from: 'deploy/web' })).toHaveLength(20)
-      return [...scene.notes]
+      const context = createExplainContext(clusterInput([live(), ...pods]), {})
+      expect(readClients(context, { from: 'deploy/web' })).toHaveLength(20)
+      return [...context.notes]
     }
     expect([notesFor(members), notesFor(members.slice(1))]).toEqual([[expect.stringMatching(/20 of 21/)], []])
   })

@@ -75,7 +75,7 @@ export function diagnoseBackend(
     name,
     object: (reply.status === 403 && suspects.policy) || pod?.ref,
     route: clientPath.front && suspects.route,
-    askedPath: (clientPath.front?.check ?? clientPath.destination)?.path,
+    requestedPath: (clientPath.front?.check ?? clientPath.destination)?.path,
     limits: backend.limits,
   } as const
   const what = reply.status ? `answers ${reply.status} for ${check.path}` : `accepts connections on port ${check.port}`

@@ -1,5 +1,5 @@
 // Interprets what `explain --probe` observed for one client: the lookup, the reply from the destination, and whether a
-// backend explains that reply. The results are hops, the steps of the connection's path. Called from judge.ts.
+// backend explains that reply. The results are hops, the steps of the connection's path. Called from diagnose-probe.ts.
 
 import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'

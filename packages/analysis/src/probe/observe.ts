@@ -1,5 +1,5 @@
 // Runs the checks that `explain --probe` planned. It first connects from the clients and lists the backends' sockets,
-// and then investigates failures through port-forwards. The judge*.ts files interpret the results.
+// and then investigates failures through port-forwards. The diagnose*.ts files interpret the results.
 
 import type { KnownPod } from '../input/pod-index.ts'
 import {

@@ -328,7 +328,7 @@ function unreadyBackend(context: ExplainContext, request: ProbeCheck, call: Serv
       const pod = runningPod(peer)
       const check = { ...request, address: ip.text, port }
       if (pod?.isReady !== false) return []
-      return { pod, ip, protocol, check, call, isGuess: false, isLeftAlone: true, readiness: readinessOf(pod, ip) }
+      return { pod, ip, protocol, check, call, isGuess: false, skipsRequest: true, readiness: readinessOf(pod, ip) }
     })
     .slice(0, 1)
 }

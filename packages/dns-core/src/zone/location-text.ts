@@ -4,7 +4,7 @@ import { Buffer } from '../wire/buffer.ts'
 
 /** Converts the tokens after the record type to record data. Returns `undefined` if they are invalid. */
 export function parseLocationText(tokens: readonly string[]): Uint8Array | undefined {
-  const reader = { words: tokens, at: 0 }
+  const reader = { tokens, at: 0 }
   const latitude = readAngle(reader, 90, 'NS')
   const longitude = readAngle(reader, 180, 'EW')
   const [altitude, size = '1m', horizontal = '10000m', vertical = '10m', none] = tokens.slice(reader.at)

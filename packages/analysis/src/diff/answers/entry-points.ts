@@ -96,7 +96,7 @@ export function createEvaluator(
     const isAmong = (names: ReadonlySet<string>): boolean =>
       names.has(name) || paths.some(({ route }) => names.has(printRef(route)))
     if (isManaged)
-      return [own ?? [], isAmong(meantToBeServed) ? { name: `${name} as written`, rank, ways: paths } : []].flat()
+      return [own ?? [], isAmong(meantToBeServed) ? { name: `${name} as written`, rank, paths } : []].flat()
     const hasFailed = answer?.branches.some(({ target }) => target?.failure !== undefined)
     return own && !hasFailed && !isAmong(unserved) ? [own] : [{ name, rank, paths }]
   }
@@ -206,7 +206,7 @@ function createClassEvaluator(
     return [...groupBy(rules, entryPointName)].map(([name, own]) => ({
       name,
       rank: hostRank(own[0]?.host ?? '', request.host) ?? unmatchedRank,
-      ways: ingressPaths(side.input, own, request),
+      paths: ingressPaths(side.input, own, request),
     }))
   }
 }

@@ -163,7 +163,7 @@ function byIngress({ input, model, request }: Simulation, { decision }: RequestB
   const path = location?.route.rulePath ?? ''
   const guards: Guard[] = annotations
     .filter((key) => key.endsWith('-snippet'))
-    .map((key) => ({ name: `whatever its ${key} enforces`, matterOfRoutes: true }))
+    .map((key) => ({ name: `whatever its ${key} enforces`, onlyWithRoutes: true }))
   if (server?.passthrough || annotations.includes('ssl-passthrough'))
     guards.push({ name: 'TLS passthrough', onlyWithRoutes: true })
   const hasCertificate = server?.host !== '_' && Object.hasOwn(model.tls.hosts, server?.host ?? '')

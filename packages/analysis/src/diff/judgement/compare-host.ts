@@ -119,7 +119,7 @@ function compareRequest(
     const isAtOneAddress = pathsOfBoth({ request, old, now }).some(
       ({ answer: { rule } }) => rule && !sources.has(rule.source),
     )
-    return findings.map((finding) => ({ request, ...answers, finding, ways: paths, isAtOneAddress }))
+    return findings.map((finding) => ({ request, ...answers, finding, paths, isAtOneAddress }))
   }
   const gone = [...old].filter(
     ([name, paths]) =>

@@ -94,12 +94,12 @@ export function podClasses(
         labelSets(peer.podSelector).map(({ labels, isException }) => ({
           ...namespaceClass,
           labels,
-          isUnwelcome: (isException || namespaceClass.isException) && oldPeers.includes(peer),
+          isExcluded: (isException || namespaceClass.isException) && oldPeers.includes(peer),
         })),
       ),
     )
-  const parties = candidates.flatMap(({ name, namespaceLabels, labels, isUnwelcome: isExcluded }): readonly Party[] => {
-    const synthetic = { ...syntheticParty(name, labels, portNames, namespaceLabels), isUnwelcome: isExcluded }
+  const parties = candidates.flatMap(({ name, namespaceLabels, labels, isExcluded }): readonly Party[] => {
+    const synthetic = { ...syntheticParty(name, labels, portNames, namespaceLabels), isExcluded }
     const [was = [], is = []] = sides.map(({ context }) => context.pods.select(name, { matchLabels: labels }))
     const kept = was.flatMap((pod) => now.clients.get(printRef(pod.ref)) ?? [])
     const examples = [...kept.slice(0, maxExamples), ...is.slice(0, maxExamples)].map((pod) =>
@@ -111,7 +111,7 @@ export function podClasses(
     return isVague || isWider || isExcluded ? [...examples, synthetic] : examples
   })
   const arbitraryPods = [
-    { ...syntheticParty(unnamed, {}, portNames, {}), isUnwelcome: true },
+    { ...syntheticParty(unnamed, {}, portNames, {}), isExcluded: true },
     syntheticParty(
       namespace,
       {},

@@ -104,7 +104,7 @@ function addressClasses(peers: readonly PolicyPeer[], oldPeers: readonly PolicyP
   const excepted = oldPeers.flatMap(({ ipBlock }) => ipBlock?.except ?? [])
   return addressesAround(blocks.flatMap(({ cidr = '', except = [] }) => [[cidr], except])).map((address) => {
     const peer: Peer = { kind: 'address', ip: parseIp(address) as Ip }
-    return { name: address, peers: [peer, peer], isUnwelcome: isListed(excepted, address) || !isListed(named, address) }
+    return { name: address, peers: [peer, peer], isExcluded: isListed(excepted, address) || !isListed(named, address) }
   })
 }
 

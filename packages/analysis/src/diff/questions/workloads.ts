@@ -19,7 +19,7 @@ export interface Workloads {
 /** Returns the workloads and Service ports of an input. The result is cached. */
 export const workloadsOf: (input: Input) => Workloads = oncePer((input: Input) => {
   const context = createExplainContext(input, {})
-  return { scene: context, clients: clientsOf(context), callees: calleesOf(context) }
+  return { context, clients: clientsOf(context), callees: calleesOf(context) }
 })
 
 /**
