@@ -56,7 +56,7 @@ export const slowUnitTests = [
   'packages/analysis/src/diff/access/gateway-protections.test.ts',
   'packages/analysis/src/diff/access/lost-protections.test.ts',
   'packages/analysis/src/diff/access/broken-connections.test.ts',
-  'packages/analysis/src/diff/answers/simulated-paths.test.ts',
+  'packages/analysis/src/diff/evaluate/simulated-paths.test.ts',
   'packages/analysis/src/diff/diff-all.test.ts',
   'packages/analysis/src/diff/report/print-comment.test.ts',
   'packages/analysis/src/engine/gateway-checks.test.ts',

@@ -13,10 +13,10 @@ import {
   sourceTree,
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
-import type { RequestEvaluator } from '../diff/answers/entry-points.ts'
-import { judgeHost } from '../diff/judgement/compare-host.ts'
-import { printRequest } from '../diff/judgement/witness.ts'
-import { type HostRequests, sampleRequests, serverSamples } from '../diff/questions/sample-requests.ts'
+import { judgeHost } from '../diff/classify/compare-host.ts'
+import { printRequest } from '../diff/classify/witness.ts'
+import type { RequestEvaluator } from '../diff/evaluate/entry-points.ts'
+import { type HostRequests, sampleRequests, serverSamples } from '../diff/samples/sample-requests.ts'
 import { outsideAddress } from '../engine/client.ts'
 import { InputError } from '../errors.ts'
 import {

@@ -13,9 +13,9 @@ import {
   type Trace,
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
-import { type AccessAnswer, type AccessPath, notServed } from '../diff/answers/answer.ts'
-import { backendTlsGuards } from '../diff/answers/protections.ts'
-import { nginxResponse } from '../diff/answers/simulated-paths.ts'
+import { type AccessAnswer, type AccessPath, notServed } from '../diff/evaluate/answer.ts'
+import { backendTlsGuards } from '../diff/evaluate/protections.ts'
+import { nginxResponse } from '../diff/evaluate/simulated-paths.ts'
 import type { AuthRequirement } from '../engine/client.ts'
 import { type Directives, directivesAt, type Levels } from './directives.ts'
 import { isKnownScript, luaValue, serversOf } from './read-nginx-conf.ts'

@@ -4,7 +4,7 @@
 import { printProblem } from '@kubewire/kube-model'
 import { type LuaPort, type Model, modelLua, parseConfig, type SourceNode, sourceTree } from '@kubewire/nginx-gen'
 import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
-import { pathSample, type Sample } from '../diff/questions/sample-requests.ts'
+import { pathSample, type Sample } from '../diff/samples/sample-requests.ts'
 import { InputError } from '../errors.ts'
 import type { Dump } from './comparison.ts'
 

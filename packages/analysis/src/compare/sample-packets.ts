@@ -2,7 +2,7 @@
 
 import type { Packet, PortView, ProxyOptions } from '@kubewire/iptables-gen'
 import { type Ip, type IpFamily, ipOf, type Node, parseCidr, parseIp, printRef } from '@kubewire/kube-model'
-import { frontEnds, outsideAddress } from '../diff/questions/front-ends.ts'
+import { frontEnds, outsideAddress } from '../diff/samples/front-ends.ts'
 import type { ProxySide, SourceRange } from './proxy-sides.ts'
 
 /** The destination of a sample packet. */

@@ -2,7 +2,7 @@
 // authentication, and which source ranges it allows. The command line uses them to write a repository's first tests.
 
 import { printRef } from '@kubewire/kube-model'
-import { addressesAround, boundaryAddresses, firstOfEach } from '../diff/questions/clients.ts'
+import { addressesAround, boundaryAddresses, firstOfEach } from '../diff/samples/clients.ts'
 import { outsideAddress, privateAddresses } from '../engine/client.ts'
 import type { ExplainOptions } from '../engine/explain-context.ts'
 import { type Diagnosis, decidingHop, routedServices } from '../engine/hop.ts'

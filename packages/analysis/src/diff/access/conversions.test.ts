@@ -6,8 +6,8 @@ import { extensionRef, gateway, httpRoute, ingress, ruleTo, service } from '@kub
 import { describe, expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { pem } from '../../testing/pem.ts'
-import { completeSides } from '../answers/sides.ts'
 import { diffIngress } from '../diff.ts'
+import { completeSides } from '../evaluate/sides.ts'
 import { diffGateways } from '../fields/gateway-effects.ts'
 
 function site(

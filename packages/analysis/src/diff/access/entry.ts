@@ -1,7 +1,7 @@
 // The result types of the access comparisons in this directory. diff-all.ts sorts their entries into the sections of a
 // diff.
 
-import type { DiffFinding } from '../judgement/classify.ts'
+import type { DiffFinding } from '../classify/classify.ts'
 import type { EffectChange } from '../report/effect.ts'
 
 /** A change, with the section of the diff that `judge` assigned to it. */

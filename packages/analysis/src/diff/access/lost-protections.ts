@@ -4,10 +4,10 @@
 // other names the rule and the protection that it lost.
 
 import type { Input } from '../../input/input.ts'
-import type { AccessAnswer, Guard, MatchedRule } from '../answers/answer.ts'
-import { annotatedProtections, filterGuards, gatewayExposure } from '../answers/specified-paths.ts'
-import type { RequestFinding } from '../judgement/compare-host.ts'
-import { printRequest } from '../judgement/witness.ts'
+import type { RequestFinding } from '../classify/compare-host.ts'
+import { printRequest } from '../classify/witness.ts'
+import type { AccessAnswer, Guard, MatchedRule } from '../evaluate/answer.ts'
+import { annotatedProtections, filterGuards, gatewayExposure } from '../evaluate/specified-paths.ts'
 import type { EffectChange, Witness } from '../report/effect.ts'
 
 /**

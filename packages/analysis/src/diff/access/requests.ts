@@ -12,8 +12,10 @@ import { oncePer } from '../../input/completeness.ts'
 import { controllerConfigMaps } from '../../input/find-controller.ts'
 import { servedRules } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
-import type { AccessAnswer } from '../answers/answer.ts'
-import { portsOfWorkloads, printBackend } from '../answers/backends.ts'
+import { judgeHost, type RequestFinding } from '../classify/compare-host.ts'
+import { addressToExplain, printRequest, witnessOf } from '../classify/witness.ts'
+import type { AccessAnswer } from '../evaluate/answer.ts'
+import { portsOfWorkloads, printBackend } from '../evaluate/backends.ts'
 import {
   createEvaluator,
   type EvaluationScope,
@@ -21,13 +23,12 @@ import {
   type RequestEvaluator,
   specifiedGateways,
   unservedObjects,
-} from '../answers/entry-points.ts'
-import { type DiffSide, isConversion } from '../answers/sides.ts'
-import { judgeHost, type RequestFinding } from '../judgement/compare-host.ts'
-import { addressToExplain, printRequest, witnessOf } from '../judgement/witness.ts'
-import { type ControllerModels, changedHostnames, hasPatternName } from '../questions/changed-hosts.ts'
-import { firstOfEach } from '../questions/clients.ts'
-import { trustedProxies, withOffloadedRequests } from '../questions/offloaded-requests.ts'
+} from '../evaluate/entry-points.ts'
+import { type DiffSide, isConversion } from '../evaluate/sides.ts'
+import type { EffectChange, Witness } from '../report/effect.ts'
+import { type ControllerModels, changedHostnames, hasPatternName } from '../samples/changed-hosts.ts'
+import { firstOfEach } from '../samples/clients.ts'
+import { trustedProxies, withOffloadedRequests } from '../samples/offloaded-requests.ts'
 import {
   hostnameOf,
   routeSamples,
@@ -36,9 +37,8 @@ import {
   secure,
   serverSamples,
   writtenSamples,
-} from '../questions/sample-requests.ts'
-import { differingObjects, onlyUnrendered, workloadsOf } from '../questions/workloads.ts'
-import type { EffectChange, Witness } from '../report/effect.ts'
+} from '../samples/sample-requests.ts'
+import { differingObjects, onlyUnrendered, workloadsOf } from '../samples/workloads.ts'
 import type { AccessEntry } from './entry.ts'
 import { isOfSimulatedRoute, lostOnRequest, lostOnRule, pathOf, sourcesOf } from './lost-protections.ts'
 

@@ -6,7 +6,7 @@ import { coveringHostnames, type GatewayRoute, gatewayKindOf } from '@kubewire/k
 import { appliedObjects } from '@kubewire/kube-model/infer'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { servedRules } from '../../input/gateway-input.ts'
-import { type DiffSide, hasGatewayObjects, isConversion } from '../answers/sides.ts'
+import { type DiffSide, hasGatewayObjects, isConversion } from '../evaluate/sides.ts'
 import { diffEffects, type EffectChange, leafEffects, type ObservedEffect } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
 import { errorEffects, limitationsOf, unservedRoutes } from './gateway-gaps.ts'

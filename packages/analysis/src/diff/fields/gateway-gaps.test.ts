@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings } from '../../testing/changes.ts'
 import { configMap, gateway, ingress, object, route, service, slice, to } from '../../testing/objects.ts'
-import { completeSides } from '../answers/sides.ts'
+import { completeSides } from '../evaluate/sides.ts'
 import { errorEffects, limitationsOf, unservedRoutes } from './gateway-gaps.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })

@@ -8,7 +8,7 @@ import { isReadKind } from '../../input/api-versions.ts'
 import { listNames } from '../../input/describe-skipped.ts'
 import { servedRules, unhandledParents } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
-import type { DiffSide } from '../answers/sides.ts'
+import type { DiffSide } from '../evaluate/sides.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 
 // Condition reasons that may only reflect a limitation of ingress-ts.

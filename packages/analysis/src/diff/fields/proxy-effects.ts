@@ -20,10 +20,10 @@ import {
 import { localAddresses, nodeNetworks, nodeOf, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
 import { slicesOf, unknownTargets } from '../../input/slices-of.ts'
 import { summarizeOutcomes } from '../../layers/packet-summary.ts'
-import { frontEnds, outsideAddress } from '../questions/front-ends.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
 import { flattenValue, nothing } from '../report/flatten-value.ts'
+import { frontEnds, outsideAddress } from '../samples/front-ends.ts'
 import { balancerEffects } from '../uncompared/not-modelled.ts'
 
 /** Returns the changes for the Services that differ. If a Node or ServiceCIDR differs, all Services are compared. */

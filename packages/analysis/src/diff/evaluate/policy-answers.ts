@@ -4,8 +4,8 @@
 import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { type Callee, policyAccessOf } from '../../engine/connections.ts'
 import { allMatch, type Direction, matchPeers, matchPorts, type Peer, rulesOf } from '../../policy/network-policy.ts'
-import type { PolicyChecks, PolicyConnection } from '../questions/policy-checks.ts'
-import type { Workloads } from '../questions/workloads.ts'
+import type { PolicyChecks, PolicyConnection } from '../samples/policy-checks.ts'
+import type { Workloads } from '../samples/workloads.ts'
 import type { AccessAnswer } from './answer.ts'
 
 const answers = {

@@ -1,8 +1,8 @@
 // Classifies the difference between the old and the new answer to one access check. This is the only code that decides
 // whether a change is reported as exposed, a lost protection, cut or opened. Every comparison in diff/access uses it.
 
-import { type AccessAnswer, type Guard, matchingGuard, mayBeAdmitted, type ReachedBackend } from '../answers/answer.ts'
-import { printBackend } from '../answers/backends.ts'
+import { type AccessAnswer, type Guard, matchingGuard, mayBeAdmitted, type ReachedBackend } from '../evaluate/answer.ts'
+import { printBackend } from '../evaluate/backends.ts'
 
 /** One consequence of a difference between two answers. */
 export interface DiffFinding {

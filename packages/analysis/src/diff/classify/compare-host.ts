@@ -3,10 +3,10 @@
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, outsideAddress } from '../../engine/client.ts'
-import { type AccessAnswer, type AccessPath, answerFor, filtersOf } from '../answers/answer.ts'
-import type { PathsByEntryPoint, RequestEvaluator } from '../answers/entry-points.ts'
-import { addressesAround, credentialSets } from '../questions/clients.ts'
-import type { HostRequests } from '../questions/sample-requests.ts'
+import { type AccessAnswer, type AccessPath, answerFor, filtersOf } from '../evaluate/answer.ts'
+import type { PathsByEntryPoint, RequestEvaluator } from '../evaluate/entry-points.ts'
+import { addressesAround, credentialSets } from '../samples/clients.ts'
+import type { HostRequests } from '../samples/sample-requests.ts'
 import { type ClassifyContext, classify, type DiffFinding } from './classify.ts'
 
 /** A finding, with the request, the client and the two answers that produced it. */

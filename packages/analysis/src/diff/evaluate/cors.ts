@@ -2,7 +2,7 @@
 // of their text. Source: the Fetch standard, "CORS check" and "CORS-preflight fetch".
 
 import type { SimulatedRequest, Trace } from '@kubewire/nginx-gen'
-import { unknownOrigin } from '../questions/sample-requests.ts'
+import { unknownOrigin } from '../samples/sample-requests.ts'
 import type { AccessAnswer, Guard } from './answer.ts'
 
 const levels = ['origin not allowed', 'origin allowed', 'origin allowed with credentials']

@@ -8,9 +8,9 @@ import { type Client, isListed, isPrivateAddress, privateAddresses } from '../..
 import { leafDigests } from '../../input/digest.ts'
 import type { Input } from '../../input/input.ts'
 import { trafficAnnotations } from '../../input/vendor-objects.ts'
-import { type AccessAnswer, type AccessPath, filtersOf } from '../answers/answer.ts'
-import { differingObjects, objectsByName } from '../questions/workloads.ts'
+import { type AccessAnswer, type AccessPath, filtersOf } from '../evaluate/answer.ts'
 import type { Witness } from '../report/effect.ts'
+import { differingObjects, objectsByName } from '../samples/workloads.ts'
 import { differingPaths } from '../uncompared/changed-values.ts'
 
 /**

@@ -5,7 +5,7 @@ import { keyOf, type ObjectRef } from '@kubewire/kube-model'
 import { oncePer } from '../../input/completeness.ts'
 import type { Input } from '../../input/input.ts'
 import { declaredPorts } from '../../input/pod-index.ts'
-import { endsOf, workloadsOf } from '../questions/workloads.ts'
+import { endsOf, workloadsOf } from '../samples/workloads.ts'
 import type { ReachedBackend } from './answer.ts'
 
 /**
