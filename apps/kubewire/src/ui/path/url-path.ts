@@ -1,4 +1,6 @@
-// A request's trace as a path: servers, locations of the chosen one, backends, endpoints. What nginx looked past is dim.
+// Converts an HTTP request's trace into the web UI's diagram. Its columns of cards (boxes) are the servers, the
+// locations of the chosen server, the backends and the endpoints. Servers and locations that nginx did not choose are
+// dimmed.
 
 import { explainAnswer, explainGateway, printMatch } from '@kubewire/analysis/internal'
 import { groupBy, joinHostPort, type ObjectRef, printPercent, printRef } from '@kubewire/kube-model'
@@ -28,7 +30,7 @@ interface Drawing {
   readonly wires: Wire[]
 }
 
-/** Who serves a request, block by block. */
+/** Returns the diagram, headline and steps of a request that Ingresses serve. */
 export function urlPath(
   model: Model,
   request: SimulatedRequest,
@@ -44,7 +46,10 @@ export function urlPath(
   return { ...summary(trace, decision), path: collapsePath(drawing), explanation }
 }
 
-/** The same for a Gateway: its listener, the rules that match, and each share of the first one. */
+/**
+ * Like `urlPath`, for a request that a Gateway serves. The columns are the listener, up to five matching rules, and the
+ * weighted backends of the first rule.
+ */
 export function gatewayPath(
   model: Model,
   request: SimulatedRequest,
@@ -85,6 +90,7 @@ export function gatewayPath(
     drawing.wires.push({ from: 'listener', to: id, isLit })
   }
   const from = rules.length > 0 ? 'rule 0' : 'listener'
+  // Group the branches by upstream. The key `''` collects those that nginx answers itself.
   const shares = groupBy(branches, ({ trace: { outcome } }) => (outcome.kind === 'proxy' ? outcome.upstream : ''))
   const answered = shares.get('')?.[0]
   if (answered !== undefined) drawAnswer(drawing, answered.trace, from)
@@ -107,7 +113,10 @@ export function gatewayPath(
   }
 }
 
-/** The card of a rule stands for the router's own steps, which end with the jump to its settings class. */
+/**
+ * Returns the trace without the routing steps, which the rule's card already represents. Routing ends with the jump to
+ * the settings class, the nginx location that routes with the same directives share.
+ */
 function inRule(trace: Trace): Trace {
   const last = trace.steps.findLastIndex(({ fact }) => fact === 'enters-class')
   return { ...trace, steps: trace.steps.slice(last + 1) }
@@ -118,7 +127,10 @@ function questionCard({ scheme = 'http', method = 'GET', host, path = '/' }: Sim
   return { ...plainCard, id: 'question', kind: 'question', label: `${method} ${scheme}`, title, layer: 0 }
 }
 
-/** The chosen server between its neighbours. A host that only redirects has none. */
+/**
+ * Returns the chosen server block with its neighbours. A host that only redirects is not among the model's servers, so
+ * it has no neighbours.
+ */
 function serversAround(model: Model, { server: chosen }: Trace, { server }: Decision): readonly SourceNode[] {
   if (chosen === undefined) return []
   if (server === undefined) return [chosen]
@@ -127,7 +139,7 @@ function serversAround(model: Model, { server: chosen }: Trace, { server }: Deci
   )
 }
 
-/** Returns the id of the chosen one. */
+/** Adds a card for each server, and returns the ID of the chosen server's card. */
 function drawServers(drawing: Drawing, servers: readonly SourceNode[], trace: Trace): string {
   let chosen = 'question'
   for (const [at, server] of servers.entries()) {
@@ -291,7 +303,7 @@ function toneOf(status: number | undefined): Tone {
   return status >= 400 ? 'bad' : status >= 300 ? 'plain' : 'good'
 }
 
-/** The chosen one with those before and after it, in order, with their places. */
+/** Returns up to `around` items centred on the index `chosen`, each with its index. */
 function neighbours<T>(all: readonly T[], chosen: number, around: number): readonly (readonly [number, T])[] {
   const first = Math.max(0, Math.min(chosen - Math.floor(around / 2), all.length - around))
   return [...all.entries()].slice(first, first + around)
@@ -311,7 +323,7 @@ function stepLines(trace: Trace): readonly CardLine[] {
     }))
 }
 
-/** The directives of a block, without the blocks inside it. */
+/** Returns the simple directives of a block, without nested blocks or Lua code. */
 function directiveLines({ children }: SourceNode): readonly CardLine[] {
   return children
     .filter((node) => node.children.length === 0 && node.code === undefined)

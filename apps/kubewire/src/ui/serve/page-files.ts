@@ -1,10 +1,11 @@
-// The files of the page, as the bundler leaves them beside the program. Read once; nothing else is ever served.
+// Loads the static files of the web UI, which the bundler puts next to the program. `kubewire ui` reads them once, and
+// serves no other file.
 
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { InputError } from '../../exit-code.ts'
 
-/** One file. */
+/** A static file. `path` is its URL path. */
 export interface PageFile {
   readonly path: string
   readonly contentType: string
@@ -19,11 +20,11 @@ const files: readonly (readonly [path: string, name: string, contentType: string
   ['/icon.svg', 'icon.svg', 'image/svg+xml'],
 ]
 
-// The program is one file or a chunk in a folder below it.
+// After bundling, this code is either in the main file or in a chunk one directory below it.
 const folders = ['./ui/', '../ui/'].map((path) => fileURLToPath(new URL(path, import.meta.url)))
 
 /**
- * Reads the files of the page.
+ * Reads all static files of the UI.
  *
  * @throws InputError when the program was not bundled with them
  */

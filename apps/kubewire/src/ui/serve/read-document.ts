@@ -1,5 +1,5 @@
-// The input as the page gets it: without secrets, and as it was read; what manifests leave to the cluster is assumed
-// in the page, where it is shown.
+// Builds the JSON document that `kubewire ui` serves: the input objects with secrets removed, and their lint findings.
+// Addresses and endpoints that manifests lack are assumed later, in the browser.
 
 import * as crypto from 'node:crypto'
 import { type Input, lint } from '@kubewire/analysis'
@@ -12,9 +12,9 @@ import type { ClusterDocument, DocumentFlags } from '../cluster-document.ts'
 import { redactObject } from './redact-object.ts'
 
 /**
- * Reads the files, or the cluster when there are none.
+ * Reads the files, or the cluster if no file is given.
  *
- * @throws what `readFiles` and `readCluster` throw, and UsageError when both files and a cluster are named
+ * @throws what `readFiles` and `readClusterInput` throw, and UsageError when both files and a cluster are named
  */
 export async function readDocument(
   values: InputValues,
@@ -44,7 +44,7 @@ export async function readDocument(
     others: shown.filter((object) => !isReadKind(object)),
     problems,
     ...(input.partial === undefined ? {} : { partial: input.partial }),
-    // The digest of a single value would give a short secret away.
+    // Drop the digests of individual values, because a short secret could be guessed from its digest.
     skipped: (input.skipped ?? []).map(({ values: _, ...rest }) => rest),
     positions: [...positions],
     today,
@@ -54,7 +54,7 @@ export async function readDocument(
 }
 
 async function readObjects(values: InputValues, output: Output): Promise<Input> {
-  // Loaded only then: files need no network.
+  // Imported on demand, because reading files does not need the API client.
   const { readClusterInput } = await import('../../input/read-cluster.ts')
   return readClusterInput(values, output)
 }

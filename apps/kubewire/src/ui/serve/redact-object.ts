@@ -1,17 +1,18 @@
-// Objects on their way to the page: private keys, passwords and tokens of Secrets stay behind. What the ingress
-// translation asks of a key, whether it belongs to the certificate, is answered by its public half.
+// Removes private keys, passwords and tokens from objects before `kubewire ui` sends them to the browser. A TLS key is
+// replaced by a stub with only its public part. That is enough for the ingress translation to check that the key
+// matches the certificate.
 
 import { createPublicKey } from 'node:crypto'
 import type { KubeObject, Secret } from '@kubewire/kube-model'
 
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
 
-// Keys of Secrets that hold nothing secret: certificates, revocation lists, Diffie-Hellman parameters.
+// The Secret keys whose content is not confidential: certificates, revocation lists and Diffie-Hellman parameters.
 const publicKeys: ReadonlySet<string> = new Set(['tls.crt', 'ca.crt', 'ca.crl', 'dhparam.pem'])
 
 const hidden = Buffer.from('hidden\n').toString('base64')
 
-/** The object without secrets; the same value where it holds none. */
+/** Returns the object without confidential data. An object that has none is returned unchanged. */
 export function redactObject(object: KubeObject): KubeObject {
   const shown = withoutCopies(object)
   if (shown.kind !== 'Secret' || (shown.apiVersion ?? 'v1') !== 'v1') return shown
@@ -29,20 +30,24 @@ function redactEntry([key, base64]: readonly [string, string]): readonly [string
   return [key, hidden]
 }
 
-/** A certificate file may be a combined PEM that includes its key. */
+/** Strips private keys from a certificate file, which may be a combined PEM. */
 function withoutPrivateKeys(base64: string): string {
   const pem = Buffer.from(base64, 'base64').toString('latin1')
   const kept = pem.replaceAll(/-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*-----\s*|$)/gs, '')
   return kept === pem ? base64 : Buffer.from(kept, 'latin1').toString('base64')
 }
 
-/** A key file with nothing but the public half, in the shape of RSA (PKCS#1) or EC (SEC1) keys; `hidden` for others. */
+/**
+ * Returns a stub private key file in RSA (PKCS#1) or EC (SEC1) format that contains only public data. Returns `hidden`
+ * if the key cannot be parsed.
+ */
 function publicHalf(base64: string): string {
   try {
     const pem = Buffer.from(base64, 'base64').toString('latin1')
     const info = createPublicKey(pem).export({ type: 'spki', format: 'der' })
     const bits = bitStringOf(info)
     const isRsa = createPublicKey(pem).asymmetricKeyType === 'rsa'
+    // RSA: SEQUENCE { version 0, modulus }. EC: SEQUENCE { version 1, empty private key, [1] public key }.
     const der = isRsa
       ? der30(der02(0), firstInteger(bits))
       : der30(der02(1), tlv(0x04, Buffer.alloc(0)), tlv(0xa1, tlv(0x03, Buffer.concat([Buffer.of(0), bits]))))
@@ -54,20 +59,20 @@ function publicHalf(base64: string): string {
   }
 }
 
-// SubjectPublicKeyInfo is SEQUENCE { algorithm, BIT STRING }: the bits are its last part.
+// Returns the key bits of a SubjectPublicKeyInfo, which is SEQUENCE { algorithm, BIT STRING }.
 function bitStringOf(info: Buffer): Buffer {
   const outer = content(info)
   const algorithm = lengthOf(outer)
   return content(outer.subarray(algorithm)).subarray(1)
 }
 
-// The public key of RSA is SEQUENCE { modulus, exponent }.
+// Returns the encoded modulus of an RSA public key, which is SEQUENCE { modulus, exponent }.
 function firstInteger(bits: Buffer): Buffer {
   const inner = content(bits)
   return inner.subarray(0, lengthOf(inner))
 }
 
-/** Bytes of the first element with its head. */
+/** Returns the length in bytes of the first DER element, including its tag and length bytes. */
 function lengthOf(der: Buffer): number {
   const first = der[1] ?? 0
   if (first < 0x80) return 2 + first
@@ -88,13 +93,14 @@ function der02(value: number): Buffer {
   return tlv(0x02, Buffer.of(value))
 }
 
+/** Encodes a DER element: tag, length, value. */
 function tlv(tag: number, body: Buffer): Buffer {
   const { length } = body
   const head = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff]
   return Buffer.concat([Buffer.of(tag, ...head), body])
 }
 
-/** kubectl, kapp and other deployment tools copy the whole object into an annotation, as JSON. */
+/** Removes annotations that contain a JSON copy of the object, which kubectl, kapp and other deployment tools add. */
 function withoutCopies(object: KubeObject): KubeObject {
   const all = Object.entries(object.metadata?.annotations ?? {})
   const kept = all.filter(

@@ -1,23 +1,23 @@
-// The page over HTTP, for this machine's browser alone: fixed files, the cluster as JSON, and a wait for changes.
-// Whoever names this server otherwise than by a loopback name is refused: a page of another site whose name was made
-// to point here (DNS rebinding) may not read the cluster.
+// The HTTP server of `kubewire ui`, for a browser on this machine only. It serves the static files, the input as JSON,
+// and a long poll for changes. A request whose Host header is not a loopback name is rejected, so that another site
+// cannot read the cluster through DNS rebinding.
 
 import { type EndpointHandler, type EndpointReply, type EndpointRequest, serveEndpoints } from '@kubewire/daemon-kit'
 import type { PageFile } from './page-files.ts'
 import type { UiSource } from './ui-source.ts'
 
-/** A listening page. */
+/** A running UI server. */
 export interface PageServer {
-  /** `http://127.0.0.1:PORT/`. */
+  /** Of the form `http://127.0.0.1:PORT/`. */
   readonly url: string
   close(): Promise<void>
 }
 
-/** Starts listening on 127.0.0.1; port 0 is any free one. Rejects with Node's error when the port is taken. */
+/** Starts listening on 127.0.0.1. Port 0 selects any free port. Rejects with Node's error when the port is in use. */
 export async function servePage(files: readonly PageFile[], source: UiSource, port: number): Promise<PageServer> {
   const byPath = new Map(files.map((file) => [file.path, file]))
   const routes: Record<string, EndpointHandler> = {
-    // Stands for everything below it too, so that refusals carry the same headers.
+    // This route also matches every unknown path, so that error responses get the security headers too.
     '/': guarded(({ path }) => {
       const file = byPath.get(path)
       return file === undefined
@@ -66,7 +66,7 @@ function guarded(handler: EndpointHandler): EndpointHandler {
   }
 }
 
-/** Why a request is not answered; `undefined` when it may be. */
+/** Returns the error response for a request that is not allowed, or `undefined` if it is allowed. */
 export function refusal({
   method,
   headers: asked,
@@ -75,7 +75,8 @@ export function refusal({
     return { status: 405, headers: { allow: 'GET, HEAD' }, body: 'only GET and HEAD are allowed\n' }
   const host = (asked.host ?? '').toLowerCase().replace(/:\d+$/, '')
   if (!loopbackNames.has(host)) return { status: 403, body: 'the Host header must be 127.0.0.1 or localhost\n' }
-  // Browsers say where a request comes from; another site has nothing to fetch here.
+  // Browsers report a request's origin in Sec-Fetch-Site. Another site may link to this page, but may not fetch from
+  // it.
   const site = asked['sec-fetch-site']
   const isNavigation = asked['sec-fetch-mode'] === 'navigate'
   if (site !== undefined && site !== 'same-origin' && site !== 'none' && !isNavigation) {

@@ -1,32 +1,33 @@
-// Where the page's cluster comes from: read now, read again when files change (or, for a cluster, whenever the page is
-// loaded), the last good reading kept when a later one fails.
+// Keeps the current input of `kubewire ui`. Files are read again when they change, and a cluster whenever the page
+// loads. If a read fails, the last good document is kept, with the error added.
 
 import { type Observable, Subject, Subscription } from 'rxjs'
 import type { ClusterDocument } from '../cluster-document.ts'
 
-/** The cluster of the page. */
+/** The input that the UI server serves. */
 export interface UiSource {
   read(): Promise<ClusterDocument>
-  /** The generation, as soon as it is beyond `after`, or when the time is up. */
+  /** Resolves with the document's version as soon as it exceeds `after`, or after `waitMs` at the latest. */
   changedSince(after: number, waitMs: number): Promise<number>
   close(): void
 }
 
-/** How to read, and when to read again. */
+/** How to read the input, and when to read it again. */
 export interface UiSourceOptions {
-  /** Rejects with an error whose message tells a person what is wrong. */
+  /** Reads the input. The message of a rejection is shown to the user. */
   readonly read: () => Promise<Omit<ClusterDocument, 'generation'>>
-  /** Emits after something changed; the first reading needs no notice. */
+  /** Emits whenever the input has changed. It need not emit for the initial state. */
   readonly changes: Observable<unknown>
-  /** Read again at every `read()`; for what tells of no changes. */
+  /** Whether to read again on every `read()`, for a source that does not report changes. */
   readonly isAlwaysRead: boolean
 }
 
-/** Reads for the first time; rejects when that fails. */
+/** Reads the input once and returns the source. Rejects if that first read fails. */
 export async function createUiSource({ read, changes, isAlwaysRead }: UiSourceOptions): Promise<UiSource> {
   let document: ClusterDocument = { ...(await read()), generation: 1 }
   let reading: Promise<void> | undefined
   let isStale = false
+  // True until the first `read()`, which can use the document that was just read.
   let isFresh = true
   const renewed = new Subject<number>()
   const readAgain = async (): Promise<void> => {
@@ -38,7 +39,7 @@ export async function createUiSource({ read, changes, isAlwaysRead }: UiSourceOp
     }
     renewed.next(generation)
   }
-  // Changes while a reading is on mean one more reading, not many.
+  // Any number of changes during a read cause exactly one more read.
   const renew = async (): Promise<void> => {
     isStale = true
     reading ??= (async () => {

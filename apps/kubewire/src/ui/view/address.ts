@@ -1,14 +1,17 @@
-// What is shown ↔ the part of the address after `#`, so that a path can be shared as a link.
+// Converts between the web UI's current view and the URL fragment, so that a trace can be shared as a link.
 
 import type { Question } from '../engine/question.ts'
 
-/** What a link leads to. */
+/** A view of the UI. For a trace, `card` is the ID of the selected box in the diagram. */
 export type Address =
   | { readonly view: 'map' }
   | { readonly view: 'findings' }
   | { readonly view: 'path'; readonly question: Question; readonly card: string }
 
-/** `#url?method=GET&url=https%3A%2F%2Fshop.example.org%2F`; fields that say nothing are left out. */
+/**
+ * Returns the fragment, such as `#url?url=https%3A%2F%2Fshop.example.org%2F`. Fields with their default value are
+ * omitted.
+ */
 export function printAddress(address: Address): string {
   if (address.view !== 'path') return `#${address.view}`
   const { question, card } = address
@@ -41,7 +44,7 @@ export function printAddress(address: Address): string {
   return `#${question.kind}?${fields.toString()}`
 }
 
-/** What a link means; the map where it means nothing. */
+/** Parses a fragment. An empty or unknown fragment gives the map view. */
 export function parseAddress(hash: string): Address {
   const [, word = '', query = ''] = /^#?([a-z]*)(?:\?(.*))?$/s.exec(hash) ?? []
   const fields = new URLSearchParams(query)

@@ -1,9 +1,12 @@
-// Which card is looked at when nobody has chosen one, and which one an arrow key leads to.
+// Selects a card (a box in the web UI's trace diagram): the default selection, and the target of an arrow key.
 
 import type { Card, Path } from '../path/path.ts'
 import type { PathLayout, PlacedCard } from './layout-path.ts'
 
-/** The card that decided: the plugin that answers, the location, the last chain that names an object. */
+/**
+ * Returns the card that best explains the result, for the initial selection. That is the failing or last hop, the
+ * plugin that answers, the chosen location, or the first chain that belongs to an object.
+ */
 export function tellingCard(path: Path): Card | undefined {
   const hops = path.cards.filter(({ id }) => id.startsWith('hop-'))
   const lit = path.cards.filter(({ isLit, lines }) => isLit && lines.length > 0)
@@ -18,10 +21,10 @@ export function tellingCard(path: Path): Card | undefined {
   )
 }
 
-/** An arrow key. */
+/** The `KeyboardEvent.key` of an arrow key. */
 export type Arrow = 'ArrowLeft' | 'ArrowRight' | 'ArrowUp' | 'ArrowDown'
 
-/** The nearest card in the direction of the arrow; the same one where there is none. */
+/** Returns the ID of the nearest card in the arrow's direction, or `id` itself if there is none. */
 export function cardTowards(layout: PathLayout, id: string, arrow: Arrow): string {
   const from = layout.cards.find(({ card }) => card.id === id)
   if (from === undefined) return layout.cards[0]?.card.id ?? id
@@ -33,7 +36,7 @@ export function cardTowards(layout: PathLayout, id: string, arrow: Arrow): strin
     const along = isSideways ? middleX(to) - middleX(from) : middleY(to) - middleY(from)
     const aside = Math.abs(isSideways ? middleY(to) - middleY(from) : middleX(to) - middleX(from))
     if (along * sign <= 1) continue
-    // What is straight ahead is nearer than what is beside the way.
+    // Sideways distance counts triple, so that a card straight ahead is preferred.
     const far = along * sign + 3 * aside
     if (far >= distance) continue
     best = to

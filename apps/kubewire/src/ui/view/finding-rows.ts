@@ -1,27 +1,28 @@
-// Findings of lint rules and problems of the generators as one list, the worst first.
+// Converts lint findings and configuration problems into one sorted list of rows for the web UI.
 
 import type { RuleFinding } from '@kubewire/analysis'
 import { type ObjectRef, type Position, type Problem, printRef } from '@kubewire/kube-model'
 
-/** How much it matters, worst first. */
+/** The severities, the most severe first. */
 export const severities = ['error', 'warning', 'note'] as const
 
-/** One line of the list. */
+/** A finding or problem, as it is displayed. */
 export interface FindingRow {
   readonly severity: (typeof severities)[number]
   readonly message: string
-  /** What happens in spite of it. */
+  /** For a problem, what the daemon does instead. Empty for a finding. */
   readonly aftermath: string
   readonly object: ObjectRef
   readonly path: string
-  /** Rule or code. */
+  /** The lint rule's ID, or the problem code. */
   readonly code: string
+  /** `file:line:column`, or empty if it is not known. */
   readonly place: string
-  /** `until 2026-12-31: reason`, for a finding that is set aside. */
+  /** For a suppressed finding, a text such as `until 2026-12-31: reason`. */
   readonly suppression: string | undefined
 }
 
-/** Rows by severity, those that are set aside last; within one, in the order they were found. */
+/** Returns the rows sorted by severity, with suppressed findings last. The sort is stable. */
 export function findingRows(findings: readonly RuleFinding[], problems: readonly Problem[]): readonly FindingRow[] {
   const rows = [...findings.map(rowOfFinding), ...problems.map(rowOfProblem)]
   const rank = ({ severity, suppression }: FindingRow): number =>
@@ -32,7 +33,7 @@ export function findingRows(findings: readonly RuleFinding[], problems: readonly
     .map(({ row }) => row)
 }
 
-/** Rows by the object they are about, as `printRef` writes it. */
+/** Groups the rows by their object, keyed by `printRef`. */
 export function rowsByObject(rows: readonly FindingRow[]): ReadonlyMap<string, readonly FindingRow[]> {
   const about = new Map<string, FindingRow[]>()
   for (const row of rows) {

@@ -1,4 +1,5 @@
-// Where the boxes and arrows of the map go, from left to right. Text is monospaced, so its length gives its width.
+// Computes the positions of the boxes and arrows in the web UI's map, which flows from left to right. The text is
+// monospaced, so its width follows from its length.
 import { Graph, layout } from '@dagrejs/dagre'
 import type { Arrow, Box, MapGraph } from './map-graph.ts'
 
@@ -18,15 +19,15 @@ export interface MapLayout {
   readonly width: number
   readonly height: number
   readonly boxes: readonly PlacedBox[]
-  /** Each with the `d` of an SVG path. */
+  /** The arrows, each with the `d` attribute of its SVG path. */
   readonly arrows: readonly (Arrow & { readonly path: string })[]
 }
 
 /** Lays the graph out with dagre. */
 export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
   const clients = new Set(boxes.filter(({ kind }) => kind === 'clients').map(({ id }) => id))
-  // If no Service calls another, they form one column. The outside is then on its left and the Pods are on its right,
-  // so that their arrows do not cross.
+  // If no Service calls another, all Services form one column. External clients are then placed on its left and Pods on
+  // its right, so that their arrows do not cross.
   const isOneColumn = arrows.every(({ from }) => from === 'outside' || clients.has(from))
   const hasTwoSides = isOneColumn && arrows.some(({ from }) => from === 'outside')
   const ranksep = isOneColumn ? 220 : 64
@@ -38,7 +39,7 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
   }
   layout(graph)
   const { width = 0, height = 0 } = graph.graph()
-  // The boxes of a column are equally wide, so that arrows bend only between columns.
+  // Give all boxes of a column the same width, so that arrows bend only between columns.
   const columns = new Map<number, number>()
   for (const box of boxes) {
     const { x = 0 } = graph.node(box.id)
@@ -84,14 +85,17 @@ function sizeOf({ namespace, lines }: Box): { width: number; height: number } {
   return { width: longest * character + 2 * padding, height: lines.length * line + padding + (namespace ? caption : 0) }
 }
 
-/** dagre aims at the centre of a box, and so crosses its neighbours. Arrows use the left and right sides instead. */
+/**
+ * Returns the point on a box's left or right side that faces `bend`. dagre's own end points aim at the centre of the
+ * box, which would make arrows cross neighbouring boxes.
+ */
 function sideFacing(box: PlacedBox | undefined, bend: Point | undefined): readonly Point[] {
   if (box === undefined || bend === undefined) return []
   const y = Math.min(Math.max(bend.y, box.y + boxSizes.padding), box.y + box.height - boxSizes.padding)
   return [{ x: bend.x < box.x ? box.x : box.x + box.width, y }]
 }
 
-/** Level at each point. */
+/** Returns an SVG path through the points that is horizontal at each of them. */
 function curveThrough(points: readonly Point[]): string {
   return points
     .map(({ x, y }, at) => {

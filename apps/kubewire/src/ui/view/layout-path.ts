@@ -1,30 +1,31 @@
-// Where cards and wires stand: columns from left to right where there is room, else one card under the other with the
-// wires in a gutter beside them. Sizes in CSS pixels; pure, so that a test can ask for any width.
+// Computes the positions of the cards (boxes) and wires (lines) of the web UI's trace diagram. If there is room, the
+// columns run from left to right. Otherwise the cards are stacked, with the wires in a gutter on the left. Sizes are in
+// CSS pixels. "Lit" cards and wires are those that the request passes.
 
 import type { Card, Path } from '../path/path.ts'
 
-/** A card with its place. */
+/** A card with its position and size. */
 export interface PlacedCard {
   readonly card: Card
   readonly x: number
   readonly y: number
   readonly width: number
   readonly height: number
-  /** How likely the way to it is, where ways part: `33.3%`. */
+  /** The probability of reaching this card, such as `33.3%`, if the path branches before it. */
   readonly share: string | undefined
 }
 
-/** A wire with its line. */
+/** A wire with its geometry. */
 export interface PlacedWire {
   readonly id: string
   readonly isLit: boolean
-  /** Path data of SVG. */
+  /** The `d` attribute of the SVG path. */
   readonly line: string
-  /** The column it ends in: wires light up in this order. */
+  /** The column in which the wire ends. The animation highlights wires in this order. */
   readonly layer: number
 }
 
-/** Everything with its place. */
+/** A diagram with all positions computed. */
 export interface PathLayout {
   readonly flow: 'across' | 'down'
   readonly width: number
@@ -39,18 +40,18 @@ const mostWidth = 236
 const leastGap = 28
 const mostGap = 64
 const leastHeight = 74
-// A title is monospaced, and wraps at any character.
+// Titles are monospaced and wrap at any character, so their height can be computed from their length.
 const titleCharWidth = 8.3
 const titleLineHeight = 18
 const titleInset = 26
-// In a stack, what is not on the way is only named.
+// In the stacked layout, a card that the request does not pass shows only its name.
 const dimHeight = 36
 const rowGap = 18
 const gutter = 30
 const stackGap = 14
 const margin = 2
 
-/** Places a path in a picture of this width. */
+/** Lays out a diagram for the available width. */
 export function layoutPath(path: Path, width: number): PathLayout {
   const layers = Math.max(0, ...path.cards.map(({ layer }) => layer)) + 1
   const isWideEnough = layers * leastWidth + (layers - 1) * leastGap <= width - 2 * margin
@@ -86,7 +87,7 @@ function across(path: Path, width: number, layers: number): PathLayout {
 
 function down(path: Path, width: number): PathLayout {
   const places = new Map<string, PlacedCard>()
-  // Rows first: each question of a search list is a stack of its own.
+  // Sort by row first, so that the cards of each query of a DNS search list stay together.
   const ordered = path.cards
     .map((card, at) => ({ card, at }))
     .sort((a, b) => (a.card.row ?? 0) - (b.card.row ?? 0) || a.card.layer - b.card.layer || a.at - b.at)
@@ -99,20 +100,23 @@ function down(path: Path, width: number): PathLayout {
   return { flow: 'down', width, height: Math.max(0, y - stackGap + margin), ...joined(path, places, lineDown) }
 }
 
-/** The height of a title's further lines. */
+/** Returns the extra height that a title needs beyond its first line. */
 function wrappedHeight({ title }: Card, width: number): number {
   const perLine = Math.max(1, Math.floor((width - titleInset) / titleCharWidth))
   return titleLineHeight * Math.max(0, Math.ceil(title.length / perLine) - 1)
 }
 
-/** Cards by column; within one, near the cards that lead to them, so that wires cross little. */
+/**
+ * Groups the cards by column. Each column is sorted by the mean height of each card's predecessors, so that few wires
+ * cross.
+ */
 function columnsOf(path: Path, layers: number): readonly (readonly Card[])[] {
   const columns: Card[][] = Array.from({ length: layers }, () => [])
   for (const card of path.cards) columns[card.layer]?.push(card)
   const heights = new Map<string, number>()
   for (const column of columns) {
     const own = new Set(column.map(({ id }) => id))
-    // A column whose cards lead to each other keeps its order: they stand below what leads to them.
+    // A column with wires between its own cards keeps its order, so that each card stays below its predecessor.
     if (!path.wires.some(({ from, to }) => own.has(from) && own.has(to))) {
       const wanted = new Map(column.map((card, at) => [card.id, centreOf(path, card.id, heights) ?? at]))
       column.sort((a, b) => (wanted.get(a.id) ?? 0) - (wanted.get(b.id) ?? 0))
@@ -132,7 +136,7 @@ function shareOf({ wires }: Path, id: string): string | undefined {
   return wires.find(({ to, label }) => to === id && label !== undefined)?.label
 }
 
-/** Path data of SVG. */
+/** Returns the `d` attribute of the SVG path between two cards. */
 type Line = (from: PlacedCard, to: PlacedCard) => string
 
 function joined(
@@ -146,7 +150,7 @@ function joined(
     if (from === undefined || to === undefined) return []
     return [{ id: `${wire.from}→${wire.to}`, isLit: wire.isLit, line: lineOf(from, to), layer: to.card.layer }]
   })
-  // Lit wires last: they lie on top.
+  // Lit wires come last, so that they are drawn on top.
   return { cards: [...places.values()], wires: wires.sort((a, b) => Number(a.isLit) - Number(b.isLit)) }
 }
 
@@ -160,13 +164,13 @@ const lineAcross: Line = (from, to) => {
   return `M${x1} ${y1}C${x1 + bend} ${y1} ${x2 - bend} ${y2} ${x2} ${y2}`
 }
 
-// Behind the cards between, if there are any.
+// A vertical line within a column. It passes behind any cards in between.
 const lineBelow: Line = (from, to) => {
   const x = from.x + (to.card.isLit ? from.width / 2 : from.width / 2 + 14)
   return `M${x} ${from.y + from.height}L${x} ${to.y}`
 }
 
-// One trunk for all lit wires, beside it one for the others.
+// For the stacked layout. Lit wires share one vertical line in the gutter, and the others share a second one.
 const lineDown: Line = (from, to) => {
   const y1 = from.y + from.height / 2
   const y2 = to.y + to.height / 2

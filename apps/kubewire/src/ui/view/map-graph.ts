@@ -1,24 +1,25 @@
-// The map as boxes and arrows. An arrow means that NetworkPolicy allows a call, or that there is a way from outside.
+// Builds the boxes and arrows of the web UI's map. An arrow means that NetworkPolicy allows a call, or that a Service
+// has an entry point from outside the cluster.
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { clientName, serviceAddress } from '../engine/question.ts'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import type { ServiceSurvey, WayVerdict } from '../engine/survey-service.ts'
 
-/** A connection to explain. */
+/** The client and destination of the trace that a click opens. An empty `from` is an external client. */
 export interface Connection {
   readonly from: string
   readonly to: string
 }
 
-/** A Service, or below it one of its ways from outside. */
+/** A line of text in a box: a Service, or one of its entry points from outside. */
 export interface BoxLine {
   readonly text: string
   readonly connection?: Connection | undefined
-  /** Set for a way from outside. */
+  /** Set only for an entry point. */
   readonly verdict?: WayVerdict
 }
 
-/** Clients, Services that are alike, or a folded namespace. */
+/** A box of the map: external clients, client Pods, a group of similar Services, or a collapsed namespace. */
 export interface Box {
   readonly id: string
   readonly kind: 'outside' | 'clients' | 'services' | 'folded'
@@ -26,28 +27,28 @@ export interface Box {
   readonly lines: readonly BoxLine[]
 }
 
-/** All connections between two boxes, and one of them to explain. */
+/** An arrow that represents all connections between two boxes. A click opens the trace of `connection`. */
 export interface Arrow {
   readonly from: string
   readonly to: string
-  /** That of the most open one. */
+  /** The verdict of the most permissive of those connections. */
   readonly verdict: WayVerdict
   readonly connection: Connection | undefined
 }
 
-/** What is drawn. */
+/** The map before layout. */
 export interface MapGraph {
   readonly boxes: readonly Box[]
   readonly arrows: readonly Arrow[]
 }
 
-/** A Service with its survey. */
+/** A Service with its survey: its callers, and the verdicts of its entry points. */
 export type Surveyed = MapService & ServiceSurvey
 
 interface Call {
   readonly service: Surveyed
   readonly client: Box
-  /** The `printRef` of the client, if it is one workload. */
+  /** The client's `printRef`, if the client is a single workload. */
   readonly workload?: string | undefined
   readonly verdict: WayVerdict
   readonly connection: Connection | undefined
@@ -57,13 +58,16 @@ const mostLines = 10
 const verdictOfAccess = { allowed: 'reaches', 'partly allowed': 'partly', 'not known': 'unknown' } as const
 const mostOpenFirst: readonly WayVerdict[] = ['reaches', 'partly', 'unknown', 'restricted', 'login', 'fails']
 
-/** Services of a namespace share a box if they have the same callers, and their Pods may call the same Services. */
+/**
+ * Builds the graph. Services of a namespace share a box if they have the same callers, and their Pods may call the same
+ * Services.
+ */
 export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespace: string) => boolean): MapGraph {
   const callsTo = new Map(services.map((service) => [service, callsOf(service)]))
   const calls = [...callsTo.values()].flat()
   const callsFrom = groupBy(calls, ({ workload }) => workload)
   const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)].sort()
-  // A workload has one box, however many Services it has.
+  // Group Services by the workloads behind them, so that a workload with several Services gets one box.
   const podsOf = ({ ref, workloads }: Surveyed): string => workloads.map(printRef).join() || printRef(ref)
   const siblings = groupBy(services, podsOf)
   const likeness = (service: Surveyed): string => {
@@ -78,6 +82,7 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
     return JSON.stringify([namespace, distinct(callers), distinct(callees)])
   }
   const boxes = new Map<string, Box>()
+  // The box of each Service and workload, by `printRef`.
   const homes = new Map<string | undefined, Box>()
   for (const alike of groupBy(services, likeness).values()) {
     const namespace = alike[0]?.ref.namespace ?? ''

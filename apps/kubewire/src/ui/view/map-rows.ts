@@ -1,26 +1,27 @@
-// The part of the map that is drawn: Services that fit the filter, by namespace, as many as are wanted.
+// Selects the Services that the web UI's map shows: applies the filter and the row limit, and groups them by namespace.
 
 import { groupBy } from '@kubewire/kube-model'
 import type { ClusterSummary, MapService } from '../engine/summarize-cluster.ts'
 
-/** Services of one namespace; those with a way from outside come first. */
+/** The Services of one namespace. Those with an entry point from outside come first. */
 export interface MapGroup {
   readonly namespace: string
   readonly services: readonly MapService[]
 }
 
-/** What is drawn. */
+/** The rows to draw, with counts. */
 export interface MapRows {
   readonly groups: readonly MapGroup[]
-  /** Services that fit the filter. */
+  /** The number of Services that match the filter. */
   readonly found: number
-  /** Those among them that are not drawn yet. */
+  /** The number of matching Services beyond the row limit. */
   readonly left: number
 }
 
 /**
- * Every word of the filter has to occur in the Service's name, namespace, type, address, ports, hosts or paths. The word
- * `outside` fits a Service with a way from there.
+ * Returns the first `shown` Services that match the filter. Every word of the filter must occur in the Service's name,
+ * namespace, type, address, ports, hosts or paths. The word `outside` matches a Service that has an entry point from
+ * outside.
  */
 export function mapRows(summary: ClusterSummary, filter: string, shown: number): MapRows {
   const words = filter.toLowerCase().split(/\s+/).filter(Boolean)

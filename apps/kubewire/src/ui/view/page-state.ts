@@ -1,4 +1,5 @@
-// Everything the page shows, as one value, and how events change it. Pure: what has to happen comes back as effects.
+// The state of the web UI, and the pure reducer that applies events to it. Side effects are returned as values, and
+// page.ts runs them.
 
 import type { RuleFinding } from '@kubewire/analysis'
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
@@ -8,7 +9,7 @@ import type { ServiceSurvey } from '../engine/survey-service.ts'
 import type { PathAnswer } from '../path/path.ts'
 import { type Address, printAddress } from './address.ts'
 
-/** The forms, each with what was last typed into it. */
+/** The current input of each trace form. */
 export interface Drafts {
   readonly explain: ExplainAsked
   readonly name: NameAsked
@@ -16,40 +17,41 @@ export interface Drafts {
   readonly url: UrlAsked
 }
 
-/** What is known about the answer. */
+/** The progress of the current trace. While one is running, `last` is the previous result, which stays visible. */
 export type AnswerState =
   | { readonly kind: 'none' }
   | { readonly kind: 'asking'; readonly last: PathAnswer | undefined }
   | { readonly kind: 'answered'; readonly answer: PathAnswer }
   | { readonly kind: 'refused'; readonly message: string }
 
-/** The page. */
+/** Everything that the page shows. */
 export interface PageState {
   readonly view: Address['view']
   readonly form: QuestionKind
   readonly drafts: Drafts
-  /** The question whose path is shown. */
+  /** The request whose trace is shown. */
   readonly asked: Question | undefined
-  /** Number of the question; answers to earlier ones are late. */
+  /** The sequence number of the latest trace request. Replies with another number are ignored. */
   readonly turn: number
   readonly answer: AnswerState
-  /** Card whose lines are shown; empty: none. */
+  /** The ID of the selected card (a box in the trace diagram), or empty for the default. */
   readonly card: string
   readonly summary: ClusterSummary | undefined
-  /** By `printRef` of the Service. */
+  /** The callers and entry point verdicts of each Service, by its `printRef`. */
   readonly surveys: { readonly [service: string]: ServiceSurvey }
   readonly problems: readonly Problem[] | undefined
   readonly findings: readonly RuleFinding[] | undefined
-  /** What the map is narrowed to. */
+  /** The text of the map's filter field. */
   readonly filter: string
-  /** How many Services the map shows. */
+  /** The maximum number of Services that the map's table shows. */
   readonly shown: number
+  /** The object in the open dialog. `text` is its YAML, once the worker has sent it. */
   readonly object: { readonly ref: ObjectRef; readonly text: string | undefined } | undefined
-  /** Why the page cannot show the cluster, or no longer what it is now. */
+  /** Why the input could not be loaded, so that the page is empty or out of date. */
   readonly failure: string | undefined
 }
 
-/** What can happen. */
+/** A user action, or a reply from the worker. */
 export type PageEvent =
   | { readonly kind: 'loaded'; readonly summary: ClusterSummary }
   | { readonly kind: 'surveyed'; readonly ref: ObjectRef; readonly survey: ServiceSurvey }
@@ -68,23 +70,23 @@ export type PageEvent =
   | { readonly kind: 'object-read'; readonly ref: ObjectRef; readonly text: string }
   | { readonly kind: 'object-closed' }
 
-/** What the page has to do. */
+/** A side effect: a request to the worker, or (`go`) an update of the URL fragment. */
 export type PageEffect =
   | { readonly kind: 'ask'; readonly turn: number; readonly question: Question }
   | { readonly kind: 'check' }
   | { readonly kind: 'read-object'; readonly ref: ObjectRef }
   | { readonly kind: 'go'; readonly hash: string; readonly isNew: boolean }
 
-/** The next state, and what has to be done. */
+/** The next state, and the effects to run. */
 export interface PageStep {
   readonly state: PageState
   readonly effects: readonly PageEffect[]
 }
 
-// Services that the map shows at first, and more each time.
+// The number of Services that the map shows at first, and that "Show more" adds.
 const mapPortion = 300
 
-/** The page before anything is known. */
+/** The initial state. */
 export const emptyPage: PageState = {
   view: 'map',
   form: 'explain',
@@ -108,12 +110,12 @@ export const emptyPage: PageState = {
   failure: undefined,
 }
 
-/** One step of the page. */
+/** Applies one event to the state. */
 export function stepPage(state: PageState, event: PageEvent): PageStep {
   switch (event.kind) {
     case 'loaded': {
       const next = { ...state, summary: event.summary, surveys: {}, failure: event.summary.failure }
-      // What is shown may have changed with the input.
+      // Run the current trace again, because its result may have changed with the input.
       const again = state.asked === undefined ? { state: next, effects: [] } : ask(next, state.asked)
       return { state: again.state, effects: [...again.effects, { kind: 'check' }] }
     }
@@ -152,7 +154,7 @@ export function stepPage(state: PageState, event: PageEvent): PageStep {
         effects: [{ kind: 'read-object', ref: event.ref }],
       }
     case 'object-read':
-      // References come back from the worker as copies.
+      // Compare by value, because references come back from the worker as copies.
       return state.object !== undefined && printRef(state.object.ref) === printRef(event.ref)
         ? only({ ...state, object: { ref: event.ref, text: event.text } })
         : only(state)
@@ -181,7 +183,7 @@ function ask(state: PageState, question: Question): PageStep {
   }
 }
 
-/** A link was followed, or the browser's own back and forward. */
+/** Handles a change of the URL fragment, caused by a link or the browser's back and forward buttons. */
 function move(state: PageState, address: Address): PageStep {
   if (address.view !== 'path') return only({ ...state, view: address.view, object: undefined })
   const shown = { ...state, view: 'path', card: address.card, object: undefined } as const
@@ -189,7 +191,7 @@ function move(state: PageState, address: Address): PageStep {
   return isSame ? only(shown) : ask(shown, address.question)
 }
 
-// A card is part of the link, but no page of its own: back leads to the question before.
+// Selects a card. This replaces the current history entry, so that Back leads to the previous trace.
 function chooseCard(state: PageState, card: string): PageStep {
   const next = { ...state, card }
   if (state.asked === undefined) return only(next)

@@ -1,8 +1,12 @@
-// One line as a person types or pastes it → a question: a URL, a connection with an arrow, otherwise a name.
+// Recognizes which kind of trace a line typed into the web UI describes: a URL, a connection with an arrow, or
+// otherwise a DNS name.
 
 import type { Question } from '../engine/question.ts'
 
-/** `GET https://…`, `pod/shop/tea-1 → service/shop/milk`, `tea.shop AAAA`; `undefined` for an empty line. */
+/**
+ * Parses a line such as `GET https://…`, `pod/shop/tea-1 → service/shop/milk` or `tea.shop AAAA`. Returns `undefined`
+ * for an empty line.
+ */
 export function readTyped(text: string): Question | undefined {
   const line = text.trim()
   if (line === '') return undefined

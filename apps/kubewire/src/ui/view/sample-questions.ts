@@ -1,16 +1,18 @@
-// What could be asked of this cluster, one question of each kind: for whoever sees the page for the first time, and for
-// whoever asked something that means nothing here.
+// Builds example traces from the current cluster. The web UI offers them when a request cannot be traced.
 
 import type { Question } from '../engine/question.ts'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 
-/** A question with its words. */
+/** An example trace, with the text of its link. */
 export interface SampleQuestion {
   readonly text: string
   readonly question: Question
 }
 
-/** A name, a connection and a URL that lead somewhere, as far as there are any. */
+/**
+ * Returns up to three examples: a DNS name, a connection and a URL. The first two prefer a Service with ready
+ * endpoints.
+ */
 export function sampleQuestions(summary: ClusterSummary): readonly SampleQuestion[] {
   const samples: SampleQuestion[] = []
   const reachable = summary.services.filter(

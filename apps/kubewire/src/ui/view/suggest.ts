@@ -1,18 +1,19 @@
-// What could be meant by what is typed so far, best first.
+// Autocompletion for the web UI's trace forms: lists the possible values of a field, and ranks them against the typed
+// text.
 
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 
-/** One thing to choose. */
+/** One entry of the completion list. */
 export interface Suggestion {
   readonly value: string
-  /** What it is, in a word or two. */
+  /** A short description, such as `pod` or the Service's type. */
   readonly hint: string
 }
 
-/** Which field is typed in. */
+/** The form field to complete. */
 export type SuggestField = 'source' | 'target' | 'name' | 'client' | 'from' | 'to' | 'url' | 'node'
 
-/** Everything that a field could hold, in the order of the cluster. */
+/** Returns all suggestions for a field. */
 export function suggestions(summary: ClusterSummary, field: SuggestField): readonly Suggestion[] {
   const pods = summary.pods.map((key): Suggestion => ({ value: `pod/${key}`, hint: 'pod' }))
   const nodes = summary.nodes.map((name): Suggestion => ({ value: `node/${name}`, hint: 'node' }))
@@ -55,7 +56,10 @@ export function suggestions(summary: ClusterSummary, field: SuggestField): reado
   }
 }
 
-/** Those that hold what is typed, those that start with it or with a part of it first; at most `most`. */
+/**
+ * Returns up to `most` suggestions that contain the typed text. Matches at the start come first, then matches after a
+ * `.` or `/`, then the others.
+ */
 export function matchSuggestions(all: readonly Suggestion[], typed: string, most = 8): readonly Suggestion[] {
   const wanted = typed.trim().toLowerCase()
   if (wanted === '') return all.slice(0, most)
