@@ -1,4 +1,4 @@
-// The version of this program, the same as in its package.json (a test compares them).
+// The version that `kubewire --version` prints.
 
-/** Semantic version. */
+/** Must equal the version in package.json; a test compares them. */
 export const version = '0.4.0'

@@ -1,4 +1,6 @@
-// Joins the API server's loopback port to the node's address: a Unix socket here, the relay process inside.
+// Makes the demo's API server, which listens on the host's loopback, reachable from the demo's network namespaces. This
+// process forwards a Unix socket to the API server. A helper in the node's namespace (relay-child.ts) forwards a TCP
+// port to that socket.
 
 import { connect, createServer, type Server } from 'node:net'
 import { join } from 'node:path'
@@ -6,7 +8,7 @@ import { startChild } from './child.ts'
 import { DemoError } from './netns.ts'
 import { type DemoPlan, demoNetwork } from './plan.ts'
 
-/** Starts both halves; resolves when the address inside answers. */
+/** Starts both halves of the relay to the API server's `port`. Resolves when the helper listens. */
 export async function startApiRelay(plan: DemoPlan, port: number): Promise<{ close(): Promise<void> }> {
   const socketPath = join(plan.stateFolder, 'api.sock')
   const door = createServer({ allowHalfOpen: true }, (inner) => {

@@ -1,4 +1,5 @@
-// The demo's API server: in this process, on loopback, filled from the user's manifests and kept in step with them.
+// Starts the API server of `kubewire up`. It runs in this process on loopback, is filled from the user's manifests, and
+// follows their changes.
 
 import { chown, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -17,16 +18,19 @@ export interface DemoApi {
   readonly cluster: Cluster
   readonly port: number
   readonly certificate: { readonly cert: string; readonly key: string }
-  /** Path of a kubeconfig for this machine. */
+  /** The path of a kubeconfig for use on the host. */
   readonly kubeconfig: string
-  /** The text of a kubeconfig that reaches the server at another URL. */
+  /** Returns the text of a kubeconfig that reaches the server at another URL. */
   kubeconfigFor(url: string): string
-  /** The Secrets made for `tls` sections of Ingresses, self-signed. */
+  /** The self-signed Secrets that were generated for the `tls` sections of Ingresses. */
   readonly secrets: readonly TlsSecret[]
   close(): Promise<void>
 }
 
-/** Starts it; resolves when every object of the input is there. `stateFolder` gets the kubeconfig and demo.crt. */
+/**
+ * Starts the server, and resolves when the input's objects have been applied. It writes `kubeconfig` and `demo.crt`
+ * (the generated certificates) to `stateFolder`.
+ */
 export async function startApi(stateFolder: string, input: DemoInput, say: (text: string) => void): Promise<DemoApi> {
   const certificate = await makeCertificate([
     'localhost',
@@ -52,7 +56,7 @@ export async function startApi(stateFolder: string, input: DemoInput, say: (text
   server.apply(...secrets.map(({ secret }) => secret))
   const kubeconfig = join(stateFolder, 'kubeconfig')
   await writeFile(kubeconfig, server.kubeconfig(), { mode: 0o600 })
-  // Whoever called sudo runs kubectl without it.
+  // Give the file to the user who ran sudo, so that they can run kubectl without it.
   if (process.getuid?.() === 0) await chown(kubeconfig, Number(process.env['SUDO_UID'] ?? 0), -1)
   await writeFile(join(stateFolder, 'demo.crt'), secrets.map((one) => one.certificate).join(''))
   const cluster = await connectCluster({ kubeconfig })

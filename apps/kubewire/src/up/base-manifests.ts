@@ -1,7 +1,8 @@
-// What the demo's daemons need of a cluster, for folders that hold only an application: a node, DNS with its Corefile, an
-// ingress class with its controller. A folder that declares the same objects has the last word.
+// The objects that the daemons of `kubewire up` need and that an application's manifests usually lack: a Node, the DNS
+// Service with its Corefile, and an IngressClass with its controller. base-objects.ts adds those that the user's files
+// do not define.
 
-/** YAML, the same as in examples/shop (a test compares them). */
+/** The same objects as in examples/shop; a test compares them. */
 export const baseManifests: string = `apiVersion: v1
 kind: Node
 metadata:

@@ -1,4 +1,5 @@
-// Adds the demo's own objects to those of the user's files, which have the last word.
+// Adds the demo's infrastructure objects (base-manifests.ts) to its API server. A user's object of the same name takes
+// precedence.
 
 import { type KubeObject, keyOf, type Service, snapshotOf } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
@@ -7,7 +8,10 @@ import { baseManifests } from './base-manifests.ts'
 import { DemoError } from './netns.ts'
 import { demoNetwork } from './plan.ts'
 
-/** Creates those that the server lacks. Throws a DemoError if another Service has the address that Pods ask for DNS. */
+/**
+ * Creates the base objects that the server lacks. Throws a DemoError if a user's Service has the cluster IP of the
+ * demo's DNS Service.
+ */
 export function addBaseObjects(server: MiniApiServer): void {
   const services = [...snapshotOf(server.list('Service')).services]
   const missing = parseManifests(baseManifests, 'base').objects.filter((object) => !isThere(server, object))
@@ -19,7 +23,7 @@ function isThere(server: MiniApiServer, { kind = '', metadata }: KubeObject): bo
   return server.get(kind, metadata?.name ?? '', metadata?.namespace) !== undefined
 }
 
-/** The API server allocates an address or node port in place of one that another Service has. */
+/** Clears a cluster IP or node port that another Service already uses, so that the API server allocates a free one. */
 function withoutTakenValues(service: Service, others: readonly Service[]): KubeObject & { spec: object } {
   const { clusterIP, ports = [] } = service.spec ?? {}
   const holder = others.find(({ spec }) => spec?.clusterIPs?.some((address) => address === clusterIP))

@@ -1,19 +1,20 @@
-// A helper process of the demo: this program again, usually inside a namespace, with a hidden command.
+// Starts a helper process of the demo: kubewire itself with a hidden command (see helper-process.ts), usually in a
+// network namespace.
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { DemoError, inside, split } from './netns.ts'
 
-/** A helper that answers every line with a line. */
+/** A helper process that communicates in lines over its standard input and output. */
 export interface DemoChild {
-  /** Sends a line and waits for the answer. */
+  /** Sends a line and waits for the reply. */
   ask(line: string): Promise<string>
-  /** The first line that comes unasked. */
+  /** Waits for the next line of output, without sending anything. */
   next(): Promise<string>
   close(): Promise<void>
 }
 
-/** Starts `kubewire WORDS…` inside a namespace, or here. */
+/** Starts kubewire with the given arguments in a network namespace, or on the host if `namespace` is undefined. */
 export function startChild(namespace: string | undefined, words: readonly string[]): DemoChild {
   const command = [process.execPath, process.argv[1] ?? '', ...words] as const
   const [program, args] = split(namespace === undefined ? command : inside(namespace, ...command))

@@ -1,8 +1,8 @@
-// The demo's Corefile moved to loopback and high ports, for a machine where it cannot have an address of its own.
+// Rewrites the demo's Corefile to listen on loopback and unprivileged ports, for the demo without root.
 
 import { demoNetwork } from './plan.ts'
 
-/** DNS at `port`, health, ready and metrics at the three ports after it. */
+/** Moves DNS to `port`, and the health, ready and metrics endpoints to the three ports after it. */
 export function highPortCorefile(text: string, port: number): string {
   const listeners = [':8080', ':8181', ':9153']
   return listeners

@@ -1,36 +1,40 @@
-// One daemon of the demo: its bundle, started inside a namespace, its output in a log file, asked until it is ready.
+// Runs one daemon of `kubewire up` as a child process: starts it, sends its output to a log file, and waits until it is
+// ready.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { open, readFile } from 'node:fs/promises'
 import { runCommand } from '@kubewire/daemon-kit'
 import { DemoError, inside, split } from './netns.ts'
 
-/** What to start and how to know that it works. */
+/** What to start, and how to detect that it is ready. */
 export interface DaemonOptions {
   readonly name: string
-  /** The bundle. */
+  /** The path of the daemon's bundled main.js. */
   readonly path: string
   readonly args: readonly string[]
   readonly env?: { readonly [name: string]: string }
-  /** Without one it runs where this process runs. */
+  /** The network namespace to run in. By default, that of this process. */
   readonly namespace?: string
-  /** Answers 200 when the daemon is ready; asked from where it runs. */
+  /** A URL that returns 200 once the daemon is ready. It is polled from the daemon's namespace. */
   readonly readyUrl: string
   readonly logPath: string
-  /** Ends the wait for readiness. */
+  /** Aborts the wait for readiness. */
   readonly signal?: AbortSignal
 }
 
-/** A daemon that runs. */
+/** A running daemon. */
 export interface DaemonProcess {
   readonly name: string
-  /** Resolves with the reason when it ends without being asked to. */
+  /** Resolves with the reason if the daemon exits before `close` is called. */
   readonly crashed: Promise<string>
-  /** Asks it to end and, after five seconds, ends it. */
+  /** Sends SIGTERM, and SIGKILL after five seconds. */
   close(): Promise<void>
 }
 
-/** Starts a daemon and waits until it is ready. Rejects with the end of its log when it is not within 30 s. */
+/**
+ * Starts a daemon and waits until it is ready. If it exits or is not ready within 30 s, rejects with the end of its
+ * log.
+ */
 export async function startDaemon(options: DaemonOptions): Promise<DaemonProcess> {
   const { name, namespace, path, args, env = {}, readyUrl, logPath } = options
   const log = await open(logPath, 'w')
@@ -39,7 +43,7 @@ export async function startDaemon(options: DaemonOptions): Promise<DaemonProcess
   const child = spawn(program, words, {
     stdio: ['ignore', log.fd, log.fd],
     env: { ...process.env, ...env },
-    // Ctrl-C goes to the whole foreground group; the daemons are closed in order instead.
+    // Use a separate process group, so that Ctrl-C does not reach the daemon and the demo can shut down in order.
     detached: true,
   })
   await log.close()

@@ -1,5 +1,5 @@
-// The three daemons of the demo: where their bundles are and which flags they get. What a kubelet would mount from
-// ConfigMaps is written to files and kept up to date.
+// Starts coredns-ts, kube-proxy-ts and ingress-ts in the network namespaces of `kubewire up`. It also writes the
+// Corefile from its ConfigMap to a file and keeps it current, as a kubelet would.
 
 import { existsSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -10,13 +10,13 @@ import { type DaemonOptions, type DaemonProcess, startDaemon } from './daemon-pr
 import { DemoError } from './netns.ts'
 import { type DemoPlan, demoNetwork } from './plan.ts'
 
-/** The daemons, started. */
+/** The running daemons. */
 export interface DemoDaemons {
   readonly processes: readonly DaemonProcess[]
   close(): Promise<void>
 }
 
-/** Starts them at once and waits until each is ready. */
+/** Starts the daemons in parallel, and waits until each is ready. If one fails, the others are stopped. */
 export async function startDaemons(
   plan: DemoPlan,
   cluster: Cluster,
@@ -53,7 +53,7 @@ function dnsDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
   }
 }
 
-/** Where kube-proxy-ts writes its log. */
+/** Returns the path of the log of kube-proxy-ts. */
 export const proxyLogOf = ({ stateFolder }: DemoPlan): string => join(stateFolder, 'kube-proxy-ts.log')
 
 function proxyDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
@@ -66,7 +66,8 @@ function proxyDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
       `--hostname-override=${demoNetwork.nodeName}`,
       '--proxy-mode=iptables',
       `--cluster-cidr=${demoNetwork.podNetworks.join(',')}`,
-      // Changes show within a second; the sizes of the kernel's tables are the machine's business.
+      // Sync quickly, so that changes show within a second. The conntrack flags leave the host's kernel settings
+      // unchanged.
       '--iptables-min-sync-period=100ms',
       '--conntrack-max-per-core=0',
       '--conntrack-tcp-timeout-established=0s',
@@ -88,11 +89,13 @@ function ingressDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
       '--publish-service=ingress-nginx/ingress-nginx-controller',
       '--ingress-class=nginx',
       '--enable-gateway-api',
-      // On this one node the DNS pod's readiness answers on the usual 8181, which the check at the start would find taken.
+      // The default port, 8181, would fail the startup check, because the DNS server's `ready` plugin uses it in the
+      // same namespace.
       '--default-server-port=18181',
-      // Changes show within a second; the original waits three between two syncs.
+      // Sync quickly, so that changes show within a second. By default, ingress-nginx waits three seconds between
+      // syncs.
       '--sync-rate-limit=5',
-      // Nobody waits for connections to end when the demo goes.
+      // The demo does not need to drain connections when it stops.
       '--post-shutdown-grace-period=0',
       `--run-directory=${join(plan.stateFolder, 'ingress-ts')}`,
     ],
@@ -102,7 +105,10 @@ function ingressDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
   }
 }
 
-/** The bundle of a daemon: in a clone `apps/NAME/dist/main.js`, in the installed package `daemons/NAME/main.js`. */
+/**
+ * Returns the path of a daemon's bundle: `apps/NAME/dist/main.js` in a clone, or `daemons/NAME/main.js` in the
+ * installed package.
+ */
 export function bundlePath(name: string): string {
   const here = dirname(realpathSync(process.argv[1] ?? ''))
   const inClone = join(here, '..', '..', name, 'dist', 'main.js')

@@ -1,4 +1,4 @@
-// The user's objects as the demo's API server gets them.
+// Adapts the user's objects for the demo's API server. follow-input.ts applies the result.
 
 import type { Ingress, KubeObject, Pod } from '@kubewire/kube-model'
 import { classOf, podTemplateOf } from '@kubewire/kube-model/infer'
@@ -8,10 +8,10 @@ interface Workload extends KubeObject {
   readonly spec?: { readonly replicas?: number; readonly template?: Pod; readonly jobTemplate?: Workload }
 }
 
-/** The other objects need these. */
+/** The kinds that are applied first, because other objects depend on them. */
 const firstKinds = ['Namespace', 'CustomResourceDefinition', 'Node', 'IngressClass']
 
-/** In the order in which to apply them. */
+/** Returns the adapted objects in the order in which to apply them. */
 export function demoObjects(objects: readonly KubeObject[]): readonly KubeObject[] {
   const isDefaultClass = ({ kind, metadata }: KubeObject): boolean =>
     kind === 'IngressClass' && metadata?.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true'
@@ -23,12 +23,18 @@ export function demoObjects(objects: readonly KubeObject[]): readonly KubeObject
     .sort((a, b) => rank(a) - rank(b))
 }
 
-/** An API server sets the default class only when it creates an Ingress, so an edit would drop it. */
+/**
+ * Sets the default class on an Ingress that has none. The API server does that only on creation, so applying an edited
+ * file would remove the class.
+ */
 function withClass(ingress: Ingress, ingressClassName: string): Ingress {
   return classOf(ingress) === undefined ? { ...ingress, spec: { ...ingress.spec, ingressClassName } } : ingress
 }
 
-/** A workload of a kind that the API server lacks, such as a Job or an Argo Rollout, becomes a Deployment. */
+/**
+ * Converts a workload of a kind that the demo does not run, such as a Job or an Argo Rollout, into a Deployment. Other
+ * objects are returned unchanged.
+ */
 function asServedWorkload(object: Workload): KubeObject {
   const { apiVersion = '', kind = '', metadata, spec } = object
   if (kind === 'Pod' || (apiVersion === 'apps/v1' && servedWorkloads.includes(kind))) return object

@@ -1,4 +1,5 @@
-// Brings the demo cluster up, in order, and takes it down in the opposite order, whatever happens in between.
+// Starts the full demo cluster of `kubewire up`, which needs root: network namespaces, API server, mock Pods and
+// daemons. The parts are stopped in reverse order, also after a failure.
 
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -17,16 +18,17 @@ import { hasNginx } from './why-no-demo.ts'
 import { startWorkloads } from './workloads.ts'
 import { type DemoWorld, demoWorld } from './world.ts'
 
-/** A demo that is up. */
+/** A running demo. */
 export interface Demo {
+  /** What checks use to run commands in the demo. */
   readonly world: DemoWorld
   readonly api: DemoApi
-  /** Resolves with the reason when a daemon ends by itself. */
+  /** Resolves with the reason if a daemon exits unexpectedly. */
   readonly crashed: Promise<string>
   close(): Promise<void>
 }
 
-/** Starts everything; on an error, or when `signal` aborts, what was started is closed again. */
+/** Starts the demo. On an error, or if `signal` aborts, the parts that were already started are stopped. */
 export function startDemo(
   plan: DemoPlan,
   input: DemoInput,
@@ -68,7 +70,10 @@ export function startDemo(
   })
 }
 
-/** `start` adds a closer for each part. They run in the opposite order when the demo is closed, or when `start` throws. */
+/**
+ * Calls `start`, which pushes a cleanup function for each part that it starts. They run in reverse order when the demo
+ * is closed, or when `start` throws.
+ */
 export async function startInOrder(
   start: (closers: (() => Promise<void>)[]) => Promise<Omit<Demo, 'close'>>,
 ): Promise<Demo> {

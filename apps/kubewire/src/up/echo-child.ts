@@ -1,22 +1,26 @@
-// The endpoints of the demo, as one process inside the `pods` namespace: every line on standard input is the whole
-// list of what shall listen. TCP speaks HTTP, UDP answers each datagram; both say who they are and what they saw.
+// The helper process that acts as all mock Pods of `kubewire up`. Each line on standard input is the complete JSON list
+// of endpoints that should listen. TCP endpoints speak HTTP, and UDP endpoints answer each datagram. Every reply names
+// the endpoint and describes the request.
 
 import { createSocket } from 'node:dgram'
 import { createServer } from 'node:http'
 import { createInterface } from 'node:readline'
 
-/** One address and port that answers. */
+/** One address and port to listen on. */
 export interface EchoEndpoint {
-  /** What it calls itself: the names of its Services, with commas between them. */
+  /** The name in its replies: the names of its Services, separated by commas. */
   readonly name: string
   readonly protocol: 'TCP' | 'UDP'
   readonly address: string
   readonly port: number
-  /** The address it stands for, when it listens elsewhere. */
+  /** The Pod address to name in replies, if the endpoint actually listens on loopback. */
   readonly shownAs?: string
 }
 
-/** Serves until standard input ends. For each line it prints `ok` or the reason why something cannot listen. */
+/**
+ * Serves until standard input ends. For each input line it prints `ok`, or the errors of the endpoints that could not
+ * listen.
+ */
 export async function runEchoChild(): Promise<void> {
   const closers = new Map<string, () => void>()
   for await (const line of createInterface({ input: process.stdin })) {

@@ -1,4 +1,5 @@
-// The last step of starting: daemons say that they are ready before the first rules are in the kernel.
+// The last step of starting the demo. It is needed because the daemons report ready before the first proxy rules are in
+// the kernel.
 
 import { eventually } from './checks/check.ts'
 import { DemoError } from './netns.ts'
@@ -7,7 +8,10 @@ import type { DemoWorld } from './world.ts'
 
 const name = 'kubernetes.default.svc.cluster.local'
 
-/** Waits until a name resolves through the Service address of DNS, which takes both the server and the rules. */
+/**
+ * Waits up to 15 s until a name resolves through the DNS Service's cluster IP, which needs both the DNS server and the
+ * proxy rules.
+ */
 export async function waitForFirstAnswer(world: DemoWorld): Promise<void> {
   const server = `@${demoNetwork.dnsService}`
   const answer = await eventually(

@@ -1,4 +1,5 @@
-// Applies what `-f` names to the demo's API server, and again whenever a file that it is rendered from changes.
+// Applies the input of `kubewire up -f` to the demo's API server, and applies it again whenever one of its source files
+// changes.
 
 import { basename, dirname, resolve } from 'node:path'
 import type { Input } from '@kubewire/analysis'
@@ -16,10 +17,10 @@ import {
 import type { MiniApiServer } from '@kubewire/mini-apiserver'
 import { demoObjects } from './demo-objects.ts'
 
-/** A file, a directory, a kustomization, a chart, or the directory of a kubewire.yaml. */
+/** The input. `path` is a file, a directory, a kustomization, a chart, or the directory of a kubewire.yaml. */
 export interface DemoInput {
   readonly path: string
-  /** The environment of that kubewire.yaml. */
+  /** The environment to use from that kubewire.yaml. */
   readonly env?: string
 }
 
@@ -28,9 +29,10 @@ type Server = Pick<MiniApiServer, 'apply' | 'delete'>
 const pollMs = 300
 
 /**
- * Returns after the first load. Objects written through the API stay until their definition in the files changes.
+ * Applies the input, and then polls it for changes. An edit made through the API is kept until that object's definition
+ * in the files changes.
  *
- * @throws InputError when the first load fails; later failures are reported, and the objects stay
+ * @throws InputError when the first load fails. Later failures are reported through `say`, and the objects are kept.
  */
 export function followInput(server: Server, input: DemoInput, say: (text: string) => void): { close(): void } {
   let digest = digestOfFiles(input)
@@ -44,7 +46,7 @@ export function followInput(server: Server, input: DemoInput, say: (text: string
     const { objects, problems, skipped = [] } = readDemoInput(input)
     const errors = problems.filter(({ severity }) => severity === 'error')
     const read = demoObjects(objects).map((object) => [printRef(refOf(object)), object] as const)
-    // What a half-written file no longer shows is not deleted.
+    // While a file is unreadable, perhaps half written, keep the objects that have disappeared from the input.
     const wanted = new Map([...(problems.some(isUnreadable) ? applied : []), ...read])
     const rejections = writeDifference(server, applied, wanted)
     applied = new Map([...wanted].filter(([key]) => !rejections.has(key) || applied.has(key)))
@@ -63,7 +65,7 @@ export function followInput(server: Server, input: DemoInput, say: (text: string
     } catch (error) {
       report([`${messageOf(error)}; the cluster keeps its objects`])
     }
-    // A large repository is scanned less often.
+    // Poll a large repository less often, so that scanning takes at most about 5% of the time.
     timer = setTimeout(poll, Math.max(pollMs, 20 * scanMs)).unref()
   }
   load()
@@ -71,7 +73,7 @@ export function followInput(server: Server, input: DemoInput, say: (text: string
   return { close: () => clearTimeout(timer) }
 }
 
-/** An empty directory is an empty cluster. */
+/** Reads and renders the input. A directory without manifests gives no objects, rather than an error. */
 export function readDemoInput(input: DemoInput): Pick<Input, 'objects' | 'problems' | 'skipped'> {
   const environment = environmentOf(input)
   const isEmpty = ![...indexFiles(environment.config).filesOf(environment)].some((file) =>
@@ -86,7 +88,10 @@ function digestOfFiles(input: DemoInput): string {
   return indexFiles(environment.config).digestOf(environment)
 }
 
-/** Only to find its files, which include the bases of a kustomization outside the directory. */
+/**
+ * Returns the input as an environment, which is used only to find its source files. These include a kustomization's
+ * bases outside the directory.
+ */
 function environmentOf({ path, env }: DemoInput): Environment {
   const declared = configAt(path)
   if (declared !== undefined) return chooseEnvironment(declared, env)
@@ -99,7 +104,10 @@ function environmentOf({ path, env }: DemoInput): Environment {
   return { name: '', config, sources: [{ directory: basename(resolve(path)) }] }
 }
 
-/** Returns why objects were rejected, by their keys. */
+/**
+ * Deletes and applies objects to get from `applied` to `wanted`. Returns a message for each object that the server
+ * rejected, by key.
+ */
 function writeDifference(
   server: Server,
   applied: ReadonlyMap<string, KubeObject>,
@@ -113,6 +121,7 @@ function writeDifference(
       rejections.set(key, `${key} is skipped: ${messageOf(error)}`)
     }
   }
+  // Delete in reverse order of creation, so that a Namespace goes after its objects.
   for (const [key, object] of [...applied].reverse()) {
     const { kind, name, namespace } = refOf(withDefaultNamespace(object))
     if (!wanted.has(key)) attempt(key, () => server.delete(kind, name, namespace))

@@ -1,10 +1,10 @@
-// What the demo's API server needs before it takes Gateways and routes.
+// Prepares the demo's API server to accept Gateways and routes.
 
 import { type GatewayClass, gatewayGroup } from '@kubewire/kube-model/gateway'
 import { gatewayApiDefinitions, type MiniApiServer } from '@kubewire/mini-apiserver'
 import { defaultGatewayController } from '@kubewire/nginx-gen/gateway'
 
-/** Adds the kinds, and the GatewayClass that the chart would install. */
+/** Installs the Gateway API CRDs, and the GatewayClass that the Helm chart would install. */
 export function installGatewayApi(server: MiniApiServer): void {
   const gatewayClass: GatewayClass = {
     apiVersion: `${gatewayGroup}/v1`,

@@ -1,10 +1,11 @@
-// The hidden commands: what `up` starts inside its namespaces, as this same program.
+// Dispatches the hidden commands with which `kubewire up` runs this program as a helper in its network namespaces.
+// main.ts calls it.
 
 import { runEchoChild } from './echo-child.ts'
 import { runRelayChild } from './relay-child.ts'
 import { runUdpAskChild } from './udp-ask-child.ts'
 
-/** Runs `__echo`, `__relay PORT SOCKET` or `__udp-ask ADDRESS PORT COUNT` until it has nothing to do. */
+/** Runs `__echo`, `__relay PORT SOCKET` or `__udp-ask ADDRESS PORT COUNT`. Any other command exits with 2. */
 export async function runHelperProcess(words: readonly string[]): Promise<void> {
   const [name, first = '', second = '', third = ''] = words
   if (name === '__echo') await runEchoChild()

@@ -1,4 +1,5 @@
-// The demo without root: DNS and, with nginx, the ingress answer on high ports of this machine.
+// The reduced demo that `kubewire up` runs without root. coredns-ts and, if nginx is installed, ingress-ts listen on
+// unprivileged ports of the host. kube-proxy-ts does not run.
 
 import { chmod, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -17,7 +18,7 @@ import { hasNginx } from './why-no-demo.ts'
 import { startWorkloads } from './workloads.ts'
 import { demoWorld } from './world.ts'
 
-/** Takes the place of `startDemo`. */
+/** Starts the reduced demo. It has the same signature as `startDemo`. */
 export function startHighPortDemo(
   plan: DemoPlan,
   input: DemoInput,
@@ -27,7 +28,8 @@ export function startHighPortDemo(
   return startInOrder(async (closers) => {
     const stateFolder = await mkdtemp(join(tmpdir(), 'kubewire-'))
     closers.push(() => rm(stateFolder, { recursive: true, force: true }))
-    // nginx's workers pass through it when root runs this; what is secret in it has modes of its own.
+    // If root runs this, nginx's unprivileged workers must be able to traverse the directory. Confidential files in it
+    // have their own modes.
     await chmod(stateFolder, 0o711)
     const ports = await findHighPorts()
     const api = await startApi(stateFolder, input, say)

@@ -1,4 +1,4 @@
-// coredns-ts on a high port of this machine.
+// Runs coredns-ts on an unprivileged loopback port, for the demo without root.
 
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -7,7 +7,7 @@ import { highPortCorefile } from './corefile.ts'
 import { type DaemonProcess, startDaemon } from './daemon-process.ts'
 import { bundlePath } from './daemons.ts'
 
-/** Starts it with the Corefile of the cluster, moved. */
+/** Starts coredns-ts with the cluster's Corefile, rewritten for `port`. `state` is the demo's state directory. */
 export async function startHighPortDns(state: string, api: DemoApi, port: number): Promise<DaemonProcess> {
   const map = await api.cluster.request<{ data?: { Corefile?: string } }>({
     method: 'GET',

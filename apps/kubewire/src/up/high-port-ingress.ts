@@ -1,4 +1,4 @@
-// ingress-ts with a real nginx on high ports of this machine.
+// Runs ingress-ts with a real nginx on unprivileged ports, for the demo without root.
 
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,7 +6,11 @@ import { type DaemonProcess, startDaemon } from './daemon-process.ts'
 import { bundlePath } from './daemons.ts'
 import { endpointPortCount, type HighPorts } from './high-port.ts'
 
-/** @param kubeconfigText - for an API server that shows the Pods on loopback */
+/**
+ * Starts ingress-ts and waits until it is ready.
+ *
+ * @param kubeconfigText - a kubeconfig for the relay (slice-relay.ts) that rewrites endpoints to loopback addresses
+ */
 export async function startHighPortIngress(
   state: string,
   kubeconfigText: string,
@@ -31,7 +35,7 @@ export async function startHighPortIngress(
       `--status-port=${ports.ingressStatus}`,
       `--allow-local-ports=${Array.from({ length: endpointPortCount }, (_, i) => ports.endpoints + i).join()}`,
       `--run-directory=${join(state, 'ingress-ts')}`,
-      // Only root can run workers as somebody else.
+      // Only root can run the nginx workers as another user.
       ...(process.getuid?.() === 0 ? [] : ['--nginx-user=']),
     ],
     env: { POD_NAME: 'ingress-nginx-controller-0', POD_NAMESPACE: 'ingress-nginx' },

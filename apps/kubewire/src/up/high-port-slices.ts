@@ -1,18 +1,24 @@
-// Without root, Pods cannot have their addresses. Each listens on loopback instead: 10.244.1.11:8080 at 127.244.1.11 and a
-// high port.
+// Maps mock Pods to loopback for the demo without root, where they cannot have their own addresses. For example,
+// 10.244.1.11:8080 listens at 127.244.1.11 on an unprivileged port.
 
 import { type EndpointSlice, joinHostPort } from '@kubewire/kube-model'
 import { endpointPortCount } from './high-port.ts'
 import { isIpv4, type PodEndpoints, podEndpoints } from './pod-endpoints.ts'
 
-/** Where the Pods of one demo listen. */
+/** The mapping from Pod endpoints to loopback endpoints. */
 export interface LoopbackPods {
-  /** A slice as nginx must see it. It keeps only the IPv4 Pods and TCP ports that listen. */
+  /**
+   * Rewrites a slice to the loopback addresses and ports that nginx must use. Only IPv4 Pods and TCP ports are kept.
+   */
   move(slice: EndpointSlice): EndpointSlice
+  /** Returns the loopback endpoints on which the mock Pods must listen. */
   listeners(slices: Iterable<EndpointSlice>): PodEndpoints
 }
 
-/** Each port of a Pod gets the next high port from `firstPort`, and keeps it. */
+/**
+ * Creates the mapping. Each distinct port number gets the next free port from `firstPort`, and keeps it. Ports beyond
+ * the first `endpointPortCount` are dropped.
+ */
 export function loopbackPods(firstPort: number): LoopbackPods {
   const highPorts = new Map<number, number>()
 

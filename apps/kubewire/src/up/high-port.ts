@@ -1,4 +1,4 @@
-// The demo on loopback and high ports: which ports, and how commands meant for the namespaces are asked there.
+// Chooses the unprivileged ports of the demo without root, and rewrites the checks' dig and curl commands to use them.
 
 import { createServer } from 'node:net'
 import { runCommand } from '@kubewire/daemon-kit'
@@ -8,23 +8,23 @@ import { demoNetwork } from './plan.ts'
 import { hasProgram } from './why-no-demo.ts'
 import type { DemoWorld } from './world.ts'
 
-/** Ports of one run, counted from `base`. */
+/** The ports of one demo. */
 export interface HighPorts {
-  /** DNS; health, ready and metrics take the three after it. */
+  /** The DNS port. The health, ready and metrics endpoints use the three ports after it. */
   readonly dns: number
   readonly http: number
   readonly https: number
   readonly ingressHealth: number
   readonly ingressDefault: number
   readonly ingressStatus: number
-  /** The first of sixty for endpoints. */
+  /** The first of the `endpointPortCount` ports for mock Pods. */
   readonly endpoints: number
 }
 
-/** The number of ports from `endpoints`. */
+/** The number of ports that are reserved for mock Pods. */
 export const endpointPortCount = 60
 
-/** Eighty free ports in a row: 10053 and up, or the next place where they are free. */
+/** Finds 80 consecutive free ports, starting at 10053 and trying every 100th port from there. */
 export async function findHighPorts(): Promise<HighPorts> {
   for (let base = 10_053; base < 20_000; base += 100) {
     const ports = Array.from({ length: 80 }, (_, i) => base + i)
@@ -44,7 +44,7 @@ export async function findHighPorts(): Promise<HighPorts> {
   throw new Error('no range of 80 free ports between 10053 and 20000')
 }
 
-/** A world whose programs run here and find DNS and ingress at these ports. */
+/** Adapts a `DemoWorld` so that its commands run on the host, and reach DNS and the ingress controller at `ports`. */
 export function highPortWorld(world: DemoWorld, ports: HighPorts, hasIngress: boolean): DemoWorld {
   const askDns: DemoWorld['askDns'] = (query, usesTcp) => {
     const client = createDnsClient({ ip: parseIp('127.0.0.1')!, port: ports.dns, usesTcp, queriesPerSecond: 100 })
@@ -61,7 +61,7 @@ export function highPortWorld(world: DemoWorld, ports: HighPorts, hasIngress: bo
   }
 }
 
-/** The words of `dig` or `curl` for these ports. */
+/** Rewrites the arguments of dig or curl, replacing the DNS Service and load balancer addresses with loopback ports. */
 export function highPortWords(words: readonly string[], ports: HighPorts): string[] {
   return words.flatMap((word, i) => {
     if (word === `@${demoNetwork.dnsService}`) return ['@127.0.0.1', '-p', String(ports.dns)]

@@ -1,6 +1,9 @@
-// What to type when the demo lacks a program.
+// Builds the command that `kubewire up` suggests for installing missing programs.
 
-/** The command that installs Debian packages. Debian starts a new nginx and enables it at boot; the demo needs neither. */
+/**
+ * Returns the command that installs Debian packages. It also disables the nginx service, which Debian starts and
+ * enables on installation, and which the demo does not need.
+ */
 export function installHint(packages: readonly string[]): string {
   const names = new Set(packages.flatMap((name) => (name === 'nginx' ? [name, ...nginxModules] : [name])))
   const install = `apt-get update && apt-get install -y --no-install-recommends ${[...names].join(' ')}`

@@ -1,29 +1,33 @@
-// Network namespaces through `ip`. Nothing is ever configured in the namespace this process lives in.
+// Creates, configures and removes the network namespaces of `kubewire up`, using `ip`. The host's own namespace is
+// never configured.
 
 import { existsSync } from 'node:fs'
 import { runCommand } from '@kubewire/daemon-kit'
 
-/** Whether this kernel knows IPv6 at all; without it everything of that family is left out. */
+/** Whether the kernel supports IPv6. If not, the demo omits all IPv6 addresses, routes and checks. */
 export const hasIpv6: boolean = existsSync('/proc/sys/net/ipv6')
 
-/** A program refused to do what the demo needs. */
+/** A failure to set up or run the demo. `kubewire up` prints the message and exits with 1. */
 export class DemoError extends Error {
   override readonly name = 'DemoError'
 }
 
-/** Runs a program to its end and gives its output; an exit status other than 0 throws. */
+/** Runs a program and returns its standard output. Throws a DemoError unless it exits with 0. */
 export async function mustRun(program: string, args: readonly string[], input = ''): Promise<string> {
   const { exitCode, stdout, stderr } = await runCommand(program, args, { input, timeoutMs: 20_000 })
   if (exitCode === 0) return stdout
   throw new DemoError(`${program} ${args.join(' ')}: ${stderr.trim() || stdout.trim() || `exit status ${exitCode}`}`)
 }
 
-/** The words before a program's that start it inside a namespace. */
+/** Prefixes a command so that it runs in a network namespace. */
 export function inside(namespace: string, ...command: readonly string[]): readonly [string, ...string[]] {
   return ['ip', 'netns', 'exec', namespace, ...command]
 }
 
-/** Makes a namespace with `lo` up and without IPv6 duplicate detection, which would delay every address. */
+/**
+ * Creates a namespace with `lo` up. IPv6 duplicate address detection is turned off, because it would delay every
+ * address.
+ */
 export async function createNamespace(namespace: string): Promise<void> {
   await mustRun('ip', ['netns', 'add', namespace])
   const script = `ip link set lo up
@@ -31,13 +35,13 @@ for c in all default lo; do echo 0 > /proc/sys/net/ipv6/conf/$c/accept_dad 2>/de
   await mustRun(...split(inside(namespace, 'sh', '-c', script)))
 }
 
-/** Runs lines of `ip -batch` inside a namespace. */
+/** Runs lines of `ip -batch` in a namespace. Lines with an IPv6 address are skipped if the kernel lacks IPv6. */
 export async function ipBatch(namespace: string, lines: readonly string[]): Promise<void> {
   const usable = lines.filter((line) => hasIpv6 || !line.includes(':'))
   if (usable.length > 0) await mustRun('ip', ['-n', namespace, '-batch', '-'], `${usable.join('\n')}\n`)
 }
 
-/** Lines of `ip -batch` that add (or remove) addresses; one without a prefix length is a single address. */
+/** Returns `ip -batch` lines that add or remove addresses. An address without a prefix length gets /32 or /128. */
 export function addressLines(verb: 'replace' | 'del', addresses: readonly string[], device: string): string[] {
   return addresses.map((address) => {
     const isIpv6 = address.includes(':')
@@ -46,7 +50,7 @@ export function addressLines(verb: 'replace' | 'del', addresses: readonly string
   })
 }
 
-/** Ends what runs inside a namespace and removes it; nothing happens when it does not exist. */
+/** Kills the processes in a namespace and removes it. Does nothing if the namespace does not exist. */
 export async function removeNamespace(namespace: string): Promise<void> {
   const { stdout, exitCode } = await runCommand('ip', ['netns', 'pids', namespace])
   if (exitCode !== 0) return
@@ -54,13 +58,13 @@ export async function removeNamespace(namespace: string): Promise<void> {
     try {
       process.kill(Number(pid), 'SIGKILL')
     } catch {
-      // It ended by itself meanwhile.
+      // The process has already exited.
     }
   }
   await runCommand('ip', ['netns', 'del', namespace])
 }
 
-/** `[program, ...args]` as the two arguments that running takes. */
+/** Splits a command into its program and its arguments. */
 export function split(command: readonly [string, ...string[]]): [string, readonly string[]] {
   const [program, ...args] = command
   return [program, args]

@@ -1,10 +1,11 @@
-// Builds and removes the network of a demo: namespaces, links, routes, forwarding.
+// Creates and removes the network of `kubewire up`: namespaces, veth links, routes and forwarding. plan.ts describes
+// the topology.
 
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { addressLines, createNamespace, inside, ipBatch, mustRun, removeNamespace, split } from './netns.ts'
 import { type DemoPlan, demoLinks, demoNetwork } from './plan.ts'
 
-/** Makes everything; on an error what was made is left for `removeNetwork`. */
+/** Creates the network. After an error, the caller must call `removeNetwork` to clean up. */
 export async function createNetwork(plan: DemoPlan): Promise<void> {
   await writeResolvConf(plan)
   const { node, addons, client, outside } = plan.namespaces
@@ -16,7 +17,8 @@ export async function createNetwork(plan: DemoPlan): Promise<void> {
     ...addonPods.map((address) => `route add ${address} via ${viaOf('addons', address)}`),
     ...demoNetwork.client.map((address) => `route add ${address} via ${viaOf('client', address)}`),
     `route add ${demoNetwork.outsideSecond} via ${bare(demoNetwork.outside[0])}`,
-    // A node has a way out; the packets of a Service need a route before the rules rewrite them.
+    // The node needs a default route, because a packet to a Service address must be routable before the rules rewrite
+    // it.
     `route add default via ${bare(demoNetwork.outside[0])}`,
     `route add default via ${bare(demoNetwork.outside[1])}`,
   ])
@@ -38,7 +40,7 @@ export async function createNetwork(plan: DemoPlan): Promise<void> {
   await mustRun(...split(inside(node, 'sh', '-c', forwarding)))
 }
 
-/** Removes everything that `createNetwork` made, as far as it is there. */
+/** Removes whatever exists of the network that `createNetwork` creates. */
 export async function removeNetwork(plan: DemoPlan): Promise<void> {
   for (const namespace of Object.values(plan.namespaces)) {
     await removeNamespace(namespace)
@@ -46,7 +48,7 @@ export async function removeNetwork(plan: DemoPlan): Promise<void> {
   }
 }
 
-// What a node of a cluster has on. `rp_filter` stays as it is: the demo's routes are symmetric.
+// Turns on IP forwarding, as on a real node. `rp_filter` is left unchanged, because the demo's routes are symmetric.
 const forwarding =
   'echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding 2>/dev/null; true'
 
@@ -59,7 +61,7 @@ async function connect(plan: DemoPlan, part: keyof typeof demoLinks): Promise<vo
   await ipBatch(peer, [...addressLines('replace', addresses, device), `link set ${device} up`])
 }
 
-// `ip netns exec` shows programs these files instead of the machine's.
+// Writes a resolv.conf for each namespace. `ip netns exec` mounts /etc/netns/NAME/resolv.conf over the host's.
 async function writeResolvConf(plan: DemoPlan): Promise<void> {
   const pod = `nameserver ${demoNetwork.dnsService}\nsearch shop.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n`
   const withoutSearch = `nameserver ${demoNetwork.dnsService}\n`

@@ -1,12 +1,12 @@
-// What a controller manager, a scheduler and a kubelet would do next for workloads and Pods, as values: the demo's
-// substitute for all three. Pods get a name with a number, an address, and are ready at once.
+// The demo's replacement for the controller manager, scheduler and kubelet. It computes the next steps for workloads
+// and Pods, and workloads.ts executes them. Pods get a numbered name and an address, and are ready at once.
 
 import { compareText, type KubeObject, keyOf, type Pod } from '@kubewire/kube-model'
 
-/** The kinds of apps/v1 that get Pods. */
+/** The apps/v1 kinds for which the demo creates Pods. */
 export const servedWorkloads: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet']
 
-/** The fields of those kinds that count here. */
+/** The fields of those kinds that the demo uses. */
 export interface Workload extends KubeObject {
   readonly spec?: {
     readonly replicas?: number
@@ -17,7 +17,7 @@ export interface Workload extends KubeObject {
   readonly status?: { readonly replicas?: number; readonly readyReplicas?: number }
 }
 
-/** One thing to do. */
+/** One write to the API server. `report` updates a Deployment's status. */
 export type WorkloadStep =
   | { readonly kind: 'create-pod'; readonly pod: Pod }
   | { readonly kind: 'delete-pod'; readonly namespace: string; readonly name: string }
@@ -30,16 +30,16 @@ export type WorkloadStep =
     }
   | { readonly kind: 'report'; readonly namespace: string; readonly name: string; readonly replicas: number }
 
-/** The label whose value names the workload of this kind that a Pod belongs to. */
+/** Returns the label that links a Pod to its workload of this kind. The label's value is the workload's name. */
 export const ownerLabel = (kind = 'Deployment'): string => `demo.kubewire.example/${kind.toLowerCase()}`
 
-/** The steps that bring Pods in line with workloads; an empty list when nothing is to be done. */
+/** Returns the steps that reconcile the Pods with the workloads, or an empty list if they already match. */
 export function planWorkloads(
   workloads: readonly Workload[],
   pods: readonly Pod[],
   nodeName: string,
 ): readonly WorkloadStep[] {
-  // The ReplicaSets in a dump of a cluster would double the Pods of their Deployments.
+  // Ignore owned ReplicaSets, as found in a cluster dump, because they would duplicate the Pods of their Deployments.
   const active = workloads.filter(({ kind, metadata }) => kind !== 'ReplicaSet' || !metadata?.ownerReferences?.length)
   const steps = active
     .toSorted((a, b) => compareText(keyOf(a), keyOf(b)))
@@ -54,7 +54,10 @@ export function planWorkloads(
   return [...steps, ...startSteps(pods)]
 }
 
-/** The demo has one node, so a DaemonSet has one Pod. */
+/**
+ * Returns the Pods that a workload should have. A DemonSet has no `replicas` and gets one Pod, which is right for the
+ * demo's single node.
+ */
 function podsOf(
   { kind = '', metadata: { namespace = '', name = '' } = {}, spec = {} }: Workload,
   nodeName: string,
@@ -92,7 +95,8 @@ function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: strin
   return steps
 }
 
-// Addresses that examples/shop does not use: .100 to .199 of the node's pod networks.
+// Returns a step for each Pod that has no address yet. Addresses are .100 to .199 of the node's Pod networks, which
+// examples/shop does not use.
 function startSteps(pods: readonly Pod[]): WorkloadStep[] {
   const used = new Set(pods.flatMap((pod) => pod.status?.podIP ?? []))
   const steps: WorkloadStep[] = []

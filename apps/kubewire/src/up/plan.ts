@@ -1,21 +1,24 @@
-// The demo cluster on paper: names, networks, addresses and ports. Everything else in this folder reads them here.
+// The names, networks, addresses and ports of the demo cluster of `kubewire up`. The node's network namespace has the
+// proxy rules, and a veth link to each of the other four:
 //
-//   outside (two clients) ── 192.0.2.0/24 ── node (rules) ──┬─ 10.244.255.0/30 ── pods (endpoints, DNS, nginx)
-//                                                           └─ 10.244.255.4/30 ── client (the pod `toolbox`)
+// - outside (192.0.2.0/24): two external clients
+// - pods (10.244.255.0/30): the mock Pods
+// - client (10.244.255.4/30): the Pod `toolbox`
+// - addons (10.244.255.8/30): the DNS server and nginx
 
-/** What one demo uses; two demos differ by name. */
+/** The names and paths of one demo. Demos with different names can run at the same time. */
 export interface DemoPlan {
-  /** Prefix of the namespaces: `kubewire-node`. */
+  /** The prefix of the network namespaces, such as `kubewire` in `kubewire-node`. */
   readonly name: string
   readonly namespaces: { readonly [K in DemoNamespace]: string }
-  /** Where the demo keeps its files: configuration, certificates, logs, kubeconfig. */
+  /** The directory for the demo's configuration, certificates, logs and kubeconfig. */
   readonly stateFolder: string
 }
 
 /** The network namespaces. `addons` has the DNS server and the ingress controller, so that mock Pods can use any port. */
 export type DemoNamespace = 'node' | 'pods' | 'addons' | 'client' | 'outside'
 
-/** The demo called `name` (letters, digits, dashes; short, as device names derive from it). */
+/** Returns the plan for the demo called `name`, which consists of letters, digits and dashes. */
 export function planDemo(name: string): DemoPlan {
   const of = (part: DemoNamespace): string => `${name}-${part}`
   return {
@@ -31,29 +34,29 @@ export function planDemo(name: string): DemoPlan {
   }
 }
 
-/** Node, clients and the networks between them. Node addresses are those of `examples/shop`. */
+/** The addresses of the node, the clients and the add-ons. They match the objects of `examples/shop`. */
 export const demoNetwork = {
   nodeName: 'node-1',
   node: ['192.0.2.11/24', '2001:db8::11/64'],
-  /** The second address lies in another network, for rules that tell clients apart. */
+  /** The external client's addresses. `outsideSecond` is in another network, to test rules that filter by source. */
   outside: ['192.0.2.99/24', '2001:db8::99/64'],
   outsideSecond: '198.51.100.7',
-  /** The pod `toolbox` of `examples/shop`. */
+  /** The addresses of the Pod `toolbox` of `examples/shop`. */
   client: ['10.244.1.200', 'fd00:10:244:1::200'],
   podNetworks: ['10.244.0.0/16', 'fd00:10:244::/48'],
   serviceNetworks: ['10.96.0.0/16', 'fd00:10:96::/112'],
-  /** Addresses of load balancers, routed to the node by the outside world. */
+  /** The load balancer addresses, which the `outside` namespace routes to the node. */
   loadBalancers: ['203.0.113.0/24'],
   dnsService: '10.96.0.10',
   dnsPod: '10.244.1.53',
   ingressPod: '10.244.1.80',
   ingressAddress: '203.0.113.10',
-  /** Where programs inside the namespaces find the API server: an address of the node. */
+  /** The node address at which programs in the namespaces reach the API server. */
   apiAddress: '192.0.2.11',
   apiPort: 6443,
 } as const
 
-/** The links between namespaces: device names and transfer addresses of both ends. */
+/** The veth link from the node to each other namespace, with the device names and addresses of both ends. */
 export const demoLinks = {
   pods: {
     nodeDevice: 'to-pods',

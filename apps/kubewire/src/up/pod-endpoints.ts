@@ -1,18 +1,21 @@
-// Which addresses and listeners the demo's pods need, from the EndpointSlices: the part of a kubelet that the demo has.
+// Derives from the EndpointSlices which addresses and listeners the demo's mock Pods need. pods.ts sets them up.
 
 import { contains, type EndpointSlice, parseCidr, parseIp, serviceNameLabel } from '@kubewire/kube-model'
 import type { EchoEndpoint } from './echo-child.ts'
 import { demoNetwork } from './plan.ts'
 
-/** What the `pods` namespace shall look like. */
+/** The desired state of the `pods` network namespace. */
 export interface PodEndpoints {
-  /** Addresses that exist, sorted. */
+  /** The addresses to assign, sorted. */
   readonly addresses: readonly string[]
-  /** What answers there, sorted; DNS server and ingress controller answer for themselves. */
+  /** The echo listeners, sorted. The DNS server and the ingress controller are real daemons, so they get none. */
   readonly endpoints: readonly EchoEndpoint[]
 }
 
-/** Addresses outside the pod networks (an API server's, for example) are left to whoever has them. */
+/**
+ * Returns the addresses and listeners for the slices. Addresses outside the Pod networks, such as the API server's, are
+ * ignored.
+ */
 export function podEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
   const networks = demoNetwork.podNetworks.map(parseCidr)
   const own = new Set<string>([demoNetwork.dnsPod, demoNetwork.ingressPod])
@@ -27,7 +30,7 @@ export function podEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
       addresses.add(address)
       for (const { port, protocol = 'TCP' } of slice.ports ?? []) {
         if (port === undefined || (protocol !== 'TCP' && protocol !== 'UDP')) continue
-        // A Pod cannot tell through which of its Services a request came, so it names them all.
+        // A Pod cannot tell through which of its Services a request came, so its replies name all of them.
         const key = `${protocol} ${address} ${port}`
         const names = new Set(endpoints.get(key)?.name.split(',')).add(name)
         endpoints.set(key, { name: [...names].sort().join(','), protocol, address, port })
@@ -40,7 +43,6 @@ export function podEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
   }
 }
 
-/** Whether a slice has IPv4 addresses. */
 export function isIpv4(slice: EndpointSlice): boolean {
   return slice.addressType === 'IPv4'
 }

@@ -1,4 +1,5 @@
-// Keeps the mock Pods in step with the EndpointSlices of the API server.
+// Keeps the demo's mock Pods in sync with the API server's EndpointSlices. All mock Pods are listeners of one helper
+// process (echo-child.ts).
 
 import { createSyncLoop } from '@kubewire/daemon-kit'
 import { type Cluster, createInformer } from '@kubewire/informer'
@@ -9,26 +10,26 @@ import { addressLines, DemoError, hasIpv6, ipBatch } from './netns.ts'
 import { isIpv4, type PodEndpoints, podEndpoints } from './pod-endpoints.ts'
 import { whenAborted } from './until-signal.ts'
 
-/** The running pods. */
+/** The running mock Pods. */
 export interface DemoPods {
-  /** How many endpoints listen. */
+  /** The number of endpoints that are listening. */
   readonly count: number
   close(): Promise<void>
 }
 
-/** Where the Pods listen. */
+/** Where the mock Pods listen. */
 export interface PodPlace {
-  /** Absent for this machine's own network, which gets no addresses. */
+  /** The network namespace. If absent, they listen on the host, and no addresses are assigned. */
   readonly namespace?: string
   listeners(slices: Iterable<EndpointSlice>): PodEndpoints
 }
 
-/** Pods with their own addresses, in a network namespace. */
+/** Places the mock Pods in a network namespace, at their own addresses. */
 export function podsIn(namespace: string): PodPlace {
   return { namespace, listeners: (slices) => podEndpoints(hasIpv6 ? slices : [...slices].filter(isIpv4)) }
 }
 
-/** Starts following; resolves when the first set of endpoints listens, or when `signal` aborts. */
+/** Starts the mock Pods and keeps them in sync. Resolves when the initial endpoints listen, or when `signal` aborts. */
 export async function startPods(
   { namespace, listeners }: PodPlace,
   cluster: Cluster,

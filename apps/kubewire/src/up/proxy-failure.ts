@@ -1,18 +1,25 @@
-// Without the proxy's rules, DNS is unreachable too. Its log tells the two failures apart.
+// Improves the error of a demo that failed to start. If kube-proxy-ts cannot install its rules, the symptom is that DNS
+// is unreachable, so its log is searched for the real cause.
 
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DemoError } from './netns.ts'
 
-/** The match or target that iptables could not load, by the messages of its legacy and nft variants. */
+/**
+ * Returns the match or target that iptables could not load. The pattern covers the messages of both its legacy and nft
+ * variants.
+ */
 function missingExtension(log: string): string | undefined {
   const [, loaded, revision] =
     /Couldn't load (?:match|target) \W{1,2}(\w+)|Extension (\w+) (?:revision \d+|is) not supported/.exec(log) ?? []
   return loaded ?? revision
 }
 
-/** The error of a failed start, with its cause and a copy of the log that outlives the demo. */
+/**
+ * Returns the error with the cause found in the log, if any, and the path of a copy of the log that survives the demo's
+ * cleanup.
+ */
 export async function withProxyLog(error: DemoError, logPath: string): Promise<DemoError> {
   const log = await readFile(logPath, 'utf8').catch(() => '')
   if (log === '') return error

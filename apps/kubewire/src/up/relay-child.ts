@@ -1,9 +1,13 @@
-// A door through the wall of a namespace: listens inside on TCP and hands each connection to a Unix socket, which
-// namespaces share. Daemons inside reach the demo's API server through it; TLS passes unopened.
+// The helper process through which daemons in the demo's network namespaces reach the API server. It accepts TCP
+// connections in the node's namespace and forwards each to a Unix socket, which works across namespaces. TLS is passed
+// through.
 
 import { connect, createServer } from 'node:net'
 
-/** Listens on every address at `port` and relays to `socketPath`; prints `ok` once it does. */
+/**
+ * Listens on all addresses at `port`, and relays to `socketPath`. Prints `ok` once it listens, and exits when standard
+ * input ends.
+ */
 export function runRelayChild(port: number, socketPath: string): void {
   const server = createServer({ allowHalfOpen: true }, (inner) => {
     const outer = connect({ path: socketPath, allowHalfOpen: true })

@@ -1,10 +1,13 @@
-// Runs all checks one after the other, a line each.
+// Runs the checks of `kubewire up --once` in order, and prints the results as TAP.
 
 import { type ExitCode, exitCode } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
 import { type Check, runCheck } from './checks/check.ts'
 
-/** The plan line, `ok` and `not ok` lines, and a sum; ends early when a daemon does. */
+/**
+ * Prints the TAP plan, a line per check, and the totals. If `stopped` resolves (a daemon exited or a signal arrived),
+ * the current check fails and the run ends.
+ */
 export async function runChecks<World>(
   list: readonly Check<World>[],
   world: World,

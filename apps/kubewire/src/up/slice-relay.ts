@@ -1,4 +1,5 @@
-// The demo's API server at a second port, where EndpointSlices are rewritten. Everything else passes as it is, credentials too.
+// A reverse proxy between ingress-ts and the API server, for the demo without root. It rewrites EndpointSlices to the
+// loopback addresses of the mock Pods. Everything else, including credentials, passes unchanged.
 
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
@@ -11,7 +12,7 @@ import type { DemoApi } from './api-server.ts'
 
 type Move = (slice: EndpointSlice) => EndpointSlice
 
-/** Listens on loopback. */
+/** Starts the proxy on a free loopback port. `move` rewrites one slice. */
 export async function startSliceRelay(api: DemoApi, move: Move): Promise<{ url: string; close(): Promise<void> }> {
   const server = createServer(api.certificate, (asked, response) => {
     const { method, url: path = '' } = asked
@@ -37,7 +38,7 @@ export async function startSliceRelay(api: DemoApi, move: Move): Promise<{ url: 
   }
 }
 
-/** A list is one line, and a watch has a line for each event. */
+/** Rewrites the slices in a response, line by line. A list is one line of JSON, and a watch has one line per event. */
 async function* movedLines(input: IncomingMessage, move: Move): AsyncGenerator<string> {
   for await (const line of createInterface({ input })) {
     const moved: unknown = JSON.parse(line, (_key, value) =>

@@ -1,5 +1,5 @@
-// The folder of a demo: its files and the process that runs it. A demo whose process is gone left its network behind;
-// the next one of the same name removes it.
+// Manages the state directory of `kubewire up`, whose `pid` file marks a demo as running. A killed demo leaves its
+// network namespaces behind, and the next demo of the same name removes them.
 
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -8,9 +8,10 @@ import { removeNetwork } from './network.ts'
 import type { DemoPlan } from './plan.ts'
 
 /**
- * Takes the folder for this process.
+ * Removes any leftovers, and creates the state directory for this process.
  *
- * @returns whether something was left behind by a dead demo, and is now removed
+ * @returns whether an earlier demo had left its state behind
+ * @throws DemoError when a demo of the same name is running
  */
 export async function claimStateFolder(plan: DemoPlan): Promise<boolean> {
   const pidPath = join(plan.stateFolder, 'pid')
@@ -27,12 +28,12 @@ export async function claimStateFolder(plan: DemoPlan): Promise<boolean> {
   return owner > 0
 }
 
-/** Removes the folder and everything in it. */
+/** Removes the state directory and its content. */
 export async function releaseStateFolder(plan: DemoPlan): Promise<void> {
   await rm(plan.stateFolder, { recursive: true, force: true })
 }
 
-// Process numbers are used again: only a process that looks like this program counts.
+// PIDs are reused, so a process counts as a demo only if it has the argument `up`.
 async function isDemo(pid: number): Promise<boolean> {
   const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
   return command.split('\0').includes('up')

@@ -1,16 +1,20 @@
-// Certificates for Ingresses, made at start: a key in a repository would be everybody's key.
+// Generates the TLS Secrets that the demo's Ingresses refer to. They are created at startup, because a private key
+// committed to a repository would be public.
 
 import { type Ingress, type KubeObject, objectKey, type Secret, sortedEntries } from '@kubewire/kube-model'
 import { type MiniApiServer, makeCertificate } from '@kubewire/mini-apiserver'
 
-/** A Secret and, apart, the certificate in it. */
+/** A generated Secret, and the certificate that it contains. */
 export interface TlsSecret {
   readonly secret: KubeObject
-  /** PEM; self-signed, so it is also what to trust. */
+  /** The PEM certificate. It is self-signed, so clients also use it as the CA. */
   readonly certificate: string
 }
 
-/** A Secret for each that a `tls` section names and that does not exist, for all hosts that name it. */
+/**
+ * Generates each Secret that an Ingress's `tls` section names and that does not exist. Its certificate covers all hosts
+ * that use the Secret.
+ */
 export async function missingSecrets(server: MiniApiServer): Promise<readonly TlsSecret[]> {
   const wanted: { [key: string]: readonly [namespace: string, name: string, hosts: readonly string[]] } = {}
   for (const { metadata, spec } of server.list<Ingress>('Ingress')) {

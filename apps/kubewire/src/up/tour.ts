@@ -1,4 +1,5 @@
-// What a newcomer sees: commands to paste into another terminal, each with what it really answers now.
+// Prints the "tour" after `kubewire up` has started: commands to paste into another terminal, each with its real
+// current output.
 
 import { keyOf } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'
@@ -13,7 +14,11 @@ import { type DemoWorld, quoteWord, sudoPrefix } from './world.ts'
 const kubewire = process.argv[1] ?? ''
 const traceLineCount = 4
 
-/** @param remedy - how to get the daemons that cannot run here */
+/**
+ * Runs the tour's commands and prints them with their output.
+ *
+ * @param remedy - tells the user how to get the daemons that cannot run here
+ */
 export async function printTour({ world, api }: Demo, output: Output, remedy: string | undefined): Promise<void> {
   const terminal = world.hasNode && sudoPrefix() === '' ? 'another terminal as root' : 'another terminal'
   const daemons = [

@@ -1,8 +1,9 @@
-// Sends datagrams, each from a port of its own, and prints what comes back: what `curl` is for TCP.
+// The helper process with which the demo's checks test UDP Services. It sends each datagram from a new source port, so
+// that each is balanced separately.
 
 import { createSocket } from 'node:dgram'
 
-/** Asks `count` times and prints each answer, or `no answer`; ends the process. */
+/** Sends `count` datagrams, prints each reply (or `no answer` after two seconds), and exits the process. */
 export async function runUdpAskChild(address: string, port: number, count: number): Promise<void> {
   const answers = Array.from({ length: count }, (_, i) => ask(address, port, `question ${i + 1}`))
   process.stdout.write((await Promise.all(answers)).map((answer) => `${answer.trim()}\n`).join(''))

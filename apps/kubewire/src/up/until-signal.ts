@@ -1,24 +1,25 @@
-// Signals are only noted, so that what the demo made is removed in order; a second one changes nothing.
+// Catches SIGINT, SIGTERM and SIGHUP, so that `kubewire up` and `kubewire ui` can shut down in order. Signals after the
+// first are ignored.
 
 import { once } from 'node:events'
 
-/** The first signal to this process, as something to ask and something to wait for. */
+/** The first signal that the process receives, as an AbortSignal and as a promise. */
 export interface UntilSignal {
-  /** Aborts with the name of the signal. */
+  /** Aborts with the signal's name as the reason. */
   readonly signal: AbortSignal
-  /** Resolves with its name. */
+  /** Resolves with the signal's name. */
   readonly signalled: Promise<string>
-  /** Gives the signals their ordinary meaning back. */
+  /** Removes the handlers, which restores the default behaviour of the signals. */
   forget(): void
 }
 
-/** Resolves with the reason, also if the signal has already aborted. */
+/** Resolves with the abort reason, immediately if the signal has already aborted. */
 export async function whenAborted(signal: AbortSignal): Promise<string> {
   if (!signal.aborted) await once(signal, 'abort')
   return String(signal.reason)
 }
 
-/** Listens from now on. */
+/** Installs the signal handlers. */
 export function untilSignal(): UntilSignal {
   const controller = new AbortController()
   const names = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const

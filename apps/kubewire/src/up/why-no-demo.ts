@@ -1,15 +1,15 @@
-// What keeps the real demo from running here, as sentences with the way out.
+// Checks whether this machine can run the full demo of `kubewire up`, and tells the user how to get what is missing.
 
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { installHint } from './install-hint.ts'
 import { quoteWord, sudoPrefix } from './world.ts'
 
-/** One remedy, or nothing when everything is there. */
+/** Returns why the full demo cannot run and how to fix that, or `undefined` if it can run. */
 export function whyNoDemo(): string | undefined {
   if (process.platform !== 'linux') return 'The proxy and the ingress run only on Linux.'
   if (process.getuid?.() !== 0) {
-    // `npm run demo` names its own script, which also installs what is missing.
+    // `npm run demo` sets this variable to its own script, which also installs missing programs.
     const command = process.env['KUBEWIRE_DEMO_AS_ROOT'] ?? `sudo ${process.argv.map(quoteWord).join(' ')}`
     return `The whole cluster needs root. To run it instead:\n  ${command}`
   }
@@ -23,7 +23,7 @@ export function whyNoDemo(): string | undefined {
   return `The whole cluster needs the capabilities SYS_ADMIN and NET_ADMIN, as in a container with --privileged (${made.stderr.trim()}).`
 }
 
-/** The remedy if the demo must run without ingress-ts. */
+/** Returns how to install nginx if ingress-ts cannot run without it, and otherwise `undefined`. */
 export function whyNoIngress(): string | undefined {
   if (hasNginx()) return undefined
   return `ingress-ts does not run: it needs nginx with the Lua, headers-more and stream modules, which Debian 12 and Ubuntu 24.04 have. ${howToInstall(['nginx'])}`
@@ -33,18 +33,18 @@ function howToInstall(packages: readonly string[]): string {
   return `On Debian:\n  ${sudoPrefix()}sh -c ${quoteWord(installHint(packages))}`
 }
 
-/** Whether this machine has nginx, with the modules that ingress-ts loads. */
+/** Reports whether nginx is installed, with the modules that ingress-ts loads. */
 export function hasNginx(): boolean {
   const modules = ['http_lua', 'http_headers_more_filter', 'stream']
   return modules.every((name) => existsSync(`/usr/lib/nginx/modules/ngx_${name}_module.so`)) && hasProgram('nginx')
 }
 
-/** Whether a program is on PATH. */
+/** Reports whether a program is on PATH, by trying to start it. */
 export function hasProgram(program: string): boolean {
   return spawnSync(program, ['-V'], { stdio: 'ignore' }).error === undefined
 }
 
-// Program → Debian package.
+// The programs that the full demo needs, each with its Debian package.
 const needed = new Map([
   ['ip', 'iproute2'],
   ['iptables', 'iptables'],

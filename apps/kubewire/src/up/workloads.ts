@@ -1,4 +1,5 @@
-// Runs what `planWorkloads` decides against the API server: pods appear, get addresses and go.
+// The demo's workload controller. It watches workloads and Pods, and executes the steps from `planWorkloads` against
+// the API server: creating, starting and deleting Pods.
 
 import { createSyncLoop } from '@kubewire/daemon-kit'
 import { type Cluster, createInformer, defineResource } from '@kubewire/informer'
@@ -8,7 +9,7 @@ import { demoNetwork } from './plan.ts'
 import { planWorkloads, servedWorkloads, type Workload, type WorkloadStep } from './plan-workloads.ts'
 import { whenAborted } from './until-signal.ts'
 
-/** Starts; resolves when every pod of the first look runs, or when `signal` aborts. */
+/** Starts the controller. Resolves when the Pods of the initial workloads are running, or when `signal` aborts. */
 export async function startWorkloads(
   cluster: Cluster,
   note: (text: string) => void,
@@ -24,7 +25,7 @@ export async function startWorkloads(
     })
     return { kind, informer: createInformer(cluster.source(resource)).start() }
   })
-  // Lists do not repeat the kind of their items.
+  // The items of a list response have no `kind`, so add it.
   const listWorkloads = (): readonly Workload[] =>
     workloads.flatMap(({ kind, informer }) => [...informer.store].map((one) => ({ ...one, kind })))
   const pods = createInformer(cluster.source(Pods)).start()
@@ -37,7 +38,7 @@ export async function startWorkloads(
       for (const step of steps) await applyStep(cluster, step)
     },
     onFailure: (error) => note(`workloads: ${error instanceof Error ? error.message : String(error)}`),
-    // The answers of the server come back as events; what they do not show yet must not be done twice.
+    // Leave time for the informers to see the last writes, so that steps are not repeated.
     minIntervalMs: 50,
     retryMs: 200,
   })
@@ -93,7 +94,9 @@ function patchStatus(cluster: Cluster, path: string, status: object): Promise<un
   return cluster.request({ method: 'PATCH', path: `${path}/status`, contentType, body: { status } })
 }
 
-/** Somebody was faster: what the step wanted is so already. */
+/**
+ * Awaits a request, ignoring the given HTTP status. 409 and 404 mean that the object was already created or deleted.
+ */
 async function ignoring(code: number, request: Promise<unknown>): Promise<void> {
   await request.catch((error: unknown) => {
     if ((error as { status?: { code?: number } }).status?.code !== code) throw error

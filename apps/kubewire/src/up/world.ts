@@ -1,4 +1,5 @@
-// The running demo as checks and the tour see it: programs inside namespaces, and the API server.
+// The interface through which the checks of `kubewire up` use the running demo: running programs in its network
+// namespaces, and calling its API server.
 
 import { type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { Query, Reply } from '@kubewire/dns-core'
@@ -7,30 +8,30 @@ import type { DemoInput } from './follow-input.ts'
 import { inside, split } from './netns.ts'
 import type { DemoNamespace, DemoPlan } from './plan.ts'
 
-/** What can be asked of a running demo. */
+/** A running demo, as the checks see it. */
 export interface DemoWorld {
   readonly plan: DemoPlan
   readonly cluster: Cluster
-  /** What the API server follows. */
+  /** The manifests that the API server is filled from. */
   readonly input: DemoInput
-  /** Whether there are network namespaces and kube-proxy-ts. */
+  /** Whether this is the full demo, with network namespaces and kube-proxy-ts. */
   readonly hasNode: boolean
   readonly hasIngress: boolean
-  /** Where DNS listens on this machine, if it has a high port. */
+  /** The loopback address of the DNS server, in the demo without root. */
   readonly dnsAddress?: string
-  /** Present where there is no dig. Resolves with the reply, or with why there is none. */
+  /** A built-in DNS client, present only if dig is not installed. Resolves with the reply or an error message. */
   readonly askDns?: (query: Query, usesTcp: boolean) => Promise<Reply | string>
-  /** What a check asks, such as `[client] dig …`, as people type it. */
+  /** Converts a check's description, such as `[client] dig …`, into a command that the user can paste. */
   commandLine(asked: string): string
-  /** Runs a program to its end inside a namespace; never throws for an exit status. */
+  /** Runs a program in a namespace and waits for it. A non-zero exit status does not throw. */
   run(namespace: DemoNamespace, command: readonly [string, ...string[]]): Promise<CommandResult>
-  /** Runs `kubewire` itself inside a namespace. */
+  /** Runs `kubewire` itself in a namespace. */
   runSelf(namespace: DemoNamespace, words: readonly string[]): Promise<CommandResult>
-  /** Runs a program outside of all namespaces. */
+  /** Runs a program on the host. */
   runHere(command: readonly [string, ...string[]]): Promise<CommandResult>
 }
 
-/** The world of a demo that is up. */
+/** Returns the `DemoWorld` of the full demo. */
 export function demoWorld(plan: DemoPlan, cluster: Cluster, input: DemoInput): DemoWorld {
   const runHere = ([program, ...args]: readonly [string, ...string[]]): Promise<CommandResult> =>
     runCommand(program, args, { timeoutMs: 20_000 })
@@ -49,12 +50,12 @@ export function demoWorld(plan: DemoPlan, cluster: Cluster, input: DemoInput): D
   }
 }
 
-/** A word as a shell reads it back. */
+/** Quotes an argument for a POSIX shell, if it needs quoting. */
 export function quoteWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
 }
 
-/** Whoever started the demo with sudo is an ordinary user in the next terminal. */
+/** Returns `sudo ` if the demo was started with sudo, because the user's other terminal is then not root. */
 export function sudoPrefix(): string {
   return process.env['SUDO_UID'] === undefined ? '' : 'sudo '
 }

@@ -1,4 +1,5 @@
-// Checks for a folder of somebody's own: made from what its Services and Ingresses are, not from what we know of them.
+// Generates the checks of `kubewire up` for arbitrary manifests, from their Services and Ingresses. examples/shop has a
+// fixed list instead (see registry.ts).
 
 import { readyEndpoints, sampleUrl, slicesOf } from '@kubewire/analysis/internal'
 import type { Cluster, Resource } from '@kubewire/informer'
@@ -18,13 +19,13 @@ import { type Check, programCheck } from './check.ts'
 import { dnsCheck } from './dns-check.ts'
 import { curlHost } from './ingress.ts'
 
-// The demo's own furniture is not what people want to see.
+// The demo's own infrastructure Services, which are not checked.
 const ownNamespaces = new Set(['default/kubernetes', 'kube-system/kube-dns', 'ingress-nginx/ingress-nginx-controller'])
 
-// Enough to see that it works; a folder of hundreds is not walked through.
+// At most this many Services and Ingresses are checked, which is enough to show that the demo works.
 const maxOfEach = 15
 
-/** Checks for every Service and Ingress of the running cluster, up to a limit. */
+/** Returns checks for the Services and Ingresses of the running cluster, up to `maxOfEach` of each. */
 export async function anyClusterChecks(world: DemoWorld): Promise<readonly Check[]> {
   const { snapshot, services, ingresses } = await ownObjects(world)
   const settings = snapshot.configMaps.get('ingress-nginx-controller', 'ingress-nginx')?.data
@@ -34,7 +35,7 @@ export async function anyClusterChecks(world: DemoWorld): Promise<readonly Check
   ]
 }
 
-/** The running cluster, and the first Services and Ingresses of the user's files. */
+/** Returns a snapshot of the running cluster, and the first `maxOfEach` of the user's Services and Ingresses. */
 export async function ownObjects(
   world: DemoWorld,
 ): Promise<{ snapshot: ClusterSnapshot; services: readonly Service[]; ingresses: readonly Ingress[] }> {
@@ -59,12 +60,15 @@ async function snapshotOfCluster({ cluster }: DemoWorld): Promise<ClusterSnapsho
 async function listed<T extends KubeObject>(cluster: Cluster, resource: Resource<T>): Promise<readonly T[]> {
   const page = await cluster.source(resource).list({}, AbortSignal.timeout(10_000))
   const objects: T[] = []
-  // Lists do not repeat what their items are.
+  // The items of a list response have no `kind`.
   for await (const object of page.items) objects.push({ ...object, kind: resource.kind })
   return objects
 }
 
-/** What a Service of any type promises: a name, and an answer where somebody is ready to give one. */
+/**
+ * Returns the checks for one Service: its name resolves, and its first TCP port responds, or refuses connections if no
+ * endpoint is ready.
+ */
 export function serviceChecks(snapshot: ClusterSnapshot, service: Service): readonly Check[] {
   const { type, clusterIP = '', ports = [] } = service.spec ?? {}
   const { name = '', namespace = '' } = service.metadata ?? {}
@@ -91,6 +95,7 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   const port = ports.find(({ protocol = 'TCP' }) => protocol === 'TCP')?.port
   if (port === undefined) return checks
   const url = `http://${joinHostPort(clusterIP, port)}/`
+  // curl's exit code 7 means that it could not connect.
   const curl = ['curl', '-sS', '-g', '--max-time', '10'] as const
   const answers = isReady
     ? programCheck(`${namespace}/${name} answers`, 'client', [...curl, url], / got GET \/ host /, isReached)
@@ -106,7 +111,9 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
 
 type Settings = { readonly [key: string]: string }
 
-/** The statuses that an annotation or a key of the controller's ConfigMap asks for, besides the 200 of a mock Pod. */
+/**
+ * The statuses that an annotation or a key of the controller's ConfigMap can cause, in addition to a mock Pod's 200.
+ */
 const statusesByKey: readonly (readonly [key: RegExp, statuses: readonly number[]])[] = [
   [/^auth-type$/, [401]],
   [/^(?:global-)?auth-url$/, [401, 403]],
@@ -128,7 +135,10 @@ function statusesOf({ metadata }: Ingress, settings: Settings): readonly number[
   })
 }
 
-/** What an Ingress promises: each path gets a status that the objects ask for, or the redirect to its HTTPS URL. */
+/**
+ * Returns a check for each path of an Ingress. It accepts 200, any status that the annotations or ConfigMap `settings`
+ * can cause, and a redirect to HTTPS.
+ */
 export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): readonly Check[] {
   const statuses = [...new Set([200, ...statusesOf(ingress, settings)])].join('|')
   return urlsOf(ingress).map((url) => {
@@ -141,7 +151,7 @@ export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): read
   })
 }
 
-/** A URL for each path of an Ingress. */
+/** Returns a sample URL for each path of an Ingress. Wildcard hosts are skipped. */
 export function urlsOf(ingress: Ingress): readonly string[] {
   const tlsHosts = new Set((ingress.spec?.tls ?? []).flatMap(({ hosts = [] }) => hosts))
   return (ingress.spec?.rules ?? []).flatMap(({ host, http }) => {

@@ -1,4 +1,5 @@
-// Changes: made while everything runs; each must show without a restart.
+// The checks of `kubewire up --once` that modify the running examples/shop cluster, and verify that each change takes
+// effect without a restart.
 
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -15,7 +16,7 @@ export const editedFile = '40-data.yaml'
 const ingressesPath = '/apis/networking.k8s.io/v1/namespaces/shop/ingresses'
 const added = '10.244.1.13'
 
-/** The table; the order matters, each leaves the cluster as it found it or as its name says. */
+/** The order matters, because a check may depend on the changes that earlier ones made. */
 export const changeChecks: readonly Check[] = [
   {
     name: 'a new endpoint gets connections',
@@ -143,12 +144,13 @@ async function createIngress(world: DemoWorld, name: string, host: string, path:
   })
 }
 
+/** Returns the PIDs of the current nginx workers. They change with every reload. */
 async function nginxWorkers(world: DemoWorld): Promise<string> {
   const { stdout } = await world.runHere(['ip', 'netns', 'pids', world.plan.namespaces.addons])
   const workers: string[] = []
   for (const pid of stdout.split('\n').filter((line) => line !== '')) {
     const title = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
-    // `nginx: worker process is shutting down` is a worker of the time before a reload.
+    // Exclude `nginx: worker process is shutting down`, which is left over from before a reload.
     if (/nginx: worker process\0*$/.test(title)) workers.push(pid)
   }
   return workers.sort().join(' ')

@@ -1,36 +1,38 @@
-// A check: something asked of the running demo, and what must come back. Checks double as the tour.
+// Defines and runs a check of the demo cluster: an action, such as a curl command, and its expected output. `kubewire
+// up --once` runs all checks. Without `--once`, some are printed as the "tour", a list of commands to try.
 
 import { hasIpv6 } from '../netns.ts'
 import type { DemoNamespace } from '../plan.ts'
 import { type DemoWorld, quoteWord } from '../world.ts'
 
-/** One row of a table of checks. */
+/** One check. `World` is what it runs against: the running demo, or a snapshot for a simulation. */
 export interface Check<World = DemoWorld> {
-  /** The fact, as a sentence. */
+  /** The behaviour that is checked, as a sentence. */
   readonly name: string
-  /** What is asked, as people would type it. */
+  /** Returns the command or action for display. A prefix such as `[client]` names the network namespace. */
   readonly asked: (world: World) => string
+  /** Performs the action, and returns the output to compare with `expected`. */
   readonly ask: (world: World) => Promise<string>
   readonly expected: string | RegExp
-  /** Shown by the tour. */
+  /** Whether the tour shows this check. */
   readonly isInTour?: boolean
   readonly isDnsQuery?: boolean
-  /** Only the real network can answer it. */
+  /** Whether the check needs the network namespaces and kube-proxy-ts, and so cannot run without root. */
   readonly needsNode?: boolean
-  /** It sends a request to the ingress controller. */
+  /** Whether the check sends a request to the ingress controller. */
   readonly needsIngress?: boolean
-  /** Why it cannot be asked here; `undefined` when it can. */
+  /** Returns the reason to skip the check on this machine, or `undefined` to run it. */
   readonly whyNot?: (world: World) => Promise<string | undefined>
 }
 
-/** What a check found. */
+/** The result of one check. */
 export interface CheckResult {
   readonly verdict: 'ok' | 'not ok' | 'skipped'
-  /** `ok 3 - name: asked → answer`. */
+  /** A line of TAP output, such as `ok 3 - name: command → output`. */
   readonly line: string
 }
 
-/** Runs one check; never throws. */
+/** Runs one check. An error thrown by its action counts as its output. */
 export async function runCheck<World>(check: Check<World>, world: World, number: number): Promise<CheckResult> {
   const why = await check.whyNot?.(world)
   if (why !== undefined) return { verdict: 'skipped', line: `ok ${number} - ${check.name} # SKIP ${why}` }
@@ -42,22 +44,26 @@ export async function runCheck<World>(check: Check<World>, world: World, number:
   return { verdict, line: `${verdict} ${number} - ${check.name}: ${check.asked(world)} → ${oneLine(answer)}${wanted}` }
 }
 
-/** Whether an answer passes the check. */
+/** Reports whether an output equals the expected string or matches the expected pattern. */
 export function isExpected({ expected }: Pick<Check, 'expected'>, answer: string): boolean {
   return typeof expected === 'string' ? answer === expected : expected.test(answer)
 }
 
-/** What happens to the output before it is compared. */
+/** The flags of a check that runs a program, and how its output is processed. */
 export interface ProgramCheckOptions {
   readonly isInTour?: boolean
   readonly needsNode?: boolean
   readonly needsIpv6?: boolean
+  /** Reduces the output to the text that is compared. */
   readonly digest?: (output: string, exitCode: number) => string
-  /** The same as `digest` in a shell's words, shown behind the command. */
+  /** The shell equivalent of `digest`, shown after the command. */
   readonly pipe?: string
 }
 
-/** A check that runs one program and takes its output, trimmed and digested. */
+/**
+ * Returns a check that runs a program in one of the demo's network namespaces. It compares the trimmed standard output,
+ * or standard error if the program fails without output.
+ */
 export function programCheck(
   name: string,
   namespace: DemoNamespace,
@@ -81,7 +87,10 @@ export function programCheck(
   }
 }
 
-/** Asks again until the answer fits or the time is over; the answer comes with the time it took. */
+/**
+ * Calls `ask` until its result satisfies `fits` or the time is up. Returns the last result with the elapsed time
+ * appended, such as `404 after 120 ms`.
+ */
 export async function eventually(
   ask: () => Promise<string>,
   fits: (answer: string) => boolean,
@@ -97,19 +106,19 @@ export async function eventually(
   }
 }
 
-/** Which endpoints answered: the third word of each line, sorted, each once. */
+/** Options that reduce the replies of mock Pods to the set of endpoints that responded. */
 export const answeringEndpoints: Pick<ProgramCheckOptions, 'digest' | 'pipe'> = {
   digest: endpointsOf,
   pipe: "cut -d' ' -f3 | sort -u",
 }
 
-/** The digest of `answeringEndpoints`. */
+/** Returns the sorted, distinct addresses from replies of the form `NAME at ADDRESS got …`. */
 export function endpointsOf(output: string): string {
   const words = output.split('\n').map((line) => line.split(' ')[2] ?? '')
   return [...new Set(words.filter((word) => word !== ''))].sort().join('\n')
 }
 
-/** Lines without an order, sorted. */
+/** Options that sort the output lines, for output whose order varies. */
 export const sortedLines: Pick<ProgramCheckOptions, 'digest' | 'pipe'> = {
   digest: (output) => output.split('\n').sort().join('\n'),
   pipe: 'sort',

@@ -1,19 +1,19 @@
-// A DNS query as a check. dig asks it, or Node where there is no dig.
+// Builds a check of `kubewire up` that sends a DNS query. It uses dig, or a built-in client if dig is not installed.
 
 import { printRecord, queryOf, rcodeName, rrType } from '@kubewire/dns-core'
 import { demoNetwork } from '../plan.ts'
 import { type Check, type ProgramCheckOptions, programCheck } from './check.ts'
 
-/** How a query is asked, and what is compared. */
+/** How the query is sent, and what is compared. */
 export interface DnsCheckOptions extends ProgramCheckOptions {
   readonly usesTcp?: boolean
-  /** The response code takes the place of the records. */
+  /** Whether to compare the response code instead of the records. */
   readonly showsStatus?: boolean
 }
 
 type Question = readonly [name: string, type?: 'A' | 'AAAA' | 'SRV' | 'PTR']
 
-/** The answer has the data of one record on each line, as `dig +short` prints it. */
+/** Returns a check whose output has the data of one record per line, as `dig +short` prints it. */
 export function dnsCheck(
   name: string,
   question: Question,

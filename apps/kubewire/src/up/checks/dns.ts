@@ -1,4 +1,5 @@
-// Names: asked by a pod, at the Service address of the DNS server, so every check also crosses the rules.
+// The DNS checks of `kubewire up` for examples/shop. In the full demo, the client Pod queries the DNS Service's cluster
+// IP, so each check also exercises the proxy rules.
 
 import { type Check, sortedLines } from './check.ts'
 import { dnsCheck } from './dns-check.ts'
@@ -6,7 +7,6 @@ import { dnsCheck } from './dns-check.ts'
 const zone = 'cluster.local'
 const status = { showsStatus: true }
 
-/** The table. */
 export const dnsChecks: readonly Check[] = [
   dnsCheck('a Service resolves to its cluster IP', [`tea.shop.svc.${zone}`, 'A'], '10.96.10.1', { isInTour: true }),
   dnsCheck('a dual-stack Service has an IPv6 address too', [`coffee.shop.svc.${zone}`, 'AAAA'], 'fd00:10:96::1003'),

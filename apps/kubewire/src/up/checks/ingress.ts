@@ -1,26 +1,29 @@
-// Requests: from outside, through the load balancer's address, to the nginx that our configuration drives.
+// The HTTP checks of `kubewire up` for examples/shop. An external client sends requests through the load balancer
+// address to the nginx that ingress-ts configures.
 
 import type { Ingress } from '@kubewire/kube-model'
 import { demoNetwork } from '../plan.ts'
 import type { DemoWorld } from '../world.ts'
 import { answeringEndpoints, type Check, eventually, programCheck } from './check.ts'
 
-/** A request for a host at the ingress controller's outside address, as `curl` words. */
+/**
+ * Returns a curl command for `url` that connects to the ingress controller's load balancer address. The URL may contain
+ * a curl range such as `[1-30]`.
+ */
 export function curlHost(url: string, ...more: readonly string[]): readonly [string, ...string[]] {
   const { hostname, protocol } = new URL(url.replaceAll(/\[1-[0-9]+\]/g, ''))
   const resolve = `${hostname}:${protocol === 'https:' ? 443 : 80}:${demoNetwork.ingressAddress}`
   return ['curl', '-sS', '--max-time', '10', '--resolve', resolve, ...more, url]
 }
 
-/** The certificates that the demo made. */
+/** Returns the path of the file with the demo's self-signed certificates. */
 function certificatePath(world: DemoWorld): string {
   return `${world.plan.stateFolder}/demo.crt`
 }
 
-// `-k` everywhere but in the check of the certificate itself: it is about who serves, not about trust.
+// Prints the status and the redirect URL. `-k` skips certificate verification, which only the first check tests.
 const statusAndPlace = ['-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}'] as const
 
-/** The table. */
 export const ingressChecks: readonly Check[] = [
   {
     name: 'HTTPS is served with the certificate of the Secret',
@@ -124,7 +127,7 @@ export const ingressChecks: readonly Check[] = [
         const { status } = await world.cluster.request<Ingress>({ method: 'GET', path })
         return status?.loadBalancer?.ingress?.map(({ ip = '', hostname = '' }) => ip || hostname).join(' ') ?? ''
       }
-      // The first to lead writes it; a controller that starts has to become the leader.
+      // Only the leader writes the status, so allow time for the controller to win the election.
       return eventually(ask, (answer) => answer !== '', 10_000)
     },
   },

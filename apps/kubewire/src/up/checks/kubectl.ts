@@ -1,10 +1,10 @@
-// The same cluster through the tool that everybody has; left out where it is not installed.
+// The checks of `kubewire up` that run kubectl against the demo's API server. They are skipped if kubectl is not
+// installed.
 
 import { join } from 'node:path'
 import type { DemoWorld } from '../world.ts'
 import type { Check } from './check.ts'
 
-/** The table. */
 export const kubectlChecks: readonly Check[] = [
   kubectlCheck(
     'kubectl lists the Services',

@@ -1,23 +1,23 @@
-// Addresses: connections and datagrams through the rules of a real kernel.
+// The Service checks of `kubewire up` for examples/shop. They send real TCP connections and UDP datagrams through the
+// rules that kube-proxy-ts installed.
 
 import { demoNetwork } from '../plan.ts'
 import { answeringEndpoints, type Check, endpointsOf, programCheck } from './check.ts'
 
-// Forty connections miss one of three endpoints once in four million runs.
+// A curl range for forty requests. They miss one of three endpoints only about once in four million runs.
 const many = '[1-40]'
 
 function curl(url: string, ...more: readonly string[]): readonly [string, ...string[]] {
   return ['curl', '-sS', '-g', '--max-time', '10', '-H', 'Connection: close', ...more, url]
 }
 
-// curl expands `[1-40]` only without -g, and an IPv6 address needs -g.
+// Like `curl`, but repeats the request. It omits `-g`, which IPv6 addresses need but which disables ranges.
 function curlMany(url: string): readonly [string, ...string[]] {
   return ['curl', '-sS', '--max-time', '10', '-H', 'Connection: close', url + many]
 }
 
 const node = '192.0.2.11'
 
-/** The table. */
 export const proxyChecks: readonly Check[] = [
   programCheck(
     'the API server answers at its Service address',

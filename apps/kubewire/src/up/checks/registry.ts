@@ -1,4 +1,5 @@
-// All checks in the order they run: changes come last.
+// Selects the checks that `kubewire up` runs or shows, depending on the input and on what this machine can run. Checks
+// that modify the cluster come last.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import type { Demo } from '../demo.ts'
@@ -22,7 +23,10 @@ const checks: readonly Check[] = [
   ...changeChecks,
 ]
 
-/** The checks for what runs: the list for `examples/shop`, made-up ones for any other folder. */
+/**
+ * Returns the checks for `--once`: the fixed list for `examples/shop`, or generated checks for any other input. If a
+ * daemon cannot run here, examples/shop gets simulated checks in its place.
+ */
 export async function checksFor({ world, api }: Demo): Promise<readonly Check[]> {
   if (!(await isShop(world))) return askable(await anyClusterChecks(world), world)
   if (world.hasNode) return askable(checks, world)
@@ -39,7 +43,10 @@ export async function checksFor({ world, api }: Demo): Promise<readonly Check[]>
   return [...askable([...dnsChecks, ...ingressChecks], world), ...simulated]
 }
 
-/** The checks that the tour shows. Without a node, they are two queries and two requests, which fit one screen. */
+/**
+ * Returns the checks that `kubewire up` prints as commands to try. Without root, these are two DNS queries and two
+ * requests, which fit on one screen.
+ */
 export async function tourChecks(world: DemoWorld): Promise<readonly Check[]> {
   const isCurated = world.hasNode && (await isShop(world))
   const all = askable(isCurated ? checks : await anyClusterChecks(world), world).filter((one) => one.isInTour)
@@ -47,6 +54,7 @@ export async function tourChecks(world: DemoWorld): Promise<readonly Check[]> {
   return [...all.filter((one) => one.isDnsQuery).slice(0, 2), ...all.filter((one) => !one.isDnsQuery).slice(0, 2)]
 }
 
+/** Keeps the checks that can run in this demo. Without root, their commands are rewritten for loopback ports. */
 function askable(list: readonly Check[], world: DemoWorld): readonly Check[] {
   if (world.hasNode) return list.filter(({ needsIngress }) => world.hasIngress || !needsIngress)
   const noCurl = hasProgram('curl') ? undefined : 'curl is not installed'
@@ -59,7 +67,7 @@ function askable(list: readonly Check[], world: DemoWorld): readonly Check[] {
     }))
 }
 
-/** Whether the cluster is that of `examples/shop`. */
+/** Reports whether the cluster is that of `examples/shop`, by looking for its Service `shop/kiosk`. */
 function isShop({ cluster }: DemoWorld): Promise<boolean> {
   const path = '/api/v1/namespaces/shop/services/kiosk'
   return cluster.request({ method: 'GET', path }).then(

@@ -1,4 +1,5 @@
-// Packets and requests through the same rules and configuration, simulated: what the demo shows where there is no root.
+// Checks of examples/shop that simulate packets and HTTP requests instead of sending them. `kubewire up --once` uses
+// them when it runs without root.
 
 import {
   localAddresses,
@@ -14,7 +15,7 @@ import { printOutcome } from '@kubewire/nginx-gen'
 import { simulateIngresses } from '@kubewire/nginx-gen/internal'
 import type { Check } from './check.ts'
 
-/** One packet: from, to, what becomes of it, and the fact. */
+/** A packet, its expected outcome, and the name of the check. */
 type PacketRow = readonly [from: string, to: string, expected: string, name: string]
 
 const packetRows: readonly PacketRow[] = [
@@ -66,7 +67,7 @@ const packetRows: readonly PacketRow[] = [
   ['192.0.2.99', '192.0.2.11:22', 'untouched', 'a port that belongs to no Service is not translated'],
 ]
 
-/** One request: URL, headers, what becomes of it, and the fact. */
+/** A request, its expected outcome, and the name of the check. */
 type RequestRow = readonly [url: string, headers: { readonly [name: string]: string }, expected: string, name: string]
 
 const requestRows: readonly RequestRow[] = [
@@ -99,10 +100,10 @@ const requestRows: readonly RequestRow[] = [
   ],
 ]
 
-/** The packets. */
+/** The replacement for the Service checks, when kube-proxy-ts cannot run. */
 export const simulatedPackets: readonly Check<ClusterSnapshot>[] = packetRows.map(packetCheck)
 
-/** The requests. */
+/** The replacement for the HTTP checks, when nginx is not installed either. */
 export const simulatedRequests: readonly Check<ClusterSnapshot>[] = requestRows.map(requestCheck)
 
 const noFlags = { node: 'node-1', 'cluster-cidr': ['10.244.0.0/16', 'fd00:10:244::/48'], 'masquerade-all': false }
