@@ -30,20 +30,20 @@ const fewParts = 500
  * Selects the chains for one turn of the audit: those of the next few Services, plus the shared chains at the start of
  * each pass. In a small cluster, every turn includes the shared chains.
  *
- * @param place - the `next` of the previous turn, or 0 for the first
+ * @param startIndex - the `next` of the previous turn, or 0 for the first
  * @param count - the approximate number of per-Service chains to return; a Service is never split
  */
-export function auditTurn(installed: Ruleset, place: number, count: number): AuditTurn {
+export function auditTurn(installed: Ruleset, startIndex: number, count: number): AuditTurn {
   const due: AuditedChain[] = []
   const { filter, nat } = installed.tables
   // Only a generated table (a `PartTable`) can be audited. It has one part for each Service, and its "frame" consists
   // of the shared chains.
   if (!(nat instanceof PartTable) || !(filter instanceof PartTable)) return { due, next: 0 }
-  if (place === 0 || nat.parts.length <= fewParts) {
+  if (startIndex === 0 || nat.parts.length <= fewParts) {
     for (const chain of filter.frameChains().values()) due.push({ table: 'filter', chain })
     for (const chain of nat.frameChains().values()) due.push({ table: 'nat', chain })
   }
-  let next = place
+  let next = startIndex
   let left = count
   for (; next < nat.parts.length && left > 0; next++) {
     const part = nat.parts[next]

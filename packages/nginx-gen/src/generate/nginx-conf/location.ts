@@ -95,13 +95,13 @@ export function locationSettings(location: Location, server: Server, render: Ren
  * Rewrite.AppRoot).
  */
 function deniedSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
-  const placed = placedBy(
+  const outputs = renderFamilies(
     location.features,
     renderContext(location, server, render),
     render.model.options.extraFamilies,
   )
-  const redirects = placed.filter((one) => one.kind === 'host-redirect')
-  const logs = placed.flatMap((one) => (one.kind === 'location' && one.slot === 'logs' ? one.nodes : []))
+  const redirects = outputs.filter((one) => one.kind === 'host-redirect')
+  const logs = outputs.flatMap((one) => (one.kind === 'location' && one.slot === 'logs' ? one.nodes : []))
   return {
     body: [...logs, ...renderHsts(server, render), ...renderOwnBodyLimit(render), directive('return', 503)],
     server: [],
@@ -112,11 +112,11 @@ function deniedSettings(location: Location, server: Server, render: RenderModel)
 
 function renderSettingsPart(location: Location, server: Server, render: RenderModel): RenderedSettings {
   const context = renderContext(location, server, render)
-  const placed = [
+  const outputs = [
     ...renderSessionRecord(context),
-    ...placedBy(location.features, context, render.model.options.extraFamilies),
+    ...renderFamilies(location.features, context, render.model.options.extraFamilies),
   ]
-  const { body, http } = withTlsPool(withSnippetContext(renderSettings(placed, context, render)), context, render)
+  const { body, http } = withTlsPool(withSnippetContext(renderSettings(outputs, context, render)), context, render)
   const variables = renderReadVariables(body, server, render.model)
   // The values that Lua applies from the routing table, and that are therefore not among the directives.
   const data = builtInFamilies.flatMap(
@@ -125,9 +125,9 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
   return {
     data: data.length === 0 ? undefined : Object.assign({}, ...data),
     body: withoutInherited([...variables, ...renderHsts(server, render), ...body], render.inherited),
-    server: placed.flatMap((one) => (one.kind === 'server' ? one.nodes : [])),
-    redirects: placed.filter((one) => one.kind === 'host-redirect'),
-    http: [...http, ...placed.flatMap((one) => (one.kind === 'http' ? one.nodes : []))],
+    server: outputs.flatMap((one) => (one.kind === 'server' ? one.nodes : [])),
+    redirects: outputs.filter((one) => one.kind === 'host-redirect'),
+    http: [...http, ...outputs.flatMap((one) => (one.kind === 'http' ? one.nodes : []))],
   }
 }
 
@@ -176,7 +176,7 @@ function locationBlock(location: Location, children: readonly ConfigNode[]): Con
  * Collects the output of every annotation family for a location, in registry order. Each item says in which block it
  * belongs.
  */
-function placedBy(
+function renderFamilies(
   features: FeatureValues,
   context: RenderContext,
   extra: readonly Family<unknown>[],
@@ -252,10 +252,10 @@ function renderHsts(server: Server, { model }: RenderModel): ConfigNode[] {
  * Renders the directives of the settings part, ordered by "slot" (a section of the location, such as `auth` or
  * `proxy`). Directives that could be inherited from `http` are still included.
  */
-function renderSettings(placed: readonly Placed[], context: RenderContext, render: RenderModel): ConfigNode[] {
+function renderSettings(outputs: readonly Placed[], context: RenderContext, render: RenderModel): ConfigNode[] {
   const bySlot = new Map<Slot, ConfigNode[]>(slots.map((slot) => [slot, []]))
   const headers: RequestHeader[] = []
-  for (const one of placed) {
+  for (const one of outputs) {
     if (one.kind === 'location') bySlot.get(one.slot)?.push(...one.nodes)
     else if (one.kind === 'request-header') headers.push(one)
   }
