@@ -145,7 +145,7 @@ function reportableDifferences(differences: readonly NftFault[], state: State): 
     throw new Error(
       `the table still differs after a resync (${describeDifferences(recurring)}): this version of nft probably prints it differently, so the difference is ignored from now on`,
     )
-  const rest = found.filter((fault) => !recurring.includes(fault))
+  const rest = found.filter((candidate) => !recurring.includes(candidate))
   return rest.length === 0 ? undefined : describeDifferences(rest)
 }
 

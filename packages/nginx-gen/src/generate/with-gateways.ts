@@ -46,7 +46,7 @@ export function withGateways<T extends WithProblems<Model>>(
   const attachments = new Set(claimants.flatMap(attachmentKeys))
   const sharedHttp = wanted.gateways
     .flatMap((one) => listenersBySocket(one).get('http') ?? [])
-    .filter(({ fault }) => fault === undefined)
+    .filter(({ fault: error }) => error === undefined)
   // Applies host ownership to a route, and lets an ACME solver route answer challenges for hosts of Ingresses.
   const allowed = oncePerObject((route: ResolvedRoute) => {
     const key = printRef(route.ref)
@@ -91,6 +91,6 @@ export function withGateways<T extends WithProblems<Model>>(
   // Reading an empty Ingress gives a `denied` message only if an access restriction in the ConfigMap cannot be applied.
   const gateway = { resolution, ports, streams, passthrough, features, denied: reader({}).denied, loaded: [...loaded] }
   const value = withGatewayParts(model, gateway, { ...resources, backends })
-  const problems = gatewayFaults(value).map((fault) => gatewayProblem(fault, options.gateway))
+  const problems = gatewayFaults(value).map((error) => gatewayProblem(error, options.gateway))
   return { ...translation, value, problems: [...translation.problems, ...problems] }
 }

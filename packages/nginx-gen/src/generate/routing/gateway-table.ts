@@ -106,8 +106,8 @@ export function closedListeners({ resolution }: Listening): readonly ResolvedLis
   return resolution.gateways
     .flatMap(({ listeners }) => listeners)
     .flatMap((listener) => {
-      const { fault, heldSocket: socket } = listener
-      return fault !== undefined && (socket === 'http' || socket === 'https') ? { ...listener, socket } : []
+      const { fault: error, heldSocket: socket } = listener
+      return error !== undefined && (socket === 'http' || socket === 'https') ? { ...listener, socket } : []
     })
 }
 

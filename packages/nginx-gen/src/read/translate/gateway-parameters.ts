@@ -67,9 +67,9 @@ export function readParameters(
   gatewayClass: GatewayClass | undefined,
   gateway?: Gateway,
 ): GatewayParameters | Fault {
-  const { values: classValues, fault, isUsable } = classEntries(snapshot, options, gatewayClass)
+  const { values: classValues, fault: error, isUsable } = classEntries(snapshot, options, gatewayClass)
   // If the class's parameters are invalid, a Gateway that is already running continues with the last good ones.
-  if (fault !== undefined && !(isUsable && gateway !== undefined && isRunning(snapshot, options, gateway))) return fault
+  if (error !== undefined && !(isUsable && gateway !== undefined && isRunning(snapshot, options, gateway))) return error
   const path = 'spec.infrastructure.parametersRef'
   const reference = gateway?.spec?.infrastructure?.parametersRef
   const { values: own, fault: gatewayError } = readConfigMap(snapshot, reference, gateway?.metadata?.namespace, path)
@@ -134,13 +134,13 @@ function classEntries(
 ): Entries & { readonly isUsable: boolean } {
   const [reference, path] = [gatewayClass.spec?.parametersRef, 'spec.parametersRef']
   const read = readConfigMap(snapshot, reference, reference?.namespace, path)
-  const fault = read.fault ?? missingTrustedProxiesError(read.values, path)
-  const text = fault && portsConfigMapOf(snapshot, options)?.data?.[lastGoodKey(gatewayClass)]
-  if (text === undefined) return { ...read, fault, isUsable: fault === undefined }
+  const error = read.fault ?? missingTrustedProxiesError(read.values, path)
+  const text = error && portsConfigMapOf(snapshot, options)?.data?.[lastGoodKey(gatewayClass)]
+  if (text === undefined) return { ...read, fault: error, isUsable: error === undefined }
   const lastGood = [...text.matchAll(/^(\S+) (.*)/gm)].map(([, key = '', items = '']) => [key, itemsOf(items)] as const)
   const values = new Map([...lastGood, ...read.values])
   for (const key of untrustedKeys(values)) values.delete(key)
-  return { values, fault, isUsable: !read.lacksRanges || values.has('load-balancer-source-ranges') }
+  return { values, fault: error, isUsable: !read.lacksRanges || values.has('load-balancer-source-ranges') }
 }
 
 /** Reports whether a Gateway already has a port. Only such a Gateway may use the last good parameters of its class. */
@@ -166,7 +166,7 @@ function readConfigMap(
   if (configMap === undefined)
     return { values, fault: { ...invalid(path, `${label} does not exist`), isMissing: true } }
   const data = configMap.data ?? {}
-  let fault: Fault | undefined
+  let error: Fault | undefined
   for (const [key, text] of Object.entries(data)) {
     // The path `spec.parametersRef` identifies a GatewayClass. Only a Gateway may have policy keys, and only a class
     // may have `gateway-keys`.
@@ -175,16 +175,20 @@ function readConfigMap(
     const isList = key === 'gateway-keys' && path === 'spec.parametersRef'
     const [expected, isValid] = Object.hasOwn(keys, key) ? (keys[key] ?? []) : []
     if (isList ? items.some((item) => !Object.hasOwn(keys, item)) : isValid === undefined)
-      fault ??= invalid(
+      error ??= invalid(
         path,
         `${label}: ${key}: the known keys are ${Object.keys(keys).join(', ')}, and for a Gateway those of authentication, source ranges and compression`,
       )
     else if (isValid !== undefined && (items.length === 0 || items.length > 256 || !isValid(items)))
-      fault ??= invalid(path, `${label}: ${key}: expected ${expected}, found ${quoteFound(text)}`)
+      error ??= invalid(path, `${label}: ${key}: expected ${expected}, found ${quoteFound(text)}`)
     else values.set(key, items)
   }
   // The regex also catches a misspelled key.
-  return { values, fault, lacksRanges: Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key)) }
+  return {
+    values,
+    fault: error,
+    lacksRanges: Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key)),
+  }
 }
 
 function itemsOf(text: string): readonly string[] {

@@ -165,7 +165,7 @@ export function gatewayPorts(
     .filter(({ accepted }) => !isStreamListener(accepted[0].object))
     .map(({ gateway, socket, accepted, localPort }) => {
       const { object, clientValidation } = accepted[0]
-      const listeners = accepted.filter(({ fault }) => fault === undefined)
+      const listeners = accepted.filter(({ fault: error }) => error === undefined)
       const parameters = parametersOf(snapshot, options, gateway.object)
       return {
         gateway: gateway.ref,
