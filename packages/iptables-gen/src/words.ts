@@ -4,49 +4,49 @@
 
 /** Splits a rule line into arguments. An unclosed quote extends to the end of the line. */
 export function splitWords(line: string): string[] {
-  const words: string[] = []
-  let word = ''
+  const args: string[] = []
+  let arg = ''
   // Whether an argument has started. Testing for a non-empty text would lose the empty argument `""`.
-  let isWord = false
+  let hasArgument = false
   let isQuoted = false
   for (let i = 0; i < line.length; i++) {
     const c = line[i] as string
     if (isQuoted) {
       if (c === '"') isQuoted = false
-      else word += c === '\\' && i + 1 < line.length ? (line[++i] as string) : c
+      else arg += c === '\\' && i + 1 < line.length ? (line[++i] as string) : c
     } else if (c === '"') {
       isQuoted = true
-      isWord = true
+      hasArgument = true
     } else if (c === ' ' || c === '\t') {
-      if (isWord) words.push(word)
-      word = ''
-      isWord = false
+      if (hasArgument) args.push(arg)
+      arg = ''
+      hasArgument = false
     } else {
-      word += c
-      isWord = true
+      arg += c
+      hasArgument = true
     }
   }
-  if (isWord) words.push(word)
-  return words
+  if (hasArgument) args.push(arg)
+  return args
 }
 
 const plainArgument = /^[A-Za-z0-9_.:/,@%+=![\]-]+$/
 
 /** Quotes an argument if it contains special characters. Control characters become spaces. */
-export function quoteArgument(word: string): string {
-  return plainArgument.test(word) ? word : forceQuotes(word)
+export function quoteArgument(arg: string): string {
+  return plainArgument.test(arg) ? arg : forceQuotes(arg)
 }
 
 const special = /[\u0000-\u001f\u007f"'\\]/
 
 /** Always double-quotes an argument, as iptables-save does for comments. */
-export function forceQuotes(word: string): string {
-  return special.test(word)
-    ? `"${word.replaceAll(/[\u0000-\u001f\u007f]/g, ' ').replaceAll(/["'\\]/g, '\\$&')}"`
-    : `"${word}"`
+export function forceQuotes(arg: string): string {
+  return special.test(arg)
+    ? `"${arg.replaceAll(/[\u0000-\u001f\u007f]/g, ' ').replaceAll(/["'\\]/g, '\\$&')}"`
+    : `"${arg}"`
 }
 
 /** Returns the argument that follows an option, or `undefined` if the option is absent. */
-export function valueAfter(words: readonly string[], option: string): string | undefined {
-  return words.includes(option) ? words[words.indexOf(option) + 1] : undefined
+export function valueAfter(args: readonly string[], option: string): string | undefined {
+  return args.includes(option) ? args[args.indexOf(option) + 1] : undefined
 }

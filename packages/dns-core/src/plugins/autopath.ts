@@ -204,7 +204,7 @@ function withAlias(reply: Reply, name: Name): Reply {
 /** Returns the domains of the last `search` line of a resolv.conf, followed by `''` for the bare name. */
 function searchOf(resolvConf: string): Name[] {
   const lines = resolvConf.split('\n').map((line) => line.trim().split(/\s+/))
-  const last = lines.filter(([word]) => word === 'search').pop() ?? []
+  const last = lines.filter(([keyword]) => keyword === 'search').pop() ?? []
   const names = last.slice(1).map((domain) => (domain.endsWith('.') ? domain : `${domain}.`))
   return names.length === 0 ? [] : [...names, '']
 }

@@ -9,20 +9,20 @@ import { type Target, targetOfName } from '../target/registry.ts'
 
 /** Parses the arguments after `-A CHAIN`. `isChain` distinguishes a jump to a chain from an unsupported target. */
 export function parseRuleArguments(given: readonly string[], isChain: (name: string) => boolean): Rule {
-  const words = given.includes('!') ? withNegationsFirst(given) : given
+  const args = given.includes('!') ? withNegationsFirst(given) : given
   const state: ParserState = { header: [], modules: [], target: undefined }
   let i = 0
-  while (i < words.length) i = readOption(words, i, state, isChain)
+  while (i < args.length) i = readOption(args, i, state, isChain)
   const modules = state.modules.map(finishModule)
   return rule([...state.header, ...modules], state.target && finishTarget(state.target, isChain))
 }
 
 /** Moves each `!` before its option. Before version 1.4.3, iptables wrote `-s ! ADDRESS` for `! -s ADDRESS`. */
 function withNegationsFirst(given: readonly string[]): readonly string[] {
-  const words = [...given]
+  const args = [...given]
   for (const [i, arg] of given.entries())
-    if (arg.startsWith('-') && given[i + 1] === '!' && /^\w/.test(given[i + 2] ?? '')) words.splice(i, 2, '!', arg)
-  return words
+    if (arg.startsWith('-') && given[i + 1] === '!' && /^\w/.test(given[i + 2] ?? '')) args.splice(i, 2, '!', arg)
+  return args
 }
 
 interface Module {
@@ -62,42 +62,42 @@ const longNames: { readonly [name: string]: string } = {
 
 /** Parses the option at index `at` into `state`, and returns the index of the next option. */
 function readOption(
-  words: readonly string[],
+  args: readonly string[],
   at: number,
   state: ParserState,
   isChain: (name: string) => boolean,
 ): number {
-  const negated = words[at] === '!'
+  const negated = args[at] === '!'
   const start = negated ? at + 1 : at
-  const arg = words[start] ?? ''
+  const arg = args[start] ?? ''
   const name = longNames[arg] ?? arg
   if (name === '-m') {
-    const module = words[start + 1] ?? ''
+    const module = args[start + 1] ?? ''
     state.modules.push({ name: module, definition: matchOfModule(module), options: [] })
     return start + 2
   }
   if (name === '-j' || name === '-g') {
-    state.target = { name: words[start + 1] ?? '', isGoto: name === '-g', after: state.modules.length, options: [] }
+    state.target = { name: args[start + 1] ?? '', isGoto: name === '-g', after: state.modules.length, options: [] }
     return start + 2
   }
   const header = matchOfHeaderOption(name)
-  const match = header?.parse([{ name, negated, values: [words[start + 1] ?? ''] }], '')
+  const match = header?.parse([{ name, negated, values: [args[start + 1] ?? ''] }], '')
   if (match !== undefined) {
     state.header.push(match)
     return start + 2
   }
-  return readModuleOption(words, start, negated, state, isChain)
+  return readModuleOption(args, start, negated, state, isChain)
 }
 
 /** Assigns an option to the module or target that it belongs to, and returns the index of the next option. */
 function readModuleOption(
-  words: readonly string[],
+  args: readonly string[],
   start: number,
   negated: boolean,
   state: ParserState,
   isChain: (name: string) => boolean,
 ): number {
-  const name = words[start] ?? ''
+  const name = args[start] ?? ''
   const known =
     transportModule(name, state) ?? state.modules.findLast((module) => module.definition?.options[name] !== undefined)
   const target = state.target
@@ -105,15 +105,15 @@ function readModuleOption(
   // may put match options last. `--mask` exists in both CONNMARK and `-m recent`, and always goes to the target here.
   if (target?.after === state.modules.length && (known === undefined || name === '--mask')) {
     const arity = isChain(target.name) ? undefined : targetOfName(target.name)?.options[name]
-    return takeOption(words, start, negated, arity, target.options)
+    return takeOption(args, start, negated, arity, target.options)
   }
   const owner = known ?? state.modules.at(-1)
   if (owner === undefined) {
     const unknown: Module = { name: '', definition: undefined, options: [] }
     state.modules.push(unknown)
-    return takeOption(words, start, negated, undefined, unknown.options)
+    return takeOption(args, start, negated, undefined, unknown.options)
   }
-  return takeOption(words, start, negated, owner.definition?.options[name], owner.options)
+  return takeOption(args, start, negated, owner.definition?.options[name], owner.options)
 }
 
 const transportOptions = new Set(['--dport', '--sport', '--destination-port', '--source-port', '--syn', '--tcp-flags'])
@@ -134,7 +134,7 @@ function transportModule(option: string, { header, modules }: ParserState): Modu
 
 // If the number of values is unknown, the option takes all arguments up to the next one that looks like an option.
 function takeOption(
-  words: readonly string[],
+  args: readonly string[],
   start: number,
   negated: boolean,
   arity: number | undefined,
@@ -142,8 +142,8 @@ function takeOption(
 ): number {
   let end = start + 1
   if (arity !== undefined) end += arity
-  else while (end < words.length && words[end] !== '!' && !/^-{1,2}[a-zA-Z]/.test(words[end] ?? '')) end++
-  options.push({ name: words[start] ?? '', negated, values: words.slice(start + 1, end) })
+  else while (end < args.length && args[end] !== '!' && !/^-{1,2}[a-zA-Z]/.test(args[end] ?? '')) end++
+  options.push({ name: args[start] ?? '', negated, values: args.slice(start + 1, end) })
   return end
 }
 

@@ -66,8 +66,8 @@ export function printSave(ruleset: Ruleset): string {
   return text
 }
 
-function ruleLine(chain: Chain, words: string): string {
-  return words === '' ? `-A ${chain.name}\n` : `-A ${chain.name} ${words}\n`
+function ruleLine(chain: Chain, args: string): string {
+  return args === '' ? `-A ${chain.name}\n` : `-A ${chain.name} ${args}\n`
 }
 
 function isSharedAndEmpty(chain: Chain): boolean {

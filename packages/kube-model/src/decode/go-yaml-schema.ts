@@ -10,8 +10,8 @@ import { FAILSAFE_SCHEMA, type Schema, Type } from 'js-yaml'
  */
 export const mergeKeyPrefix = '\0<<'
 
-const trueWord = /^(?:y|Y|yes|Yes|YES|true|True|TRUE|on|On|ON)$/
-const falseWord = /^(?:n|N|no|No|NO|false|False|FALSE|off|Off|OFF)$/
+const truePattern = /^(?:y|Y|yes|Yes|YES|true|True|TRUE|on|On|ON)$/
+const falsePattern = /^(?:n|N|no|No|NO|false|False|FALSE|off|Off|OFF)$/
 
 let mergeCount = 0
 
@@ -21,7 +21,7 @@ let mergeCount = 0
 export const goYamlSchema: Schema = FAILSAFE_SCHEMA.extend({
   implicit: [
     scalar('null', (text) => (/^(?:~|null|Null|NULL|)$/.test(text) ? null : undefined)),
-    scalar('bool', (text) => (trueWord.test(text) ? true : falseWord.test(text) ? false : undefined)),
+    scalar('bool', (text) => (truePattern.test(text) ? true : falsePattern.test(text) ? false : undefined)),
     scalar('int', parseInteger),
     scalar('float', parseFloating),
     scalar('merge', (text) => (text === '<<' ? `${mergeKeyPrefix}${mergeCount++}` : undefined), '!'),

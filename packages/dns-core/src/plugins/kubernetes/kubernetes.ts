@@ -120,6 +120,6 @@ function outcomeOf(result: LookupResult, zoneLookup: ZoneLookup, config: Kuberne
 /** Returns the domains of the last `search` line of a resolv.conf, as absolute names. */
 function searchDomains(resolvConf: string): Name[] {
   const lines = resolvConf.split('\n').map((line) => line.trim().split(/\s+/))
-  const last = lines.filter(([word]) => word === 'search').pop() ?? []
+  const last = lines.filter(([keyword]) => keyword === 'search').pop() ?? []
   return last.slice(1).map((domain) => (domain.endsWith('.') ? domain : `${domain}.`))
 }

@@ -55,9 +55,9 @@ function parseChildren(state: ParserState): { readonly children: ConfigNode[]; r
 
 function parseStatement(state: ParserState, statement: ConfigStatement): ConfigNode {
   const position = positionAt(state, statement.start)
-  const [name = '', ...words] = statement.words
+  const [name = '', ...tokens] = statement.words
   if (statement.kind === 'comment') return { kind: 'comment', text: name, position }
-  const args = words.map(interpolated)
+  const args = tokens.map(interpolated)
   if (statement.kind === 'simple') return { kind: 'directive', name, args, position }
   if (/^\w+_by_lua_block$/.test(name)) return parseLua(state, name, position)
   if (++state.depth > maxDepth) {
@@ -83,16 +83,16 @@ function parseLua(state: ParserState, name: string, position: ConfigPosition): C
 // Strips the parentheses from an `if` condition. `if ($a = b)` is lexed as `($a`, `=` and `b)`. If the last token is
 // quoted, `)` is a separate token.
 function conditionOf(state: ParserState, statement: ConfigStatement): Argument[] {
-  const words = statement.words.slice(1)
-  if (!words[0]?.startsWith('(') || !words.at(-1)?.endsWith(')')) {
+  const tokens = statement.words.slice(1)
+  if (!tokens[0]?.startsWith('(') || !tokens.at(-1)?.endsWith(')')) {
     report(state, 'expected a condition in parentheses behind if', statement.start)
   }
-  if (words[0] === '(') words.shift()
-  else if (words[0]?.startsWith('(')) words[0] = words[0].slice(1)
-  const last = words.length - 1
-  if (words[last] === ')') words.pop()
-  else if (words[last]?.endsWith(')')) words[last] = words[last].slice(0, -1)
-  return words.map(interpolated)
+  if (tokens[0] === '(') tokens.shift()
+  else if (tokens[0]?.startsWith('(')) tokens[0] = tokens[0].slice(1)
+  const last = tokens.length - 1
+  if (tokens[last] === ')') tokens.pop()
+  else if (tokens[last]?.endsWith(')')) tokens[last] = tokens[last].slice(0, -1)
+  return tokens.map(interpolated)
 }
 
 function dedent(code: string): string {

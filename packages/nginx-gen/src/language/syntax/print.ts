@@ -117,8 +117,8 @@ function printHead(node: Directive | Block, parent: string): string {
 function printArguments({ name, args }: Directive | Block, parent: string, before: string): string {
   let text = before
   for (let index = 0; index < args.length; index++) {
-    const word = quoteArgument(args[index] as Directive['args'][number], { directive: name, index, parent })
-    text = index === 0 && before === '' ? word : `${text} ${word}`
+    const quoted = quoteArgument(args[index] as Directive['args'][number], { directive: name, index, parent })
+    text = index === 0 && before === '' ? quoted : `${text} ${quoted}`
   }
   return text
 }

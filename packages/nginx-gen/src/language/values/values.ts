@@ -79,8 +79,8 @@ export function argumentsOf(text: string): readonly string[] | undefined {
 export const argument: ValueParser<string> = {
   expected: 'one nginx argument',
   parse: (text) => {
-    const [word, more] = argumentsOf(text) ?? []
-    return more === undefined ? word : undefined
+    const [first, more] = argumentsOf(text) ?? []
+    return more === undefined ? first : undefined
   },
 }
 

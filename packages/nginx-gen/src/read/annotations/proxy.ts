@@ -398,7 +398,7 @@ function notNegative(value: number | undefined, fallback: number): number {
 }
 
 function withNonIdempotent(list: string, always: boolean): string {
-  const words = list.split(' ').filter((word) => word !== '' && word !== 'non_idempotent')
+  const tokens = list.split(' ').filter((token) => token !== '' && token !== 'non_idempotent')
   const retries = always || list.split(' ').includes('non_idempotent')
-  return [...words, ...(retries ? ['non_idempotent'] : [])].join(' ')
+  return [...tokens, ...(retries ? ['non_idempotent'] : [])].join(' ')
 }
