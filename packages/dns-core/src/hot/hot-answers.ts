@@ -168,8 +168,8 @@ export class HotAnswers {
   }
 
   private learnCluster(query: Query, answer: Replied): void {
-    const { reply, facts } = answer
-    const source = facts.hot
+    const { reply, facts: serverInfo } = answer
+    const source = serverInfo.hot
     if (source === undefined || !isClusterReply(query, reply) || !source.index.hasSynced()) return
     const name = foldName(query.name)
     // Names in the data of other record types copy the question's letter case, so they are learned only from lower-case
@@ -185,23 +185,23 @@ export class HotAnswers {
   }
 
   private learnCached(query: Query, answer: Replied): void {
-    const { reply, facts, repeat } = answer
-    if (facts.cached === undefined || repeat === undefined) return
+    const { reply, facts: serverInfo, repeat } = answer
+    if (serverInfo.cached === undefined || repeat === undefined) return
     const name = foldName(query.name)
     // The CNAME that `autopath` adds copies the question's letter case, so it is learned only from a lower-case
     // question.
-    if (facts.cached.needsCondition && (answer.condition === undefined || name !== query.name)) return
+    if (serverInfo.cached.needsCondition && (answer.condition === undefined || name !== query.name)) return
     if (this.seen?.repeats(name, query.type) === false) return
-    if (facts.cached.isShuffled && !isRotatable(reply)) return
+    if (serverInfo.cached.isShuffled && !isRotatable(reply)) return
     repeat.onEnd?.(this.release)
     this.keep(query, answer, repeat, false)
   }
 
   /** Stores a response. `subject` is its eviction key: a string for the kubernetes plugin, or the cache's `Repeat`. */
   private keep(query: Query, answer: Replied, subject: HotEntry['subject'], coversSubtree: boolean): void {
-    const { reply, facts, condition } = answer
+    const { reply, facts: serverInfo, condition } = answer
     const isCluster = typeof subject === 'string'
-    const source = isCluster ? facts.hot : facts.cached
+    const source = isCluster ? serverInfo.hot : serverInfo.cached
     // A response must not bypass a plugin that acts on this query.
     if (source === undefined || source.skipped?.ignores(query) === false) return
     const logger = source.skipped?.loggerFor(query, reply)
@@ -209,7 +209,7 @@ export class HotAnswers {
     if (this.sizeBytes >= (this.options.maxBytes ?? 2 ** 25)) this.clear()
     const group = this.groupOf(answer, query.type)
     const isShuffled = source.isShuffled && isRotatable(reply)
-    const cluster = isCluster ? facts.hot : undefined
+    const cluster = isCluster ? serverInfo.hot : undefined
     const maxUdpBytes = source.skipped?.maxUdpBytes ?? 65_535
     const entryOptions = { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes }
     this.follow(cluster?.index, source.skipped)
@@ -217,13 +217,13 @@ export class HotAnswers {
     if (coversSubtree) this.subtreeDepths = [...new Set(this.subtreeDepths).add(labelsOf(query.name).length)]
   }
 
-  private groupOf({ facts, reply, plugin }: Replied, type: number): HotGroup {
-    const groups = this.groups.get(facts) ?? new Map<string, HotGroup>()
+  private groupOf({ facts: serverInfo, reply, plugin }: Replied, type: number): HotGroup {
+    const groups = this.groups.get(serverInfo) ?? new Map<string, HotGroup>()
     const key = `${reply.rcode} ${type} ${plugin}`
     let group = groups.get(key)
     if (group === undefined) {
-      group = { facts, rcode: reply.rcode, type, plugin, counters: undefined }
-      this.groups.set(facts, groups.set(key, group))
+      group = { facts: serverInfo, rcode: reply.rcode, type, plugin, counters: undefined }
+      this.groups.set(serverInfo, groups.set(key, group))
       this.groupCount++
     }
     return group

@@ -137,7 +137,7 @@ function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string, 
   const zones = members.map(({ zone }) => zone)
   return members.map(({ zone, block }) => {
     const { plugins, view } = block
-    const facts: ServerFacts = {
+    const serverInfo: ServerFacts = {
       server,
       zone,
       view,
@@ -151,7 +151,7 @@ function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string, 
       chain: composeChain(plugins),
       answers: handlesQueries(plugins),
       views: viewsOf(block),
-      facts,
+      facts: serverInfo,
     }
   })
 }
@@ -183,14 +183,19 @@ function createListener(
     if (query.class !== rrClass.IN && !takesClasses) return refused
     if ((query.edns?.version ?? 0) !== 0) {
       // Unlike the REFUSED responses here, BADVERS is not counted in metrics.
-      const facts = { ...dropped, isMeasured: false }
-      return { kind: 'reply', reply: { ...emptyReply, rcode: rcode.BADVERS, udpSize: 0 }, facts, plugin: '' }
+      const serverInfo = { ...dropped, isMeasured: false }
+      return {
+        kind: 'reply',
+        reply: { ...emptyReply, rcode: rcode.BADVERS, udpSize: 0 },
+        facts: serverInfo,
+        plugin: '',
+      }
     }
     const entry = chooseBlock(longestFirst, query)
     if (entry === undefined || !entry.answers) return refused
-    const { facts } = entry
+    const { facts: serverInfo } = entry
     const context: ChainContext = {
-      server: facts,
+      server: serverInfo,
       metadata: new Map(),
       answeredBy,
       lookup: (inner) => lookupAgain(inner, lookups, answeredBy),
@@ -313,22 +318,22 @@ function runGuarded(
   }
 }
 
-function answerOf(outcome: Outcome, facts: ServerFacts, answeredBy: Context['answeredBy']): Answer {
+function answerOf(outcome: Outcome, serverInfo: ServerFacts, answeredBy: Context['answeredBy']): Answer {
   const { plugin, repeat, condition, aliases, isCacheable } = answeredBy
   switch (outcome.kind) {
     case 'reply':
       if (repeat !== undefined && condition !== undefined)
-        return { kind: 'reply', reply: outcome.reply, facts, plugin, repeat, condition }
-      if (repeat !== undefined) return { kind: 'reply', reply: outcome.reply, facts, plugin, repeat }
+        return { kind: 'reply', reply: outcome.reply, facts: serverInfo, plugin, repeat, condition }
+      if (repeat !== undefined) return { kind: 'reply', reply: outcome.reply, facts: serverInfo, plugin, repeat }
       return aliases === undefined && isCacheable !== true
-        ? { kind: 'reply', reply: outcome.reply, facts, plugin }
-        : { kind: 'reply', reply: outcome.reply, facts, plugin, hasOtherInputs: true }
+        ? { kind: 'reply', reply: outcome.reply, facts: serverInfo, plugin }
+        : { kind: 'reply', reply: outcome.reply, facts: serverInfo, plugin, hasOtherInputs: true }
     case 'fail':
-      return { kind: 'reply', reply: failureReply(outcome), facts, plugin: '' }
+      return { kind: 'reply', reply: failureReply(outcome), facts: serverInfo, plugin: '' }
     case 'stream':
-      return { kind: 'stream', replies: outcome.replies, facts }
+      return { kind: 'stream', replies: outcome.replies, facts: serverInfo }
     case 'drop':
     case 'next':
-      return { kind: 'none', facts }
+      return { kind: 'none', facts: serverInfo }
   }
 }

@@ -24,7 +24,7 @@ export interface EndpointInfo {
 const noHints: readonly string[] = []
 
 /** Converts an EndpointSlice endpoint for one port. `nodeName` is this node, and decides `isLocal`. */
-export function endpointFacts(endpoint: Endpoint, ip: Ip, port: number, nodeName: string): EndpointInfo {
+export function toEndpointInfo(endpoint: Endpoint, ip: Ip, port: number, nodeName: string): EndpointInfo {
   const { conditions, hints } = endpoint
   return {
     text: joinHostPort(ip.text, port),

@@ -16,7 +16,7 @@ import {
   type WithProblems,
   withProblems,
 } from '@kubewire/kube-model'
-import { type EndpointInfo, endpointFacts } from './endpoint.ts'
+import { type EndpointInfo, toEndpointInfo } from './endpoint.ts'
 
 /** Endpoints by `portName/PROTOCOL`. Each list is sorted by `ip:port` as text. */
 export type EndpointsByPort = ReadonlyMap<string, readonly EndpointInfo[]>
@@ -115,7 +115,7 @@ function addSlice(
     byPort.set(key, endpoints)
     for (let j = 0; j < list.length; j++) {
       const ip = addresses[j]
-      if (ip !== undefined) endpoints.push(endpointFacts(list[j] as Endpoint, ip, port, nodeName))
+      if (ip !== undefined) endpoints.push(toEndpointInfo(list[j] as Endpoint, ip, port, nodeName))
     }
   }
 }

@@ -26,14 +26,14 @@ export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolea
   const lines = tree.flatMap(linesOf)
   const has = (wanted: string): boolean =>
     (isField && text.includes(wanted)) || lines.some((line) => isLine(wanted, line))
-  const results: CheckedFact[] = problems.map((problem) => fact('parses', problem.message))
+  const results: CheckedFact[] = problems.map((problem) => resultOf('parses', problem.message))
   for (const wanted of spec.contains ?? [])
-    results.push(fact(`contains ${wanted}`, has(wanted) ? undefined : 'no such line'))
+    results.push(resultOf(`contains ${wanted}`, has(wanted) ? undefined : 'no such line'))
   for (const wanted of spec.absent ?? [])
-    results.push(fact(`absent ${wanted}`, has(wanted) ? 'there is such a line' : undefined))
+    results.push(resultOf(`absent ${wanted}`, has(wanted) ? 'there is such a line' : undefined))
   for (const name of spec.absentDirectives ?? []) {
     const found = lines.find((line) => line === name || line.startsWith(`${name} `))
-    results.push(fact(`absentDirectives ${name}`, found && `found ${found}`))
+    results.push(resultOf(`absentDirectives ${name}`, found && `found ${found}`))
   }
   for (const block of spec.blocks ?? []) results.push(...checkBlock(tree, block))
   if (spec.serverOrder !== undefined) {
@@ -41,12 +41,12 @@ export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolea
       .map(firstName)
       .filter((name) => spec.serverOrder?.includes(name))
     results.push(
-      fact('serverOrder', found.join() === spec.serverOrder.join() ? undefined : `found ${found.join(', ')}`),
+      resultOf('serverOrder', found.join() === spec.serverOrder.join() ? undefined : `found ${found.join(', ')}`),
     )
   }
   if (spec.maxBytes !== undefined) {
     const bytes = new TextEncoder().encode(text).length
-    results.push(fact(`maxBytes ${spec.maxBytes}`, bytes <= spec.maxBytes ? undefined : `found ${bytes}`))
+    results.push(resultOf(`maxBytes ${spec.maxBytes}`, bytes <= spec.maxBytes ? undefined : `found ${bytes}`))
   }
   return results
 }
@@ -62,19 +62,22 @@ function checkBlock(tree: readonly PlainNode[], block: BlockAssertions): Checked
     (node) => namesOf(node).includes(block.server) && firstName(node) === block.server,
   )
   const inner = server && (block.location === undefined ? server : locationOf(server, block.location))
-  if (server === undefined || inner === undefined) return [fact(where, 'there is no such block')]
+  if (server === undefined || inner === undefined) return [resultOf(where, 'there is no such block')]
   const own = (inner.children ?? []).flatMap(linesOf)
   // The directives of the block and of each block around it, innermost first.
   const levels = inner === server ? [server.children ?? [], http] : [inner.children ?? [], server.children ?? [], http]
   return [
     ...(block.contains ?? []).map((wanted) =>
-      fact(
+      resultOf(
         `${where} contains ${wanted}`,
         own.some((line) => isLine(wanted, line)) || isInherited(wanted, levels) ? undefined : 'no such line',
       ),
     ),
     ...(block.absent ?? []).map((wanted) =>
-      fact(`${where} absent ${wanted}`, own.some((line) => isLine(wanted, line)) ? 'there is such a line' : undefined),
+      resultOf(
+        `${where} absent ${wanted}`,
+        own.some((line) => isLine(wanted, line)) ? 'there is such a line' : undefined,
+      ),
     ),
   ]
 }
@@ -86,7 +89,7 @@ function isInherited(wanted: string, levels: readonly (readonly PlainNode[])[]):
   return level?.some((node) => node.children === undefined && isLine(wanted, plainLine(node))) === true
 }
 
-function fact(text: string, complaint: string | undefined): CheckedFact {
+function resultOf(text: string, complaint: string | undefined): CheckedFact {
   return { fact: text, complaint }
 }
 

@@ -218,7 +218,7 @@ function certificatesByName(
     const all = certificates.map(resources.certificate)
     // A name belongs to the most specific listener that covers it.
     const isOwn = (name: string): boolean => coveringHostnames(name).find((one) => hostnames.has(one)) === hostname
-    const listed = all.length < 2 ? [] : all.flatMap(({ facts }) => facts.dnsNames.filter(isOwn))
+    const listed = all.length < 2 ? [] : all.flatMap(({ facts: info }) => info.dnsNames.filter(isOwn))
     for (const name of new Set([hostname, ...listed])) {
       const [id, ...others] = certificatesFor(name, all)
       if (id !== undefined) first.set(name, id)
@@ -237,10 +237,10 @@ function certificatesByName(
  */
 function certificatesFor(name: string, all: readonly Certificate[]): readonly string[] {
   const valid = [
-    ...all.filter(({ facts }) => facts.dnsNames.includes(name)),
-    ...all.filter(({ facts }) => coversHost(facts, name)),
+    ...all.filter(({ facts: info }) => info.dnsNames.includes(name)),
+    ...all.filter(({ facts: info }) => coversHost(info, name)),
   ]
-  const likeFirst = all.filter(({ facts }) => deepEqual(facts.dnsNames, all[0]?.facts.dnsNames))
-  const byType = groupBy(valid.length > 0 ? valid : likeFirst, ({ facts }) => facts.publicKeyAlgorithm)
+  const likeFirst = all.filter(({ facts: info }) => deepEqual(info.dnsNames, all[0]?.facts.dnsNames))
+  const byType = groupBy(valid.length > 0 ? valid : likeFirst, ({ facts: info }) => info.publicKeyAlgorithm)
   return [...byType.values()].flatMap(([best]) => best?.id ?? [])
 }

@@ -140,12 +140,12 @@ function readSecret(secret: Secret, matches: KeyMatcher): Certificate | string {
   const certificate = decodeBase64(secret.data?.['tls.crt'])
   const key = decodeBase64(secret.data?.['tls.key'])
   if (certificate === undefined || key === undefined) return 'the Secret has no tls.crt and tls.key'
-  const facts = readCertificate(certificate)
-  if (facts === undefined) return 'tls.crt is not a valid certificate'
+  const info = readCertificate(certificate)
+  if (info === undefined) return 'tls.crt is not a valid certificate'
   if (!matches(certificate, key)) return 'tls.key does not belong to tls.crt'
   const { namespace = 'default', name = '' } = secret.metadata ?? {}
   const ref: ObjectRef = { kind: 'Secret', namespace, name }
-  return { id: hashText(`${namespace}/${name}\0${certificate}\0${key}`), secret: ref, certificate, key, facts }
+  return { id: hashText(`${namespace}/${name}\0${certificate}\0${key}`), secret: ref, certificate, key, facts: info }
 }
 
 function certificateProblem(one: ReadIngress, host: string, secret: string, reason: string): Problem {
