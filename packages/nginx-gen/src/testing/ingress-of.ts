@@ -11,7 +11,7 @@ import type { Model } from '../read/model/model.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
 import { simulateController } from '../simulate/simulate-controller.ts'
 import type { Trace } from '../simulate/trace.ts'
-import { otherClaim } from './other-claims.ts'
+import { findOtherControllerRule } from './other-claims.ts'
 import { readRequest } from './read-request.ts'
 
 /** A simulated ingress controller. It answers requests as a real one with the same objects would, without a network. */
@@ -74,10 +74,12 @@ export function ingressOf(
     ),
     doubt: ({ host }, _, isServed) => {
       const name = host.replace(/:\d+$/, '').toLowerCase()
-      const claim = isAlone
+      const otherServer = isAlone
         ? undefined
-        : otherClaim(inferred.snapshot, model, [...accepted, ...refused], name, isServed)
-      return claim && `${claim} may serve ${name}; use toReach, or name the class to simulate with ingressClass`
+        : findOtherControllerRule(inferred.snapshot, model, [...accepted, ...refused], name, isServed)
+      return (
+        otherServer && `${otherServer} may serve ${name}; use toReach, or name the class to simulate with ingressClass`
+      )
     },
     request: (request) => simulateController(model, readRequest(request)).branches[0].trace,
   }

@@ -12,7 +12,7 @@ import type { Model } from '../read/model/model.ts'
  * @param isServed - whether this controller has a rule for the request; if so, other controllers' rules without a host
  * are ignored
  */
-export function otherClaim(
+export function findOtherControllerRule(
   snapshot: ClusterSnapshot & GatewaySnapshot,
   { gateway }: Model,
   own: readonly ObjectRef[],

@@ -169,10 +169,10 @@ function routesByName(
   const specificity = (name: string): number => (name.startsWith('*') ? name.length : 1000)
   for (const listener of listeners) {
     const hostname = hostnameOf(listener)
-    const claims = routesOf(listener).flatMap((route) =>
+    const candidates = routesOf(listener).flatMap((route) =>
       (listener.object.protocol === 'TLS' ? route.hostnames : ['*']).map((name) => ({ route, name })),
     )
-    for (const { route, name } of claims.sort((a, b) => specificity(b.name) - specificity(a.name)))
+    for (const { route, name } of candidates.sort((a, b) => specificity(b.name) - specificity(a.name)))
       for (const served of servedHostnames([name], hostname))
         if (found.get(served) === undefined && coveringHostnames(served).find((one) => all.has(one)) === hostname)
           found.set(served, route)
