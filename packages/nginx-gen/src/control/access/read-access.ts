@@ -38,7 +38,12 @@ export function readAccess(
   settings: Settings,
   host: { readonly snippet?: string | undefined; readonly clientAuth?: ClientAuth | undefined } = {},
 ): PathAccess {
-  const { allowed, denied, logins, satisfiesAny } = readAccessRequirements(features, path, settings, host.snippet)
+  const {
+    allowed,
+    denied,
+    logins: authKinds,
+    satisfiesAny,
+  } = readAccessRequirements(features, path, settings, host.snippet)
   const directives = [featureOf(features, snippets).location, host.snippet]
     .flatMap(snippetDirectives)
     .filter(({ name, args }) => /^(?:deny|auth_basic|auth_request)$/.test(name) && args[0] !== 'off')
@@ -49,8 +54,8 @@ export function readAccess(
   const checks = {
     allowlist: allowed.length > 0 ? allowed : undefined,
     denylist: denied.length > 0 ? denied : undefined,
-    basic: logins.includes('basic') ? featureOf(features, basicAuth) : undefined,
-    external: logins.includes('external') ? featureOf(features, externalAuth) : undefined,
+    basic: authKinds.includes('basic') ? featureOf(features, basicAuth) : undefined,
+    external: authKinds.includes('external') ? featureOf(features, externalAuth) : undefined,
     snippet: directives.length > 0 ? directives.map(({ name, args }) => [name, ...args]) : undefined,
     certificate: checksSubject || clientAuth?.verifyClient === 'on' ? clientAuth : undefined,
   }

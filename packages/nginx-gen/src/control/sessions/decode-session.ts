@@ -31,7 +31,10 @@ function decodeStream([socket = '', protocol, client = '', name = '', origin]: r
   return { protocol, port: portOf(socket), client, host: name.toLowerCase().replace(/\.$/, ''), ...parseOrigin(origin) }
 }
 
-function decodeRequest(fields: readonly string[], { client, login, backend, headers }: Fields): Session | undefined {
+function decodeRequest(
+  fields: readonly string[],
+  { client, login: passedAuth, backend, headers }: Fields,
+): Session | undefined {
   const [appliedField = '', earlyClient = '', subject, socket = '', protocol, host = '', method = '', ...more] = fields
   const [verified, filterAuthMethod = '', namespace = '', name = '', service = '', ruleBackend = '', ...paths] = more
   // The rule's path, the query and the URI may contain tabs themselves, so split them at the `?` before the query.
@@ -41,15 +44,15 @@ function decodeRequest(fields: readonly string[], { client, login, backend, head
   const applied = appliedField.slice(1).split(' ')
   const required = [...applied, filterAuthMethod].filter((token) => token === 'basic' || token === 'external')
   // With `satisfy any`, the client may have passed only one kind of authentication, which the worker then names.
-  const logins =
-    applied.includes('any') && typeof login === 'string' ? required.filter((one) => one === login) : required
+  const authKinds =
+    applied.includes('any') && typeof passedAuth === 'string' ? required.filter((one) => one === passedAuth) : required
   return {
     ...{ protocol, host, method, uri, args, rulePath, applied, subject },
     ...originOf(namespace, name, ruleBackend, service),
     port: portOf(socket),
     client: typeof client === 'string' ? client : earlyClient,
     backend: typeof backend === 'string' ? backend : ruleBackend,
-    logins: applied.includes('certificate') ? [...logins, 'certificate'] : logins,
+    logins: applied.includes('certificate') ? [...authKinds, 'certificate'] : authKinds,
     hasVerifiedCertificate: verified === 'SUCCESS',
     headers: headers === undefined ? undefined : decodeHeaders(headers),
   }
@@ -58,7 +61,7 @@ function decodeRequest(fields: readonly string[], { client, login, backend, head
 /** Decodes a request in the format of release 0.3.0, whose workers may still be running after an upgrade. */
 function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Session | undefined {
   const [socket = '', protocol, client = '', host = '', method = '', namespace = '', name = '', ...more] = fields
-  const [backend = '', logins = '', verified, target, ...path] = more
+  const [backend = '', authKinds = '', verified, target, ...path] = more
   if ((protocol !== 'http' && protocol !== 'https') || target === undefined) return undefined
   const { uri = '', args = '' } = normalizeTarget(target) ?? {}
   return {
@@ -67,7 +70,7 @@ function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Se
     port: portOf(socket),
     rulePath: path.join('\t'),
     applied: undefined,
-    logins: logins.split(' '),
+    logins: authKinds.split(' '),
     hasVerifiedCertificate: verified === 'SUCCESS',
     subject: undefined,
     headers: decodeHeaders(headers),
