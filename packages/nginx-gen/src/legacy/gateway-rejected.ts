@@ -44,10 +44,10 @@ export function createRegexAudit(compiler: PatternCompiler): (model: GatewayMode
   return async ({ resolution }) => {
     const fresh = resolution.routes.map(({ rules }) => rules).filter((rules) => !accepted.has(rules))
     const patterns = fresh.flatMap(regexesOf)
-    const refused = patterns.length === 0 ? [] : [...(await compiler.refusedPatterns([...new Set(patterns)]))]
-    if (refused.length === 0) for (const rules of fresh) accepted.add(rules)
+    const invalidPatterns = patterns.length === 0 ? [] : [...(await compiler.refusedPatterns([...new Set(patterns)]))]
+    if (invalidPatterns.length === 0) for (const rules of fresh) accepted.add(rules)
     return Object.fromEntries(
-      refused.map(([pattern, message]) => [pattern, `nginx rejects the regular expression: ${message}`]),
+      invalidPatterns.map(([pattern, message]) => [pattern, `nginx rejects the regular expression: ${message}`]),
     )
   }
 }

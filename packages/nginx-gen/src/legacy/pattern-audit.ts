@@ -32,10 +32,10 @@ export function createPatternAudit(push: PatternCompiler): PatternAudit {
     )
     const patterns = new Set(uses.map(({ route }) => patternOf(route.path)))
     const unknown = [...patterns].filter((pattern) => !good.has(pattern))
-    const refused = unknown.length === 0 ? new Map<string, string>() : await push.refusedPatterns(unknown)
-    good = new Set([...patterns].filter((pattern) => !refused.has(pattern)))
+    const errors = unknown.length === 0 ? new Map<string, string>() : await push.refusedPatterns(unknown)
+    good = new Set([...patterns].filter((pattern) => !errors.has(pattern)))
     return uses.flatMap(({ route, field }) => {
-      const message = refused.get(patternOf(route.path))
+      const message = errors.get(patternOf(route.path))
       if (message === undefined) return []
       const ingress = objectKey(route.ingress?.namespace, route.ingress?.name ?? '')
       return [{ ingress, field, message: `the path is not a valid regex: ${message}` }]

@@ -123,9 +123,9 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     const reference = options.configMap as ObjectKey | undefined
     const { value: kept, problems } = withLastGoodSettings(snapshot, reference, goodSettings)
     const first = pipeline.translator.translate(kept)
-    const refused = first.refused.map((ref) => objectKey(ref.namespace, ref.name)).filter((key) => good.has(key))
+    const rejectedKeys = first.refused.map((ref) => objectKey(ref.namespace, ref.name)).filter((key) => good.has(key))
     // A rejected update keeps the previous version active, as in ingress-nginx.
-    const used = refused.length === 0 ? kept : substituted(kept, new Set(refused), good)
+    const used = rejectedKeys.length === 0 ? kept : substituted(kept, new Set(rejectedKeys), good)
     const { value: model, accepted } = used === kept ? first : pipeline.translator.translate(used)
     return {
       ...pipeline.render(model, extension, classes),

@@ -30,10 +30,10 @@ export function checkAccess(
   const checks = [addressCheck(levels, state), passwordCheck(levels, state), subrequestCheck(levels, state)].filter(
     (check) => check !== undefined,
   )
-  const refused = checks.filter((check) => check.result === 'refused')
+  const denials = checks.filter((check) => check.result === 'refused')
   const satisfiesAny = effectiveDirectives(levels, 'satisfy')[0]?.args[0] === 'any'
   // With `satisfy all`, the first denial ends the phase, and later checks do not run.
-  const [first] = refused
+  const [first] = denials
   if (!satisfiesAny && first !== undefined) {
     return { checks: checks.slice(0, checks.indexOf(first) + 1), status: first.status, fact: first.fact }
   }
@@ -41,7 +41,7 @@ export function checkAccess(
   const fact = isAdmitted ? undefined : checks.findLast(({ result: verdict }) => verdict !== 'allowed')?.fact
   if (satisfiesAny && checks.some((check) => check.result !== 'refused')) return { checks, status: undefined, fact }
   // With `satisfy any`, 401 takes precedence over 403, because the client may still authenticate.
-  const status = refused.find((check) => satisfiesAny && check.status === 401)?.status ?? refused[0]?.status
+  const status = denials.find((check) => satisfiesAny && check.status === 401)?.status ?? denials[0]?.status
   return { checks, status, fact }
 }
 

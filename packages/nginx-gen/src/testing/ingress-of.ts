@@ -59,7 +59,7 @@ export function ingressOf(
     value: model,
     problems,
     accepted,
-    refused,
+    refused: rejected,
   } = translateCluster(inferred.snapshot, {
     gateway: offlineGatewayOptions,
     ...definedOptions(options),
@@ -76,7 +76,7 @@ export function ingressOf(
       const name = host.replace(/:\d+$/, '').toLowerCase()
       const otherServer = isAlone
         ? undefined
-        : findOtherControllerRule(inferred.snapshot, model, [...accepted, ...refused], name, isServed)
+        : findOtherControllerRule(inferred.snapshot, model, [...accepted, ...rejected], name, isServed)
       return (
         otherServer && `${otherServer} may serve ${name}; use toReach, or name the class to simulate with ingressClass`
       )

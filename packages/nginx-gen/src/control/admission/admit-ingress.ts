@@ -74,18 +74,18 @@ export function admitAmong(
   const options = { ...defaultExtendedOptions, ...definedOptions(given) }
   if (ingress.metadata?.deletionTimestamp !== undefined) return allowed([])
   const finding = inspect(ingress, options)
-  if (finding !== undefined) return refused(`${finding.path}: ${finding.message}`)
+  if (finding !== undefined) return rejection(`${finding.path}: ${finding.message}`)
   const isWatched = watchedNamespace(snapshot, options)(ingress.metadata?.namespace ?? 'default')
   if (!isWatched || !ownClass(snapshot, options)(ingress)) return allowed([])
   const settings = settingsOf(snapshot, options)
   for (const check of ownChecks) {
     const message = check({ ingress, options, settings })
-    if (message !== undefined) return refused(message)
+    if (message !== undefined) return rejection(message)
   }
   const foreign = options.hostOwnership
     ? ownershipError(ingressClaimant(ingress, options.annotationsPrefix))
     : undefined
-  if (foreign !== undefined) return refused(foreign)
+  if (foreign !== undefined) return rejection(foreign)
   // COMPAT: the Ingress is checked as the newest one, whatever its age (CheckIngress appends it to the list).
   const candidate = withIngress(snapshot, {
     ...ingress,
@@ -98,9 +98,9 @@ export function admitAmong(
   // COMPAT: an error that only denies requests, such as an allow list that does not parse, is admitted. Its locations
   // answer 503 (see Extract in ingress-nginx).
   const isSkipped = skipped.some((object) => isRefTo(object, ingress))
-  if (isSkipped && firstError !== undefined) return refused(messageOf(firstError))
+  if (isSkipped && firstError !== undefined) return rejection(messageOf(firstError))
   const overlap = findOverlap(model, candidate, ingress, options)
-  if (overlap !== undefined) return refused(overlap)
+  if (overlap !== undefined) return rejection(overlap)
   // Render only the hosts of this Ingress, and check their directives against nginx's syntax rules.
   const servers = model.servers.filter(({ locations }) =>
     locations.some(({ route }) => route.ingress && isRefTo(route.ingress, ingress)),
@@ -108,7 +108,7 @@ export function admitAmong(
   const tree = renderConfig({ ...model, servers })
   const configBytes = printConfig(tree).length
   const broken = checkConfig(tree).find(({ object }) => isRefTo(object, ingress))
-  if (broken !== undefined) return { ...refused(messageOf(broken)), configBytes }
+  if (broken !== undefined) return { ...rejection(messageOf(broken)), configBytes }
   const pathWarning = settings['strict-validate-path-type'] ? undefined : strictPathError(ingress)
   // The Ingress is allowed, so its remaining problems become warnings.
   const warnings = [
@@ -286,6 +286,6 @@ function allowed(warnings: readonly string[]): Admission {
   return { isAllowed: true, message: '', warnings, configBytes: 0 }
 }
 
-function refused(message: string): Admission {
+function rejection(message: string): Admission {
   return { isAllowed: false, message, warnings: [], configBytes: 0 }
 }

@@ -59,16 +59,16 @@ async function endOfFailingPrefix<T, R>(
 ): Promise<Guilty<T, R> | undefined> {
   if (items.length === 0 || (await refusalOf([])) !== undefined) return undefined
   let accepted = 0
-  let refused = items.length
+  let failingLength = items.length
   let last = refusal
-  while (refused - accepted > 1) {
-    const middle = (accepted + refused) >> 1
+  while (failingLength - accepted > 1) {
+    const middle = (accepted + failingLength) >> 1
     const answer = await refusalOf(items.slice(0, middle))
     if (answer === undefined) accepted = middle
     else {
-      refused = middle
+      failingLength = middle
       last = answer
     }
   }
-  return { item: items[refused - 1] as T, refusal: last }
+  return { item: items[failingLength - 1] as T, refusal: last }
 }

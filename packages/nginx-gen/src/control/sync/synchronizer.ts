@@ -244,11 +244,11 @@ export class Synchronizer {
   async #audit(): Promise<NginxSyncEvent> {
     const pipeline = this.#pipeline
     const { patterns } = pipeline.outputs
-    const refused = await this.#port.refusedPatterns(added(patterns).map(([pattern]) => pattern))
-    patterns.commit(patterns.changes().flatMap(([pattern]) => (refused.has(pattern) ? [] : pattern)))
-    if (refused.size === 0) return { kind: 'audited' }
+    const invalidPatterns = await this.#port.refusedPatterns(added(patterns).map(([pattern]) => pattern))
+    patterns.commit(patterns.changes().flatMap(([pattern]) => (invalidPatterns.has(pattern) ? [] : pattern)))
+    if (invalidPatterns.size === 0) return { kind: 'audited' }
     const entryOf = pipeline.quarantiner()
-    const entries = [...refused].flatMap(([pattern, message]) =>
+    const entries = [...invalidPatterns].flatMap(([pattern, message]) =>
       patterns
         .all(pattern)
         .flatMap(({ ingress }): readonly Quarantined[] =>
