@@ -18,8 +18,8 @@ type Running = Pick<Simulation, 'nginx'>
 
 /** Returns the nginx.conf and shared memory that the pipeline currently wants nginx to have. */
 export function wantedBy(cluster: SimulatedCluster): Running {
-  const { frame, outputs } = cluster.updated()
-  return { nginx: { text: frame.textWith(outputs.classes.values()), data: wholeData(outputs) } }
+  const { frame: baseConfig, outputs } = cluster.updated()
+  return { nginx: { text: baseConfig.textWith(outputs.classes.values()), data: wholeData(outputs) } }
 }
 
 /**
@@ -70,7 +70,7 @@ export function answerOf({ nginx }: Running, host: string, uri = '/'): string {
 export function withFullTranslation(world: SimulatedCluster): readonly [object, object] {
   const pipeline = world.updated()
   const { value: model, problems } = translateCluster(world.snapshot(), pipeline.options.options)
-  const { frame, outputs } = pipeline
+  const { frame: baseConfig, outputs } = pipeline
   const defaultCertificate = `/files/${defaultCertificateFile(model, '').name}`
   const whole = renderRouted(model, { filesDir: '/files', defaultCertificate })
   // Ignores `NGX_BACKEND`: the pipeline reports a missing Service for every Ingress that uses it, and the full
@@ -84,7 +84,7 @@ export function withFullTranslation(world: SimulatedCluster): readonly [object, 
         .entries()
         .map(([name]) => name)
         .sort(),
-      frame: frame.id,
+      frame: baseConfig.id,
       problems: printed(outputs.problems.values()),
       model: comparable(pipeline.model()),
     },

@@ -1,6 +1,6 @@
 // The last stages of the pipeline (../graph/graph.ts explains stages and tables). They render the *base configuration*:
 // nginx.conf without its settings classes. A settings class is a named location that all paths with equal settings
-// share. A change to the base configuration needs a reload. The stage and its table are named `frame`.
+// share. A change to the base configuration needs a reload. The stage and its table are named `baseConfig`.
 
 import { compareText } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -51,7 +51,7 @@ export interface BaseConfigStages {
   model(): Model
 }
 
-/** Adds the stages `flag-services`, `backends`, `frame` and `stream-nginx` to the graph. */
+/** Adds the stages `flag-services`, `backends`, `baseConfig` and `stream-nginx` to the graph. */
 export function addBaseConfigStages(
   parts: StageParts,
   { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
@@ -62,7 +62,7 @@ export function addBaseConfigStages(
 ): BaseConfigStages {
   const { graph, outputs, settings } = parts
   const { flagStage, streams } = addBackendStages(parts)
-  const frames = graph.table<WantedBaseConfig>({ hasJournal: true })
+  const baseConfigs = graph.table<WantedBaseConfig>({ hasJournal: true })
   const staticRenderer = createRenderer()
 
   const join = (hosts: TranslatedHosts, gateways: GatewayModel | undefined, hasBackends: boolean): Model => ({
@@ -89,7 +89,7 @@ export function addBaseConfigStages(
     outputs.files.put(name, { name, content: script, isSecret: false })
     return { streamScript: { file: `${options.filesDir}/${name}`, tables: `${directory}/tables` } }
   }
-  const frameStage = graph.stage('frame', () => {
+  const baseConfigStage = graph.stage('frame', () => {
     const { form, extension, model: base } = settings()
     const ports = gateway.gateways.get('')
     const gateways = ports && { ...ports, challenges: gateway.challenges.values() }
@@ -109,32 +109,32 @@ export function addBaseConfigStages(
     const paths = { ...defaultConfigPaths, ...options.paths, ...own, ...putScript(model) }
     outputs.putResources(model)
     outputs.files.put(certificate.name, certificate)
-    const frame = hasRoutingTable(form)
+    const baseConfig = hasRoutingTable(form)
       ? renderBaseConfig(routingOf(model, paths, settings().routingOf(base)))
       : undefined
     // `used` lists the settings classes of the routing table. If there are none, the text is complete and serves as its
     // own ID.
-    if (frame !== undefined && frame.used.size > 0) {
-      outputs.putRoutes(frame.table, frame.used.values())
-      const routed = new Set(frame.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : [])))
-      const textWith: WantedBaseConfig['textWith'] = (classes) => printConfig(withClasses(frame, classes))
-      return frames.put('', { id: frame.hash, textWith, model, routed, classes: [...frame.used.keys()] })
+    if (baseConfig !== undefined && baseConfig.used.size > 0) {
+      outputs.putRoutes(baseConfig.table, baseConfig.used.values())
+      const routed = new Set(baseConfig.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : [])))
+      const textWith: WantedBaseConfig['textWith'] = (classes) => printConfig(withClasses(baseConfig, classes))
+      return baseConfigs.put('', { id: baseConfig.hash, textWith, model, routed, classes: [...baseConfig.used.keys()] })
     }
-    const tree: ConfigTree = frame?.treeWith([]) ?? staticRenderer.render(model, paths)
+    const tree: ConfigTree = baseConfig?.treeWith([]) ?? staticRenderer.render(model, paths)
     const text = printConfig(extension?.transform?.(tree, model) ?? tree)
-    frames.put('', { id: text, textWith: () => text, model, routed: new Set(), classes: [] })
+    baseConfigs.put('', { id: text, textWith: () => text, model, routed: new Set(), classes: [] })
   })
   const streamStage = addStreamStage(
     parts,
-    () => withStreams((frames.get('') as WantedBaseConfig).model, usesStreamNginx()),
-    () => frames.committed('')?.model,
+    () => withStreams((baseConfigs.get('') as WantedBaseConfig).model, usesStreamNginx()),
+    () => baseConfigs.committed('')?.model,
     options,
   )
   return {
-    singles: [flagStage, frameStage, streamStage.stage],
+    singles: [flagStage, baseConfigStage, streamStage.stage],
     wantedStreams: streamStage.wanted,
-    frameStage,
-    frames,
+    frameStage: baseConfigStage,
+    frames: baseConfigs,
     model: () => {
       const model = withStreams(join(ingress.hosts('all'), withAllRoutes(gateway.gateways.get('')), true), true)
       const certificates = outputs.certificates.values().toSorted((a, b) => compareText(a.id, b.id))

@@ -28,20 +28,20 @@ import type { StageParts } from './stage-parts.ts'
 export function createSessionRules(
   { outputs, view }: Pick<StageParts, 'outputs' | 'view'>,
   { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
-  { frame, streams }: { readonly frame: Model; readonly streams: Model },
+  { frame: baseModel, streams }: { readonly frame: Model; readonly streams: Model },
 ): SessionRules {
-  const { httpPort, httpsPort, passthroughProxyPort } = frame.options
+  const { httpPort, httpsPort, passthroughProxyPort } = baseModel.options
   return {
     ...entriesOf(asRouteTable(outputs.data.routes)),
-    settings: () => frame.settings,
+    settings: () => baseModel.settings,
     isShared: (port) => [httpPort, httpsPort, passthroughProxyPort].includes(Number(port)),
     serverNamed: (name) => {
       const group = ingress.hostsAround(ingress.groups.firstOnHost(name) ?? '')
-      const server = (group && serversOfGroup(group).get(name)) ?? serversOfBaseConfig(frame).get(name)
+      const server = (group && serversOfGroup(group).get(name)) ?? serversOfBaseConfig(baseModel).get(name)
       return server && forSessions(server)
     },
     serversAliasing: (host) =>
-      patternAliases(frame).flatMap(({ pattern, server }) => {
+      patternAliases(baseModel).flatMap(({ pattern, server }) => {
         // A regex that JavaScript cannot compile may still match in nginx, so its server is returned as uncertain.
         // `slice(1)` drops the `~`.
         const isCertain = pattern.match !== 'regex' || compilePattern(pattern.name.slice(1), true) !== undefined
@@ -52,10 +52,10 @@ export function createSessionRules(
       const [canary] = outputs.backends.peek(outputs.backends.peek(backend)[0]?.alternatives[0] ?? '')
       return canary && { name: canary.name, service: canary.service }
     },
-    port: (listener) => portsByListener(frame).get(listener),
+    port: (listener) => portsByListener(baseModel).get(listener),
     rulesOf: (route) => gateway.routes.peek(route)[0]?.rules ?? [],
     features: gateway.featuresOf,
-    deniesRoutes: () => frame.gateway?.denied !== undefined,
+    deniesRoutes: () => baseModel.gateway?.denied !== undefined,
     permits: (origin) => {
       // `origin` is a route and its Services, printed as one string.
       const { owner, services } = parseOrigin(origin)
@@ -111,9 +111,9 @@ const patternAliases = oncePerObject(({ servers }: Model) => {
     .sort((a, b) => rank(b.pattern) - rank(a.pattern))
 })
 
-const portsByListener = oncePerObject((frame: Model) => {
+const portsByListener = oncePerObject((baseModel: Model) => {
   const byListener = new Map<string, ReturnType<SessionRules['port']>>()
-  for (const port of frame.gateway?.ports ?? []) {
+  for (const port of baseModel.gateway?.ports ?? []) {
     const { gateway, policy, clientValidation } = port
     for (const { hostname } of port.listeners)
       byListener.set(listenerKey(socketName(port), hostname), { gateway, policy, clientValidation })

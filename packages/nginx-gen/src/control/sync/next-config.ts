@@ -47,18 +47,18 @@ export class NextConfig implements RenderedConfig {
   readonly access: AccessUpdate[]
 
   constructor(pipeline: Pipeline, running: RenderedConfig | undefined) {
-    const { frame, outputs, settings, options } = pipeline
+    const { frame: baseConfig, outputs, settings, options } = pipeline
     // Keep unused classes only if they are still valid: the settings are unchanged, and the class names no file, which
     // may be removed.
     const unused = (running?.settings === settings ? running.classes : [])
       .filter((one) => outputs.classes.get(one.name) === undefined && !JSON.stringify(one).includes(options.filesDir))
       .slice(0, maxUnusedClasses)
-    this.frame = frame
+    this.frame = baseConfig
     this.settings = settings
     this.contents = pipeline.quarantine.usedContents()
     this.used = outputs.classes.values()
     this.classes = [...this.used, ...unused]
-    this.text = frame.textWith(this.classes)
+    this.text = baseConfig.textWith(this.classes)
     this.files = [...outputs.files.values()]
     this.data = wholeData(outputs)
     this.access = [pendingAccess(outputs)]

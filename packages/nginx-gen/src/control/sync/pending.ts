@@ -88,7 +88,7 @@ export function added<V>(table: PipelineTable<V>): readonly (readonly [string, V
 
 /** Returns the reasons for a reload, for the log. */
 export function reasonsToReload(
-  { outputs, frame }: Pipeline,
+  { outputs, frame: baseConfig }: Pipeline,
   loaded: LoadedConfig,
   before: WantedBaseConfig,
 ): readonly ReloadCause[] {
@@ -98,13 +98,14 @@ export function reasonsToReload(
     .filter(([key, text = '']) => !/^[SP]/.test(key) && classesIn(text).some((name) => !loaded.classes.has(name)))
     .map(([key]): ReloadCause => ({ kind: 'host', text: `host ${key.split(' ').at(-1)} has settings that are new` }))
     .slice(0, 10)
-  if (frame.id === before.id) return hosts.length > 0 ? hosts : [{ kind: 'other', text: 'settings of routes are new' }]
+  if (baseConfig.id === before.id)
+    return hosts.length > 0 ? hosts : [{ kind: 'other', text: 'settings of routes are new' }]
   const blocksOf = ({ model, routed }: WantedBaseConfig): typeof model => ({
     ...model,
     servers: model.servers.filter(({ host }) => !routed.has(host)),
   })
   // The log shows at most ten hosts, which leaves room for one other cause.
-  return [...hosts, ...reloadCauses(blocksOf(before), blocksOf(frame))].slice(0, 11)
+  return [...hosts, ...reloadCauses(blocksOf(before), blocksOf(baseConfig))].slice(0, 11)
 }
 
 /** Returns the hosts whose certificate changes with the pending data, each with its new certificate. */

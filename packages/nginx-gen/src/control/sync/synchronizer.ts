@@ -81,10 +81,12 @@ export class Synchronizer {
     const text = options.found?.config
     // Read the ID of the base configuration and the settings classes from the running nginx.conf. Without a routing
     // table, the whole text is the ID.
-    const { frame, classes } = readFrame(text ?? '') ?? { frame: text, classes: [] }
+    const { frame: baseConfig, classes } = readFrame(text ?? '') ?? { frame: text, classes: [] }
     this.text = text ?? ''
     this.#state = initialSyncState(
-      options.found && { loaded: frame === undefined ? undefined : { frame, classes: new Set(classes) } },
+      options.found && {
+        loaded: baseConfig === undefined ? undefined : { frame: baseConfig, classes: new Set(classes) },
+      },
     )
     this.#pipeline = pipeline
     this.#port = port
@@ -230,9 +232,14 @@ export class Synchronizer {
   }
 
   async #adopt(): Promise<NginxSyncEvent> {
-    const { frame, outputs, settings, quarantine } = this.#pipeline
+    const { frame: baseConfig, outputs, settings, quarantine } = this.#pipeline
     await this.#port.takeOver()
-    this.#running = { frame, classes: outputs.classes.values(), settings, contents: quarantine.usedContents() }
+    this.#running = {
+      frame: baseConfig,
+      classes: outputs.classes.values(),
+      settings,
+      contents: quarantine.usedContents(),
+    }
     this.#port.report({ kind: 'adopted', text: this.text })
     return { kind: 'adopted' }
   }
@@ -366,7 +373,7 @@ export class Synchronizer {
   }
 
   async #isolate(message: string): Promise<NginxSyncEvent> {
-    const { frame, used, classes, files } = this.#next as NextConfig
+    const { frame: baseConfig, used, classes, files } = this.#next as NextConfig
     const extension = this.#newExtension()
     const failingTest = extension && (await findExtensionFailure(this.#pipeline, this.#port.test))
     if (failingTest !== undefined) {
@@ -374,7 +381,10 @@ export class Synchronizer {
       return { kind: 'quarantined' }
     }
     // Try without the unused settings classes, which may read a variable that no snippet defines any more.
-    if (classes.length > used.length && (await this.#port.test({ text: frame.textWith(used), files })) === undefined) {
+    if (
+      classes.length > used.length &&
+      (await this.#port.test({ text: baseConfig.textWith(used), files })) === undefined
+    ) {
       this.#running &&= { ...this.#running, classes: [] }
       return { kind: 'quarantined' }
     }
@@ -405,18 +415,18 @@ export class Synchronizer {
   }
 
   async #reload(): Promise<NginxSyncEvent> {
-    const { text, frame, classes, settings, contents, files, data, access } = this.#next as NextConfig
+    const { text, frame: baseConfig, classes, settings, contents, files, data, access } = this.#next as NextConfig
     await this.#port.reload({ text, files, data, isForeign: this.#state.isForeign })
     this.#pipeline.outputs.data.routes.commitAll(data.routes)
     for (const update of access) commitAccess(this.#pipeline.outputs, update)
     this.text = text
-    this.#running = { frame, classes, settings, contents }
+    this.#running = { frame: baseConfig, classes, settings, contents }
     this.#port.report({
       kind: 'reloaded',
       reasons: this.#reasons.map((one) => one.text),
       causes: this.#reasons.map(({ kind }) => kind),
       text,
     })
-    return { kind: 'reloaded', loaded: { frame: frame.id, classes: new Set(classes.map(({ name }) => name)) } }
+    return { kind: 'reloaded', loaded: { frame: baseConfig.id, classes: new Set(classes.map(({ name }) => name)) } }
   }
 }
