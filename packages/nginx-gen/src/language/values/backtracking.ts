@@ -19,14 +19,14 @@ interface Part {
   readonly first: Characters
   readonly mayBeEmpty: boolean
   /** Returns a bound on the number of ways in which this part can match, given the characters that may follow it. */
-  readonly ways: (follow: Characters) => Ways
+  readonly ways: (follow: Characters) => MatchCount
 }
 
 /** Maps the length of the subject to the number of different matches that the engine may have to try. */
-type Ways = (length: number) => number
+type MatchCount = (length: number) => number
 
-const oneWay: Ways = () => 1
-const empty: Part = { first: 0n, mayBeEmpty: true, ways: () => oneWay }
+const singleMatch: MatchCount = () => 1
+const empty: Part = { first: 0n, mayBeEmpty: true, ways: () => singleMatch }
 
 /**
  * Splits a pattern into back references, escapes, character classes, group openers, quantifiers and single characters.
@@ -76,7 +76,7 @@ function atom(text: string): Part {
   if (/^\\(?:[1-9]|k<)/.test(text)) return { first: anyCharacter, mayBeEmpty: true, ways: () => (length) => length + 1 }
   // `$` also matches before a final newline (character 10).
   const first = text === '$' ? endOfSubject | (1n << 10n) : charactersOf(text)
-  return { first, mayBeEmpty: false, ways: () => oneWay }
+  return { first, mayBeEmpty: false, ways: () => singleMatch }
 }
 
 /**
@@ -107,15 +107,17 @@ function sequence(items: readonly Part[]): Part {
     first: items.reduceRight((follow, item) => startOf(item, follow), 0n),
     mayBeEmpty: items.every(({ mayBeEmpty }) => mayBeEmpty),
     ways: (follow) => {
-      const factors: Ways[] = []
+      const factors: MatchCount[] = []
       let next = follow
       // Go from right to left, because each item needs the characters that may follow it.
       for (const item of items.toReversed()) {
         factors.push(item.ways(next))
         next = startOf(item, next)
       }
-      const choices = factors.filter((ways) => ways !== oneWay)
-      return choices.length === 0 ? oneWay : (length) => choices.reduce((product, ways) => product * ways(length), 1)
+      const choices = factors.filter((ways) => ways !== singleMatch)
+      return choices.length === 0
+        ? singleMatch
+        : (length) => choices.reduce((product, ways) => product * ways(length), 1)
     },
   }
 }
@@ -134,8 +136,8 @@ function choice(options: readonly Part[]): Part {
 }
 
 function sums(
-  groups: readonly (readonly { ways: Ways }[])[],
-  all: readonly { ways: Ways }[],
+  groups: readonly (readonly { ways: MatchCount }[])[],
+  all: readonly { ways: MatchCount }[],
   length: number,
 ): number[] {
   const values = new Map(all.map((one) => [one, one.ways(length)]))
