@@ -37,8 +37,8 @@ export function checkAccess(
   if (!satisfiesAny && first !== undefined) {
     return { checks: checks.slice(0, checks.indexOf(first) + 1), status: first.status, fact: first.fact }
   }
-  const isAdmitted = satisfiesAny && checks.some(({ result: verdict }) => verdict === 'allowed')
-  const fact = isAdmitted ? undefined : checks.findLast(({ result: verdict }) => verdict !== 'allowed')?.fact
+  const isAdmitted = satisfiesAny && checks.some(({ result }) => result === 'allowed')
+  const fact = isAdmitted ? undefined : checks.findLast(({ result }) => result !== 'allowed')?.fact
   if (satisfiesAny && checks.some((check) => check.result !== 'refused')) return { checks, status: undefined, fact }
   // With `satisfy any`, 401 takes precedence over 403, because the client may still authenticate.
   const status = denials.find((check) => satisfiesAny && check.status === 401)?.status ?? denials[0]?.status
