@@ -104,26 +104,26 @@ export class HotAnswers {
     out: Uint8Array,
     sender?: { client(): PeerAddress },
   ): number {
-    const { asked } = this
-    if (!readHotQuestion(bytes, length, asked)) return 0
+    const { asked: hotQuestion } = this
+    if (!readHotQuestion(bytes, length, hotQuestion)) return 0
     // The question starts at offset 12, after the header.
-    const entry = this.find(bytes, asked.hash, 12) ?? this.findAncestor(bytes)
+    const entry = this.find(bytes, hotQuestion.hash, 12) ?? this.findAncestor(bytes)
     if (entry === undefined) return 0
     const { condition } = entry
     if (condition !== undefined && (sender === undefined || !condition.holdsFor(sender.client()))) return 0
-    asked.udpSize = Math.min(asked.udpSize, entry.maxUdpBytes)
-    let limit = isDatagram ? Math.max(512, asked.udpSize) : 65_535
+    hotQuestion.udpSize = Math.min(hotQuestion.udpSize, entry.maxUdpBytes)
+    let limit = isDatagram ? Math.max(512, hotQuestion.udpSize) : 65_535
     // A cached response is stored uncompressed. If it would be fragmented, leave it to the normal path, which
     // compresses it.
     if (isDatagram && entry.repeat !== undefined) limit = Math.min(limit, fragmentBytes[family])
-    const written = writeHotEntry(entry, bytes, asked, limit, out)
+    const written = writeHotEntry(entry, bytes, hotQuestion, limit, out)
     // A negative length means that the entry has expired.
     if (written < 0) this.table.delete(entry)
     if (written <= 0) return 0
     condition?.count()
     this.logger = entry.logger
     this.answered = entry.group
-    this.isDnssecOk = asked.dnssecOk
+    this.isDnssecOk = hotQuestion.dnssecOk
     return written
   }
 
