@@ -38,8 +38,8 @@ export function testServer(corefile: string, fixture: TestFixture = {}): DnsServ
  * Sends the query `NAME TYPE [CLASS]` to the first listener, and returns the reply's code, flags and records as one
  * line.
  */
-export async function queryServer(server: DnsServer, question: string, extra: Partial<Query> = {}): Promise<string> {
-  const [name = '', type = 'A', classText = 'IN'] = question.split(' ')
+export async function queryServer(server: DnsServer, queryText: string, extra: Partial<Query> = {}): Promise<string> {
+  const [name = '', type = 'A', classText = 'IN'] = queryText.split(' ')
   const query = queryOf(name, typeNumber(type) ?? 1, { class: classNumber(classText) ?? 1, ...extra })
   const answer = await server.listeners[0]?.answer(query)
   if (answer === undefined || answer.kind === 'none') return 'no reply'
