@@ -42,8 +42,8 @@ async function main(argv: readonly string[]): Promise<void> {
   if (flags.workers < 1) fail(`invalid value "${flags.workers}" for flag -workers: expected 1 or more`)
   const log = createDaemonLog(flags.isJsonLog)
   // The primary process of `-workers` sets this variable in its children. 0 means that this process is not a worker.
-  const number = Number(process.env[workerNumberVariable] ?? 0)
-  if (number > 0) await runAsWorker(number, flags, log)
+  const workerNumber = Number(process.env[workerNumberVariable] ?? 0)
+  if (workerNumber > 0) await runAsWorker(workerNumber, flags, log)
   else {
     const onRunning = handleSignals(process, log, () => {
       if (flags.pidFile !== '') rmSync(flags.pidFile, { force: true })
@@ -109,8 +109,8 @@ async function shutDownWithExitCode(serving: Serving): Promise<number> {
 }
 
 async function startWorkers(count: number, log: DaemonLog): Promise<Running> {
-  const workers = await runWorkers(count, (number, exitCode) => {
-    log.error(`worker ${number} exited with status ${exitCode}; shutting down the other workers`)
+  const workers = await runWorkers(count, (workerNumber, exitCode) => {
+    log.error(`worker ${workerNumber} exited with status ${exitCode}; shutting down the other workers`)
     log.flush()
     // `runWorkers` resolves to a handle on the workers, or to an exit code if one of them failed to start.
     if (typeof workers === 'object') void workers.shutDown().then(() => process.exit(exitCode === 0 ? 1 : exitCode))
@@ -123,10 +123,10 @@ async function startWorkers(count: number, log: DaemonLog): Promise<Running> {
  * Runs this process as a worker. A worker ignores SIGTERM and SIGINT, and exits when the primary process tells it to or
  * is gone.
  */
-async function runAsWorker(number: number, flags: CorednsFlags, log: DaemonLog): Promise<void> {
+async function runAsWorker(workerNumber: number, flags: CorednsFlags, log: DaemonLog): Promise<void> {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => {})
   let running: Running | undefined
-  const group = joinGroup(number === 1, () => {
+  const group = joinGroup(workerNumber === 1, () => {
     void (running?.shutDown() ?? Promise.resolve(0)).then((exitCode) => {
       log.flush()
       process.exit(exitCode)

@@ -110,18 +110,18 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
   const admit = (): Admission =>
     admitAmong(withoutGatewayKinds(parts.snapshot(object)), object, parts.options, parts.whyForeign)
   const startMs = systemClock.nowMs()
-  let checkedMs = startMs
+  let lastCheckStartMs = startMs
   let admission = admit()
   // The first check may have looked up Secrets that were not cached yet. If so, check again now that they are.
   if (await parts.settle()) {
-    checkedMs = systemClock.nowMs()
+    lastCheckStartMs = systemClock.nowMs()
     admission = admit()
   }
   const endMs = systemClock.nowMs()
   const { namespace = '', name = '' } = object.metadata ?? {}
   parts.onAnswer(admission.isAllowed ? 'success' : 'error', namespace, name, {
     ingresses: parts.snapshot(object).ingresses.size,
-    checkSeconds: (endMs - checkedMs) / 1000,
+    checkSeconds: (endMs - lastCheckStartMs) / 1000,
     totalSeconds: (endMs - startMs) / 1000,
     configBytes: admission.configBytes,
   })

@@ -33,26 +33,26 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
   // An nginx left by a previous controller is taken over. It has the ports open, so the port check is then skipped.
   const found = await usableNginx(flags['run-directory'], log)
   const foundStreams = await usableNginx(streamDirectoryOf(flags['run-directory']), log)
-  const taken = found === undefined ? await checkPorts(flags) : []
-  for (const error of taken) log.error(error)
-  if (taken.length > 0) return 1
+  const portErrors = found === undefined ? await checkPorts(flags) : []
+  for (const error of portErrors) log.error(error)
+  if (portErrors.length > 0) return 1
   const pod = ownPod(env)
   if (pod === undefined) {
     log.error('expected POD_NAME and POD_NAMESPACE in the environment: they name the Lease, Events and metrics')
     return 1
   }
   const fallbackCertificate = createFakeCertificate(wallMs()) // Slow, so it runs in the background.
-  const base = await createDaemonContext(flags, pod, log)
+  const context = await createDaemonContext(flags, pod, log)
   try {
-    const { signal, done } = base.shutdown
-    await Promise.race([checkCluster(base.cluster, flags, log, { signal }), done])
+    const { signal, done } = context.shutdown
+    await Promise.race([checkCluster(context.cluster, flags, log, { signal }), done])
     if (signal.aborted) await done
-    else await run(base, { found, foundStreams, fallbackCertificate })
+    else await run(context, { found, foundStreams, fallbackCertificate })
     return 0
   } catch (error) {
     if (!(error instanceof StartError)) throw error
     log.error(error.message)
-    await base.cluster.close()
+    await context.cluster.close()
     return 1
   }
 }
@@ -64,30 +64,30 @@ interface StartupState {
   readonly fallbackCertificate: Promise<string>
 }
 
-async function run(base: DaemonContext, { found, foundStreams, fallbackCertificate }: StartupState): Promise<void> {
-  const { flags, log, shutdown } = base
+async function run(context: DaemonContext, { found, foundStreams, fallbackCertificate }: StartupState): Promise<void> {
+  const { flags, log, shutdown } = context
   const extension = flags.extension === '' ? undefined : await loadInitialExtension(flags.extension)
   const nginxVersion = nginxVersionOf(flags['nginx-binary'], log)
-  const files = await prepareRunDirectory(base, found !== undefined)
+  const files = await prepareRunDirectory(context, found !== undefined)
   const feedback = createFeedback()
 
   // Watch
-  const watched = await startWatching(base, feedback)
+  const watched = await startWatching(context, feedback)
 
   // Generate
-  const pipeline = await startPipeline(base, watched, { files, nginxVersion, fallbackCertificate })
+  const pipeline = await startPipeline(context, watched, { files, nginxVersion, fallbackCertificate })
 
   // Apply
-  const applying = startApplying(base, { ...watched, pipeline, files, feedback, found, foundStreams })
+  const applying = startApplying(context, { ...watched, pipeline, files, feedback, found, foundStreams })
   const { controller } = applying
-  const sessions = await startSessions(base, applying, { pipeline, files })
+  const sessions = await startSessions(context, applying, { pipeline, files })
 
   // Report
-  const reporting = await startReporting(base, { state: watched.state, pipeline, runDir: files.runDir })
+  const reporting = await startReporting(context, { state: watched.state, pipeline, runDir: files.runDir })
   applying.reports$.subscribe(reporting.report)
   applying.streamPorts$.subscribe(reporting.onStreamPorts)
-  if (extension !== undefined) useExtension(base, extension, { pipeline, controller })
-  await serveInspection(base, { ...applying, pipeline, files, sessions, beforeScrape: reporting.refresh })
+  if (extension !== undefined) useExtension(context, extension, { pipeline, controller })
+  await serveInspection(context, { ...applying, pipeline, files, sessions, beforeScrape: reporting.refresh })
 
   // At shutdown, these steps run in reverse order.
   shutdown.defer('nginx', () => stopNginx(applying, pipeline))
@@ -97,7 +97,7 @@ async function run(base: DaemonContext, { found, foundStreams, fallbackCertifica
   // If a preStop hook began the shutdown, the kubelet's own SIGTERM arrives during the final wait below. Ignore it.
   process.on('SIGTERM', () => {})
 
-  await followCluster(base, { ...watched, ...applying, pipeline, feedback })
+  await followCluster(context, { ...watched, ...applying, pipeline, feedback })
   await shutdown.done
   const seconds = flags['post-shutdown-grace-period']
   log.info('shutdown is complete, exiting after --post-shutdown-grace-period', { seconds })
@@ -125,9 +125,9 @@ async function prepareRunDirectory({ flags, log }: DaemonContext, isTakeover: bo
   if (tempDir !== undefined && files.tempDir !== resolve(tempDir))
     log.warn('the temporary directory is not writable, buffering bodies in the run directory', { directory: tempDir })
   if (files.inaccessibleDirectory !== undefined) {
-    const lost = 'passwords, large bodies, request metrics and the ending of refused sessions do not work'
+    const brokenFeatures = 'passwords, large bodies, request metrics and the ending of refused sessions do not work'
     const logFields = { folder: files.inaccessibleDirectory, user }
-    log.error(`nginx workers lack execute permission on a parent of --run-directory: ${lost}`, logFields)
+    log.error(`nginx workers lack execute permission on a parent of --run-directory: ${brokenFeatures}`, logFields)
   }
   if (flags['maxmind-license-key'] !== '' || flags['maxmind-mirror'] !== '')
     log.warn('MaxMind databases are not downloaded; mount them to use use-geoip2', { folder: geoip2Directory })
@@ -175,10 +175,10 @@ type FollowParts = WatchedInputs & Applying & { readonly pipeline: Pipeline; rea
  * Also starts the admission webhook.
  */
 async function followCluster(
-  base: DaemonContext,
+  context: DaemonContext,
   { state, controller, pipeline, feedback }: FollowParts,
 ): Promise<void> {
-  const { flags, log, shutdown } = base
+  const { flags, log, shutdown } = context
   log.info('waiting for informer caches to sync')
   try {
     await Promise.race([state.synced(), shutdown.done])
@@ -211,7 +211,7 @@ async function followCluster(
     get options() {
       return pipeline.options.options
     },
-    onAnswer: base.controllerMetrics.admission,
+    onAnswer: context.controllerMetrics.admission,
     log,
   })
   shutdown.defer('admission webhook', () => webhook.close())

@@ -47,11 +47,11 @@ export async function serve(options: ProxyServeOptions): Promise<void> {
   const familyNames = families.map(({ family }) => familyName(family))
   const metrics = createProxyMetrics(familyNames, configuration.mode, registry)
   const state = { health: initialHealth, hasSynced: false }
-  const shared: ProxyContext = { options, cluster, clock, nodeName, nodeIps, nodeInformer, metrics, state }
-  exitOnNodeChange(shared, nodeBaseline(node))
-  followConfigFile(shared)
-  await startServers(shared)
+  const context: ProxyContext = { options, cluster, clock, nodeName, nodeIps, nodeInformer, metrics, state }
+  exitOnNodeChange(context, nodeBaseline(node))
+  followConfigFile(context)
+  await startServers(context)
 
   // Generate and apply the rules of each IP family, now and after every change.
-  await startProxying(shared, families, watched, isTcpLiberal)
+  await startProxying(context, families, watched, isTcpLiberal)
 }

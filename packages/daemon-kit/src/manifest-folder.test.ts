@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
-import { emptyManifestFolder, readManifestFolder } from './manifest-folder.ts'
+import { emptyManifestDirectory, readManifestDirectory } from './manifest-folder.ts'
 
 const service = (name: string, port: number): string =>
   `apiVersion: v1\nkind: Service\nmetadata: {name: ${name}, namespace: shop}\nspec: {ports: [{port: ${port}}]}\n`
 
 function look(...looks: readonly { readonly [file: string]: string }[]) {
-  let folder = emptyManifestFolder
+  let folder = emptyManifestDirectory
   const changes: string[][] = []
   for (const texts of looks) {
-    const read = readManifestFolder(folder, new Map(Object.entries(texts)))
+    const read = readManifestDirectory(folder, new Map(Object.entries(texts)))
     folder = read.folder
     changes.push(
       read.changes.map(({ before, after }) => {

@@ -13,7 +13,7 @@ import {
 import { firstDeclarations, isWholeManifest, parseManifests } from '@kubewire/kube-model/manifest'
 
 /** The state of a manifest directory after a scan. */
-export interface ManifestFolder {
+export interface ManifestDirectory {
   /** The latest resourceVersion. It increases by one for each changed object. */
   readonly version: number
   /** Objects by `Kind namespace/name`, with `uid` and `resourceVersion` filled in. */
@@ -31,7 +31,7 @@ export interface ManifestChange {
 }
 
 /** The state before the first scan. */
-export const emptyManifestFolder: ManifestFolder = {
+export const emptyManifestDirectory: ManifestDirectory = {
   version: 0,
   objects: new Map(),
   declared: new Map(),
@@ -42,10 +42,10 @@ export const emptyManifestFolder: ManifestFolder = {
  * Parses the files of a directory, given as contents by file name, and returns the new state and the changes. If two
  * files declare the same object, the first in name order wins (`KIT_MANIFEST_DUPLICATE`).
  */
-export function readManifestFolder(
-  previous: ManifestFolder,
+export function readManifestDirectory(
+  previous: ManifestDirectory,
   texts: ReadonlyMap<string, string>,
-): { readonly folder: ManifestFolder; readonly changes: readonly ManifestChange[] } {
+): { readonly folder: ManifestDirectory; readonly changes: readonly ManifestChange[] } {
   const problems: Problem[] = []
   const declared = new Map<string, readonly KubeObject[]>()
   for (const [file, text] of [...texts].sort(([a], [b]) => compareText(a, b))) {
@@ -71,8 +71,8 @@ export function readManifestFolder(
     const before = previous.objects.get(key)
     // A new object gets a UID made of its key and the version at which it appears.
     const uid = before?.metadata?.uid ?? `${key.replaceAll(/[^A-Za-z0-9.-]/g, '-')}-${version + 1}`
-    const same = before && deepEqual(withIdentity(object, uid, Number(before.metadata?.resourceVersion)), before)
-    if (same) {
+    const isUnchanged = before && deepEqual(withIdentity(object, uid, Number(before.metadata?.resourceVersion)), before)
+    if (isUnchanged) {
       objects.set(key, before)
       continue
     }
@@ -89,8 +89,10 @@ function joinFiles(
   declared: ReadonlyMap<string, readonly KubeObject[]>,
   problems: Problem[],
 ): ReadonlyMap<string, KubeObject> {
-  const placed = [...declared].map(([file, list]) => list.map((raw) => ({ file, object: withDefaultNamespace(raw) })))
-  const { byKey, repeated } = firstDeclarations(placed, ({ object }) => {
+  const declarations = [...declared].map(([file, list]) =>
+    list.map((raw) => ({ file, object: withDefaultNamespace(raw) })),
+  )
+  const { byKey, repeated } = firstDeclarations(declarations, ({ object }) => {
     const { kind, namespace = '', name } = refOf(object)
     return `${kind} ${namespace}/${name}`
   })
@@ -98,8 +100,8 @@ function joinFiles(
   return new Map([...byKey].map(([key, { object }]) => [key, object]))
 }
 
-function duplicateProblem(object: KubeObject, owner: string, file: string): Problem {
-  const where = owner === file ? 'earlier in this file' : `in ${owner}`
+function duplicateProblem(object: KubeObject, firstFile: string, file: string): Problem {
+  const where = firstFile === file ? 'earlier in this file' : `in ${firstFile}`
   return {
     code: 'KIT_MANIFEST_DUPLICATE',
     severity: 'error',

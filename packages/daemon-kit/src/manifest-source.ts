@@ -15,7 +15,7 @@ import {
 import { type KubeObject, matchesSelector, type Problem, parseSelector } from '@kubewire/kube-model'
 import { decodeText, isManifestName } from '@kubewire/kube-model/manifest'
 import { Subject } from 'rxjs'
-import { emptyManifestFolder, type ManifestChange, readManifestFolder } from './manifest-folder.ts'
+import { emptyManifestDirectory, type ManifestChange, readManifestDirectory } from './manifest-folder.ts'
 import { type WatchFileOptions, watchDirectory } from './watch-file.ts'
 
 /** Options of `manifestCluster`. */
@@ -31,7 +31,7 @@ export interface ManifestClusterOptions extends WatchFileOptions {
  * @deprecated Since 0.3.0. Use `followManifests` of `@kubewire/mini-apiserver`, which also validates and takes writes.
  */
 export async function manifestCluster(folder: string, options: ManifestClusterOptions = {}): Promise<Cluster> {
-  const state: FolderState = { folder: emptyManifestFolder, history: [], changed: new Subject() }
+  const state: DirectoryState = { folder: emptyManifestDirectory, history: [], changed: new Subject() }
   let reportedProblems = ''
   let ready: () => void = () => {}
   const firstScan = new Promise<void>((resolve) => {
@@ -39,7 +39,7 @@ export async function manifestCluster(folder: string, options: ManifestClusterOp
   })
   const subscription = watchDirectory(folder, { ...options, match: isManifestName }).subscribe((files) => {
     const texts = new Map([...files].map(([name, bytes]) => [name, decodeText(bytes)]))
-    const read = readManifestFolder(state.folder, texts)
+    const read = readManifestDirectory(state.folder, texts)
     state.folder = read.folder
     state.history = [...state.history, ...read.changes].slice(-historySize)
     const problems = JSON.stringify(read.folder.problems)
@@ -70,14 +70,14 @@ export async function manifestCluster(folder: string, options: ManifestClusterOp
 // The number of changes kept. A watch from an older version gets a 410 error, and the informer relists.
 const historySize = 2000
 
-interface FolderState {
-  folder: typeof emptyManifestFolder
+interface DirectoryState {
+  folder: typeof emptyManifestDirectory
   history: readonly ManifestChange[]
   readonly changed: Subject<void>
 }
 
 function manifestSource<T extends KubeObject>(
-  state: FolderState,
+  state: DirectoryState,
   resource: Resource<T>,
   scope: Scope,
 ): ResourceSource<T> {
@@ -118,7 +118,7 @@ function cancellable<T>(
 
 /** Yields the events of one watch until it times out or is aborted. */
 async function* frames<T extends KubeObject>(
-  state: FolderState,
+  state: DirectoryState,
   select: (object: KubeObject | undefined) => T | undefined,
   current: () => readonly T[],
   options: WatchOptions,

@@ -112,9 +112,9 @@ export function runCommand(
     const child = startProgram(program, args, { stdio: 'pipe', cwd: options.cwd, env: options.env }, reject)
     if (child === undefined) return
     // Why this function killed the program. It is thrown once the program has exited.
-    let stopped: CommandError | undefined
+    let killError: CommandError | undefined
     const stop = (code: CommandError['code'], why: string): void => {
-      stopped ??= new CommandError(code, `${program} ${why}`, command, stderr.text())
+      killError ??= new CommandError(code, `${program} ${why}`, command, stderr.text())
       child.kill('SIGKILL')
     }
     const overflow = (): void => stop('KIT_COMMAND_OUTPUT', `wrote more than ${maxOutputBytes} bytes and was killed`)
@@ -141,7 +141,7 @@ export function runCommand(
     }
     child.on('close', (exitCode, bySignal) =>
       end(() => {
-        if (stopped) return reject(stopped)
+        if (killError) return reject(killError)
         resolve(resultOf(exitCode ?? undefined, bySignal ?? undefined))
       }),
     )
@@ -179,10 +179,10 @@ async function writeInput(
 }
 
 function onLine(stream: NodeJS.ReadableStream, line: string, onMatch: () => void): void {
-  let rest = ''
+  let partialLine = ''
   stream.on('data', (chunk: Buffer) => {
-    const lines = (rest + chunk.toString('latin1')).split('\n')
-    rest = lines.pop() ?? ''
+    const lines = (partialLine + chunk.toString('latin1')).split('\n')
+    partialLine = lines.pop() ?? ''
     if (lines.includes(line)) onMatch()
   })
 }

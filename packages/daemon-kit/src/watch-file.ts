@@ -91,13 +91,13 @@ function observeChanges<T>(options: WatchFileOptions, scan: () => Promise<Scan<T
         return () => clearTimeout(timer)
       },
       async read() {
-        const seen = await scan()
-        return { value: seen, directories: seen.folders }
+        const result = await scan()
+        return { value: result, directories: result.folders }
       },
-      onRead(seen) {
-        if (seen.identity === identity) return
-        identity = seen.identity
-        subscriber.next(seen.value)
+      onRead(result) {
+        if (result.identity === identity) return
+        identity = result.identity
+        subscriber.next(result.value)
       },
     })
     return followed.close
@@ -118,13 +118,13 @@ async function realDirectory(path: string): Promise<string> {
 }
 
 /** Lists the files below a directory recursively, and appends each directory visited to `folders`. */
-async function listFiles(folder: string, folders: string[]): Promise<string[]> {
-  folders.push(folder)
-  const entries = await readdir(folder).catch(() => [])
+async function listFiles(directoryPath: string, folders: string[]): Promise<string[]> {
+  folders.push(directoryPath)
+  const entries = await readdir(directoryPath).catch(() => [])
   const files: string[] = []
   for (const name of entries.sort()) {
     if (name.startsWith('.')) continue
-    const path = join(folder, name)
+    const path = join(directoryPath, name)
     const info = await stat(path).catch(() => undefined)
     if (info?.isDirectory()) files.push(...(await listFiles(path, folders)))
     else if (info?.isFile()) files.push(path)

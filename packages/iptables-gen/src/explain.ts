@@ -40,24 +40,24 @@ function verdictsOf(outcomes: readonly Outcome[]): readonly string[] {
   const fewest = new Map<string, readonly string[]>()
   for (const outcome of outcomes) {
     const verdict = summarize(outcome)
-    const own = [...new Set(outcome.assumptions)]
-    if (own.length < (fewest.get(verdict)?.length ?? Infinity)) fewest.set(verdict, own)
-    const soFar = shared.get(verdict) ?? own
+    const pathAssumptions = [...new Set(outcome.assumptions)]
+    if (pathAssumptions.length < (fewest.get(verdict)?.length ?? Infinity)) fewest.set(verdict, pathAssumptions)
+    const soFar = shared.get(verdict) ?? pathAssumptions
     shared.set(
       verdict,
-      soFar.filter((one) => outcome.assumptions.includes(one)),
+      soFar.filter((item) => outcome.assumptions.includes(item)),
     )
   }
-  const verdicts = [...shared].map(([verdict, all]) => {
+  const verdicts = [...shared].map(([verdict, commonAssumptions]) => {
     const example = fewest.get(verdict) ?? []
-    if (all.length > 0) return `${verdict}, assuming ${all.join(' and ')}`
+    if (commonAssumptions.length > 0) return `${verdict}, assuming ${commonAssumptions.join(' and ')}`
     return example.length > 0 && shared.size > 1 ? `${verdict}, assuming for example ${example.join(' and ')}` : verdict
   })
   // A target that the simulator does not model could do anything, so mention it even if only some paths reach it.
   const stated = new Set([...shared.values()].flat())
   const targets = outcomes
     .flatMap(({ assumptions }) => assumptions)
-    .filter((one) => one.startsWith(unmodelledTarget) && !stated.has(one))
+    .filter((item) => item.startsWith(unmodelledTarget) && !stated.has(item))
   return targets.length === 0
     ? verdicts
     : [...verdicts, `something else, unless ${[...new Set(targets)].join(' and ')}`]
@@ -93,7 +93,7 @@ function linesFrom(outcomes: readonly Outcome[], start: number): Line[] {
   const steps = outcomes[0]?.steps ?? []
   if (steps.length > maxSteps) throw new LimitError(`a path through more than ${maxSteps} rules is too long to explain`)
   let depth = start
-  while (depth < steps.length && outcomes.every((one) => one.steps[depth] === steps[depth])) depth++
+  while (depth < steps.length && outcomes.every((item) => item.steps[depth] === steps[depth])) depth++
   const common = steps.slice(start, depth).map((step) => ({ step, explanation: explainStep(step) }))
   return [...common, ...forksAt(outcomes, depth)]
 }
@@ -120,8 +120,8 @@ function nest(lines: Line[], belongs: (step: TraceStep | undefined) => boolean =
     const { step, explanation } = line
     const target = step?.rule?.target
     // A line that already has steps is a fork, whose subtree contains the rules of the target chain.
-    const enters = target?.kind === 'jump' && explanation.steps === undefined
-    const steps = enters ? nest(lines, (next) => next?.chain === target.chain) : []
+    const entersChain = target?.kind === 'jump' && explanation.steps === undefined
+    const steps = entersChain ? nest(lines, (next) => next?.chain === target.chain) : []
     nested.push(steps.length === 0 ? explanation : { ...explanation, steps })
   }
   return nested

@@ -106,7 +106,7 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
   })
   const before = previous && previousState.get(previous)
   // A protection is a field that restricts access. `readObjects` uses the callback to detect one that would be lost.
-  const input = readObjects(objects, options, { findProtections: sourceRanges }, before?.input)
+  const input = readObjects(objects, options, { findProtections: findSourceRangeProblems }, before?.input)
   const snapshot = indexObjects(input.objects)
   const serviceCidrs = [...snapshot.serviceCidrs]
     .flatMap(({ spec }) => spec?.cidrs ?? [])
@@ -148,7 +148,7 @@ function forNftables(engine: RulesEngine, built: BuiltRuleset, installed: string
  * Detects a `loadBalancerSourceRanges` that is misplaced, misspelt or blank, which would leave the Service open to all
  * clients.
  */
-function sourceRanges(decoded: DecodedFields, given: Service): ProtectionCheck | undefined {
+function findSourceRangeProblems(decoded: DecodedFields, given: Service): ProtectionCheck | undefined {
   const service: Service = decoded.object
   if (service.kind !== 'Service') return undefined
   const key = 'loadBalancerSourceRanges'
@@ -206,13 +206,15 @@ function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot,
  */
 function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSnapshot, family: IpFamily): Problem[] {
   // `vips` are the load balancer IPs, which are the only addresses that source ranges restrict.
-  const balanced = ports.filter(({ facts }) => facts.vips.length > 0)
-  return [...byService(balanced).values()].flatMap(({ service, sourceRanges }): Problem | [] => {
-    const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
-    const hasOwnFamily = ranges.some((text) => text.includes(':') === (family === 6))
-    if (sourceRanges.length > 0 || ranges.length === 0 || hasOwnFamily) return []
-    return openToAll(service, `none of the ranges is IPv${family}`, `IPv${family} client`)
-  })
+  const loadBalancerPorts = ports.filter(({ facts }) => facts.vips.length > 0)
+  return [...byService(loadBalancerPorts).values()].flatMap(
+    ({ service, sourceRanges: findSourceRangeProblems }): Problem | [] => {
+      const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
+      const hasOwnFamily = ranges.some((text) => text.includes(':') === (family === 6))
+      if (findSourceRangeProblems.length > 0 || ranges.length === 0 || hasOwnFamily) return []
+      return openToAll(service, `none of the ranges is IPv${family}`, `IPv${family} client`)
+    },
+  )
 }
 
 /** Warns about each Service with session affinity, which is lost when the table is replaced. */

@@ -15,21 +15,24 @@ export const builtInVersions: ReadonlyMap<string, string> = byKind({
 })
 
 /** The kinds that this project reads: the built-in ones, and ServiceImport of the Multi-Cluster Services API. */
-const ownVersions = new Map([...builtInVersions, ['ServiceImport', 'multicluster.x-k8s.io/v1alpha1']])
+const knownVersions = new Map([...builtInVersions, ['ServiceImport', 'multicluster.x-k8s.io/v1alpha1']])
 
 /**
  * Reports whether an object is a custom resource that only shares its kind with a built-in one. A removed or misspelt
  * Kubernetes API group does not count as a custom group.
  */
 export function isOtherGroup({ apiVersion, kind = '' }: KubeObject): boolean {
-  const current = ownVersions.get(kind)
+  const current = knownVersions.get(kind)
   if (current === undefined || apiVersion === current || typeof apiVersion !== 'string') return false
-  const [group, own] = [groupOf(apiVersion), groupOf(current)]
-  if (group.endsWith('.x-k8s.io')) return group !== own
+  const [group, expectedGroup] = [groupOf(apiVersion), groupOf(current)]
+  if (group.endsWith('.x-k8s.io')) return group !== expectedGroup
   // A custom resource's group is a domain name, and k8s.io and kubernetes.io are reserved.
   if (!/^[a-z0-9-]+(?:\.[a-z0-9-]+)+$/.test(group) || /(?:^|\.)(?:k8s|kubernetes)\.io$/.test(group)) return false
   // A group that resembles the expected one, or consists only of some of its labels, is taken to be a typo.
-  return nearestWord(group, [own]) === undefined && !group.split('.').every((label) => own.split('.').includes(label))
+  return (
+    nearestWord(group, [expectedGroup]) === undefined &&
+    !group.split('.').every((label) => expectedGroup.split('.').includes(label))
+  )
 }
 
 /**
@@ -38,7 +41,7 @@ export function isOtherGroup({ apiVersion, kind = '' }: KubeObject): boolean {
  */
 export function identityOf(object: KubeObject): string {
   const { apiVersion, kind = '' } = object
-  const isBuiltIn = ownVersions.has(kind) && !isOtherGroup(object)
+  const isBuiltIn = knownVersions.has(kind) && !isOtherGroup(object)
   return `${isBuiltIn ? '' : groupOf(String(apiVersion))} ${kind} ${keyOf(withDefaultNamespace(object))}`
 }
 

@@ -22,13 +22,13 @@ export function deepEqual(a: unknown, b: unknown): boolean {
 type Plain = Readonly<Record<string, unknown>>
 
 function equalRecords(a: Plain, b: Plain): boolean {
-  for (const key of Object.keys(a)) if (a[key] !== undefined && !deepEqual(a[key], own(b, key))) return false
-  for (const key of Object.keys(b)) if (b[key] !== undefined && own(a, key) === undefined) return false
+  for (const key of Object.keys(a)) if (a[key] !== undefined && !deepEqual(a[key], ownValue(b, key))) return false
+  for (const key of Object.keys(b)) if (b[key] !== undefined && ownValue(a, key) === undefined) return false
   return true
 }
 
 // Ignores inherited properties such as `constructor`, which every object has.
-function own(record: Plain, key: string): unknown {
+function ownValue(record: Plain, key: string): unknown {
   return Object.hasOwn(record, key) ? record[key] : undefined
 }
 

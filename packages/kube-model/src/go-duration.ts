@@ -37,17 +37,17 @@ export function parseGoDuration(text: string): number | undefined {
 export function printGoDuration(ms: number): string {
   if (ms === 0) return '0s'
   if (ms < 0) return `-${printGoDuration(-ms)}`
-  if (ms < 1e-3) return `${trim(ms * 1e6)}ns`
-  if (ms < 1) return `${trim(ms * 1e3)}µs`
-  if (ms < 1000) return `${trim(ms)}ms`
+  if (ms < 1e-3) return `${printDecimal(ms * 1e6)}ns`
+  if (ms < 1) return `${printDecimal(ms * 1e3)}µs`
+  if (ms < 1000) return `${printDecimal(ms)}ms`
   const hours = Math.floor(ms / 3_600_000)
   const minutes = Math.floor(ms / 60_000) % 60
-  const seconds = `${trim((ms % 60_000) / 1000)}s`
+  const seconds = `${printDecimal((ms % 60_000) / 1000)}s`
   if (hours > 0) return `${hours}h${minutes}m${seconds}`
   return minutes > 0 ? `${minutes}m${seconds}` : seconds
 }
 
 /** Prints a number with at most nine decimals, and without trailing zeros. */
-function trim(value: number): string {
+function printDecimal(value: number): string {
   return value.toFixed(9).replace(/\.?0+$/, '')
 }

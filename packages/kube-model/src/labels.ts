@@ -78,7 +78,7 @@ export function printSelector(selector: Selector): string {
 
 /** Reports whether the labels meet every requirement of the selector. */
 export function matchesSelector(selector: Selector, labels: Labels | undefined): boolean {
-  return selector.every((requirement) => holds(requirement, labelValue(labels, requirement.key)))
+  return selector.every((requirement) => meetsRequirement(requirement, labelValue(labels, requirement.key)))
 }
 
 // Ignores inherited properties, so that a key such as `constructor` is not found on every object.
@@ -86,7 +86,7 @@ function labelValue(labels: Labels | undefined, key: string): string | undefined
   return labels !== undefined && Object.hasOwn(labels, key) ? labels[key] : undefined
 }
 
-function holds({ operator, values }: Requirement, value: string | undefined): boolean {
+function meetsRequirement({ operator, values }: Requirement, value: string | undefined): boolean {
   switch (operator) {
     case 'in':
       return value !== undefined && values.includes(value)

@@ -76,7 +76,7 @@ export function receivedObject(object: AnyObject): KubeObject {
   const kind = kindOf(object)
   const typed = kind === undefined || kind === object.kind ? object : { ...object, kind }
   const paths = [...metadataMaps, ...(textMaps.get(kind) ?? [])]
-  const clean = withoutNulls(paths.reduce<unknown>(withTexts, typed) as KubeObject)
+  const clean = withoutNulls(paths.reduce<unknown>(normalizeStringMap, typed) as KubeObject)
   return kind === 'NetworkPolicy' ? withPlainFrom(clean) : clean
 }
 
@@ -97,12 +97,12 @@ const textMaps = new Map<string | undefined, string[][]>([
  * Normalizes the string map at `path`: null becomes an empty string, and `undefined` entries are removed. An access
  * rule that is `undefined` gets an invalid value instead, so that it denies access.
  */
-function withTexts(value: unknown, path: readonly string[]): unknown {
+function normalizeStringMap(value: unknown, path: readonly string[]): unknown {
   if (typeof value !== 'object' || value === null) return value
   const name = path[0]
   if (name !== undefined) {
     const inner: unknown = Reflect.get(value, name)
-    const clean = withTexts(inner, path.slice(1))
+    const clean = normalizeStringMap(inner, path.slice(1))
     return clean === inner ? value : { ...value, [name]: clean }
   }
   if (Object.values(value).every((text) => text != null)) return value
@@ -137,8 +137,8 @@ export function receivedObjects(
   const problems: Problem[] = []
   for (const item of given) {
     const object = typeof item === 'object' && item !== null ? item : {}
-    const [kind, excess] = [kindOf(object), whyTooLarge(object)]
-    if (kind !== undefined && excess === undefined) objects.push(receivedObject(object))
+    const [kind, sizeError] = [kindOf(object), whyTooLarge(object)]
+    if (kind !== undefined && sizeError === undefined) objects.push(receivedObject(object))
     else {
       const { name, namespace } = object.metadata ?? {}
       const number = first + objects.length + problems.length
@@ -150,8 +150,9 @@ export function receivedObjects(
           name: name ?? `number ${number}`,
           ...(namespace == null ? {} : { namespace }),
         },
-        path: excess === undefined ? 'kind' : '',
-        message: excess ?? 'expected an object with a kind; the items of a list response need the kind of their list',
+        path: sizeError === undefined ? 'kind' : '',
+        message:
+          sizeError ?? 'expected an object with a kind; the items of a list response need the kind of their list',
         fallback: 'this object is skipped',
       })
     }

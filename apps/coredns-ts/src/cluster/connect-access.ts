@@ -41,6 +41,6 @@ export function chooseClientOptions(
   }
   // Empty options select the Pod's service account.
   if (env['KUBERNETES_SERVICE_HOST'] && env['KUBERNETES_SERVICE_PORT']) return {}
-  const wanted = 'KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be defined'
-  throw new Error(`unable to load in-cluster configuration, ${wanted}`)
+  const requirement = 'KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be defined'
+  throw new Error(`unable to load in-cluster configuration, ${requirement}`)
 }

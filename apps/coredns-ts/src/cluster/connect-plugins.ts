@@ -21,18 +21,19 @@ export async function connectPlugins(
   clusters: ClusterLease,
 ): Promise<Required<Pick<Ports, 'sharedIndex' | 'watchObjects'>>> {
   // Each plugin that reads the cluster, with its server block and its API server settings.
-  const users = plans.flatMap((plan) =>
+  const clusterPlugins = plans.flatMap((plan) =>
     plan.plugins.flatMap(({ definition, config }) => {
-      const user = { name: definition.name, block: plan.facts }
-      if (user.name === 'kubernetes') return [{ ...user, access: (config as KubernetesConfig).watch.access }]
-      const own = definition.connection?.(config)
+      const clusterPlugin = { name: definition.name, block: plan.facts }
+      if (clusterPlugin.name === 'kubernetes')
+        return [{ ...clusterPlugin, access: (config as KubernetesConfig).watch.access }]
+      const pluginConnection = definition.connection?.(config)
       // This plugin does not read the cluster.
-      if (own === undefined) return []
-      const inherited = own.kubeconfig === undefined ? kubernetesAccess([plan, ...plans]) : undefined
-      return [{ ...user, access: inherited ?? { ...own, ...defaultAccess } }]
+      if (pluginConnection === undefined) return []
+      const inherited = pluginConnection.kubeconfig === undefined ? kubernetesAccess([plan, ...plans]) : undefined
+      return [{ ...clusterPlugin, access: inherited ?? { ...pluginConnection, ...defaultAccess } }]
     }),
   )
-  for (const { name, access } of users) {
+  for (const { name, access } of clusterPlugins) {
     await clusters.connect(access).catch((cause: unknown) => {
       throw new Error(`plugin/${name}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
     })
@@ -40,8 +41,8 @@ export async function connectPlugins(
   return {
     sharedIndex: clusters.sharedIndex,
     watchObjects(resource, sink, reader) {
-      const user = users.find(({ name, block }) => name === reader.name && block === reader.block)
-      return clusters.watchObjects(user?.access ?? defaultAccess, resource, sink)
+      const clusterPlugin = clusterPlugins.find(({ name, block }) => name === reader.name && block === reader.block)
+      return clusters.watchObjects(clusterPlugin?.access ?? defaultAccess, resource, sink)
     },
   }
 }

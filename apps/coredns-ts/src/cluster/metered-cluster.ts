@@ -44,7 +44,7 @@ function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => P
   })
   const waiting: (() => void)[] = []
   let inFlight = 0
-  const enter = async (): Promise<void> => {
+  const acquireSlot = async (): Promise<void> => {
     // `when` takes a token and returns how long to wait for it. All requests share the bucket, so the key is unused.
     const delayMs = bucket.when('')
     if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs))
@@ -52,14 +52,14 @@ function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => P
     // A finishing request passes its slot directly to the next waiter, so that a new request cannot overtake the queue.
     else await new Promise<void>((resolve) => waiting.push(resolve))
   }
-  const leave = (): void => {
+  const releaseSlot = (): void => {
     const next = waiting.shift()
     if (next === undefined) inFlight--
     else next()
   }
   return async (run) => {
     const queuedMs = performance.now()
-    await enter()
+    await acquireSlot()
     const startMs = performance.now()
     metrics.observe(
       'coredns_kubernetes_rest_client_rate_limiter_duration_seconds',
@@ -74,7 +74,7 @@ function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => P
       throw cause
     } finally {
       // A watch counts as in flight only until its response headers arrive, as in CoreDNS's client.
-      leave()
+      releaseSlot()
       const seconds = (performance.now() - startMs) / 1000
       metrics.observe('coredns_kubernetes_rest_client_request_duration_seconds', ['GET', host], seconds)
       metrics.add('coredns_kubernetes_rest_client_requests_total', [code, 'GET', host])

@@ -53,15 +53,15 @@ export function shareClusters<C extends { close(): Promise<void> }>(
   const connections = new Map<string, Connection<C>>()
   return () => {
     // The connections of this lease, keyed by access settings only.
-    const held = new Map<string, Connection<C>>()
+    const leasedConnections = new Map<string, Connection<C>>()
     const connectionOf = (access: ClusterAccess): Connection<C> => {
-      const connection = held.get(JSON.stringify(access))
+      const connection = leasedConnections.get(JSON.stringify(access))
       if (connection === undefined) throw new Error('every plugin was connected before')
       return connection
     }
     return {
       async connect(access) {
-        if (held.has(JSON.stringify(access))) return
+        if (leasedConnections.has(JSON.stringify(access))) return
         const key = JSON.stringify([access, credentialsOf(access)])
         const connection = connections.get(key) ?? {
           key,
@@ -72,13 +72,13 @@ export function shareClusters<C extends { close(): Promise<void> }>(
         }
         connection.leases++
         connections.set(key, connection)
-        held.set(JSON.stringify(access), connection)
+        leasedConnections.set(JSON.stringify(access), connection)
       },
       sharedIndex: (request, keepsZones) => useIndex(connectionOf(request.access), request, keepsZones, factories),
       watchObjects: (access, resource, sink) => useObjects(connectionOf(access), resource, sink, factories),
       async close() {
-        const unused = [...held.values()].filter((connection) => --connection.leases === 0)
-        held.clear()
+        const unused = [...leasedConnections.values()].filter((connection) => --connection.leases === 0)
+        leasedConnections.clear()
         for (const { key } of unused) connections.delete(key)
         await Promise.all(unused.map(({ cluster }) => cluster.close()))
       },

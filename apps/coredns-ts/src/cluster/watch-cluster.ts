@@ -76,13 +76,13 @@ function watchKind(
     ...(fieldSelector === '' ? {} : { fieldSelector }),
   })
   // The objects that are in the index, by `namespace/name`.
-  const known = new Map<string, { readonly namespace: string; readonly name: string }>()
+  const indexedObjects = new Map<string, { readonly namespace: string; readonly name: string }>()
   // The keys received since the latest list began. When the list ends, every other object has been deleted.
-  let seen = new Set<string>()
+  let listedKeys = new Set<string>()
   const apply = (object: KubeObject): string => {
     const { namespace = '', name = '' } = object.metadata ?? {}
     const key = `${namespace}/${name}`
-    known.set(key, { namespace, name })
+    indexedObjects.set(key, { namespace, name })
     try {
       index.apply({ kind, namespace, name, object }, Date.now())
       const latency = kind === 'EndpointSlice' ? programmingLatency(index, object, Date.now()) : undefined
@@ -96,8 +96,8 @@ function watchKind(
     return key
   }
   const remove = (key: string): void => {
-    const identity = known.get(key)
-    known.delete(key)
+    const identity = indexedObjects.get(key)
+    indexedObjects.delete(key)
     if (identity !== undefined) index.apply({ kind, ...identity }, Date.now())
   }
   const { source, onError } = reportWatchFailures(selected, {
@@ -108,21 +108,21 @@ function watchKind(
   return watchResource(source, { ...compressedList, onError }).subscribe((event) => {
     switch (event.type) {
       case 'init':
-        seen = new Set()
+        listedKeys = new Set()
         return
       case 'initApply':
-        seen.add(apply(event.object))
+        listedKeys.add(apply(event.object))
         return
       case 'initDone':
-        for (const key of [...known.keys()]) if (!seen.has(key)) remove(key)
+        for (const key of [...indexedObjects.keys()]) if (!listedKeys.has(key)) remove(key)
         synced()
         return
       case 'apply':
-        seen.add(apply(event.object))
+        listedKeys.add(apply(event.object))
         return
       case 'delete': {
         const { namespace = '', name = '' } = event.object.metadata ?? {}
-        seen.delete(`${namespace}/${name}`)
+        listedKeys.delete(`${namespace}/${name}`)
         remove(`${namespace}/${name}`)
         return
       }

@@ -28,7 +28,7 @@ export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pi
   const objects = new Map<string, KubeObject>()
   const sinks = new Set<PluginObjectSink>()
   // The keys of the list in progress. When the list ends, every other cached object has been deleted.
-  let listed = new Set<string>()
+  let listedKeys = new Set<string>()
   let hasSynced = false
   let hasFailed = false
   // Stores an object, or deletes it if `object` is omitted, and notifies the sinks. Returns `key`.
@@ -58,13 +58,13 @@ export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pi
     }
   }
   const subscription = watchResource(reporting.source, { ...compressedList, onError }).subscribe((event) => {
-    if (event.type === 'init') listed = new Set()
-    else if (event.type === 'initApply') listed.add(apply(keyOf(event.object), event.object))
+    if (event.type === 'init') listedKeys = new Set()
+    else if (event.type === 'initApply') listedKeys.add(apply(keyOf(event.object), event.object))
     else if (event.type === 'apply') apply(keyOf(event.object), event.object)
     else if (event.type === 'delete') apply(keyOf(event.object))
     else if (event.type === 'initDone') {
-      for (const key of objects.keys()) if (!listed.has(key)) apply(key)
-      listed.clear()
+      for (const key of objects.keys()) if (!listedKeys.has(key)) apply(key)
+      listedKeys.clear()
       markSynced()
     }
   })
@@ -95,16 +95,16 @@ function sourceOf(cluster: Cluster, resource: PluginResource): ResourceSource<Ku
     ),
   )
   const send = async <T>(request: (source: ResourceSource<KubeObject>) => Promise<T>): Promise<T> => {
-    let absence: unknown
+    let notFoundError: unknown
     for (const source of sources) {
       try {
         return await request(source)
       } catch (error) {
         if (!isAbsent(error)) throw error
-        absence = error
+        notFoundError = error
       }
     }
-    throw absence
+    throw notFoundError
   }
   return {
     list: (options, signal) => send((source) => source.list(options, signal)),

@@ -36,10 +36,10 @@ export function evaluateModule(file: string, text: string, hash: string, deadlin
     return exported.default
   }
   let deadline: NodeJS.Timeout | undefined
-  const late = new Promise<never>((_resolve, reject) => {
+  const timedOut = new Promise<never>((_resolve, reject) => {
     deadline = setTimeout(() => reject(new Error(`it did not finish loading within ${deadlineMs / 1000}s`)), deadlineMs)
   })
-  return { value: Promise.race([run(), late]).finally(() => clearTimeout(deadline)), close }
+  return { value: Promise.race([run(), timedOut]).finally(() => clearTimeout(deadline)), close }
 }
 
 /**
@@ -78,7 +78,7 @@ function createTimers(): { readonly timers: Timers; close(): void } {
     pending.delete(timer)
     clearTimeout(timer)
   }
-  const starter =
+  const tracked =
     (start: typeof setInterval) =>
     (callback: (...args: unknown[]) => void, delayMs?: number, ...args: unknown[]): NodeJS.Timeout => {
       const timer = start(() => {
@@ -92,8 +92,8 @@ function createTimers(): { readonly timers: Timers; close(): void } {
     }
   return {
     timers: {
-      setTimeout: starter(setTimeout),
-      setInterval: starter(setInterval),
+      setTimeout: tracked(setTimeout),
+      setInterval: tracked(setInterval),
       clearTimeout: clear,
       clearInterval: clear,
     },

@@ -16,18 +16,18 @@ export interface PluginFiles {
 }
 
 export function createPluginFiles(): PluginFiles {
-  const read = new Set<string>()
+  const readPaths = new Set<string>()
   const errors = new Map<string, FileError>()
   // Runs a read and records its outcome. Returns `undefined` if the read fails.
   const attempt = <T>(path: string, reader: () => T): T | undefined => {
     try {
       const content = reader()
-      read.add(path)
+      readPaths.add(path)
       errors.delete(path)
       return content
     } catch (cause) {
       const error = fileErrorOf(path, cause)
-      if (error.isAbsent) read.delete(path)
+      if (error.isAbsent) readPaths.delete(path)
       errors.set(path, error)
       return undefined
     }
@@ -50,10 +50,10 @@ export function createPluginFiles(): PluginFiles {
       fileStamp,
       listDirectory,
     },
-    hasRead: (path) => read.has(path),
+    hasRead: (path) => readPaths.has(path),
     requireFilesOf(running) {
       for (const [path, { isAbsent, message }] of errors)
-        if (!isAbsent && !read.has(path) && running.hasRead(path)) throw new Error(message)
+        if (!isAbsent && !readPaths.has(path) && running.hasRead(path)) throw new Error(message)
     },
   }
 }

@@ -32,9 +32,9 @@ export function httpRoutes(state: HttpState): readonly HttpRoute[] {
   const wasReady = new WeakSet<object>()
   const ready = async (): Promise<EndpointReply> => {
     if (state.isShuttingDown) return { status: 503, body: 'Shutting down' }
-    const own = notReady(state.server, wasReady)
+    const notReadyHere = notReady(state.server, wasReady)
     // Query the other workers only if this worker's plugins are all ready.
-    const waiting = new Set(own.length > 0 ? own : await state.waiting?.())
+    const waiting = new Set(notReadyHere.length > 0 ? notReadyHere : await state.waiting?.())
     if (waiting.size > 0) return { status: 503, body: [...waiting].join(',') }
     return state.isListening ? { body: 'OK' } : { status: 503, body: 'Starting' }
   }

@@ -11,11 +11,11 @@ import { probeHealth } from './probe-health.ts'
 
 export interface HttpServers {
   /**
-   * Opens the sockets that the plugins of `server` need, runs `rest` (the remainder of the reload), and then closes the
-   * sockets that are no longer needed. If an address cannot be bound or `rest` rejects, restores the previous sockets
+   * Opens the sockets that the plugins of `server` need, runs `finishReload` (the remainder of the reload), and then closes the
+   * sockets that are no longer needed. If an address cannot be bound or `finishReload` rejects, restores the previous sockets
    * and rejects.
    */
-  switchTo(server: DnsServer, rest?: () => Promise<void>): Promise<void>
+  switchTo(server: DnsServer, finishReload?: () => Promise<void>): Promise<void>
   close(): Promise<void>
 }
 
@@ -37,9 +37,9 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
   const routes = httpRoutes(state)
   const open = new Map<string, OpenSite>()
   let stopProbing: (() => void) | undefined
-  const closeWhere = async (isDue: (site: HttpSite, key: string) => boolean): Promise<void> => {
+  const closeWhere = async (shouldClose: (site: HttpSite, key: string) => boolean): Promise<void> => {
     for (const [key, openSocket] of open) {
-      if (!isDue(openSocket.site, key)) continue
+      if (!shouldClose(openSocket.site, key)) continue
       open.delete(key)
       await openSocket.close()
     }
@@ -54,7 +54,7 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
     }
   }
   // Completes a switch: closes the unused sockets, updates the routes of the others, and restarts the health metrics.
-  const settleOn = async (sites: ReadonlyMap<string, HttpSite>): Promise<void> => {
+  const commitSites = async (sites: ReadonlyMap<string, HttpSite>): Promise<void> => {
     await closeWhere((_site, key) => !sites.has(key))
     for (const [key, site] of sites) open.get(key)?.update(site)
     const hasHealth = [...sites.values()].some((site) => site.routes.some(({ plugin }) => plugin === 'health'))
@@ -62,22 +62,22 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
     stopProbing = hasHealth ? probeHealth(metrics, log) : undefined
   }
   return {
-    async switchTo(server, rest) {
+    async switchTo(server, finishReload) {
       const wanted = await httpSitesOf(server)
       // `readWebConfig` throws for an unusable file, so the switch fails before any socket changes.
       for (const { tlsConfig } of wanted.values()) if (tlsConfig !== undefined) readWebConfig(tlsConfig)
       const before = new Map([...open].map(([key, { site }]) => [key, site]))
       try {
         await openMissing(wanted)
-        await rest?.()
+        await finishReload?.()
       } catch (error) {
         await closeWhere((_site, key) => !before.has(key))
         await openMissing(before)
         throw error
       }
-      await settleOn(wanted)
+      await commitSites(wanted)
     },
-    close: () => settleOn(new Map()),
+    close: () => commitSites(new Map()),
   }
 }
 

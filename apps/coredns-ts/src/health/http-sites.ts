@@ -45,9 +45,9 @@ export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, Ht
     if (seen.has(`${plugin} ${text}`)) continue
     seen.add(`${plugin} ${text}`)
     // If any plugin listens on the wildcard of this port, that socket serves this plugin too.
-    const bound = wanted.some((other) => other.port === port && other.address === '') ? '' : address
-    const key = joinHostPort(bound, port)
-    const site = sites.get(key) ?? { address: bound, port, tlsConfig, routes: [] }
+    const socketAddress = wanted.some((other) => other.port === port && other.address === '') ? '' : address
+    const key = joinHostPort(socketAddress, port)
+    const site = sites.get(key) ?? { address: socketAddress, port, tlsConfig, routes: [] }
     if (site.tlsConfig !== tlsConfig)
       throw new Error(`plugin/${plugin}: ${text} is already in use with other TLS settings`)
     site.routes.push({ plugin, address })

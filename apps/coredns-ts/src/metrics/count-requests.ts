@@ -95,9 +95,9 @@ export function createRequestCounter(store: MetricStore): CountRequest {
   const hot: CountRequest['hot'] = (group, isDnssecOk, queryTransport, requestBytes, replyBytes, durationMs) => {
     if (!group.facts.isMeasured) return
     group.counters ??= []
-    const kept = group.counters as HotSlots[]
-    const slots = kept[queryTransport.index] ?? hotSlots(group, queryTransport, slotOf)
-    kept[queryTransport.index] = slots
+    const slotsByTransport = group.counters as HotSlots[]
+    const slots = slotsByTransport[queryTransport.index] ?? hotSlots(group, queryTransport, slotOf)
+    slotsByTransport[queryTransport.index] = slots
     slots.requests.value++
     if (isDnssecOk) {
       const { server, zone, view } = group.facts

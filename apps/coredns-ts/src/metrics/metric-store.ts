@@ -34,7 +34,7 @@ interface PrintableSlot {
 }
 
 /** One metric, with all of its time series. */
-interface Series {
+interface MetricFamily {
   readonly definition: MetricDefinition
   readonly slots: PrintableSlot[]
   index: LabelNode
@@ -52,16 +52,16 @@ function emptyNode(): LabelNode {
 
 /** Creates a store for the given metrics. Using any other metric name is a bug, and throws. */
 export function createMetricStore(definitions: readonly MetricDefinition[]): MetricStore {
-  const metrics = new Map<string, Series>(
+  const metrics = new Map<string, MetricFamily>(
     definitions.map((definition) => [definition.name, { definition, slots: [], index: emptyNode() }]),
   )
-  const seriesOf = (name: string): Series => {
-    const series = metrics.get(name)
-    if (series === undefined) throw new Error(`no metric ${name} is defined`)
-    return series
+  const familyOf = (name: string): MetricFamily => {
+    const family = metrics.get(name)
+    if (family === undefined) throw new Error(`no metric ${name} is defined`)
+    return family
   }
   const slot = (name: string, labels: readonly string[]): MetricSlot => {
-    const { definition, slots, index } = seriesOf(name)
+    const { definition, slots, index } = familyOf(name)
     let node = index
     for (const label of labels) {
       let child = node.children.get(label)
@@ -72,9 +72,9 @@ export function createMetricStore(definitions: readonly MetricDefinition[]): Met
       node = child
     }
     if (node.slot === undefined) {
-      const made = printable(definition, labels)
-      node.slot = made.slot
-      slots.push(made)
+      const created = printable(definition, labels)
+      node.slot = created.slot
+      slots.push(created)
     }
     return node.slot
   }
@@ -89,12 +89,12 @@ export function createMetricStore(definitions: readonly MetricDefinition[]): Met
     },
     observe: (name, labels, value) => addObservation(slot(name, labels), value),
     forget: (names) => {
-      for (const series of names.map(seriesOf)) {
-        series.slots.length = 0
-        series.index = emptyNode()
+      for (const family of names.map(familyOf)) {
+        family.slots.length = 0
+        family.index = emptyNode()
       }
     },
-    text: () => [...metrics.values()].map(printSeries).join(''),
+    text: () => [...metrics.values()].map(printFamily).join(''),
   }
 }
 
@@ -112,7 +112,7 @@ function emptySlot({ buckets = [] }: MetricDefinition): MetricSlot {
   return { value: 0, count: 0, counts: buckets.map(() => 0), buckets }
 }
 
-function printSeries({ definition, slots }: Series): string {
+function printFamily({ definition, slots }: MetricFamily): string {
   const { name, kind, help, labels } = definition
   // COMPAT: a metric without labels is printed from the start. A metric with labels appears only once it has been used.
   if (slots.length === 0 && labels.length > 0) return ''

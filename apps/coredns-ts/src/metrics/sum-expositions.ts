@@ -11,14 +11,14 @@ export function sumExpositions(texts: readonly string[]): string {
   const metrics = new Map<string, { readonly head: readonly string[]; readonly series: Map<string, number> }>()
   for (const text of texts) {
     let head: string[] = []
-    let current = ''
+    let currentMetric = ''
     for (const line of text.split('\n')) {
       if (line.startsWith('# HELP ')) head = [line]
       else if (line.startsWith('# TYPE ')) {
         const [, , name = ''] = line.split(' ')
-        current = name
+        currentMetric = name
         if (!metrics.has(name)) metrics.set(name, { head: [...head, line], series: new Map() })
-      } else if (line !== '') addSample(metrics.get(current), line, current)
+      } else if (line !== '') addSample(metrics.get(currentMetric), line, currentMetric)
     }
   }
   const lines = [...metrics.values()].flatMap(({ head, series }) => [
@@ -38,7 +38,7 @@ function addSample(
   const space = line.lastIndexOf(' ')
   const key = line.slice(0, space)
   const value = Number(line.slice(space + 1))
-  const known = series.get(key)
-  const isAdded = !head.some((one) => one.endsWith(' gauge')) || summedGauges.test(name)
-  series.set(key, known === undefined ? value : isAdded ? known + value : Math.max(known, value))
+  const previous = series.get(key)
+  const isSummed = !head.some((headLine) => headLine.endsWith(' gauge')) || summedGauges.test(name)
+  series.set(key, previous === undefined ? value : isSummed ? previous + value : Math.max(previous, value))
 }

@@ -27,9 +27,9 @@ export interface WebConfig {
   /** The TLS options to open the socket with, or `undefined` for plain HTTP. */
   readonly tls: ServerTls | undefined
   /**
-   * Rereads the file, and calls `use` if the TLS settings have changed. A problem is logged once, not on every call.
+   * Rereads the file, and calls `applyTls` if the TLS settings have changed. A problem is logged once, not on every call.
    */
-  refresh(use: (tls: ServerTls) => void, log: Pick<Log, 'warn' | 'error'>): void
+  refresh(applyTls: (tls: ServerTls) => void, log: Pick<Log, 'warn' | 'error'>): void
   /** Calls `answer` if the scrape passes the rate limit and authentication. Otherwise returns 401, 403 or 429. */
   guard(answer: () => Promise<EndpointReply>, authorization: string | undefined): Promise<EndpointReply>
 }
@@ -53,8 +53,8 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
   let authenticate = createBasicAuth(settings.users, nowMs)
   return {
     tls,
-    refresh(use, log) {
-      const found = { warn: '', error: '' }
+    refresh(applyTls, log) {
+      const messages = { warn: '', error: '' }
       try {
         const { users } = settings
         settings = readSettings(path)
@@ -64,19 +64,19 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
         try {
           pair = readKeyPair(settings, path, pair)
         } catch (error) {
-          found.warn = `${describe(error)}; keeping the current certificate`
+          messages.warn = `${describe(error)}; keeping the current certificate`
         }
         const next = pair && { ...pair, ...settings.handshake }
-        if (next !== undefined && !deepEqual(next, tls)) use(next)
+        if (next !== undefined && !deepEqual(next, tls)) applyTls(next)
         tls = next
         if (settings.unsupported.length > 0) throw new Error(`cannot apply ${settings.unsupported.join(', ')}`)
       } catch (error) {
-        found.error = `${describe(error)}; denying all scrapes`
+        messages.error = `${describe(error)}; denying all scrapes`
       }
-      isDenied = found.error !== ''
+      isDenied = messages.error !== ''
       for (const level of ['warn', 'error'] as const) {
-        if (found[level] !== '' && found[level] !== logged[level]) log[level](found[level])
-        logged[level] = found[level]
+        if (messages[level] !== '' && messages[level] !== logged[level]) log[level](messages[level])
+        logged[level] = messages[level]
       }
     },
     async guard(answer, authorization) {

@@ -22,21 +22,21 @@ export function handleSignals(
 ): (started: Running) => void {
   let running: Running | undefined
   let isReloadDue = false
-  let isEnding = false
-  const end = (signal: string) => async (): Promise<void> => {
-    if (isEnding) {
+  let isShuttingDown = false
+  const shutDownOn = (signal: string) => async (): Promise<void> => {
+    if (isShuttingDown) {
       if (signal === 'SIGINT') process.exit(2)
       return
     }
-    isEnding = true
+    isShuttingDown = true
     log.info(`${signal}: Shutting down servers then terminating`)
     const exitCode = (await running?.shutDown()) ?? 0
     if (running !== undefined) finish()
     log.flush()
     process.exit(exitCode)
   }
-  process.on('SIGTERM', () => void end('SIGTERM')())
-  process.on('SIGINT', () => void end('SIGINT')())
+  process.on('SIGTERM', () => void shutDownOn('SIGTERM')())
+  process.on('SIGINT', () => void shutDownOn('SIGINT')())
   process.on('SIGQUIT', () => process.exit(0))
   process.on('SIGUSR1', () => {
     log.info('SIGUSR1: Reloading')

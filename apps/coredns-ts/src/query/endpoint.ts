@@ -52,9 +52,11 @@ export interface OpenEndpoint {
  * Groups sites into endpoints, keyed by protocol, port and address, so that keys are stable across reloads. Throws if
  * two sites need the same socket.
  */
-export function endpointsOf(all: readonly Site[]): Map<string, ListenEndpoint> {
+export function endpointsOf(allSites: readonly Site[]): Map<string, ListenEndpoint> {
   const endpoints = new Map<string, ListenEndpoint>()
-  const wildcardsFirst = all.toSorted((a, b) => a.answering.listener.bind.length - b.answering.listener.bind.length)
+  const wildcardsFirst = allSites.toSorted(
+    (a, b) => a.answering.listener.bind.length - b.answering.listener.bind.length,
+  )
   for (const site of wildcardsFirst) {
     const { scheme, port, bind } = site.answering.listener
     const addresses = bind.length === 0 ? [''] : bind

@@ -82,8 +82,8 @@ function validPlans(
 ): readonly ServerPlan[] {
   const { value: plans, problems } = planCorefile(corefile, options.defaultPort, extension)
   const errors = problems.filter((problem) => problem.severity === 'error')
-  const mayBeOwn = options.extension === '' && errors.some(({ reason }) => reason === 'NoSuchPlugin')
-  const hint = mayBeOwn ? ['If it is a plugin of your own, load its file with -extension.'] : []
+  const mayNeedExtension = options.extension === '' && errors.some(({ reason }) => reason === 'NoSuchPlugin')
+  const hint = mayNeedExtension ? ['If it is a plugin of your own, load its file with -extension.'] : []
   if (errors.length > 0) throw new Error([...errors.map(printCorefileProblem), ...hint].join('\n'))
   return plans
 }
@@ -159,8 +159,8 @@ export function configsOf<C>(instance: Instance, name: string): C[] {
 function startErrorsOf({ blocks }: DnsServer): string[] {
   const files = blocks.flatMap(({ plan }) => plan.plugins).flatMap(missingFile)
   if (files.length > 0) return files
-  const unbound = blocks.flatMap(({ plan }) => plan.bind.filter((text) => !isAddress(text)))
-  if (unbound.length > 0) return unbound.map(notAnAddress)
+  const invalidBinds = blocks.flatMap(({ plan }) => plan.bind.filter((text) => !isAddress(text)))
+  if (invalidBinds.length > 0) return invalidBinds.map(notAnAddress)
   const plugins = blocks.flatMap((block) => block.plugins)
   return plugins.flatMap(({ name, plugin: { startError } }) =>
     startError === undefined ? [] : [`plugin/${name}: ${startError}`],

@@ -174,7 +174,8 @@ async function listenStreams(
 ): Promise<OpenEndpoint> {
   let endpoint = first
   const name = (): string => nameOf(endpoint.siteAt('').answering.listener)
-  const siteFor = (socket: StreamSocket, of: ListenEndpoint): Site => of.siteAt(plainAddress(socket.localAddress ?? ''))
+  const siteFor = (socket: StreamSocket, owner: ListenEndpoint): Site =>
+    owner.siteAt(plainAddress(socket.localAddress ?? ''))
   const accept = boundary.guard(name(), (socket: StreamSocket) => siteFor(socket, endpoint).accept(socket))
   const server = await listenBounded(
     { ...first, listenStreams: socketOptions.backend.listenStreams },

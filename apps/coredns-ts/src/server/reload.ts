@@ -33,10 +33,10 @@ export function createReload<I extends Loaded>(steps: ReloadSteps<I>): (cause: s
   const { log } = steps
   // A configuration that did not sync in time. It stays open, so that lists that take longer than `startup_timeout` are
   // not restarted by every attempt.
-  let waiting: I | undefined
+  let unsynced: I | undefined
   let syncCheck: NodeJS.Timeout | undefined
   const retryWhenSynced = (next: I): void => {
-    waiting = next
+    unsynced = next
     syncCheck = setInterval(() => {
       if (!next.hasSynced()) return
       clearInterval(syncCheck)
@@ -45,8 +45,8 @@ export function createReload<I extends Loaded>(steps: ReloadSteps<I>): (cause: s
   }
   const load = async (): Promise<void> => {
     clearInterval(syncCheck)
-    const superseded = waiting
-    waiting = undefined
+    const superseded = unsynced
+    unsynced = undefined
     // Close the previous attempt only after this one has started, so that the watches that both share keep running.
     const next = await steps.prepare().finally(() => superseded?.close())
     const before = steps.running()

@@ -42,31 +42,31 @@ export function createCorefileWatch(
   changed: () => void,
 ): CorefileWatch {
   let timer: NodeJS.Timeout | undefined
-  let everyMs: number | undefined
+  let pollIntervalMs: number | undefined
   // The hash of the Corefile and the extension at the previous poll.
-  let seen = ''
-  let loaded: LoadedExtension | undefined
+  let lastSeenHash = ''
+  let loadedExtension: LoadedExtension | undefined
   // The same hash for the running configuration.
-  let served = ''
+  let servedHash = ''
   // The time since the last failed reload, or `undefined` if the last load succeeded.
   let sinceFailureMs: number | undefined
   // A process without `-workers` counts as the first worker.
-  const isFirst = group?.isFirst !== false
-  const isDue = (): boolean => {
-    const { value, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loaded)
+  const isFirstWorker = group?.isFirst !== false
+  const isReloadDue = (): boolean => {
+    const { value, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loadedExtension)
     const currentExtensionHash = extensionHash(extension)
     const hash = (problems.length === 0 ? hashPlans(value) : JSON.stringify(problems)) + currentExtensionHash
-    const isNew = hash !== seen
-    seen = hash
+    const isNew = hash !== lastSeenHash
+    lastSeenHash = hash
     // A changed extension may define the plugin whose absence makes the Corefile invalid.
-    const mayBeValid = problems.length === 0 || currentExtensionHash !== (loaded?.hash ?? '')
+    const mayBeValid = problems.length === 0 || currentExtensionHash !== (loadedExtension?.hash ?? '')
     // Reload for a new change, which only the first worker reports, or to retry a reload that failed.
-    return (isNew && isFirst) || (mayBeValid && hash !== served && (sinceFailureMs ?? 0) >= retryMs)
+    return (isNew && isFirstWorker) || (mayBeValid && hash !== servedHash && (sinceFailureMs ?? 0) >= retryMs)
   }
   const poll = (): void => {
-    if (sinceFailureMs !== undefined) sinceFailureMs += everyMs ?? 0
+    if (sinceFailureMs !== undefined) sinceFailureMs += pollIntervalMs ?? 0
     try {
-      if (!isDue()) return
+      if (!isReloadDue()) return
     } catch (error) {
       onUnreadable?.(error instanceof Error ? error.message : String(error))
       return
@@ -77,19 +77,19 @@ export function createCorefileWatch(
   const stop = (): void => clearInterval(timer)
   const start = (): void => {
     stop()
-    if (everyMs === undefined || conf === 'stdin') return
+    if (pollIntervalMs === undefined || conf === 'stdin') return
     // Workers other than the first poll only after their own reload has failed.
-    if (isFirst || sinceFailureMs !== undefined) timer = setInterval(poll, everyMs)
+    if (isFirstWorker || sinceFailureMs !== undefined) timer = setInterval(poll, pollIntervalMs)
   }
   return {
     enter(instance) {
-      loaded = instance.extension
-      seen = instance.hash + (loaded?.hash ?? '')
-      served = seen
+      loadedExtension = instance.extension
+      lastSeenHash = instance.hash + (loadedExtension?.hash ?? '')
+      servedHash = lastSeenHash
       sinceFailureMs = undefined
       const [config] = configsOf<ReloadConfig>(instance, 'reload')
       // The period is INTERVAL plus or minus up to half of JITTER, drawn again at each load (CoreDNS plugin/reload).
-      everyMs = config && config.intervalMs + (Math.random() - 0.5) * config.jitterMs
+      pollIntervalMs = config && config.intervalMs + (Math.random() - 0.5) * config.jitterMs
       if (config !== undefined) log.info(`plugin/reload: Running configuration SHA512 = ${instance.hash}`)
       start()
     },

@@ -18,15 +18,15 @@ type SocketOption = readonly [number, number, number]
  * Returns a bound UDP socket for one IP family. With `wantsLocalAddress`, the kernel reports each datagram's
  * destination address.
  */
-export function bindDatagrams(libc: Libc, where: PeerAddress, wantsLocalAddress: boolean): number {
+export function bindDatagrams(libc: Libc, bindAddress: PeerAddress, wantsLocalAddress: boolean): number {
   const flag = wantsLocalAddress ? 1 : 0
-  const byFamily: readonly SocketOption[] = where.address.includes(':')
+  const byFamily: readonly SocketOption[] = bindAddress.address.includes(':')
     ? [
         [linux.IPPROTO_IPV6, linux.IPV6_V6ONLY, 1],
         [linux.IPPROTO_IPV6, linux.IPV6_RECVPKTINFO, flag],
       ]
     : [[linux.IPPROTO_IP, linux.IP_PKTINFO, flag]]
-  return bindDescriptor(libc, linux.SOCK_DGRAM, where, [
+  return bindDescriptor(libc, linux.SOCK_DGRAM, bindAddress, [
     ...byFamily,
     [linux.SOL_SOCKET, linux.SO_RCVBUF, socketBufferBytes],
     [linux.SOL_SOCKET, linux.SO_SNDBUF, socketBufferBytes],
@@ -34,26 +34,26 @@ export function bindDatagrams(libc: Libc, where: PeerAddress, wantsLocalAddress:
 }
 
 /** Returns a bound TCP socket. The address `::` accepts both IP families. */
-export function bindStreams(libc: Libc, where: PeerAddress): number {
-  return bindDescriptor(libc, linux.SOCK_STREAM, where, [
-    ...(where.address.includes(':') ? [[linux.IPPROTO_IPV6, linux.IPV6_V6ONLY, 0] as const] : []),
+export function bindStreams(libc: Libc, bindAddress: PeerAddress): number {
+  return bindDescriptor(libc, linux.SOCK_STREAM, bindAddress, [
+    ...(bindAddress.address.includes(':') ? [[linux.IPPROTO_IPV6, linux.IPV6_V6ONLY, 0] as const] : []),
     [linux.SOL_SOCKET, linux.SO_REUSEADDR, 1],
     [linux.IPPROTO_TCP, linux.TCP_NODELAY, 1],
   ])
 }
 
 /** Creates a socket, sets its options and binds it. Throws an error in the same form as Node's sockets. */
-function bindDescriptor(libc: Libc, type: number, where: PeerAddress, options: readonly SocketOption[]): number {
+function bindDescriptor(libc: Libc, type: number, bindAddress: PeerAddress, options: readonly SocketOption[]): number {
   const check = (call: string, result: number): number => {
-    if (result < 0) throw systemError(libc, call, where)
+    if (result < 0) throw systemError(libc, call, bindAddress)
     return result
   }
-  const fd = check('socket', openSocket(libc, where.address.includes(':') ? 6 : 4, type))
+  const fd = check('socket', openSocket(libc, bindAddress.address.includes(':') ? 6 : 4, type))
   try {
     for (const [level, name, value] of [...options, [linux.SOL_SOCKET, linux.SO_REUSEPORT, 1] as const]) {
       check('setsockopt', libc.setsockopt(fd, level, name, Int32Array.of(value), 4))
     }
-    const local = encodeSocketAddress(where)
+    const local = encodeSocketAddress(bindAddress)
     check('bind', libc.bind(fd, local, local.length))
     return fd
   } catch (error) {

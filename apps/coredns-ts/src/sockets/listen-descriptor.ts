@@ -23,33 +23,33 @@ const acceptsPerTurn = 32
 export async function listenDescriptor(
   libc: Libc,
   polls: PollSet,
-  where: PeerAddress,
+  bindAddress: PeerAddress,
   events: StreamListenerEvents,
 ): Promise<StreamListener> {
-  const fd = bindStreams(libc, where)
+  const fd = bindStreams(libc, bindAddress)
   if (libc.listen(fd, backlog) < 0) {
-    const error = systemError(libc, 'listen', where)
+    const error = systemError(libc, 'listen', bindAddress)
     libc.close(fd)
     throw error
   }
-  const name = new Uint8Array(socketAddressBytes)
-  const nameLength = new Int32Array(1)
+  const sockaddr = new Uint8Array(socketAddressBytes)
+  const sockaddrLength = new Int32Array(1)
   const localOf = (socket: number): PeerAddress => {
-    nameLength[0] = name.length
-    libc.getsockname(socket, name, nameLength)
-    return decodeSocketAddress(name, 0)
+    sockaddrLength[0] = sockaddr.length
+    libc.getsockname(socket, sockaddr, sockaddrLength)
+    return decodeSocketAddress(sockaddr, 0)
   }
   const accept = (): void => {
     for (let count = 0; count < acceptsPerTurn; count++) if (!acceptOne()) return
   }
   const acceptOne = (): boolean => {
-    nameLength[0] = name.length
-    const socket = libc.accept(fd, name, nameLength, linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC)
+    sockaddrLength[0] = sockaddr.length
+    const socket = libc.accept(fd, sockaddr, sockaddrLength, linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC)
     if (socket >= 0) {
-      const remote = decodeSocketAddress(name, 0)
+      const remote = decodeSocketAddress(sockaddr, 0)
       events.onConnection(new DescriptorSocket(libc, polls, socket, remote, localOf(socket)))
     } else if (libc.errno() !== linux.EAGAIN && libc.errno() !== linux.ECONNABORTED) {
-      const error = systemError(libc, 'accept', where)
+      const error = systemError(libc, 'accept', bindAddress)
       // Pause accepting. During the pause, `stop` cancels the timer instead of the poll.
       stop()
       const timer = setTimeout(() => {

@@ -3,12 +3,12 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
-import { type BoundedServer, boundsOf, listenBounded, type RefusalReason } from './listen-bounded.ts'
+import { type BoundedServer, boundsOf, type ExceededLimit, listenBounded } from './listen-bounded.ts'
 
 // Only Linux has all of 127.0.0.0/8 on its loopback interface.
 describe.runIf(process.platform === 'linux')('a listener with connection limits', () => {
   const sockets: Socket[] = []
-  const refused: RefusalReason[] = []
+  const refused: ExceededLimit[] = []
   let server: BoundedServer | undefined
   afterEach(async () => {
     for (const socket of sockets.splice(0)) socket.destroy()

@@ -10,12 +10,12 @@ import { hasReusePort } from '../sockets/reuse-port.ts'
 import { backlog, type ListenStreams, type StreamListener, type StreamSocket } from '../sockets/stream-socket.ts'
 
 /** The limit that a rejected connection exceeded: the listener's total, or the one per client address. */
-export type RefusalReason = 'listener' | 'client'
+export type ExceededLimit = 'listener' | 'client'
 
 /** Callbacks of an open listener. */
 export interface ListenerEvents {
   /** Called when a new connection is closed because it exceeds a limit. */
-  onRefused?(reason: RefusalReason): void
+  onRefused?(reason: ExceededLimit): void
   /** Called when accepting fails, such as for lack of memory or file descriptors. The listener stays open. */
   onError?(error: Error): void
 }
@@ -50,7 +50,7 @@ export function boundsOf(maxConnections: number): ConnectionBounds {
  * address cannot be bound.
  */
 export async function listenBounded(
-  where: ListenAddress,
+  listenAddress: ListenAddress,
   bounds: ConnectionBounds,
   serve: (socket: StreamSocket, clientAddress: string) => void,
   events: ListenerEvents = {},
@@ -67,13 +67,13 @@ export async function listenBounded(
     // The address is missing if the client closed the connection before it was accepted.
     if (socket.remoteAddress === undefined) return void socket.destroy()
     const client = plainAddress(socket.remoteAddress)
-    const held = perClient.get(client) ?? 0
+    const clientConnections = perClient.get(client) ?? 0
     const isFull = slots.length - freeSlots.length >= maxConnections
-    if (isFull || held >= maxPerClient) {
+    if (isFull || clientConnections >= maxPerClient) {
       events.onRefused?.(isFull ? 'listener' : 'client')
       return void socket.destroy()
     }
-    perClient.set(client, held + 1)
+    perClient.set(client, clientConnections + 1)
     const slot = freeSlots.pop() ?? slots.length
     slots[slot] = socket
     socket.on('close', () => {
@@ -87,13 +87,13 @@ export async function listenBounded(
     serve(socket, client)
   }
   const listen = (address: string): Promise<StreamListener> =>
-    (where.listenStreams ?? listenWithNode(create))(
-      { address, port: where.port },
+    (listenAddress.listenStreams ?? listenWithNode(create))(
+      { address, port: listenAddress.port },
       { onConnection, onError: (error) => events.onError?.(error) },
     )
   // For the wildcard, fall back to IPv4 if the machine has no IPv6.
-  const listener = await listen(where.address || '::').catch((error: { readonly code?: string }) => {
-    if (where.address !== '' || (error.code !== 'EAFNOSUPPORT' && error.code !== 'EADDRNOTAVAIL')) throw error
+  const listener = await listen(listenAddress.address || '::').catch((error: { readonly code?: string }) => {
+    if (listenAddress.address !== '' || (error.code !== 'EAFNOSUPPORT' && error.code !== 'EADDRNOTAVAIL')) throw error
     return listen('0.0.0.0')
   })
   return {

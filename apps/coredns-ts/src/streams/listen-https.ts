@@ -43,9 +43,9 @@ export function acceptHttps(
   const idleTimers = new Map<string, NodeJS.Timeout>()
   const server = serverOf(options, idleMs, maxStreams || defaultMaxStreams, (request, response) => {
     const { socket } = request
-    const touch = (): void => void idleTimers.get(peerKey(socket))?.refresh()
-    response.on('finish', touch)
-    answerRequest(request, response, options, countStatus, touch).catch(() => socket.destroy())
+    const resetIdleTimer = (): void => void idleTimers.get(peerKey(socket))?.refresh()
+    response.on('finish', resetIdleTimer)
+    answerRequest(request, response, options, countStatus, resetIdleTimer).catch(() => socket.destroy())
   })
   return (socket) => {
     const key = peerKey(socket)
@@ -85,7 +85,7 @@ async function answerRequest(
   response: Response,
   options: StreamOptions,
   countStatus: (status: number) => void,
-  touch: () => void,
+  resetIdleTimer: () => void,
 ): Promise<void> {
   const write = (status: number, headers: { readonly [name: string]: string | number }, body: string | Uint8Array) => {
     countStatus(status)
@@ -100,7 +100,7 @@ async function answerRequest(
   if (url.pathname !== '/dns-query') return sendError(404, '')
   const message = await readMessage(request, url, options)
   if (message === undefined) return sendError(400, 'invalid request')
-  touch()
+  resetIdleTimer()
   const { remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 } = request.socket
   const client = { address: plainAddress(remoteAddress), port: remotePort }
   const local = { address: plainAddress(localAddress), port: localPort }

@@ -15,8 +15,8 @@ export function createBatchedDialer(libc: Libc, polls: PollSet): UdpBackend['dia
   // Caches the `sockaddr` of each upstream.
   const encoded = new WeakMap<PeerAddress, Uint8Array>()
   const input = new Uint8Array(65_536)
-  const name = new Uint8Array(socketAddressBytes)
-  const nameLength = new Int32Array(1)
+  const sockaddr = new Uint8Array(socketAddressBytes)
+  const sockaddrLength = new Int32Array(1)
   return (to, sourceAddress, events) => {
     const remote = encoded.get(to) ?? encodeSocketAddress(to)
     encoded.set(to, remote)
@@ -30,8 +30,8 @@ export function createBatchedDialer(libc: Libc, polls: PollSet): UdpBackend['dia
         if (libc.write(fd, message, message.length) < 0) throw systemError(libc, 'write', to)
       },
       localAddress() {
-        nameLength[0] = name.length
-        return libc.getsockname(fd, name, nameLength) < 0 ? undefined : decodeSocketAddress(name, 0)
+        sockaddrLength[0] = sockaddr.length
+        return libc.getsockname(fd, sockaddr, sockaddrLength) < 0 ? undefined : decodeSocketAddress(sockaddr, 0)
       },
       close: () => polls.close(fd),
     }

@@ -31,7 +31,7 @@ function dial(
   })
   reportIcmpErrors(socket)
   let isConnected = false
-  let first: Buffer | undefined
+  let heldMessage: Buffer | undefined
   const onSent = (error: Error | null): void => {
     if (error) onError(error)
   }
@@ -39,8 +39,8 @@ function dial(
   const onConnect = (error?: Error): void => {
     isConnected = !error
     if (error) onError(error)
-    else if (first !== undefined) socket.send(first, onSent)
-    first = undefined
+    else if (heldMessage !== undefined) socket.send(heldMessage, onSent)
+    heldMessage = undefined
   }
   socket.on('message', onMessage)
   // A bind error is emitted synchronously, so defer it until the caller has received the socket.
@@ -51,11 +51,11 @@ function dial(
   return {
     send(message) {
       if (isConnected) socket.send(copyOf(message), onSent)
-      else first = copyOf(message)
+      else heldMessage = copyOf(message)
     },
     localAddress: () => (isConnected ? socket.address() : undefined),
     close() {
-      first = undefined
+      heldMessage = undefined
       socket.close()
     },
   }

@@ -30,18 +30,18 @@ const maxMachineAddresses = 256
 /** Opens the UDP sockets of an endpoint. Rejects if a required address cannot be bound. */
 export async function listenUdp(
   { backend, checksPorts }: ListenSocketOptions,
-  first: ListenEndpoint,
+  initialEndpoint: ListenEndpoint,
 ): Promise<OpenEndpoint> {
-  let endpoint = first
-  const { port } = first
+  let endpoint = initialEndpoint
+  const { port } = initialEndpoint
   // An empty address is the wildcard, which is served by several sockets on one port.
-  const isShared = first.address === ''
+  const isShared = initialEndpoint.address === ''
   const sockets = new Map<string, DatagramSocket>()
   const wildcards = machineAddresses().some((address) => address.includes(':')) ? ['0.0.0.0', '::'] : ['0.0.0.0']
   // Whether this endpoint needs a socket for each address of the machine, as the file header explains.
   const isScanning = isShared && !backend.knowsLocalAddress
   // The addresses that must be bound. Wildcard sockets suffice if the backend knows each datagram's local address.
-  const required = (): string[] =>
+  const requiredAddresses = (): string[] =>
     isShared && !isScanning
       ? wildcards
       : [...endpoint.sites.keys()].flatMap((address) => (address === '' ? wildcards : address))
@@ -60,7 +60,7 @@ export async function listenUdp(
   const scan = async (): Promise<void> => {
     const before = process.cpuUsage()
     try {
-      const wanted = [...required(), '::', ...machineAddresses().slice(0, maxMachineAddresses)]
+      const wanted = [...requiredAddresses(), '::', ...machineAddresses().slice(0, maxMachineAddresses)]
       // If an address cannot be bound yet, the wildcard socket serves it, and the next scan tries again.
       for (const address of wanted) await open(address).catch(() => {})
       await closeExcept(wanted)
@@ -76,7 +76,7 @@ export async function listenUdp(
   }
   if (isScanning && checksPorts && !hasReusePort) await checkFree(port)
   try {
-    for (const address of required()) await open(address)
+    for (const address of requiredAddresses()) await open(address)
   } catch (error) {
     await closeExcept([])
     throw error
@@ -103,7 +103,7 @@ function receiverOf(current: () => ListenEndpoint, family: 4 | 6, wildcard: stri
   /**
    * Returns the `bind` address of the Corefile listener that a datagram is for, or an empty string for the wildcard.
    */
-  const boundOf = (ends: DatagramEnds): string => {
+  const bindAddressOf = (ends: DatagramEnds): string => {
     const { address, sites } = current()
     if (sites.size === 1) return address
     const local = ends.localAddress()
@@ -117,7 +117,7 @@ function receiverOf(current: () => ListenEndpoint, family: 4 | 6, wildcard: stri
   }
   return {
     answerNow(message, length, out, isFollowing, ends) {
-      const bound = boundOf(ends)
+      const bound = bindAddressOf(ends)
       const { answering } = current().siteAt(bound)
       const written = answerHot(answering, message, length, queryTransport, out, isFollowing, ends)
       if (written > 0 && answering.hot.logger !== undefined)
@@ -125,7 +125,7 @@ function receiverOf(current: () => ListenEndpoint, family: 4 | 6, wildcard: stri
       return written
     },
     answer(message, ends, target) {
-      const bound = boundOf(ends)
+      const bound = bindAddressOf(ends)
       answerBytes(current().siteAt(bound).answering, message, arrivalOf(ends, bound), target)
     },
     onError: (cause) => current().siteAt('').answering.boundary.report(`udp port ${current().port}`, cause),

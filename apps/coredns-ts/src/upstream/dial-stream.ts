@@ -20,7 +20,7 @@ export function dialStream(
         tls.connect(upstream, options, [])
       : connectTcp({ host: upstream.address, port: upstream.port, localAddress: options.sourceAddress })
   let local: ReturnType<UpstreamSocket['localAddress']>
-  let rest: Buffer | undefined
+  let partialMessage: Buffer | undefined
   socket.setNoDelay()
   socket.on('connect', () => {
     local = { address: socket.localAddress ?? '', port: socket.localPort ?? 0 }
@@ -29,13 +29,13 @@ export function dialStream(
   socket.on('error', onError)
   socket.on('close', () => onError('EOF'))
   socket.on('data', (chunk: Buffer) => {
-    let input = rest === undefined ? chunk : Buffer.concat([rest, chunk])
+    let input = partialMessage === undefined ? chunk : Buffer.concat([partialMessage, chunk])
     while (input.length >= 2 && input.length >= 2 + input.readUInt16BE(0)) {
       const end = 2 + input.readUInt16BE(0)
       onMessage(input.subarray(2, end))
       input = input.subarray(end)
     }
-    rest = input.length === 0 ? undefined : input
+    partialMessage = input.length === 0 ? undefined : input
   })
   return {
     send(message) {

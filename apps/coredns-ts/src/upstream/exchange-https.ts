@@ -42,18 +42,19 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
   const pending = new Set<{ readonly upstream: Upstream; readonly query: Query; readonly cancel: AbortController }>()
   return {
     abandon(upstream, query) {
-      for (const one of pending) if (one.upstream === upstream && one.query === query) return one.cancel.abort()
+      for (const candidate of pending)
+        if (candidate.upstream === upstream && candidate.query === query) return candidate.cancel.abort()
     },
     async exchange(upstream, query, options) {
       const request = { upstream, query, cancel: new AbortController() }
       const { signal } = request.cancel
       pending.add(request)
       let opened = sessions.get(upstream)
-      const forget = (): void => {
+      const forgetSession = (): void => {
         if (sessions.get(upstream) === opened) sessions.delete(upstream)
       }
       if (opened === undefined) {
-        opened = openSession(tls, upstream, options, forget)
+        opened = openSession(tls, upstream, options, forgetSession)
         sessions.set(upstream, opened)
       }
       try {
@@ -68,7 +69,7 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
         return readResponse(reply, false, options.acceptsEncoded)
       } catch (cause) {
         // The connection may be dead, so let the next query open a new one.
-        if (cause instanceof TimeoutError) forget()
+        if (cause instanceof TimeoutError) forgetSession()
         return failure(cause)
       } finally {
         pending.delete(request)
@@ -82,14 +83,14 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
 }
 
 /**
- * Opens an HTTP/2 session, or returns `undefined` if the upstream did not negotiate HTTP/2. Calls `forget` when the
+ * Opens an HTTP/2 session, or returns `undefined` if the upstream did not negotiate HTTP/2. Calls `forgetSession` when the
  * session can no longer be used.
  */
 async function openSession(
   tls: UpstreamTlsCache,
   upstream: Upstream,
   options: ExchangeOptions,
-  forget: () => void,
+  forgetSession: () => void,
 ): Promise<ClientHttp2Session | undefined> {
   try {
     const socket = await openTls(tls, upstream, options)
@@ -100,12 +101,12 @@ async function openSession(
     const session = connectHttp2(`https://${authorityOf(upstream)}`, { createConnection: () => socket })
     session.setTimeout(options.expireMs, () => session.close())
     session.on('error', () => session.destroy())
-    session.on('goaway', forget)
-    session.on('close', forget)
+    session.on('goaway', forgetSession)
+    session.on('close', forgetSession)
     session.unref()
     return session
   } catch (cause) {
-    forget()
+    forgetSession()
     throw cause
   }
 }

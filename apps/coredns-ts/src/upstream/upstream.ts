@@ -88,7 +88,7 @@ function createPool(
   metrics: MetricsPort | undefined,
 ): ConnectionPool {
   const remote = joinHostPort(upstream.address, upstream.port)
-  const where = `upstream ${remote}`
+  const errorContext = `upstream ${remote}`
   const labels = ['forward', remote, upstream.transport === 'tls' ? 'tcp-tls' : network]
   return new ConnectionPool(
     {
@@ -105,10 +105,13 @@ function createPool(
           labels,
         ),
       dial({ onMessage, onError, onConnected = () => {} }) {
-        const events = { onMessage: boundary.guard(where, onMessage), onError: boundary.guard(where, onError) }
+        const events = {
+          onMessage: boundary.guard(errorContext, onMessage),
+          onError: boundary.guard(errorContext, onError),
+        }
         return network === 'udp'
           ? udpBackend().dial(upstream, options.sourceAddress, events)
-          : dialStream(tls, upstream, options, { ...events, onConnected: boundary.guard(where, onConnected) })
+          : dialStream(tls, upstream, options, { ...events, onConnected: boundary.guard(errorContext, onConnected) })
       },
     },
     options,

@@ -31,14 +31,14 @@ export interface GroupMember {
  */
 export function joinGroup(isFirst: boolean, end: () => void): Group {
   // The callbacks of the `gather` calls that await a reply, by request ID.
-  const waiting = new Map<number, (values: readonly unknown[]) => void>()
+  const pendingGathers = new Map<number, (values: readonly unknown[]) => void>()
   let member: GroupMember | undefined
   let nextId = 1
   process.on('message', (message: ToWorker) => {
     if (message.kind === 'end') end()
     else if (message.kind === 'gathered') {
-      waiting.get(message.id)?.(message.values)
-      waiting.delete(message.id)
+      pendingGathers.get(message.id)?.(message.values)
+      pendingGathers.delete(message.id)
     } else if (member !== undefined) void answer(member, message)
   })
   return {
@@ -46,14 +46,14 @@ export function joinGroup(isFirst: boolean, end: () => void): Group {
     gather<F extends WorkerReportKind>(fact: F) {
       const id = nextId++
       return new Promise<readonly WorkerReports[F][]>((resolve) => {
-        waiting.set(id, (values) => resolve(values as readonly WorkerReports[F][]))
+        pendingGathers.set(id, (values) => resolve(values as readonly WorkerReports[F][]))
         send({ kind: 'gather', id, fact })
       })
     },
     reportChange: () => send({ kind: 'changed' }),
     reportServing: (startText) => send({ kind: 'serving', startText }),
-    answerWith(one) {
-      member = one
+    answerWith(handler) {
+      member = handler
     },
   }
 }

@@ -12,12 +12,12 @@ export function caBundleFor(
   host: string,
   nowMs: number,
 ): string | undefined {
-  const { 'tls.crt': served = '', 'ca.crt': authority } = data ?? {}
+  const { 'tls.crt': serverCertificate = '', 'ca.crt': caCertificate } = data ?? {}
   try {
-    const certificate = new X509Certificate(Buffer.from(served, 'base64'))
+    const certificate = new X509Certificate(Buffer.from(serverCertificate, 'base64'))
     // Only subjectAltName counts. The common name is ignored.
     const hasHost = certificate.checkHost(host, { subject: 'never' }) !== undefined
-    return hasHost && Date.parse(certificate.validTo) > nowMs ? authority || served : undefined
+    return hasHost && Date.parse(certificate.validTo) > nowMs ? caCertificate || serverCertificate : undefined
   } catch {
     return undefined
   }

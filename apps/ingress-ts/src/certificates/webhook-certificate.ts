@@ -29,8 +29,8 @@ interface WebhookConfiguration {
 export async function runWebhookCertificate(argv: readonly string[]): Promise<number> {
   let cluster: Cluster | undefined
   try {
-    const text = { type: 'string' } as const
-    const options = { namespace: text, secret: text, service: text, webhook: text }
+    const stringOption = { type: 'string' } as const
+    const options = { namespace: stringOption, secret: stringOption, service: stringOption, webhook: stringOption }
     const { namespace, secret, service, webhook } = parseArgs({ args: [...argv], options }).values
     if (!namespace || !secret || !service) throw new Error(usage)
     cluster = await connectCluster()

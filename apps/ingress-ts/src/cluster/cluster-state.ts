@@ -104,7 +104,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   // Start first, so that the initial lists load during the IngressClass permission check.
   factory.start()
   // Try three times, because an API server that is starting may forbid everything for a moment.
-  const hasIngressClasses = await mayList(cluster, 3)
+  const hasIngressClasses = await mayListIngressClasses(cluster, 3)
   const informers: typeof baseInformers & { ingressclasses?: Informer<IngressClass> } = { ...baseInformers }
   const classChanges = new Subject<StateChange>()
   const watchClasses = (): Informer<IngressClass> => {
@@ -175,11 +175,11 @@ function changesOf<T extends KubeObject>(
 function ingressChange(event: InformerEvent<Ingress>): StateChange {
   const { object } = event
   const identityOf = ({ metadata }: Ingress): unknown => [metadata?.uid, metadata?.labels]
-  const isSame =
+  const isSameConfig =
     event.type === 'updated' &&
     isSameIngress(event.previous, object) &&
     deepEqual(identityOf(event.previous), identityOf(object))
-  return { kind: 'ingresses', key: keyOf(object), ...(isSame && { previous: event.previous }) }
+  return { kind: 'ingresses', key: keyOf(object), ...(isSameConfig && { previous: event.previous }) }
 }
 
 function serviceOf({ metadata }: EndpointSlice): ObjectKey {
@@ -195,12 +195,12 @@ function endpointChanges(event: InformerEvent<EndpointSlice>): readonly StateCha
 // Items of a list response lack `apiVersion` and `kind`, which an Event needs to refer to the Ingress.
 const ingressesWithKind = transformed(
   Ingresses,
-  (one): Ingress => ({ ...one, apiVersion: 'networking.k8s.io/v1', kind: 'Ingress' }),
+  (ingress): Ingress => ({ ...ingress, apiVersion: 'networking.k8s.io/v1', kind: 'Ingress' }),
 )
 
 // Reports whether IngressClasses may be listed. COMPAT: only 403 Forbidden turns IngressClass support off; other errors
 // do not (ingress-nginx 1.15 cmd/nginx/main.go).
-async function mayList(cluster: Cluster, tries = 1): Promise<boolean> {
+async function mayListIngressClasses(cluster: Cluster, tries = 1): Promise<boolean> {
   try {
     await cluster.request({ method: 'GET', path: '/apis/networking.k8s.io/v1/ingressclasses', query: { limit: 1 } })
     return true
@@ -209,7 +209,7 @@ async function mayList(cluster: Cluster, tries = 1): Promise<boolean> {
   }
   if (tries <= 1) return false
   await systemClock.sleep(500)
-  return mayList(cluster, tries - 1)
+  return mayListIngressClasses(cluster, tries - 1)
 }
 
 /** Polls with exponential back-off until IngressClasses may be listed. */
@@ -219,5 +219,5 @@ async function untilListable(cluster: Cluster, signal: AbortSignal): Promise<voi
     await systemClock.sleep(delayMs, signal)
     signal.throwIfAborted()
     delayMs = Math.min(2 * delayMs, 60_000)
-  } while (!(await mayList(cluster)))
+  } while (!(await mayListIngressClasses(cluster)))
 }

@@ -66,42 +66,45 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   factory.errors$.subscribe(onError)
   const requested = new Set<GatewayKind>()
   const watchNewKinds = async (): Promise<void> => {
-    const found = [...(await discoverGatewayKinds(cluster))].filter(([kind]) => !requested.has(kind))
-    if (found.length === 0 || closing.signal.aborted) return
-    for (const [kind] of found) requested.add(kind)
+    const discovered = [...(await discoverGatewayKinds(cluster))].filter(([kind]) => !requested.has(kind))
+    if (discovered.length === 0 || closing.signal.aborted) return
+    for (const [kind] of discovered) requested.add(kind)
     // An older RBAC role may forbid reading TCP, UDP and TLS routes. Each of these kinds gets its own informer factory,
     // so that it cannot block the others.
-    const streams = found
+    const streams = discovered
       .filter(([kind]) => isStreamKind(kind))
       .map((kind) => {
-        const own = createInformerFactory(cluster)
-        factories.push(own)
-        own.errors$.subscribe(logError)
-        return Promise.race([watch(own, [kind]), firstValueFrom(own.errors$)]).catch(() => {})
+        const kindFactory = createInformerFactory(cluster)
+        factories.push(kindFactory)
+        kindFactory.errors$.subscribe(logError)
+        return Promise.race([watch(kindFactory, [kind]), firstValueFrom(kindFactory.errors$)]).catch(() => {})
       })
     await Promise.all([
       watch(
         factory,
-        found.filter(([kind]) => !isStreamKind(kind)),
+        discovered.filter(([kind]) => !isStreamKind(kind)),
       ),
       ...streams,
     ])
   }
-  const watch = async (from: typeof factory, found: readonly (readonly [GatewayKind, string])[]): Promise<void> => {
-    if (found.length === 0) return
-    const informers = found.map(([kind, version]) => {
+  const watch = async (
+    informerFactory: typeof factory,
+    discovered: readonly (readonly [GatewayKind, string])[],
+  ): Promise<void> => {
+    if (discovered.length === 0) return
+    const informers = discovered.map(([kind, version]) => {
       // Items of a list response lack `apiVersion` and `kind`, which a status update needs.
       const resource = transformed(
         gatewayResource(kind, version),
-        (one): GatewayRoute => ({ ...one, apiVersion: `${gatewayGroup}/${version}`, kind }),
+        (item): GatewayRoute => ({ ...item, apiVersion: `${gatewayGroup}/${version}`, kind }),
       )
-      return [kind, from.informer(resource, namespace === undefined ? {} : { namespace })] as const
+      return [kind, informerFactory.informer(resource, namespace === undefined ? {} : { namespace })] as const
     })
     // Namespaces are watched once, by the main factory.
-    const namespaceInformer = from === factory ? factory.informer(Namespaces) : undefined
+    const namespaceInformer = informerFactory === factory ? factory.informer(Namespaces) : undefined
     // Publish the kinds only when all are synced: a route must not be served before the BackendTLSPolicy of its backend
     // is known.
-    await from.start().synced()
+    await informerFactory.start().synced()
     if (namespaces === undefined)
       namespaceInformer?.changes$.subscribe(({ object }) => changes.next({ kind: 'namespaces', key: keyOf(object) }))
     namespaces ??= namespaceInformer
@@ -113,13 +116,13 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     // The special change `kinds` tells the pipeline that the set of watched kinds has changed.
     changes.next({ kind: 'kinds', key: '' })
   }
-  const follow = async (): Promise<void> => {
+  const discoverUntilComplete = async (): Promise<void> => {
     while (!closing.signal.aborted && requested.size < Object.keys(gatewayKinds).length) {
       await watchNewKinds().then(markSynced, onError)
       await systemClock.sleep(discoveryIntervalMs, closing.signal)
     }
   }
-  void follow()
+  void discoverUntilComplete()
   void synced.then(
     () =>
       stores.size > 0 ||
@@ -138,7 +141,7 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     synced: () => synced,
     close: () => {
       closing.abort()
-      return Promise.all(factories.map((one) => one.close())).then(() => {})
+      return Promise.all(factories.map((item) => item.close())).then(() => {})
     },
   }
 }
@@ -147,6 +150,6 @@ function changeOf(kind: GatewayKind, event: InformerEvent<GatewayRoute>): Gatewa
   const { object } = event
   const previous = event.type === 'updated' ? event.previous : undefined
   const specOf = ({ metadata, spec }: GatewayRoute): unknown => [metadata?.uid, metadata?.generation, spec]
-  const isSame = previous !== undefined && deepEqual(specOf(previous), specOf(object))
-  return { kind: gatewayKinds[kind], key: keyOf(object), ...(isSame && { previous }) }
+  const isSameSpec = previous !== undefined && deepEqual(specOf(previous), specOf(object))
+  return { kind: gatewayKinds[kind], key: keyOf(object), ...(isSameSpec && { previous }) }
 }

@@ -30,7 +30,7 @@ export type NamespaceLimit = <T>(namespace: string, task: () => Promise<T>) => P
  * cannot delay the others.
  */
 export function limitByNamespace(maxPerNamespace: number, max: number): NamespaceLimit {
-  const all = limitParallel(max)
+  const overallLimit = limitParallel(max)
   // The limit of each namespace that has tasks, with the number of its waiting and running tasks.
   const lanes = new Map<string, { readonly limit: ParallelLimit; tasks: number }>()
   return async (namespace, task) => {
@@ -38,7 +38,7 @@ export function limitByNamespace(maxPerNamespace: number, max: number): Namespac
     lanes.set(namespace, lane)
     lane.tasks++
     try {
-      return await lane.limit(() => all(task))
+      return await lane.limit(() => overallLimit(task))
     } finally {
       if (--lane.tasks === 0) lanes.delete(namespace)
     }

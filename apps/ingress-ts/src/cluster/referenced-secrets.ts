@@ -130,14 +130,14 @@ class SecretReader {
   }
 
   async settle(): Promise<boolean> {
-    const first = this.#first
+    const firstReads = this.#first
     this.#first = []
-    if (first.length === 0) return false
+    if (firstReads.length === 0) return false
     let limit: NodeJS.Timeout | undefined
     const timeout = new Promise((resolve) => {
       limit = setTimeout(resolve, settleLimitMs)
     })
-    await Promise.race([Promise.all(first), timeout])
+    await Promise.race([Promise.all(firstReads), timeout])
     clearTimeout(limit)
     return true
   }
@@ -208,8 +208,8 @@ class SecretReader {
   #accept(entry: Entry, secret: Secret | undefined): void {
     const isNew = entry.secret?.metadata?.resourceVersion !== secret?.metadata?.resourceVersion
     entry.secret = secret
-    const isFirst = this.unread.delete(objectKey(entry.namespace, entry.name))
-    if (isNew || isFirst) this.changes.next(objectKey(entry.namespace, entry.name))
+    const isFirstRead = this.unread.delete(objectKey(entry.namespace, entry.name))
+    if (isNew || isFirstRead) this.changes.next(objectKey(entry.namespace, entry.name))
   }
 
   /** Fetches the Secret into its entry, and retries with back-off after any error other than 404. */
@@ -268,7 +268,7 @@ class SecretReader {
       query: { fieldSelector: `metadata.name=${name}` },
     })
     this.#listed.add(namespace)
-    return list.items?.find((one) => one.metadata?.name === name)
+    return list.items?.find((item) => item.metadata?.name === name)
   }
 
   #retry(entry: Entry, failures: number): void {

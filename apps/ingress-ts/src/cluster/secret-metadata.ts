@@ -43,17 +43,17 @@ export function watchSecretMetadata({
   let timer: NodeJS.Timeout | undefined
   let retryMs = 1000
   const start = (): Informer<KubeObject> => {
-    const next = createInformer(cluster.source<KubeObject>(Secrets as never, scope))
+    const newInformer = createInformer(cluster.source<KubeObject>(Secrets as never, scope))
     let denials = 0
     let deniedAtMs = 0
-    next.errors$.subscribe((error) => {
+    newInformer.errors$.subscribe((error) => {
       onError(error)
       if (error.status?.code !== 403) return
       // A 403 that comes long after the previous one starts a new count.
       denials = systemClock.nowMs() - deniedAtMs > 2 * maxRetryMs ? 1 : denials + 1
       deniedAtMs = systemClock.nowMs()
-      if (next.hasSynced && denials < maxDenials) return
-      void next.close()
+      if (newInformer.hasSynced && denials < maxDenials) return
+      void newInformer.close()
       onAccess(false)
       retryMs = Math.min(2 * retryMs, maxRetryMs)
       clearTimeout(timer)
@@ -61,14 +61,14 @@ export function watchSecretMetadata({
         informer = start()
       }, retryMs)
     })
-    next.events$.subscribe(({ object }) => onEvent(object))
-    next.start()
+    newInformer.events$.subscribe(({ object }) => onEvent(object))
+    newInformer.start()
     // The promise rejects if the informer is closed first, which is ignored.
-    next.synced().then(
+    newInformer.synced().then(
       () => onAccess(true),
       () => {},
     )
-    return next
+    return newInformer
   }
   let informer = start()
   return {

@@ -22,16 +22,16 @@ const noLeak: Gauges = { active: 0, reading: 0, writing: 0, waiting: 0 }
 export function createLeakCorrection(configFile: string, read: (path: string) => string = readText): LeakCorrection {
   let leaked = noLeak
   let measuredMaster: number | undefined
-  let isDue = false
+  let isMeasurementDue = false
   return {
     measureAgain: () => {
-      isDue = true
+      isMeasurementDue = true
     },
     apply: (gauges, masterPid) => {
-      if (isDue) leaked = leakedShare(gauges, countConnections(read(configFile), read))
+      if (isMeasurementDue) leaked = leakedShare(gauges, countConnections(read(configFile), read))
       // A new master process has fresh shared memory, so nothing has leaked.
       else if (masterPid !== measuredMaster) leaked = noLeak
-      isDue = false
+      isMeasurementDue = false
       measuredMaster = masterPid
       const corrected = (name: keyof Gauges): number => Math.max(gauges[name] - leaked[name], 0)
       return {
@@ -45,13 +45,13 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
 }
 
 /**
- * Returns the leak of each gauge, given the `real` number of connections. The kernel does not know nginx's connection
+ * Returns the leak of each gauge, given the `realConnections` number of connections. The kernel does not know nginx's connection
  * states, so the leak is split proportionally. The status request itself is one active, writing connection, and is
  * excluded.
  */
-function leakedShare(gauges: Gauges, real: number): Gauges {
+function leakedShare(gauges: Gauges, realConnections: number): Gauges {
   const others = gauges.active - 1
-  const active = others - real
+  const active = others - realConnections
   if (active <= 0) return noLeak
   const shareOf = (count: number): number => Math.round((count * active) / others)
   return {

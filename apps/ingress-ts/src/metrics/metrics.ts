@@ -82,7 +82,7 @@ export interface CertificateDetails {
 const prefix = 'nginx_ingress_controller_'
 /** How long the webhook's counters are kept for an Ingress that is not served, so that a scrape sees its rejection. */
 const keepChecksMs = 300_000
-const common = ['controller_namespace', 'controller_class', 'controller_pod'] as const
+const commonLabelNames = ['controller_namespace', 'controller_class', 'controller_pod'] as const
 
 export function createControllerMetrics(
   metrics: Metrics,
@@ -99,13 +99,13 @@ export function createControllerMetrics(
   const failing = metrics.gauge({
     name: `${prefix}data_push_failing`,
     help: 'Whether nginx rejected the last update of this kind of data (backends, routes, servers).',
-    labelNames: [...common, 'kind'],
+    labelNames: [...commonLabelNames, 'kind'],
   })
   const rejected = lazyGauge(
     metrics,
     'rejected_setting',
     'ConfigMap keys whose value is invalid or rejected by nginx.',
-    [...common, 'key'],
+    [...commonLabelNames, 'key'],
   )
   // `config_last_reload_successful` is 1 only if both nginx instances are up to date, so that one's success cannot hide
   // the other's failure.
@@ -115,14 +115,14 @@ export function createControllerMetrics(
     successful.set({ ...labels }, Number(isCurrent.http && isCurrent.streams))
   }
   // When the webhook last checked each Ingress.
-  const checkedMs = new Map<ObjectKey, number>()
+  const lastCheckMs = new Map<ObjectKey, number>()
   return {
     forgetChecks: (isServed) => {
-      for (const [key, atMs] of checkedMs) {
+      for (const [key, atMs] of lastCheckMs) {
         if (isServed(key) || systemClock.nowMs() - atMs < keepChecksMs) continue
         const [namespace = '', ingress = ''] = key.split('/')
         for (const counter of Object.values(checks)) counter.remove({ ...labels, namespace, ingress })
-        checkedMs.delete(key)
+        lastCheckMs.delete(key)
       }
     },
     pushed: (kind, isAccepted) => failing.set({ ...labels, kind }, isAccepted ? 0 : 1),
@@ -141,7 +141,7 @@ export function createControllerMetrics(
     accepted: (nginx = 'http') => setCurrent(nginx, true),
     configHash: (value) => hash.set({ ...labels }, value),
     admission: (outcome, namespace, ingress, { ingresses, checkSeconds, totalSeconds, configBytes }) => {
-      checkedMs.set(objectKey(namespace, ingress), systemClock.nowMs())
+      lastCheckMs.set(objectKey(namespace, ingress), systemClock.nowMs())
       checks[outcome].inc({ ...labels, namespace, ingress })
       // The webhook never runs `nginx -t` (CVE-2025-1974), so the "tested" and "render" metrics have the same values.
       cost.testedIngresses.set({ ...labels }, ingresses)
@@ -153,18 +153,29 @@ export function createControllerMetrics(
     },
     isLeader: (name, isLeader) => leader.set({ ...labels, name }, isLeader ? 1 : 0),
     orphans: (list) =>
-      orphan(() => list().map(({ isOrphan, ...own }) => ({ labels: { ...labels, ...own }, value: isOrphan ? 1 : 0 }))),
-    quarantined: (list) => quarantine(() => list.map((own) => ({ labels: { ...labels, ...own }, value: 1 }))),
+      orphan(() =>
+        list().map(({ isOrphan, ...objectLabels }) => ({
+          labels: { ...labels, ...objectLabels },
+          value: isOrphan ? 1 : 0,
+        })),
+      ),
+    quarantined: (list) =>
+      quarantine(() => list.map((objectLabels) => ({ labels: { ...labels, ...objectLabels }, value: 1 }))),
     certificates: (list) => {
-      expire(() => list.map((one) => ({ labels: namesOf(one, className), value: Math.floor(one.notAfterMs / 1000) })))
+      expire(() =>
+        list.map((details) => ({
+          labels: certificateLabels(details, className),
+          value: Math.floor(details.notAfterMs / 1000),
+        })),
+      )
       info(() =>
-        list.map((one) => ({
+        list.map((details) => ({
           labels: {
-            ...namesOf(one, className),
-            issuer_common_name: one.issuerCommonName,
-            issuer_organization: one.issuerOrganization,
-            serial_number: one.serialNumber,
-            public_key_algorithm: one.publicKeyAlgorithm,
+            ...certificateLabels(details, className),
+            issuer_common_name: details.issuerCommonName,
+            issuer_organization: details.issuerOrganization,
+            serial_number: details.serialNumber,
+            public_key_algorithm: details.publicKeyAlgorithm,
           },
           value: 1,
         })),
@@ -173,7 +184,7 @@ export function createControllerMetrics(
   }
 }
 
-function namesOf({ host, namespace, secretName, identifier }: CertificateDetails, className: string): Labels {
+function certificateLabels({ host, namespace, secretName, identifier }: CertificateDetails, className: string): Labels {
   return { class: className, host, namespace, secret_name: secretName, identifier }
 }
 
@@ -183,29 +194,29 @@ type Labels = { readonly [name: string]: string }
 type LazyGauge = (list: () => readonly { readonly labels: Labels; readonly value: number }[]) => void
 
 function lazyGauge(metrics: Metrics, name: string, help: string, labelNames: readonly string[]): LazyGauge {
-  let waiting: Parameters<LazyGauge>[0] | undefined
+  let pendingList: Parameters<LazyGauge>[0] | undefined
   metrics.gauge({
     name: prefix + name,
     help,
     labelNames: [...labelNames],
     collect() {
-      if (waiting === undefined) return
+      if (pendingList === undefined) return
       this.reset()
-      for (const { labels, value } of waiting()) this.set(labels, value)
-      waiting = undefined
+      for (const { labels, value } of pendingList()) this.set(labels, value)
+      pendingList = undefined
     },
   })
   return (list) => {
-    waiting = list
+    pendingList = list
   }
 }
 
 /** Registers the metrics with their names, help texts and labels. */
 function registerSeries(metrics: Metrics) {
-  const gauge = (name: string, help: string, more: readonly string[] = []): Gauge =>
-    metrics.gauge({ name: prefix + name, help, labelNames: [...common, ...more] })
-  const counter = (name: string, help: string, more: readonly string[] = []): Counter =>
-    metrics.counter({ name: prefix + name, help, labelNames: [...common, ...more] })
+  const gauge = (name: string, help: string, extraLabelNames: readonly string[] = []): Gauge =>
+    metrics.gauge({ name: prefix + name, help, labelNames: [...commonLabelNames, ...extraLabelNames] })
+  const counter = (name: string, help: string, extraLabelNames: readonly string[] = []): Counter =>
+    metrics.counter({ name: prefix + name, help, labelNames: [...commonLabelNames, ...extraLabelNames] })
   const build = gauge('build_info', 'A metric with a constant 1 labeled with information about the build.', [
     'release',
     'build',
@@ -243,13 +254,13 @@ function registerSeries(metrics: Metrics) {
     metrics,
     'orphan_ingress',
     'Gauge reporting status of ingress orphanity, 1 indicates orphaned ingress.',
-    [...common, 'namespace', 'ingress', 'type'],
+    [...commonLabelNames, 'namespace', 'ingress', 'type'],
   )
   const quarantine = lazyGauge(
     metrics,
     'quarantined_ingress',
     'Ingresses that are quarantined because nginx rejects their configuration.',
-    [...common, 'namespace', 'ingress'],
+    [...commonLabelNames, 'namespace', 'ingress'],
   )
   const secret = ['class', 'host', 'namespace', 'secret_name', 'identifier']
   const expire = lazyGauge(
@@ -310,7 +321,7 @@ function registerAdmissionCost(metrics: Metrics, gauge: (name: string, help: str
       metrics.gauge({
         name: `${start}admission_config_size`,
         help: 'The size of the tested configuration',
-        labelNames: [...common],
+        labelNames: [...commonLabelNames],
       }),
     ),
   }

@@ -74,7 +74,7 @@ async function fetchStatus({ status, masterPid, leak }: NginxSources): Promise<S
 function registerProcessMetrics(metrics: Metrics, labels: ControllerLabels, sources: readonly NginxSources[]): void {
   const labelNames = Object.keys(labels)
   const collect = singleFlight(async () => {
-    const usage = processUsage(sources.flatMap((one) => one.masterPid() ?? []))
+    const usage = processUsage(sources.flatMap((item) => item.masterPid() ?? []))
     count.set({ ...labels }, usage.count)
     resident.set({ ...labels }, usage.residentBytes)
     virtual.set({ ...labels }, usage.virtualBytes)
@@ -171,17 +171,17 @@ const pageBytes = 4096
 // Sums the resource usage of the master processes and their children, from /proc (proc(5): stat, io).
 function processUsage(masters: readonly number[]): ProcessUsage {
   const stats = masters.length === 0 ? [] : processTreeStats(masters)
-  const sum = (read: (one: ProcessStat) => number): number => stats.reduce((total, one) => total + read(one), 0)
+  const sum = (read: (item: ProcessStat) => number): number => stats.reduce((total, item) => total + read(item), 0)
   const bootSeconds = Number(/^btime (\d+)/m.exec(readText('/proc/stat'))?.[1] ?? 0)
   return {
     count: stats.length,
-    cpuSeconds: sum((one) => one.ticks) / ticksPerSecond,
-    readBytes: sum((one) => one.readBytes),
-    writeBytes: sum((one) => one.writeBytes),
-    residentBytes: sum((one) => one.residentPages) * pageBytes,
-    virtualBytes: sum((one) => one.virtualBytes),
+    cpuSeconds: sum((item) => item.ticks) / ticksPerSecond,
+    readBytes: sum((item) => item.readBytes),
+    writeBytes: sum((item) => item.writeBytes),
+    residentBytes: sum((item) => item.residentPages) * pageBytes,
+    virtualBytes: sum((item) => item.virtualBytes),
     oldestStartSeconds:
-      stats.length === 0 ? 0 : bootSeconds + Math.min(...stats.map((one) => one.startTicks)) / ticksPerSecond,
+      stats.length === 0 ? 0 : bootSeconds + Math.min(...stats.map((item) => item.startTicks)) / ticksPerSecond,
   }
 }
 

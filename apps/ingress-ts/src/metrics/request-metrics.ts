@@ -149,8 +149,8 @@ function labelsOf(
 ): { readonly [label: string]: string } | undefined {
   const [host = '', namespace, ingress, service, canary, path, method, status] = row as readonly string[]
   // Without a `host` label, unknown hosts cannot add series, so their requests are counted (socket.go, handleMessage).
-  const counted = options.perHost ? countedHost(host, ingress !== '', options, hosts) : ''
-  if (counted === undefined) return undefined
+  const hostLabel = options.perHost ? hostLabelOf(host, ingress !== '', options, hosts) : ''
+  if (hostLabel === undefined) return undefined
   return {
     ...options.labels,
     status: options.statusClasses ? `${status?.charAt(0)}xx` : (status ?? ''),
@@ -162,7 +162,7 @@ function labelsOf(
     ingress: ingress ?? '',
     service: service ?? '',
     canary: canary ?? '',
-    ...(options.perHost ? { host: counted } : {}),
+    ...(options.perHost ? { host: hostLabel } : {}),
   }
 }
 
@@ -170,7 +170,7 @@ function labelsOf(
  * Returns the `host` label, or `undefined` if the request is not counted. A host that matches a wildcard is labelled
  * with the wildcard, so that clients cannot create series by inventing names.
  */
-function countedHost(
+function hostLabelOf(
   host: string,
   isRouted: boolean,
   { perUndefinedHost }: RequestMetricsOptions,

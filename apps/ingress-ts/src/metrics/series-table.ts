@@ -46,9 +46,9 @@ export function createSeriesTable(
     const valuesOf = (labels: SeriesLabels, cells: Float64Array): readonly object[] => {
       if (at === undefined) return [{ labels, value: cells[start] }]
       let count = 0
-      const line = (suffix: string, value = 0, own = {}): object => ({
+      const line = (suffix: string, value = 0, extraLabels = {}): object => ({
         metricName: name + suffix,
-        labels: own,
+        labels: extraLabels,
         sharedLabels: labels,
         value,
       })

@@ -34,16 +34,16 @@ export function createLookUp(search: SearchList = parseSearchList(readText('/etc
     for (const name of searchNames(host, isAbsoluteFirst ? { ...search, ndots: 0 } : search)) {
       // COMPAT: AAAA records are used only if the name has no A records (ingress-nginx 1.15 util/dns.lua).
       for (const method of ['resolve4', 'resolve6'] as const) {
-        const found = await resolver[method](name, { ttl: true }).catch((error: NodeJS.ErrnoException) => error)
-        if (Array.isArray(found)) {
-          if (found.length === 0) continue
-          const ttlSeconds = Math.min(...found.map(({ ttl }) => ttl))
-          return { addresses: found.map(({ address }) => address).sort(), ttlSeconds, hasFailed: false }
+        const result = await resolver[method](name, { ttl: true }).catch((error: NodeJS.ErrnoException) => error)
+        if (Array.isArray(result)) {
+          if (result.length === 0) continue
+          const ttlSeconds = Math.min(...result.map(({ ttl }) => ttl))
+          return { addresses: result.map(({ address }) => address).sort(), ttlSeconds, hasFailed: false }
         }
         // ENODATA means that the name exists without this record type, so try the next type. Any other error moves on
         // to the next name.
-        if (found.code === 'ENODATA') continue
-        hasFailed ||= found.code !== 'ENOTFOUND' && found.code !== 'EBADNAME'
+        if (result.code === 'ENODATA') continue
+        hasFailed ||= result.code !== 'ENOTFOUND' && result.code !== 'EBADNAME'
         break
       }
     }

@@ -31,9 +31,9 @@ export async function serveNames(resolver: Sources, options: ControllerOptions, 
   const reply = async (message: Buffer): Promise<Buffer | undefined> => {
     const { id, type, questions = [] } = decode(message)
     if (type !== 'query' || questions[0] === undefined) return undefined
-    const found = await answer(questions[0], resolver, options)
+    const result = await answer(questions[0], resolver, options)
     // A number is an error response code, which occupies the low bits of the header flags.
-    const [flags, answers] = typeof found === 'number' ? [found, []] : [rcodes.noError, found]
+    const [flags, answers] = typeof result === 'number' ? [result, []] : [rcodes.noError, result]
     return encode({ id, type: 'response', flags, questions, answers })
   }
   socket.on('message', (message, { port, address }) => {
@@ -58,11 +58,11 @@ async function answer(
   if (type !== 'A' && type !== 'AAAA') return rcodes.refused
   const query = parseDestinationName(name)
   if (query === undefined) return rcodes.refused
-  const found = isIP(query.host) ? { addresses: [query.host], ttlSeconds: 60 } : await resolver.query(query)
-  if (found === undefined) return rcodes.serverFailure
-  if (found.addresses.length === 0) return rcodes.nameError
-  const allowed = found.addresses.filter((address) => whyForbidden({ ...query, address }, options) === undefined)
-  return allowed.length === 0 ? rcodes.refused : recordsOf(name, type, allowed, found.ttlSeconds)
+  const result = isIP(query.host) ? { addresses: [query.host], ttlSeconds: 60 } : await resolver.query(query)
+  if (result === undefined) return rcodes.serverFailure
+  if (result.addresses.length === 0) return rcodes.nameError
+  const allowed = result.addresses.filter((address) => whyForbidden({ ...query, address }, options) === undefined)
+  return allowed.length === 0 ? rcodes.refused : recordsOf(name, type, allowed, result.ttlSeconds)
 }
 
 function recordsOf(name: string, type: 'A' | 'AAAA', allowed: readonly string[], ttl: number): Answer[] {

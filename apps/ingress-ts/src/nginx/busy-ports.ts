@@ -41,7 +41,7 @@ export function listensOf(text: string): readonly Listen[] {
 export function createBusyPorts(onChange: () => void, retryMs = 2000): BusyPorts {
   const busy = new Set<string>()
   const check = async (listen: Listen): Promise<void> => {
-    const isBusy = !(await canOpen(listen))
+    const isBusy = !(await canBind(listen))
     if (isBusy) setTimeout(() => void check(listen), retryMs).unref()
     if (isBusy === busy.has(listen.port)) return
     busy[isBusy ? 'add' : 'delete'](listen.port)
@@ -50,13 +50,14 @@ export function createBusyPorts(onChange: () => void, retryMs = 2000): BusyPorts
   return {
     has: (port) => busy.has(port),
     find: async (wanted, running) => {
-      const held = new Set(listensOf(running).map(({ port }) => port))
-      for (const listen of listensOf(wanted)) if (!held.has(listen.port) && !busy.has(listen.port)) await check(listen)
+      const runningPorts = new Set(listensOf(running).map(({ port }) => port))
+      for (const listen of listensOf(wanted))
+        if (!runningPorts.has(listen.port) && !busy.has(listen.port)) await check(listen)
     },
   }
 }
 
-async function canOpen({ port, host, number }: Listen): Promise<boolean> {
+async function canBind({ port, host, number }: Listen): Promise<boolean> {
   const ipv6Only = host.includes(':')
   const socket = port.startsWith('UDP')
     ? createSocket({ type: ipv6Only ? 'udp6' : 'udp4', ipv6Only }).bind(number, host)

@@ -17,7 +17,7 @@ export class PushError extends Error {
 }
 
 /** The HTTP status with which nginx rejects a push after another controller process has taken over. */
-export const takenOver = 409
+export const takenOverStatus = 409
 
 /**
  * The client of the control socket. Calls reject with `PushError` if nginx does not respond, or responds with an error.
@@ -57,36 +57,36 @@ export type PushListener = (kind: string, error: PushError | undefined) => void
 /** Creates the client. With `onResult`, a push that nginx rejects is reported there and does not stop the following ones. */
 export function createDataPush(socket: ControlSocket, onResult?: PushListener): DataPush {
   // The number that nginx assigned to this controller in `takeOver`. It is sent with every push.
-  let owner: number | undefined
+  let ownerId: number | undefined
   const send = async (path: string, body: object): Promise<string> => {
-    const answer = await sendRequest(socket, 'POST', path, JSON.stringify(body))
-    if (answer.status !== 201)
-      throw new PushError(`nginx answered ${answer.status} to ${path}: ${answer.body.trim()}`, answer.status)
-    return answer.body
+    const result = await sendRequest(socket, 'POST', path, JSON.stringify(body))
+    if (result.status !== 201)
+      throw new PushError(`nginx answered ${result.status} to ${path}: ${result.body.trim()}`, result.status)
+    return result.body
   }
   const post = async (path: string, body: object): Promise<void> => {
     const kind = path.slice(path.lastIndexOf('/') + 1)
     try {
-      await send(path, owner === undefined ? body : { owner, ...body })
+      await send(path, ownerId === undefined ? body : { owner: ownerId, ...body })
       // `whole` marks a full push, which replaces all data of its kind. Only that repairs an earlier failure, so
       // incremental pushes do not report success.
       if ('whole' in body) onResult?.(kind, undefined)
     } catch (error) {
-      const isRejected = error instanceof PushError && error.status !== undefined && error.status !== takenOver
+      const isRejected = error instanceof PushError && error.status !== undefined && error.status !== takenOverStatus
       if (onResult === undefined || !isRejected) throw error
       onResult(kind, error)
     }
   }
   const get = async (path: string): Promise<string> => {
-    const answer = await sendRequest(socket, 'GET', path, '')
-    if (answer.status !== 200) throw new PushError(`nginx answered ${answer.status} to ${path}`, answer.status)
-    return answer.body
+    const result = await sendRequest(socket, 'GET', path, '')
+    if (result.status !== 200) throw new PushError(`nginx answered ${result.status} to ${path}`, result.status)
+    return result.body
   }
   return {
     takeOver: async () => {
-      owner = Number(await send('/owner', {}))
+      ownerId = Number(await send('/owner', {}))
     },
-    isOwner: async () => owner === undefined || Number(await get('/owner')) === owner,
+    isOwner: async () => ownerId === undefined || Number(await get('/owner')) === ownerId,
     // A route must never refer to a missing backend, so backends are added before the routes and removed after them.
     pushAll: async ({ backends, servers, certificates, routes }) => {
       await post('/configuration/servers', { whole: true, servers, certificates })
@@ -108,9 +108,9 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
       if (!isEmpty(gone)) await post('/configuration/backends', { backends: gone })
     },
     refusedPatterns: async (patterns) => {
-      const answer = await sendRequest(socket, 'POST', '/patterns', JSON.stringify(patterns))
-      if (answer.status !== 200) throw new PushError(`nginx answered ${answer.status} to /patterns`, answer.status)
-      return new Map(Object.entries(JSON.parse(answer.body) as { readonly [pattern: string]: string }))
+      const result = await sendRequest(socket, 'POST', '/patterns', JSON.stringify(patterns))
+      if (result.status !== 200) throw new PushError(`nginx answered ${result.status} to /patterns`, result.status)
+      return new Map(Object.entries(JSON.parse(result.body) as { readonly [pattern: string]: string }))
     },
     drain: async (milliseconds) => void (await send('/drain', { seconds: milliseconds / 1000 })),
     // Checking for the file is cheaper than a failed connection, and a starting nginx is polled every few milliseconds.

@@ -2,13 +2,13 @@
 // Source: Linux cgroup-v2.rst, cpu.max; ingress-nginx 1.15 pkg/util/runtime.
 
 /**
- * Converts the text of `cpu.max` to a number of CPUs, rounded up and at most `present`: `"150000 100000"` gives 2.
+ * Converts the text of `cpu.max` to a number of CPUs, rounded up and at most `availableCpus`: `"150000 100000"` gives 2.
  * Returns `undefined` if there is no quota.
  */
-export function grantedCpus(cpuMax: string, present: number): number | undefined {
+export function grantedCpus(cpuMax: string, availableCpus: number): number | undefined {
   const [, quota, period] = /^(\d+) (\d+)/.exec(cpuMax) ?? []
   if (quota === undefined || Number(period) <= 0) return undefined
-  return Math.min(Math.max(Math.ceil(Number(quota) / Number(period)), 1), present)
+  return Math.min(Math.max(Math.ceil(Number(quota) / Number(period)), 1), availableCpus)
 }
 
 /** Counts the CPUs in a process's affinity mask, given the text of its `/proc/PID/status`. */

@@ -98,8 +98,8 @@ export async function createNginxFiles(
   if (statSync(runDir).uid === process.geteuid?.()) chmodSync(runDir, 0o755)
   const control = makeDirectory('control', 0o700)
   const filesDir = makeDirectory('files', 0o750, worker && { uid: 0, gid: worker.gid })
-  const isInside = wantedTemp === 'temp' || !isWritableDirectory(wantedTemp)
-  const tempDir = isInside ? makeDirectory('temp', 0o700, worker) : resolve(wantedTemp)
+  const usesRunDirTemp = wantedTemp === 'temp' || !isWritableDirectory(wantedTemp)
+  const tempDir = usesRunDirTemp ? makeDirectory('temp', 0o700, worker) : resolve(wantedTemp)
   const streamDir = makeDirectory('stream', 0o750, worker && { uid: 0, gid: worker.gid })
   const seedFile = join(control, 'seed.json')
   const routesFile = join(control, 'routes')
@@ -150,8 +150,8 @@ export async function createNginxFiles(
  * takes over must reuse it.
  */
 async function readOrCreateToken(file: string): Promise<string> {
-  const found = existsSync(file) ? readFileSync(file, 'utf8') : ''
-  if (/^[0-9a-f]{64}$/.test(found)) return found
+  const storedToken = existsSync(file) ? readFileSync(file, 'utf8') : ''
+  if (/^[0-9a-f]{64}$/.test(storedToken)) return storedToken
   const token = randomBytes(32).toString('hex')
   await writeAtomic(file, token, { mode: 0o600 })
   return token

@@ -58,45 +58,45 @@ const workerCheckMs = 2000
 /**
  * Creates the handle without starting nginx.
  *
- * @param found - the PID of an already running master to take over
+ * @param runningPid - the PID of an already running master to take over
  */
-export function createNginxProcess(options: NginxOptions, found?: number): NginxProcess {
+export function createNginxProcess(options: NginxOptions, runningPid?: number): NginxProcess {
   let master: Master | undefined
-  let isEnding = false
+  let isExitExpected = false
   // The check for missing workers applies only once nginx has served. A master that is still starting has no workers
   // either, and SIGHUP would terminate it.
   let hasServed = false
   let hasReloadFailed = (): boolean => false
   // Supervises a master: reloads it if two checks in a row find no worker, and reports an unexpected exit.
-  const follow = (followed: Master): void => {
-    master = followed
+  const supervise = (supervised: Master): void => {
+    master = supervised
     hasReloadFailed = () => false
     hasServed = false
-    let misses = 0
+    let checksWithoutWorker = 0
     const timer = setInterval(() => {
-      const isServing = hasWorker(followed.pid)
+      const isServing = hasWorker(supervised.pid)
       hasServed ||= isServing === true
-      misses = hasServed && !isEnding && isServing === false ? misses + 1 : 0
-      if (misses > 1) reloadToStartWorkers(followed.pid, options.log)
+      checksWithoutWorker = hasServed && !isExitExpected && isServing === false ? checksWithoutWorker + 1 : 0
+      if (checksWithoutWorker > 1) reloadToStartWorkers(supervised.pid, options.log)
     }, workerCheckMs).unref()
-    void followed.ended.then((status) => {
+    void supervised.ended.then((status) => {
       clearInterval(timer)
-      if (master === followed) master = undefined
-      if (isEnding) return
+      if (master === supervised) master = undefined
+      if (isExitExpected) return
       // Workers outlive a killed master, and would keep serving stale configuration.
-      killGroup(followed.pid)
+      killGroup(supervised.pid)
       options.onExit(status)
     })
   }
-  if (found !== undefined) follow({ pid: found, unref: () => {}, ended: waitForExit(found) })
+  if (runningPid !== undefined) supervise({ pid: runningPid, unref: () => {}, ended: waitForExit(runningPid) })
   return {
     get pid() {
       return master?.pid
     },
     test: (file) => testFile(options, file),
     start: async (file) => {
-      isEnding = false
-      follow(await startMaster(options, file))
+      isExitExpected = false
+      supervise(await startMaster(options, file))
     },
     hasOldWorkers: () => master !== undefined && workersOf(master.pid).some(({ isExiting }) => isExiting),
     reload: () => {
@@ -108,7 +108,7 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
     hasReloadFailed: () => hasReloadFailed(),
     quit: async (limitMs) => {
       const ending = master
-      isEnding = true
+      isExitExpected = true
       if (ending === undefined) return
       signalMaster(ending.pid, 'SIGQUIT')
       const timer = setTimeout(() => killGroup(ending.pid), limitMs)
@@ -116,7 +116,7 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
       clearTimeout(timer)
     },
     leave: () => {
-      isEnding = true
+      isExitExpected = true
       master?.unref()
     },
   }

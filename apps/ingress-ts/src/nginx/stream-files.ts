@@ -61,7 +61,7 @@ export function createStreamFiles(parent: string): StreamFiles {
       // Keep a removed backend's file until the next call, because a worker may just have read a row that refers to it.
       // The files of ports (`tcp-*`, `udp-*`) are removed at once.
       const isKept = (name: string): boolean => tables.has(name) || (previous.has(name) && !/^(?:tcp|udp)-/.test(name))
-      for (const name of readdirSync(directory).filter((one) => !isKept(one))) {
+      for (const name of readdirSync(directory).filter((fileName) => !isKept(fileName))) {
         rmSync(join(directory, name), { force: true })
         written.delete(name)
       }

@@ -26,20 +26,20 @@ export interface StreamNginx extends Pick<NginxProcess, 'pid' | 'hasOldWorkers' 
 /** nginx gives up on a port that is in use after 2.5 s without notifying the controller, so loading needs a timeout. */
 const loadLimitMs = 10_000
 
-/** Creates the handle without starting nginx. `found` is an already running instance to take over. */
+/** Creates the handle without starting nginx. `runningNginx` is an already running instance to take over. */
 export function createStreamNginx(
   options: Omit<NginxOptions, 'runDir'>,
   files: StreamFiles,
-  found: RunningNginx | undefined,
+  runningNginx: RunningNginx | undefined,
   busyPorts: BusyPorts,
 ): StreamNginx {
   const { runDir, configFile } = files
-  let loaded = found?.config
+  let loaded = runningNginx?.config
   // The last configuration that a worker was seen to run. Unlike `loaded`, it is kept during a reload.
   let confirmed = loaded
   // The IDs of the configurations that were sent to nginx after `confirmed`. Any of them may have taken effect late.
   const unconfirmedIds = new Set<string | undefined>()
-  const nginx = createNginxProcess({ ...options, runDir }, found?.pid)
+  const nginx = createNginxProcess({ ...options, runDir }, runningNginx?.pid)
   return {
     files,
     get pid() {
@@ -52,8 +52,8 @@ export function createStreamNginx(
       const config = withConfigId(text, runDir)
       const candidate = `${configFile}.candidate`
       await writeAtomic(candidate, config.text, { mode: 0o600 })
-      const refusal = await nginx.test(candidate)
-      if (refusal !== undefined) throw new Error(`nginx rejects the configuration: ${refusal.message}`)
+      const testError = await nginx.test(candidate)
+      if (testError !== undefined) throw new Error(`nginx rejects the configuration: ${testError.message}`)
       await writeAtomic(configFile, config.text, { mode: 0o600 })
       // Until it is confirmed, the reload may or may not have taken effect.
       loaded = undefined

@@ -11,7 +11,7 @@ const collections = Object.entries({ Ingress: 'ingresses', Service: 'services', 
  * only the kind and name.
  */
 export function eventObject({ kind, namespace, name }: ObjectRef, { view }: Pick<Pipeline, 'view'>): KubeObject {
-  const [, collection] = collections.find(([one]) => one === kind) ?? []
+  const [, collection] = collections.find(([collectionKind]) => collectionKind === kind) ?? []
   return (
     (collection && view.snapshot()[collection]?.get(name, namespace)) ?? {
       apiVersion: kind === 'Ingress' ? 'networking.k8s.io/v1' : 'v1',

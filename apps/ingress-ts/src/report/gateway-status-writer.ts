@@ -65,8 +65,8 @@ export function createGatewayStatusWriter({
     sent.set(metadata, textOf(object.status))
   }
   const loop = createWriteLoop('a Gateway API status', log, (queue) => {
-    const checked = routes
-    const state = pipeline.acceptedState(checked)
+    const checkedRoutes = routes
+    const state = pipeline.acceptedState(checkedRoutes)
     if (state === undefined) return
     routes = new Set()
     const now = new Date(wallMs()).toISOString().replace(/\.\d+/, '')
@@ -81,14 +81,14 @@ export function createGatewayStatusWriter({
       }
     })
     // Keep the pending writes of the routes that were not checked this time.
-    queue.replace(writes, (object) => !object.kind.endsWith('Route') || (checked?.has(printRef(object)) ?? true))
+    queue.replace(writes, (object) => !object.kind.endsWith('Route') || (checkedRoutes?.has(printRef(object)) ?? true))
   })
   return {
     check,
-    setAddresses(found) {
+    setAddresses(newAddresses) {
       // An empty list checks no additional route, but Gateways are checked every time.
-      if (!deepEqual(addresses, found)) check([])
-      addresses = found
+      if (!deepEqual(addresses, newAddresses)) check([])
+      addresses = newAddresses
     },
     hasWritten: ({ metadata = {} }) => sent.has(metadata),
     close: loop.close,

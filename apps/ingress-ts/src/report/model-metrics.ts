@@ -24,7 +24,7 @@ export function servedSeries(model: Model): (labels: SeriesLabels) => boolean {
 
 /** Returns the details of the certificate of each host, for Ingresses and Gateways. */
 export function servedCertificates(model: Model): readonly CertificateDetails[] {
-  const byId = new Map(model.tls.certificates.map((one) => [one.id, one] as const))
+  const byId = new Map(model.tls.certificates.map((item) => [item.id, item] as const))
   const byHost = [model.tls.hosts, ...(model.gateway?.ports ?? []).map(({ certificates }) => certificates)]
   return byHost
     .flatMap((hosts) => Object.entries(hosts))
@@ -54,7 +54,7 @@ export function certificateDetails([host, { facts, secret }]: readonly [string, 
  */
 export function orphansOf(model: Model, ingresses: Iterable<Ingress>): readonly Orphan[] {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend] as const))
-  const found = new Map<
+  const byIngress = new Map<
     string,
     { readonly namespace: string; readonly ingress: string; noService: boolean; noEndpoint: boolean }
   >()
@@ -62,30 +62,30 @@ export function orphansOf(model: Model, ingresses: Iterable<Ingress>): readonly 
     if (route.ingress === undefined) continue
     const { namespace = '', name } = route.ingress
     const key = `${namespace}/${name}`
-    const entry = found.get(key) ?? { namespace, ingress: name, noService: false, noEndpoint: false }
-    found.set(key, entry)
+    const entry = byIngress.get(key) ?? { namespace, ingress: name, noService: false, noEndpoint: false }
+    byIngress.set(key, entry)
     const backend = backends.get(route.backend)
     if (backend?.service === undefined && route.serviceName !== '') entry.noService = true
     else if (backend?.endpoints.length === 0) entry.noEndpoint = true
   }
   // A canary Ingress has no location of its own, so look up its backends by name.
   for (const { metadata: { namespace = '', name = '' } = {}, spec } of ingresses) {
-    if (found.has(`${namespace}/${name}`)) continue
-    const named = (spec?.rules ?? [])
+    if (byIngress.has(`${namespace}/${name}`)) continue
+    const serviceRefs = (spec?.rules ?? [])
       .flatMap(({ http }) => http?.paths ?? [])
       .flatMap(({ backend }) => backend?.service ?? [])
-    const own = named.map(({ name: service, port }) =>
+    const ingressBackends = serviceRefs.map(({ name: service, port }) =>
       backends.get(`${namespace}-${service}-${port?.number ?? port?.name}`),
     )
-    const noEndpoint = own.some((one) => one?.service !== undefined && one.endpoints.length === 0)
-    found.set(`${namespace}/${name}`, {
+    const noEndpoint = ingressBackends.some((item) => item?.service !== undefined && item.endpoints.length === 0)
+    byIngress.set(`${namespace}/${name}`, {
       namespace,
       ingress: name,
-      noService: own.some((one) => one !== undefined && !one.service),
+      noService: ingressBackends.some((item) => item !== undefined && !item.service),
       noEndpoint,
     })
   }
-  return [...found.values()].flatMap(({ namespace, ingress, noService, noEndpoint }) => [
+  return [...byIngress.values()].flatMap(({ namespace, ingress, noService, noEndpoint }) => [
     { namespace, ingress, type: 'no-service' as const, isOrphan: noService },
     { namespace, ingress, type: 'no-endpoint' as const, isOrphan: noEndpoint },
   ])

@@ -36,8 +36,8 @@ export function createProblemReporter(
   // for a sync to succeed.
   const { problems: accepted, diagnostics } = pipeline.outputs
   const limiter = createLogLimiter(log, nowMs)
-  // A deferred problem starts in `fresh`, moves to `held` at the next poll, and is reported at the poll after that.
-  let [fresh, held]: [Problem[], Problem[]] = [[], []]
+  // A deferred problem starts in `newlyDeferred`, moves to `dueAtNextPoll` at the next poll, and is reported at the poll after that.
+  let [newlyDeferred, dueAtNextPoll]: [Problem[], Problem[]] = [[], []]
   const report = (problem: Problem): void => {
     const [level, group, fix] = [levelOf(problem), groupOf(problem), suggestFix(problem, flags)]
     const isLogged = group === undefined || limiter.admits(group, level, printRef(problem.object))
@@ -49,18 +49,18 @@ export function createProblemReporter(
   }
   return {
     add: (problems) => {
-      for (const problem of problems) if (isAboutBackend(problem)) fresh.push(problem)
+      for (const problem of problems) if (isAboutBackend(problem)) newlyDeferred.push(problem)
       const others = problems.filter((problem) => !isAboutBackend(problem))
       for (const problem of withOutcomes(others, pipeline)) report(problem)
     },
     poll: () => {
-      for (const problem of held) {
+      for (const problem of dueAtNextPoll) {
         const key = printProblem(problem)
         // Report the problem only if it still exists.
         if (accepted.peek(key).length + diagnostics.peek(key).length > 0) report(problem)
       }
-      held = [...fresh, ...added(diagnostics).map(([, problem]) => problem)]
-      fresh = []
+      dueAtNextPoll = [...newlyDeferred, ...added(diagnostics).map(([, problem]) => problem)]
+      newlyDeferred = []
       // After `commit`, `added` no longer returns these diagnostics.
       diagnostics.commit()
       limiter.flush()

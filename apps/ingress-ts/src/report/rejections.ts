@@ -27,9 +27,9 @@ export function withOutcomes(problems: readonly Problem[], { outputs }: Pipeline
     }
   }
   const byField = groupBy(problems, ({ object, path }) => `${printRef(object)} ${path}`)
-  return [...byField.values()].flatMap((all) => {
-    const rejection = all.find(({ effect }) => effect === 'rejects')
-    if (rejection === undefined) return all.map(withOutcome)
-    return withOutcome({ ...rejection, message: all.map(({ message }) => message).join(', and ') })
+  return [...byField.values()].flatMap((fieldProblems) => {
+    const rejection = fieldProblems.find(({ effect }) => effect === 'rejects')
+    if (rejection === undefined) return fieldProblems.map(withOutcome)
+    return withOutcome({ ...rejection, message: fieldProblems.map(({ message }) => message).join(', and ') })
   })
 }

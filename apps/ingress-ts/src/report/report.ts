@@ -37,14 +37,14 @@ export interface Reporter {
 }
 
 export function createReporter(
-  base: ReporterContext,
+  context: ReporterContext,
   pipeline: Pipeline,
   requestMetrics: RequestMetrics | undefined,
 ): Reporter {
-  const { log, events, controllerMetrics: metrics, flags } = base
+  const { log, events, controllerMetrics: metrics, flags } = context
   const expiries = createExpiryReport(log)
-  const problemReporter = createProblemReporter(base, pipeline, systemClock.nowMs)
-  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: base.pod }
+  const problemReporter = createProblemReporter(context, pipeline, systemClock.nowMs)
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: context.pod }
   let hasAccepted = false
   const clusterMetrics = createClusterMetrics(metrics, pipeline, requestMetrics)
   const accepted = ({ ingresses, problems, certificates }: Accepted): void => {
@@ -59,7 +59,7 @@ export function createReporter(
     for (const object of flags['disable-sync-events'] ? [] : ingresses)
       events.record({ object, type: 'Normal', reason: 'Sync', message: 'Scheduled for sync' })
   }
-  let previous: SyncReport['kind'] | undefined
+  let previousKind: SyncReport['kind'] | undefined
   // Each retry of a failing reload repeats the same two errors, so repeats are logged at debug level.
   let lastRejection: string | undefined
   let lastFailure: string | undefined
@@ -94,10 +94,10 @@ export function createReporter(
         break
       }
       case 'quarantined':
-        reportQuarantine(base, pipeline, result.entry)
+        reportQuarantine(context, pipeline, result.entry)
         break
       case 'access-pending':
-        reportPendingAccess(base, pipeline, result)
+        reportPendingAccess(context, pipeline, result)
         break
       case 'extension-rejected':
         log.error('the extension is ignored until it changes or nginx accepts it', {
@@ -121,11 +121,11 @@ export function createReporter(
         })
         // If no object is found to cause a rejection, `failed` follows `rejected` for the same attempt. Count it only
         // once.
-        if (previous !== 'rejected') reportFailure(lastFailure)
+        if (previousKind !== 'rejected') reportFailure(lastFailure)
         break
       }
     }
-    previous = result.kind
+    previousKind = result.kind
   }
   const refresh = (): void => {
     if (!hasAccepted) return
@@ -146,13 +146,13 @@ function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pip
       message: `nginx rejected the resulting configuration: ${why}`,
     })
   if (entry.kind === 'ingress') {
-    const what = entry.servesLastGood
+    const outcome = entry.servesLastGood
       ? 'its last good version is served'
       : entry.isDenied
         ? deniedPaths
         : 'it is not served'
-    log.error(`Ingress is quarantined until nginx accepts it, ${what}`, { ingress: key, message })
-    recordEvent(entry.ingress, `${message}; ${what}`)
+    log.error(`Ingress is quarantined until nginx accepts it, ${outcome}`, { ingress: key, message })
+    recordEvent(entry.ingress, `${message}; ${outcome}`)
   } else if (entry.kind === 'setting') {
     const [namespace = '', name = ''] = flags.configmap.split('/')
     log.error('nginx rejected a ConfigMap value, it is not applied until nginx accepts it', { key, message })

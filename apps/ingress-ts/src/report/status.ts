@@ -64,38 +64,38 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
     // loop with another controller of the same IngressClass.
     const written = new Map<string, string>()
     const queue = createWriteQueue('Ingress status', parts.log)
-    let untilMs = 0
+    let intervalEndMs = 0
     let lastError: string | undefined
     let addresses: readonly LoadBalancerIngress[] | undefined
     while (!signal.aborted) {
       // Unless `wake` ended the sleep early, a new interval begins, in which all Ingresses are checked.
-      if (!waker.signal.aborted || systemClock.nowMs() >= untilMs) {
+      if (!waker.signal.aborted || systemClock.nowMs() >= intervalEndMs) {
         written.clear()
         keys = undefined
-        untilMs = systemClock.nowMs() + parts.intervalMs
+        intervalEndMs = systemClock.nowMs() + parts.intervalMs
       }
       waker = new AbortController()
       // The Ingresses to check now, or `undefined` for all. If the addresses could not be read last time, no Ingress
       // was checked then, so check all of them.
-      const checked = addresses && keys
+      const checkedKeys = addresses && keys
       keys = new Set()
       try {
-        if (checked === undefined || addresses === undefined) {
+        if (checkedKeys === undefined || addresses === undefined) {
           // Clear the addresses first, so that they stay unset if the read fails.
           addresses = undefined
           addresses = await currentAddresses(parts)
           parts.onAddresses?.(addresses)
         }
-        const writes = dueWrites(parts, addresses, written, checked)
+        const writes = dueWrites(parts, addresses, written, checkedKeys)
         // Keep the pending writes of the Ingresses that were not checked this time.
-        queue.replace(writes, ({ namespace, name }) => checked?.has(objectKey(namespace, name)) ?? true)
+        queue.replace(writes, ({ namespace, name }) => checkedKeys?.has(objectKey(namespace, name)) ?? true)
         lastError = undefined
       } catch (error) {
         const level = String(error) === lastError ? 'debug' : 'warn'
         lastError = String(error)
         parts.log[level]('failed to update Ingress status, retrying at the next interval', { error: lastError })
       }
-      await systemClock.sleep(Math.max(untilMs - systemClock.nowMs(), 0), AbortSignal.any([signal, waker.signal]))
+      await systemClock.sleep(Math.max(intervalEndMs - systemClock.nowMs(), 0), AbortSignal.any([signal, waker.signal]))
     }
     isLeader = false
     parts.onLeader(false)
@@ -184,13 +184,13 @@ async function currentAddresses(parts: StatusWriterParts): Promise<readonly Load
 
 // Returns the controller's replicas: the Pods with the same labels as its own.
 async function controllerPods({ cluster, pod }: StatusWriterParts): Promise<readonly Pod[]> {
-  const own = await read<Pod>(cluster, resourcePath(Pods, pod))
-  if (own === undefined) {
+  const ownPod = await read<Pod>(cluster, resourcePath(Pods, pod))
+  if (ownPod === undefined) {
     const fix = 'correct POD_NAME and POD_NAMESPACE, or outside a Pod set --publish-status-address'
     throw new Error(`the controller's Pod ${pod.namespace}/${pod.name} does not exist; ${fix}`)
   }
-  const labelSelector = replicaSelector(own)
-  if (labelSelector === undefined) return [own]
+  const labelSelector = replicaSelector(ownPod)
+  if (labelSelector === undefined) return [ownPod]
   return listAll<Pod>(cluster, resourcePath(Pods, { namespace: pod.namespace }), { labelSelector })
 }
 
@@ -205,23 +205,23 @@ function dueWrites(
   keys?: ReadonlySet<string>,
 ): readonly Write[] {
   const content = JSON.stringify(addresses)
-  const idOf = (one: Ingress): string => one.metadata?.uid ?? keyOf(one)
+  const idOf = (item: Ingress): string => item.metadata?.uid ?? keyOf(item)
   return parts
     .served(keys)
     .filter(
-      (one) => !deepEqual(one.status?.loadBalancer?.ingress ?? [], addresses) && written.get(idOf(one)) !== content,
+      (item) => !deepEqual(item.status?.loadBalancer?.ingress ?? [], addresses) && written.get(idOf(item)) !== content,
     )
-    .map((one) => ({
-      object: refOf(one, 'Ingress'),
+    .map((item) => ({
+      object: refOf(item, 'Ingress'),
       content,
-      send: () => writeOne(parts, one, addresses).then(() => written.set(idOf(one), content)),
+      send: () => writeIngressStatus(parts, item, addresses).then(() => written.set(idOf(item), content)),
     }))
 }
 
 /** The clusters where RBAC allows `update` but not `patch` on Ingress statuses, as the roles of ingress-nginx do. */
 const clustersWithoutPatch = new WeakSet<Cluster>()
 
-async function writeOne(
+async function writeIngressStatus(
   parts: StatusWriterParts,
   ingress: Ingress,
   addresses: readonly LoadBalancerIngress[],

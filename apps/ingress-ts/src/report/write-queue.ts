@@ -29,10 +29,10 @@ export interface WriteQueue {
 export function createWriteQueue(what: string, log: Log): WriteQueue {
   const queue = createWorkQueue<string>({ rateLimiter: rateLimiters.exponential({ baseMs: 250, maxMs: 30_000 }) })
   const limit = limitByNamespace(8, 32)
-  const due = new Map<string, Write>()
+  const pendingWrites = new Map<string, Write>()
   const lastErrors = new Map<string, string>()
   const attempt = async (key: string): Promise<void> => {
-    const write = due.get(key)
+    const write = pendingWrites.get(key)
     try {
       await write?.send()
     } catch (error) {
@@ -45,12 +45,12 @@ export function createWriteQueue(what: string, log: Log): WriteQueue {
       }
     }
     // Keep a different write that was queued for this object while the request was in flight.
-    if (due.get(key)?.content === write?.content) due.delete(key)
+    if (pendingWrites.get(key)?.content === write?.content) pendingWrites.delete(key)
     lastErrors.delete(key)
     queue.forget(key)
   }
   const dispatch = async (key: string): Promise<void> => {
-    await limit(due.get(key)?.object.namespace ?? '', () => attempt(key))
+    await limit(pendingWrites.get(key)?.object.namespace ?? '', () => attempt(key))
     queue.done(key)
   }
   void (async () => {
@@ -59,15 +59,16 @@ export function createWriteQueue(what: string, log: Log): WriteQueue {
   return {
     replace: (writes, isReplaced = () => true) => {
       const wanted = new Map(Array.from(writes, (write) => [printRef(write.object), write]))
-      for (const [key, { object }] of due) if (!wanted.has(key) && isReplaced(object)) due.delete(key)
+      for (const [key, { object }] of pendingWrites)
+        if (!wanted.has(key) && isReplaced(object)) pendingWrites.delete(key)
       for (const [key, write] of wanted) {
-        const isNew = due.get(key)?.content !== write.content
-        due.set(key, write)
+        const isNew = pendingWrites.get(key)?.content !== write.content
+        pendingWrites.set(key, write)
         if (isNew) queue.add(key)
       }
     },
     close: () => {
-      due.clear()
+      pendingWrites.clear()
       return queue.shutDown({ isDraining: true })
     },
   }

@@ -52,7 +52,7 @@ export async function serveSessions(path: string, { rules, ordersFor, report, lo
     return `${JSON.stringify(answered.answer)}\n`
   }
   const forgetEnded = (): void => {
-    for (const pid of [...pids].filter((one) => !isRunning(one))) {
+    for (const pid of [...pids].filter((workerPid) => !isRunning(workerPid))) {
       pids.delete(pid)
       answers.forget(pid)
       report.forget(pid)

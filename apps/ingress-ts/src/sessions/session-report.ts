@@ -29,18 +29,18 @@ export function createSessionReport({
   pod,
 }: Pick<DaemonContext, 'metrics' | 'labels' | 'events' | 'pod'>): SessionReport {
   // The number of each worker's sessions that are in their grace period, by PID.
-  const refusedByWorker = new Map<number, number>()
+  const deniedByWorker = new Map<number, number>()
   const ended = metrics.counter({
     name: 'nginx_ingress_controller_sessions_ended_total',
     help: `Sessions that were ended because a change took their access away, by reason: ${refusalCauses.join(', ')}`,
     labelNames: [...Object.keys(labels), 'reason'],
   })
   for (const reason of refusalCauses) ended.inc({ ...labels, reason }, 0)
-  const refused: ReturnType<typeof metrics.gauge> = metrics.gauge({
+  const inGracePeriod: ReturnType<typeof metrics.gauge> = metrics.gauge({
     name: 'nginx_ingress_controller_sessions_in_grace_period',
     help: 'Open sessions that will end unless their access is restored',
     labelNames: Object.keys(labels),
-    collect: () => refused.set({ ...labels }, sumOf(refusedByWorker)),
+    collect: () => inGracePeriod.set({ ...labels }, sumOf(deniedByWorker)),
   })
 
   const warn = (reason: string, message: string): void =>
@@ -55,9 +55,9 @@ export function createSessionReport({
   }
   return {
     warnNotEnded,
-    forget: (pid) => refusedByWorker.delete(pid),
+    forget: (pid) => deniedByWorker.delete(pid),
     noteRequest: (request) => {
-      refusedByWorker.set(request.pid, request.refusedCount)
+      deniedByWorker.set(request.pid, request.refusedCount)
       for (const [reason, count] of request.ended) if (count > 0) ended.inc({ ...labels, reason }, count)
     },
     // `begun` has the cause of each session whose grace period begins now. `stuck` has the reasons of the revoked
@@ -79,8 +79,8 @@ export function createSessionReport({
 function describeGrace(byCause: ReadonlyMap<string, number>, end: Date): string {
   const total = sumOf(byCause)
   const causes = [...byCause].sort(([, a], [, b]) => b - a).map(([cause, count]) => `${cause} (${count})`)
-  const rest = causes.splice(maxCauses)
-  if (rest.length > 0) causes.push(`and ${rest.length} more`)
+  const omittedCauses = causes.splice(maxCauses)
+  if (omittedCauses.length > 0) causes.push(`and ${omittedCauses.length} more`)
   const sessions = total === 1 ? '1 session' : `${total} sessions`
   return `${sessions} will end at ${end.toUTCString()} unless the change is undone: ${causes.join('; ')}`
 }

@@ -42,8 +42,8 @@ export interface Applying {
 }
 
 /** Creates the components. nginx is not started until the controller receives its first change. */
-export function startApplying(base: DaemonContext, parts: ApplyingParts): Applying {
-  const { flags, log } = base
+export function startApplying(context: DaemonContext, parts: ApplyingParts): Applying {
+  const { flags, log } = context
   const { files, feedback } = parts
   const [reports$, streamPorts$] = [new Subject<SyncReport>(), new Subject<void>()]
   const beforeRestart = (): void => restoreLinks(files.runDir, luaDirectory(), log)
@@ -57,12 +57,12 @@ export function startApplying(base: DaemonContext, parts: ApplyingParts): Applyi
     parts.found?.pid,
   )
   // After a rejected push, `data-lost` makes the controller push all data again.
-  const onResult = trackPushFailures(base, () => feedback.losses$.next('data-lost'))
+  const onResult = trackPushFailures(context, () => feedback.losses$.next('data-lost'))
   const push = flags.dynamic
     ? createDataPush({ path: files.controlSocket, token: files.controlToken }, onResult)
     : createStaticPush(() => nginx.pid)
   const onPorts = (): void => streamPorts$.next()
-  const streams = startStreams(base, { ...parts, found: parts.foundStreams, push, onPorts, beforeRestart })
+  const streams = startStreams(context, { ...parts, found: parts.foundStreams, push, onPorts, beforeRestart })
   const report = (result: SyncReport): void => reports$.next(result)
   const controller = createController({ ...parts, nginx, push, flags, log, streams, report })
   return { nginx, push, streams, controller, reports$, streamPorts$ }
@@ -73,5 +73,5 @@ export async function stopNginx({ nginx, push, streams }: Applying, pipeline: Pi
   // If nginx does not respond, assume that this controller still owns it.
   const isOwner = await push.isOwner().catch(() => true)
   const limitMs = shutdownLimitMs(pipeline.settings?.model.settings['worker-shutdown-timeout'] ?? '0')
-  await Promise.all([nginx, streams.nginx].map((one) => (isOwner ? one.quit(limitMs) : one.leave())))
+  await Promise.all([nginx, streams.nginx].map((instance) => (isOwner ? instance.quit(limitMs) : instance.leave())))
 }

@@ -27,13 +27,13 @@ export interface Prepared {
  * Creates the pipeline, and starts the DNS server for nginx. The pipeline computes nothing until its first `update`.
  */
 export async function startPipeline(
-  base: DaemonContext,
+  context: DaemonContext,
   watched: WatchedInputs,
   prepared: Prepared,
 ): Promise<Pipeline> {
-  const { flags, log, pod } = base
+  const { flags, log, pod } = context
   const { files, fallbackCertificate } = prepared
-  const zone = flags['enable-topology-aware-routing'] ? await zoneOfPod(base.cluster, pod, log) : undefined
+  const zone = flags['enable-topology-aware-routing'] ? await zoneOfPod(context.cluster, pod, log) : undefined
   // Workers that cannot enter the run directory cannot reach the controller's socket, so their sessions are not
   // re-authorized.
   const sessionsDirectory = files.inaccessibleDirectory === undefined ? files.sessionsDir : undefined
@@ -44,7 +44,7 @@ export async function startPipeline(
     // With a single watched namespace, host ownership between namespaces does not apply.
     hostOwnersConfigMap: flags['watch-namespace'] ? '' : `${pod.namespace}/${flags['election-id']}-host-owners`,
   }
-  void reportNginxPackage(options.nginxVersion, base.metrics, log)
+  void reportNginxPackage(options.nginxVersion, context.metrics, log)
   if (isUntestedNginx(options))
     log.warn('this nginx is newer than any that was tested; check TLS and access rules before relying on it', {
       version: options.nginxVersion,
@@ -59,6 +59,6 @@ export async function startPipeline(
     routes: flags.dynamic && flags.routes === 'data' ? 'data' : 'static',
     filesDir: files.filesDir,
     fallbackCertificate,
-    streamNginx: streamNginxOptions(base, files),
+    streamNginx: streamNginxOptions(context, files),
   })
 }

@@ -21,12 +21,12 @@ const sweepMs = 300_000
 
 /** Starts the reporter and the writers. The caller must close `status` before it stops the sync controller. */
 export async function startReporting(
-  base: DaemonContext,
+  context: DaemonContext,
   { state, pipeline, runDir }: { readonly state: ClusterState; readonly pipeline: Pipeline; readonly runDir: string },
 ): Promise<Omit<Reporter, 'poll'> & { readonly status: StatusWriter | undefined; readonly onStreamPorts: () => void }> {
-  const { flags, cluster, log, shutdown } = base
-  const reporter = createReporter(base, pipeline, await startRequestMetrics(base, join(runDir, 'metrics.sock')))
-  const spans = createSpanQueue(base, () => pipeline.settings?.model.settings)
+  const { flags, cluster, log, shutdown } = context
+  const reporter = createReporter(context, pipeline, await startRequestMetrics(context, join(runDir, 'metrics.sock')))
+  const spans = createSpanQueue(context, () => pipeline.settings?.model.settings)
   const spanSocket = await serveBatches(join(runDir, 'spans.sock'), spans, log)
   shutdown.defer('spans', () => spans.close().finally(() => spanSocket.close()))
   const controllerService = flags['gateway-endpoints-service'] || flags['publish-service']
@@ -36,7 +36,7 @@ export async function startReporting(
   if (gateways !== undefined) shutdown.defer('Gateway API writer', () => gateways.close())
   const owners = createOwnerWriter(cluster, pipeline, log)
   shutdown.defer('record of host owners', () => owners.close())
-  const status = startStatus(base, pipeline, gateways, owners)
+  const status = startStatus(context, pipeline, gateways, owners)
   // Without --update-status there is no leader election, so every replica writes the host ownership ConfigMap.
   if (status === undefined) owners.onLeader(true)
   state.changes$.subscribe((change) => {
@@ -63,21 +63,21 @@ export async function startReporting(
   return { report, refresh: reporter.refresh, status, onStreamPorts }
 }
 
-async function startRequestMetrics(base: DaemonContext, socket: string): Promise<RequestMetrics | undefined> {
-  const requestMetrics = requestMetricsOf(base.flags, base.metrics, base.labels)
+async function startRequestMetrics(context: DaemonContext, socket: string): Promise<RequestMetrics | undefined> {
+  const requestMetrics = requestMetricsOf(context.flags, context.metrics, context.labels)
   if (requestMetrics === undefined) return undefined
-  const batches = await serveBatches(socket, requestMetrics, base.log)
-  base.shutdown.defer('request metrics', () => void batches.close())
+  const batches = await serveBatches(socket, requestMetrics, context.log)
+  context.shutdown.defer('request metrics', () => void batches.close())
   return requestMetrics
 }
 
 function startStatus(
-  base: DaemonContext,
+  context: DaemonContext,
   { quarantine, view }: Pipeline,
   gateways: GatewayWriter | undefined,
   owners: OwnerWriter,
 ): StatusWriter | undefined {
-  const { flags, cluster, pod, log, controllerMetrics } = base
+  const { flags, cluster, pod, log, controllerMetrics } = context
   if (!flags['update-status']) return undefined
   return createStatusWriter({
     cluster,

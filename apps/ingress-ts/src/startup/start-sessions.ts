@@ -29,12 +29,12 @@ const endStuckForMs = 5000
 
 /** Starts the periodic check of the workers, and the socket on which they re-authorize their sessions. */
 export async function startSessions(
-  base: DaemonContext,
+  context: DaemonContext,
   { nginx, push, streams, reports$ }: Applying,
   { pipeline, files }: { readonly pipeline: Pipeline; readonly files: NginxFiles },
 ): Promise<Sessions> {
-  const { log, shutdown } = base
-  const report = createSessionReport(base)
+  const { log, shutdown } = context
+  const report = createSessionReport(context)
   const sources = [
     { status: push.status, masterPid: () => nginx.pid, leak: createLeakCorrection(files.configFile) },
     {
@@ -49,9 +49,9 @@ export async function startSessions(
     log.warn('nginx workers have ended with open connections, taking those off the gauges', { pids: pids.join() })
     for (const { leak } of sources) leak.measureAgain()
   }
-  registerNginxMetrics(base.metrics, base.labels, sources, noteCrashes)
+  registerNginxMetrics(context.metrics, context.labels, sources, noteCrashes)
 
-  const oldWorkers = createOldWorkerCheck(base, (pid) => isWatching(files.sessionsDir, pid))
+  const oldWorkers = createOldWorkerCheck(context, (pid) => isWatching(files.sessionsDir, pid))
   const checkWorkers = (): void => {
     noteCrashes()
     const settings = pipeline.settings?.model.settings
@@ -73,20 +73,20 @@ export async function startSessions(
     hasSynced ||= kind === 'accepted'
     if (kind === 'reloaded') checkWorkers()
   })
-  let endsSharedUntilMs = 0
+  let endStuckUntilMs = 0
   await serveSessions(join(files.runDir, 'sessions.sock'), {
     log,
     rules: () => (hasSynced ? pipeline.sessionRules() : undefined),
     ordersFor: (pid): WorkerInstructions => ({
       stop: oldWorkers.isStopping(pid),
       // While this is true, a revoked HTTP/2 stream ends its whole connection, even if other requests share it.
-      endsShared: performance.now() < endsSharedUntilMs,
+      endsShared: performance.now() < endStuckUntilMs,
     }),
     report,
   })
   return {
     endStuck: () => {
-      endsSharedUntilMs = performance.now() + endStuckForMs
+      endStuckUntilMs = performance.now() + endStuckForMs
       return 'closing the HTTP/2 connections that carry a refused stream whose time is up\n'
     },
   }

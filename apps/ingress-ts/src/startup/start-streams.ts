@@ -46,10 +46,10 @@ export function streamNginxOptions({ flags }: DaemonContext, files: NginxFiles):
 }
 
 /** Creates the handle and the sync loops. nginx itself starts when the first TCP or UDP port is configured. */
-export function startStreams(base: DaemonContext, parts: StreamParts): Streams {
-  const { flags, log, events, controllerMetrics: metrics } = base
+export function startStreams(context: DaemonContext, parts: StreamParts): Streams {
+  const { flags, log, events, controllerMetrics: metrics } = context
   const { pipeline } = parts
-  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: base.pod }
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: context.pod }
   let reloads = 0
   /** The error of the latest update. A successful update clears it. */
   let lastError: string | undefined

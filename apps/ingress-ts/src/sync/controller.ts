@@ -50,7 +50,7 @@ export function createController(parts: ControllerParts): SyncController {
   let timer: NodeJS.Timeout | undefined
   const parallelTests = Math.min(availableParallelism() + 1, 4)
   // The file names that are free for `nginx -t`. Concurrent tests each need their own.
-  const candidates: string[] = []
+  const freeCandidateFiles: string[] = []
   let candidateCount = 0
   const onRetry = (error: unknown): void => parts.report({ kind: 'push-failed', error })
   const port: SyncPort = {
@@ -76,7 +76,7 @@ export function createController(parts: ControllerParts): SyncController {
     pushAll: (data) => retryPush(parts, () => push.pushAll(data), onRetry),
     refusedPatterns: push.refusedPatterns,
     test: async (candidate) => {
-      const file = candidates.pop() ?? `${files.candidateFile}.${candidateCount++}`
+      const file = freeCandidateFiles.pop() ?? `${files.candidateFile}.${candidateCount++}`
       try {
         // A TLS port that gains an HTTPS listener moves from the TCP/UDP nginx to the HTTP nginx, whose reload would
         // fail while the port is still in use.
@@ -88,7 +88,7 @@ export function createController(parts: ControllerParts): SyncController {
         if (rejection === undefined) testMs = systemClock.nowMs() - startMs
         return rejection && { ...rejection, statement: candidate.text.split('\n')[(rejection.line ?? 0) - 1]?.trim() }
       } finally {
-        candidates.push(file)
+        freeCandidateFiles.push(file)
       }
     },
     ...createHandover(parts, () => testMs),

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { systemClock } from '@kubewire/daemon-kit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { withoutConfigId } from '../nginx/config-id.ts'
-import { PushError, takenOver } from '../nginx/data-push.ts'
+import { PushError, takenOverStatus } from '../nginx/data-push.ts'
 import { createNginxFiles } from '../nginx/nginx-files.ts'
 import { createHandover, retryPush } from './handover.ts'
 
@@ -120,7 +120,7 @@ async function obedient() {
 it('rejects a reload after another controller has taken over, unless the reload takes nginx back', async () => {
   const { world, parts, apply, handover } = await obedient()
   world.isOwner = false
-  await expect(apply()).rejects.toMatchObject({ status: takenOver })
+  await expect(apply()).rejects.toMatchObject({ status: takenOverStatus })
   expect(await apply({ isForeign: true, text: `${text}lua_shared_dict a 1m;` })).toEqual([
     'push {"certificates":"keys","routes":{}}',
     'load 600: 600:{"certificates":"keys","generation":3}',
@@ -167,7 +167,7 @@ it('keeps a password file for one reload after it is last used', async () => {
 it.each([
   ['succeeds on the retry after one failure', [500], 1, ['sleep 1000', 'done']],
   ['gives up after two retries', [500, 500, 500], 1, ['sleep 1000', 'sleep 1300', 'failed']],
-  ['does not retry after another controller has taken over', [takenOver], 1, ['failed']],
+  ['does not retry after another controller has taken over', [takenOverStatus], 1, ['failed']],
   ['does not retry after nginx has exited', [500], undefined, ['failed']],
 ])('retryPush %s', async (_, statuses, pid, calls) => {
   const { world, parts } = await obedient()

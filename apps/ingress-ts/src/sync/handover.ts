@@ -8,7 +8,7 @@ import type { DataChange, IngressFlags } from '@kubewire/nginx-gen'
 import type { ReloadRequest, SyncPort } from '@kubewire/nginx-gen/internal'
 import { type HandoverStep, handoverSteps } from '@kubewire/nginx-gen/internal'
 import { waitForConfig, withConfigId } from '../nginx/config-id.ts'
-import { type DataPush, PushError, takenOver } from '../nginx/data-push.ts'
+import { type DataPush, PushError, takenOverStatus } from '../nginx/data-push.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import type { NginxProcess } from '../nginx/nginx-process.ts'
 
@@ -61,16 +61,16 @@ export function createHandover(
     pending: PendingReload,
   ): Promise<void> => {
     // Writes nginx.conf with a new ID, starts or reloads nginx, and waits until a worker responds with that ID.
-    const loadBy = async (act: () => Promise<void>): Promise<void> => {
+    const loadBy = async (startOrReload: () => Promise<void>): Promise<void> => {
       const config = withConfigId(text, files.runDir)
       await files.writeConfig(config.text)
-      await act()
+      await startOrReload()
       await waitForConfig(nginx, files.runDir, config.id, loadLimitMs(testMs()))
     }
     const steps: Record<HandoverStep, () => unknown> = {
       'remove-sockets': () => files.removeSockets(),
       'check-owner': async () => {
-        if (!(await push.isOwner())) throw new PushError('another controller has taken over', takenOver)
+        if (!(await push.isOwner())) throw new PushError('another controller has taken over', takenOverStatus)
       },
       'push-data': () => push.pushChange({ ...data, routes: {} }),
       'write-files': async () => {
@@ -108,9 +108,9 @@ export function createHandover(
       files.removeFilesExcept(new Set([...pending.files, ...previousFiles]))
       previousFiles = pending.files
     },
-    amendReload: (routes, more) => {
+    amendReload: (routes, addedFiles) => {
       if (current === undefined) return
-      for (const { name } of more) current.files.add(name)
+      for (const { name } of addedFiles) current.files.add(name)
       if (Object.keys(routes).length === 0) return
       if (current.lines === undefined) appendFileSync(files.routesFile, linesOf(routes).join(''))
       else current.lines = current.lines.concat(linesOf(routes))
@@ -162,8 +162,9 @@ export async function retryPush(
       return await attempt()
     } catch (error) {
       // Retrying is pointless if another controller has taken over, or if nginx has exited; the next sync restarts it.
-      const isOver = parts.nginx.pid === undefined || (error instanceof PushError && error.status === takenOver)
-      if (left <= 0 || isOver) throw error
+      const isRetryUseless =
+        parts.nginx.pid === undefined || (error instanceof PushError && error.status === takenOverStatus)
+      if (left <= 0 || isRetryUseless) throw error
       onRetry?.(error)
       parts.log.warn('failed to push data to nginx, retrying', {
         error: error instanceof Error ? error.message : '',

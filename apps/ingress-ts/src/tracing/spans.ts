@@ -72,17 +72,17 @@ export function exportSpans(
     isFailing = error !== undefined
   }
   // Sends a batch if it is full or `isDue` is set. Otherwise starts the timer for a partial batch.
-  const next = (isDue: boolean): void => {
+  const sendNextBatch = (isDue: boolean): void => {
     if (running !== undefined || queue.length === 0) return
     if (!isDue && queue.length < batchSize) {
-      timer ??= setTimeout(() => next(true), settings['otel-schedule-delay-millis']).unref()
+      timer ??= setTimeout(() => sendNextBatch(true), settings['otel-schedule-delay-millis']).unref()
       return
     }
     clearTimeout(timer)
     timer = undefined
     running = send(queue.splice(0, batchSize)).then(() => {
       running = undefined
-      next(false)
+      sendNextBatch(false)
     })
   }
   return {
@@ -90,11 +90,11 @@ export function exportSpans(
       const kept = rows.slice(0, settings['otel-max-queuesize'] - queue.length)
       count('dropped', rows.length - kept.length)
       for (const row of kept) queue.push(row)
-      next(false)
+      sendNextBatch(false)
     },
     close: async () => {
       // Send batches until the queue is empty or an export fails.
-      for (next(true); running !== undefined && !isFailing; next(true)) await running
+      for (sendNextBatch(true); running !== undefined && !isFailing; sendNextBatch(true)) await running
       count('dropped', queue.splice(0).length)
       await exporter.shutdown().catch(() => {})
     },

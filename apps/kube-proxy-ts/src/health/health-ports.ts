@@ -106,7 +106,7 @@ async function followAddresses(
     await server.close()
   }
   const errors: string[] = []
-  for (const address of addresses.filter((one) => !servers.has(one))) {
+  for (const address of addresses.filter((candidate) => !servers.has(candidate))) {
     // Every request gets the same response, whatever its path or body.
     await serveEndpoints({
       address,

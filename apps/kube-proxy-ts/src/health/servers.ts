@@ -41,14 +41,14 @@ export function serveHealth(options: ServersOptions): Promise<Endpoints> {
         // COMPAT: as in kube-proxy, the proxy is healthy before its first sync. A readiness probe can add `?synced` to
         // require one. kube-proxy ignores that parameter.
         if (query.has('synced') && !options.hasSynced()) return { status: 503, body: 'no successful sync yet\n' }
-        const found = answer(options.isNodeEligible())
-        metrics.healthz.inc({ code: String(found.status) })
-        return reply(found)
+        const response = answer(options.isNodeEligible())
+        metrics.healthz.inc({ code: String(response.status) })
+        return reply(response)
       },
       '/livez': () => {
-        const found = answer(undefined)
-        metrics.livez.inc({ code: String(found.status) })
-        return reply(found)
+        const response = answer(undefined)
+        metrics.livez.inc({ code: String(response.status) })
+        return reply(response)
       },
     },
   })
@@ -58,9 +58,9 @@ export function serveHealth(options: ServersOptions): Promise<Endpoints> {
 export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
   const { configuration, metrics, log } = options
   const startSeconds = performance.timeOrigin / 1000
-  const started = { 'Process-Start-Time-Unix': String(Math.floor(startSeconds)) }
+  const startTimeHeader = { 'Process-Start-Time-Unix': String(Math.floor(startSeconds)) }
   const { contentType } = metrics.registry
-  const text = async () => ({ contentType, headers: started, body: await metrics.registry.text() })
+  const text = async () => ({ contentType, headers: startTimeHeader, body: await metrics.registry.text() })
   const headers = { 'X-Content-Type-Options': 'nosniff' }
   let pings = 0
   return serveEndpoints({
@@ -85,7 +85,7 @@ export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
         body: JSON.stringify({ 'kubeproxy.config.k8s.io': configurationData(configuration) }),
       }),
       '/metrics': text,
-      '/metrics/slis': () => ({ contentType, headers: started, body: sliText(pings, startSeconds) }),
+      '/metrics/slis': () => ({ contentType, headers: startTimeHeader, body: sliText(pings, startSeconds) }),
     },
   })
 }

@@ -65,11 +65,11 @@ interface Page {
 }
 
 function reply(kind: 'Flagz' | 'Statusz', accept: string | undefined, { lines, fields }: Page): EndpointReply {
-  const form = negotiateFormat(kind, accept)
+  const format = negotiateFormat(kind, accept)
   const name = kind.toLowerCase()
-  if (form === undefined) return notAcceptable(accept)
-  if (form.kind === 'text') return { body: `\n${component} ${name}\n${note}\n${lines.join('\n')}\n` }
-  const { mediaType, version } = form
+  if (format === undefined) return notAcceptable(accept)
+  if (format.kind === 'text') return { body: `\n${component} ${name}\n${note}\n${lines.join('\n')}\n` }
+  const { mediaType, version } = format
   const deprecation = `299 - "This version of the ${name} endpoint is deprecated. Please use a newer version."`
   return {
     contentType: `${mediaType};g=config.k8s.io;v=${version};as=${kind}`,
@@ -126,6 +126,6 @@ function printUnixDate(ms: number): string {
 }
 
 function printUptime(seconds: number): string {
-  const two = (value: number): string => String(Math.floor(value)).padStart(2, '0')
-  return `${Math.floor(seconds / 3600)} hr ${two((seconds / 60) % 60)} min ${two(seconds % 60)} sec`
+  const twoDigits = (value: number): string => String(Math.floor(value)).padStart(2, '0')
+  return `${Math.floor(seconds / 3600)} hr ${twoDigits((seconds / 60) % 60)} min ${twoDigits(seconds % 60)} sec`
 }

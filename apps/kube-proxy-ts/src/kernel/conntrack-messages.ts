@@ -79,14 +79,14 @@ export function decodeDatagram(data: Buffer, family: IpFamily, onEntry: (entry: 
 
 function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily): DumpedEntry | undefined {
   // Returns the offset of a nested attribute, or -1. An attribute has a 4-byte header (length, type) before its value.
-  const inside = (parent: number, type: number): number =>
+  const childOffset = (parent: number, type: number): number =>
     parent < 0 ? -1 : find(data, parent + 4, parent + data.readUInt16LE(parent), type)
   const [original, reply] = [find(data, start, end, CTA.TUPLE_ORIG), find(data, start, end, CTA.TUPLE_REPLY)]
-  const ports = inside(original, CTA_TUPLE.PROTO)
-  if (reply < 0 || ports < 0 || data[inside(ports, CTA_PROTO.NUM) + 4] !== IPPROTO_UDP) return undefined
-  const port = (parent: number, type: number): number => data.readUInt16BE(inside(parent, type) + 4)
+  const ports = childOffset(original, CTA_TUPLE.PROTO)
+  if (reply < 0 || ports < 0 || data[childOffset(ports, CTA_PROTO.NUM) + 4] !== IPPROTO_UDP) return undefined
+  const port = (parent: number, type: number): number => data.readUInt16BE(childOffset(parent, type) + 4)
   const address = (tuple: number, type: number): string =>
-    printAddress(data, inside(inside(tuple, CTA_TUPLE.IP), type) + 4, family)
+    printAddress(data, childOffset(childOffset(tuple, CTA_TUPLE.IP), type) + 4, family)
   const raw = (at: number): string => (at < 0 ? '' : data.toString('latin1', at, aligned(at + data.readUInt16LE(at))))
   return {
     flow: {
@@ -97,7 +97,7 @@ function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily)
       destination: address(original, CTA_IP[family].DST),
       destinationPort: port(ports, CTA_PROTO.DST_PORT),
       replySource: address(reply, CTA_IP[family].SRC),
-      replySourcePort: port(inside(reply, CTA_TUPLE.PROTO), CTA_PROTO.SRC_PORT),
+      replySourcePort: port(childOffset(reply, CTA_TUPLE.PROTO), CTA_PROTO.SRC_PORT),
     },
     // Including the ID prevents the deletion of a newer entry with the same tuple.
     identity: () => [original, find(data, start, end, CTA.ZONE), find(data, start, end, CTA.ID)].map(raw).join(''),

@@ -15,7 +15,7 @@ const timeoutMs = 60_000
 const dumpAttempts = 5
 // The maximum number of `conntrack -D` calls per destination and round. Further endpoints wait for the next round, so
 // that other Services are not delayed.
-const walksPerDestination = 4
+const maxCallsPerDestination = 4
 /** Captures what the flows of a group share: the original destination and port, and the reply source and port. */
 const groupFields = / dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+)/
 // Discard the output, because conntrack prints every flow that it deletes.
@@ -48,8 +48,8 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
         const flows = [...groups.values()].flatMap(({ line, count }) =>
           parseConntrack(line).map((flow) => ({ ...flow, count })),
         )
-        const groupsOf = new Map([...byDestination(flows)].map(([key, list]) => [key, list.length]))
-        return flows.filter(isStale).map((flow) => ({ ...flow, groups: groupsOf.get(destinationOf(flow)) ?? 0 }))
+        const groupCounts = new Map([...byDestination(flows)].map(([key, list]) => [key, list.length]))
+        return flows.filter(isStale).map((flow) => ({ ...flow, groups: groupCounts.get(destinationOf(flow)) ?? 0 }))
       }
     },
     async remove(family, stale) {
@@ -57,13 +57,13 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
       // Start with the destinations that need the fewest calls.
       for (const groups of [...byDestination(stale).values()].sort((a, b) => a.length - b.length)) {
         const [first] = groups
-        if (groups.length > walksPerDestination && first?.groups === groups.length) {
+        if (groups.length > maxCallsPerDestination && first?.groups === groups.length) {
           // Every flow to this destination is stale, so one call can delete them all.
           await runTool(deletionArgs(family, first))
           deleted.push(...groups)
           continue
         }
-        for (const group of groups.slice(0, walksPerDestination)) {
+        for (const group of groups.slice(0, maxCallsPerDestination)) {
           const reply = ['--reply-src', group.replySource, '--reply-port-src', String(group.replySourcePort)]
           await runTool([...deletionArgs(family, group), ...reply])
           deleted.push(group)
@@ -110,17 +110,17 @@ export function parseConntrack(text: string): readonly TrackedFlow[] {
   return text.split('\n').flatMap((line) => {
     const protocol = /^ipv[46]\s+[0-9]+\s+([a-z0-9]+)\s/.exec(line)?.[1]
     const tuples = [...line.matchAll(/src=(\S+) dst=(\S+) sport=([0-9]+) dport=([0-9]+)/g)]
-    const [client, answer] = tuples
-    if (protocol === undefined || client === undefined || answer === undefined) return []
+    const [originalTuple, replyTuple] = tuples
+    if (protocol === undefined || originalTuple === undefined || replyTuple === undefined) return []
     return [
       {
         protocol,
-        source: canonical(client[1]),
-        sourcePort: Number(client[3]),
-        destination: canonical(client[2]),
-        destinationPort: Number(client[4]),
-        replySource: canonical(answer[1]),
-        replySourcePort: Number(answer[3]),
+        source: canonical(originalTuple[1]),
+        sourcePort: Number(originalTuple[3]),
+        destination: canonical(originalTuple[2]),
+        destinationPort: Number(originalTuple[4]),
+        replySource: canonical(replyTuple[1]),
+        replySourcePort: Number(replyTuple[3]),
       },
     ]
   })

@@ -22,8 +22,8 @@ export async function watchForeignChanges(options: ForeignChangesOptions): Promi
     await clock.sleep(periodMs, signal)
     if (signal.aborted) return
     try {
-      const found = await audit()
-      if (found !== undefined && !signal.aborted) onFound(found)
+      const difference = await audit()
+      if (difference !== undefined && !signal.aborted) onFound(difference)
     } catch (error) {
       onProblem(
         `Failed to audit the installed rules; retrying later: ${error instanceof Error ? error.message : String(error)}`,

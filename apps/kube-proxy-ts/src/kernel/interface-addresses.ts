@@ -14,8 +14,8 @@ export function interfaceAddresses(nodePortAddresses: readonly string[], nodeIp:
   const running = runningAddresses()
   // `primary` selects only the node IP, so /proc is not needed if Node.js lists that address. Reading the routing table
   // gets slower as the cluster grows.
-  const isEnough = nodePortAddresses.every((entry) => entry === 'primary') && running.includes(nodeIp.text)
-  const more = isEnough ? [] : kernelAddresses(nodeIp.family)
+  const canSkipProc = nodePortAddresses.every((entry) => entry === 'primary') && running.includes(nodeIp.text)
+  const more = canSkipProc ? [] : kernelAddresses(nodeIp.family)
   const all = [...running, ...more].flatMap((text) => parseIp(text) ?? [])
   return [...new Map(all.map((ip) => [ip.text, ip])).values()]
 }

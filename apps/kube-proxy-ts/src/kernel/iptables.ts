@@ -85,7 +85,7 @@ const restoreArgs = [...lockArgs, '--noflush', '--counters', '--verbose']
 // free the deleted rules.
 const doneLine = '# installed'
 // How long to wait for the echo when probing, once, whether this build of iptables-restore echoes before it exits.
-const answerLimitMs = 2000
+const echoLimitMs = 2000
 
 /**
  * Creates a wrapper for `iptables` or `ip6tables`. With `variant` it runs the programs of that variant, such as
@@ -94,22 +94,26 @@ const answerLimitMs = 2000
 export function createIptables(family: IpFamily, variant?: IptablesVariant): Iptables {
   const name = `${family === 4 ? 'iptables' : 'ip6tables'}${variant === undefined ? '' : `-${variant}`}`
   // Resolves when the last queued command has finished. It is `undefined` while no command runs.
-  let turn: Promise<unknown> | undefined
+  let queueTail: Promise<unknown> | undefined
   const serialized = <T>(start: () => Promise<T>): Promise<T> => {
     // Start synchronously if nothing is running. Otherwise the caller's remaining synchronous work would delay the
     // command.
-    const next = turn === undefined ? start() : turn.then(start)
+    const next = queueTail === undefined ? start() : queueTail.then(start)
     const end = next
       .catch(() => undefined)
       .then(() => {
-        if (turn === end) turn = undefined
+        if (queueTail === end) queueTail = undefined
       })
-    turn = end
+    queueTail = end
     return next
   }
-  const runNow = (program: string, args: readonly string[], more: CommandOptions = {}): Promise<CommandResult> =>
-    asIptables(runCommand(program, args, { timeoutMs: commandLimitMs, maxOutputBytes, ...more }))
-  const run: typeof runNow = (program, args, more) => serialized(() => runNow(program, args, more))
+  const runNow = (
+    program: string,
+    args: readonly string[],
+    extraOptions: CommandOptions = {},
+  ): Promise<CommandResult> =>
+    withIptablesErrors(runCommand(program, args, { timeoutMs: commandLimitMs, maxOutputBytes, ...extraOptions }))
+  const run: typeof runNow = (program, args, extraOptions) => serialized(() => runNow(program, args, extraOptions))
   const persistentRestore = createPersistentProcess(`${name}-restore`, restoreArgs, {
     doneLine,
     timeoutMs: commandLimitMs,
@@ -158,16 +162,16 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     async save(table) {
       // A save must see the writes that were queued before it. It takes no lock, so several tables can be read
       // concurrently.
-      if (turn !== undefined) await turn
+      if (queueTail !== undefined) await queueTail
       const result = await runNow(`${name}-save`, ['-t', table])
       if (result.exitCode === 0) return result.stdout
       throw failure(isUnsupported(result) ? 'IPT_UNSUPPORTED' : 'IPT_SAVE', `${name}-save -t ${table}`, result)
     },
     restore,
     async restoreNext(text) {
-      canReuseProcess ??= serialized(() => persistentRestore.answers(answerLimitMs))
+      canReuseProcess ??= serialized(() => persistentRestore.answers(echoLimitMs))
       if (!(await canReuseProcess)) return restore([text])
-      const result = await serialized(() => asIptables(persistentRestore.feed(text)))
+      const result = await serialized(() => withIptablesErrors(persistentRestore.feed(text)))
       // The process should keep waiting for input, so an exit is a failure whatever its status.
       if (result.isDone !== true) throw restoreFailure(`${name}-restore`, result, [text], result.linesBefore)
     },
@@ -183,21 +187,21 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     async listChain(table, chain) {
       const result = await command(['-t', table, '-S', chain])
       if (result.exitCode === 0) return result.stdout
-      if (metNativeRule(result)) return unprintable
+      if (failedOnNativeRule(result)) return unprintable
       if (result.exitCode === 1) return isIncompatible(result) && isBuiltIn(chain) ? unprintable : undefined
       throw failure('IPT_COMMAND', `${name} -S ${chain}`, result)
     },
     async hasRule(table, chain, ruleArgs) {
       const result = await command(['-t', table, '-C', chain, ...ruleArgs])
       if (result.exitCode === 0 || result.exitCode === 1) return result.exitCode === 0
-      if (metNativeRule(result)) return (await handleOfJump(table, chain, ruleArgs)) !== undefined
+      if (failedOnNativeRule(result)) return (await handleOfJump(table, chain, ruleArgs)) !== undefined
       // The rule cannot exist, because the chain that it jumps to is missing.
       if (result.exitCode === 2 && /does not exist|Couldn't load target/.test(result.stderr)) return false
       throw failure('IPT_COMMAND', `${name} -C ${chain}`, result)
     },
     async deleteRule(table, chain, ruleArgs) {
       const result = await command(['-t', table, '-D', chain, ...ruleArgs])
-      if (metNativeRule(result)) {
+      if (failedOnNativeRule(result)) {
         const handle = await handleOfJump(table, chain, ruleArgs)
         if (handle !== undefined) await nft('delete rule', table, chain, 'handle', handle)
         // Statuses 1 and 2 mean that the rule or a chain is missing.
@@ -216,7 +220,7 @@ function isUnsupported({ stderr }: CommandResult): boolean {
   return /(?:Protocol|Address family) not supported|generation id: Invalid argument|Table does not exist/.test(stderr)
 }
 
-function metNativeRule({ stderr }: CommandResult): boolean {
+function failedOnNativeRule({ stderr }: CommandResult): boolean {
   return stderr.includes('Parsing nftables rule failed')
 }
 
@@ -235,7 +239,7 @@ function* endedBy(pieces: Iterable<string>, end: string): Generator<string> {
   yield end
 }
 
-async function asIptables<T extends CommandResult>(command: Promise<T>): Promise<T> {
+async function withIptablesErrors<T extends CommandResult>(command: Promise<T>): Promise<T> {
   try {
     return await command
   } catch (cause) {
@@ -259,15 +263,15 @@ function failure(code: IptablesError['code'], what: string, result: CommandResul
 // input lines are added.
 function restoreFailure(what: string, result: CommandResult, pieces: Iterable<string>, linesBefore = 0): IptablesError {
   const error = failure(isLocked(result) ? 'IPT_LOCK' : 'IPT_RESTORE', what, result)
-  const number = Number(/line:? ([0-9]+)/.exec(result.stderr)?.[1] ?? 0) - linesBefore
-  if (number <= 0) return error
+  const lineNumber = Number(/line:? ([0-9]+)/.exec(result.stderr)?.[1] ?? 0) - linesBefore
+  if (lineNumber <= 0) return error
   const around = [...pieces]
     .join('')
     .split('\n')
-    .slice(Math.max(0, number - 2), number + 1)
+    .slice(Math.max(0, lineNumber - 2), lineNumber + 1)
   return new IptablesError(
     error.code,
-    `${error.message}; around line ${number}: ${around.join(' | ')}`,
+    `${error.message}; around line ${lineNumber}: ${around.join(' | ')}`,
     result.exitCode,
   )
 }

@@ -60,7 +60,7 @@ export async function lacksNfacctMatch(iptables: Pick<Iptables, 'restore'>): Pro
  * Extracts a packet count from a line such as `{ pkts = 00000000000000000012, bytes = 00000000000000000840 } = NAME;`.
  */
 function packetsIn(listing: string | undefined, name: string): number | undefined {
-  const line = listing?.split('\n').find((one) => one.endsWith(`} = ${name};`))
+  const line = listing?.split('\n').find((candidate) => candidate.endsWith(`} = ${name};`))
   const digits = /pkts = ([0-9]+)/.exec(line ?? '')?.[1]
   return digits === undefined ? undefined : Number(digits)
 }

@@ -46,7 +46,7 @@ export interface NftBackendOptions {
 
 // An audit lists the whole table, which is slow when it is large. Audits are spaced by this multiple of their duration,
 // so they take about 1% of the time.
-const auditShare = 100
+const auditSpacingFactor = 100
 // The delay between flushing an unused chain and deleting it, the same as in kube-proxy.
 const removalDelayMs = 1000
 
@@ -110,7 +110,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       const startMs = clock.nowMs()
       if (audited === undefined || startMs < state.nextAuditMs) return undefined
       const text = await nft.listTable(family)
-      state.nextAuditMs = startMs + (clock.nowMs() - startMs) * auditShare
+      state.nextAuditMs = startMs + (clock.nowMs() - startMs) * auditSpacingFactor
       // A sync ran in the meantime, so the listing may be from before or after it.
       if (state.installed !== audited) return undefined
       const listed = text === undefined ? undefined : withoutEmptied(text, state)
@@ -209,7 +209,7 @@ async function loadSteps(
  * unused.
  */
 async function removeEmptied(
-  gone: readonly string[],
+  flushedChains: readonly string[],
   wanted: BuiltNftTable,
   { emptied }: State,
   { nft, family, clock }: NftBackendOptions,
@@ -217,7 +217,7 @@ async function removeEmptied(
   const nowMs = clock.nowMs()
   const due = [...emptied].filter(([, atMs]) => nowMs - atMs >= removalDelayMs).map(([name]) => name)
   for (const name of due) emptied.delete(name)
-  for (const name of gone) emptied.set(name, nowMs)
+  for (const name of flushedChains) emptied.set(name, nowMs)
   const unwanted = due.filter((name) => !wanted.chains.has(name))
   if (unwanted.length > 0) await nft.load(printNftRemoval(unwanted, family))
 }

@@ -58,18 +58,18 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       throw new NftError('IPT_NFT', `nft -f exited with status ${exitCode}: ${stderr.trim().slice(0, 2000)}`, exitCode)
   }
   // Resolves when the last queued command has finished.
-  let turn: Promise<unknown> = Promise.resolve()
+  let queueTail: Promise<unknown> = Promise.resolve()
   const run = (args: readonly string[], input = ''): Promise<CommandResult> => {
-    const next = turn.then(() => runNft(args, { input }))
-    turn = next.catch(() => undefined)
+    const next = queueTail.then(() => runNft(args, { input }))
+    queueTail = next.catch(() => undefined)
     return next
   }
   const tableOf = (family: IpFamily): readonly string[] => ['table', family === 4 ? 'ip' : 'ip6', nftTableName]
   return {
     load(text, after) {
-      const next = load(text, Promise.all([turn, after]))
+      const next = load(text, Promise.all([queueTail, after]))
       // Wait for both, because `after` may reject while an earlier command is still running.
-      turn = Promise.allSettled([turn, next]).then(() => undefined)
+      queueTail = Promise.allSettled([queueTail, next]).then(() => undefined)
       return next
     },
     async hasTable(family) {

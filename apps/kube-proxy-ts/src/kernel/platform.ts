@@ -81,16 +81,16 @@ export async function usableFamilies(
   log: Log,
   layout: NftLayout,
 ): Promise<readonly UsableFamily[]> {
-  const found = mode === 'nftables' ? await nftablesFamilies(log, layout) : await iptablesFamilies(log)
+  const usable = mode === 'nftables' ? await nftablesFamilies(log, layout) : await iptablesFamilies(log)
   const primary = nodeIps.primaryFamily
-  if (!found.some((one) => one.family === primary))
+  if (!usable.some((candidate) => candidate.family === primary))
     throw new Error(`no support for ${familyName(primary)}, the node's primary IP family, in mode ${mode}`)
-  if (found.length === 1) log.info('kube-proxy running in single-stack mode', { ipFamily: familyName(primary) })
-  return found
+  if (usable.length === 1) log.info('kube-proxy running in single-stack mode', { ipFamily: familyName(primary) })
+  return usable
 }
 
 async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
-  const found: UsableFamily[] = []
+  const usable: UsableFamily[] = []
   const reasons: string[] = []
   const families = await kernelFamilies()
   // The iptables variant, nft or legacy, that the kubelet uses, if it can be detected.
@@ -110,15 +110,16 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
         })
       })
       log.info('Using iptables', { family: familyName(family), version, backend, kubeletHint: hinted ?? 'none' })
-      found.push({ kind: 'iptables', family, iptables, variant: backend, keepsProgram })
+      usable.push({ kind: 'iptables', family, iptables, variant: backend, keepsProgram })
     } catch (error) {
       throwIfInconclusive(error)
       reasons.push(messageOf(error))
       log.info('No iptables support for family', { ipFamily: familyName(family), err: messageOf(error) })
     }
   }
-  if (found.length === 0) throw new Error(`iptables is not available on this host: ${[...new Set(reasons)].join('; ')}`)
-  return found
+  if (usable.length === 0)
+    throw new Error(`iptables is not available on this host: ${[...new Set(reasons)].join('; ')}`)
+  return usable
 }
 
 async function nftablesFamilies(log: Log, layout: NftLayout): Promise<readonly UsableFamily[]> {
@@ -128,12 +129,12 @@ async function nftablesFamilies(log: Log, layout: NftLayout): Promise<readonly U
   const skipsKernelCheck = Boolean(process.env['KUBE_PROXY_NFTABLES_SKIP_KERNEL_VERSION_CHECK'])
   const { deletesChainsAtOnce } = nftablesSupport({ version, kernel: release(), layout, skipsKernelCheck })
   log.info('Using nftables', { version, layout })
-  const found: UsableFamily[] = []
+  const usable: UsableFamily[] = []
   for (const family of await kernelFamilies()) {
     const takesRulesInChains = await nft.takesRulesInChains(family)
-    found.push({ kind: 'nftables', family, nft, takesRulesInChains, deletesChainsAtOnce })
+    usable.push({ kind: 'nftables', family, nft, takesRulesInChains, deletesChainsAtOnce })
   }
-  return found
+  return usable
 }
 
 async function kernelFamilies(): Promise<readonly IpFamily[]> {

@@ -9,7 +9,7 @@ import { kubernetesVersion } from '../kubernetes-version.ts'
 
 const syncBuckets: number[] = Array.from({ length: 15 }, (_, i) => 0.001 * 2 ** i)
 const latencyBuckets: number[] = [0.25, 0.5, ...range(1, 59, 1), ...range(60, 115, 5), ...range(120, 300, 30)]
-const family = ['ip_family']
+const familyLabel = ['ip_family']
 
 function range(first: number, last: number, step: number): readonly number[] {
   return Array.from({ length: (last - first) / step + 1 }, (_, i) => first + i * step)
@@ -71,10 +71,10 @@ export function createProxyMetrics(
     for (const found_by of ['canary', 'audit']) metrics.foreignChanges.inc({ ip_family, found_by }, 0)
   }
   // Unregister the metrics of the other proxy mode, and the packet counters until `collectCounters` enables them.
-  const isForeign = (name: string): boolean =>
+  const isOmitted = (name: string): boolean =>
     packetCounters.includes(name) || name.includes(mode === 'nftables' ? '_iptables_' : '_nftables_')
   for (const { name } of registry.registry.getMetricsAsArray())
-    if (isForeign(name)) registry.registry.removeSingleMetric(name)
+    if (isOmitted(name)) registry.registry.removeSingleMetric(name)
   return metrics
 }
 
@@ -104,7 +104,7 @@ const packetCounters = [
 
 /** Registers the two packet counters, and makes them read the kernel's nfacct counters on every scrape. */
 export function collectCounters(metrics: ProxyMetrics, nfacct: Nfacct): void {
-  const follow = (counter: Counter, name: string): void => {
+  const readOnScrape = (counter: Counter, name: string): void => {
     metrics.registry.registry.registerMetric(counter)
     // prom-client calls `collect` before it prints a metric.
     Object.assign(counter, {
@@ -116,8 +116,8 @@ export function collectCounters(metrics: ProxyMetrics, nfacct: Nfacct): void {
       },
     })
   }
-  follow(metrics.invalidDropped, invalidCounter)
-  follow(metrics.localhostAccepted, localhostCounter)
+  readOnScrape(metrics.invalidDropped, invalidCounter)
+  readOnScrape(metrics.localhostAccepted, localhostCounter)
 }
 
 function alpha(help: string): string {
@@ -134,35 +134,35 @@ function syncMetrics(
     syncSeconds: metrics.histogram({
       name: 'kubeproxy_sync_proxy_rules_duration_seconds',
       help: alpha('SyncProxyRules latency in seconds'),
-      labelNames: family,
+      labelNames: familyLabel,
       buckets: syncBuckets,
     }),
     fullSyncSeconds: metrics.histogram({
       name: 'kubeproxy_sync_full_proxy_rules_duration_seconds',
       help: alpha('SyncProxyRules latency in seconds for full resyncs'),
-      labelNames: family,
+      labelNames: familyLabel,
       buckets: syncBuckets,
     }),
     partialSyncSeconds: metrics.histogram({
       name: 'kubeproxy_sync_partial_proxy_rules_duration_seconds',
       help: alpha('SyncProxyRules latency in seconds for partial resyncs'),
-      labelNames: family,
+      labelNames: familyLabel,
       buckets: syncBuckets,
     }),
     lastSync: metrics.gauge({
       name: 'kubeproxy_sync_proxy_rules_last_timestamp_seconds',
       help: alpha('The last time proxy rules were successfully synced'),
-      labelNames: family,
+      labelNames: familyLabel,
     }),
     lastQueued: metrics.gauge({
       name: 'kubeproxy_sync_proxy_rules_last_queued_timestamp_seconds',
       help: alpha('The last time a sync of proxy rules was queued'),
-      labelNames: family,
+      labelNames: familyLabel,
     }),
     programmingSeconds: metrics.histogram({
       name: 'kubeproxy_network_programming_duration_seconds',
       help: alpha('In Cluster Network Programming Latency in seconds'),
-      labelNames: family,
+      labelNames: familyLabel,
       buckets: latencyBuckets,
     }),
   }
@@ -214,22 +214,22 @@ function changeMetrics(
     restoreFailures: metrics.counter({
       name: 'kubeproxy_sync_proxy_rules_iptables_restore_failures_total',
       help: alpha('Cumulative proxy iptables restore failures'),
-      labelNames: family,
+      labelNames: familyLabel,
     }),
     partialRestoreFailures: metrics.counter({
       name: 'kubeproxy_sync_proxy_rules_iptables_partial_restore_failures_total',
       help: alpha('Cumulative proxy iptables partial restore failures'),
-      labelNames: family,
+      labelNames: familyLabel,
     }),
     nftSyncFailures: metrics.counter({
       name: 'kubeproxy_sync_proxy_rules_nftables_sync_failures_total',
       help: alpha('Cumulative proxy nftables sync failures'),
-      labelNames: family,
+      labelNames: familyLabel,
     }),
     nftCleanupFailures: metrics.counter({
       name: 'kubeproxy_sync_proxy_rules_nftables_cleanup_failures_total',
       help: alpha('Cumulative proxy nftables cleanup failures'),
-      labelNames: family,
+      labelNames: familyLabel,
     }),
     noLocalEndpoints: metrics.gauge({
       name: 'kubeproxy_sync_proxy_rules_no_local_endpoints_total',
@@ -257,13 +257,13 @@ function otherMetrics(
     conntrackSeconds: metrics.histogram({
       name: 'kubeproxy_conntrack_reconciler_sync_duration_seconds',
       help: alpha('ReconcileConntrackFlowsLatency latency in seconds'),
-      labelNames: family,
+      labelNames: familyLabel,
       buckets: syncBuckets,
     }),
     conntrackDeleted: metrics.counter({
       name: 'kubeproxy_conntrack_reconciler_deleted_entries_total',
       help: alpha('Cumulative conntrack flows deleted by conntrack reconciler'),
-      labelNames: family,
+      labelNames: familyLabel,
     }),
     healthz: metrics.counter({
       name: 'kubeproxy_proxy_healthz_total',

@@ -25,12 +25,12 @@ export interface BackendParts {
 }
 
 export function createBackend(
-  shared: ProxyContext,
+  context: ProxyContext,
   usable: UsableFamily,
   parts: BackendParts,
 ): { readonly backend: RuleBackend; readonly removal: LeftoverRemoval } {
   const { flows, onStaleFlows } = parts
-  const { log } = shared.options
+  const { log } = context.options
   let areOldRulesActive = true
   let mayHaveObsoleteChains = true
   const removal = createLeftoverRemoval(async () => {
@@ -49,9 +49,9 @@ export function createBackend(
     }
     areOldRulesActive = mayBeActive(leftovers)
     return leftovers
-  }, shared)
+  }, context)
   // The callback receives the rules of the previous run. Chains of IPVS or userspace mode count as obsolete.
-  const backend = backendOf(shared, usable, parts, (listing) => {
+  const backend = backendOf(context, usable, parts, (listing) => {
     flows.inherit(listing)
     mayHaveObsoleteChains = listsObsoleteChains(listing)
   })

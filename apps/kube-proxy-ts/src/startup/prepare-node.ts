@@ -26,7 +26,7 @@ export async function prepareNode(node: Node | undefined, options: ProxyServeOpt
   const startInput = {
     configuration,
     podCidrs,
-    families: families.map((one) => one.family),
+    families: families.map((usable) => usable.family),
     primaryFamily: nodeIps.primaryFamily,
   }
   const { warnings, fatal } = checkStart(startInput)

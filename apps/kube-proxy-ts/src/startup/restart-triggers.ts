@@ -8,13 +8,17 @@ import type { ProxyContext } from '../shared.ts'
 import { restartObstacles } from './restart-obstacles.ts'
 
 /**
- * Exits the process when the Node is deleted, or its addresses or pod CIDRs no longer match `basis`, the values at
+ * Exits the process when the Node is deleted, or its addresses or pod CIDRs no longer match `baseline`, the values at
  * startup.
  */
-export function exitOnNodeChange({ options, nodeInformer, nodeName }: ProxyContext, basis: NodeBaseline): void {
+export function exitOnNodeChange({ options, nodeInformer, nodeName }: ProxyContext, baseline: NodeBaseline): void {
   const usesPodCidrs = options.configuration.detectLocalMode === 'NodeCIDR'
   const check = (): void => {
-    const reason = nodeRestartReason(basis, nodeInformer.store.getByKey(objectKey(undefined, nodeName)), usesPodCidrs)
+    const reason = nodeRestartReason(
+      baseline,
+      nodeInformer.store.getByKey(objectKey(undefined, nodeName)),
+      usesPodCidrs,
+    )
     if (reason !== undefined)
       options.fail(`Node ${nodeName} ${nodeRestartMessages[reason]}; the proxy has to be restarted`)
   }

@@ -55,8 +55,8 @@ export interface RunningFamily {
 }
 
 /** Creates the components of one IP family. No sync is started until `syncNow` or `request` is called. */
-export function startFamily(shared: ProxyContext, usable: UsableFamily, watched: FamilyInputs): RunningFamily {
-  const { options, clock, metrics, nodeInformer, nodeIps, nodeName, state } = shared
+export function startFamily(context: ProxyContext, usable: UsableFamily, watched: FamilyInputs): RunningFamily {
+  const { options, clock, metrics, nodeInformer, nodeIps, nodeName, state } = context
   const { configuration, log, shutdown } = options
   const { family } = usable
   const name = familyName(family)
@@ -76,9 +76,9 @@ export function startFamily(shared: ProxyContext, usable: UsableFamily, watched:
       family,
     )
   let nodePortAddresses = generatorOptions().nodePortAddresses
-  const healthPorts = startHealthPorts(shared, family, () => nodePortAddresses)
+  const healthPorts = startHealthPorts(context, family, () => nodePortAddresses)
   const flows = createUdpFlowTracker()
-  const { backend, removal } = createBackend(shared, usable, {
+  const { backend, removal } = createBackend(context, usable, {
     serviceCidrs: watched.serviceCidrs,
     flows,
     onStaleFlows: () => proxier.cleaner.markDirty(),

@@ -19,18 +19,18 @@ import { watchKernel } from './watch-kernel.ts'
  * sync attempt.
  */
 export async function startProxying(
-  shared: ProxyContext,
+  context: ProxyContext,
   families: readonly UsableFamily[],
   { services, slices, serviceCidrs }: WatchedObjects,
   isTcpLiberal: boolean,
 ): Promise<void> {
-  const { options, cluster } = shared
+  const { options, cluster } = context
   const { configuration, shutdown } = options
   const nfacct = createNfacct()
   const hasNfacct = configuration.mode === 'iptables' && (await nfacct.ensure())
-  if (hasNfacct) collectCounters(shared.metrics, nfacct)
+  if (hasNfacct) collectCounters(context.metrics, nfacct)
   const running = families.map((family) =>
-    startFamily(shared, family, { services, slices, serviceCidrs, isTcpLiberal, hasNfacct }),
+    startFamily(context, family, { services, slices, serviceCidrs, isTcpLiberal, hasNfacct }),
   )
   let hasStarted = false
   // `events$` also replays the objects that were listed before this subscription.
@@ -48,7 +48,7 @@ export async function startProxying(
   await Promise.all([services.synced({ signal: shutdown.signal }), slices.synced({ signal: shutdown.signal })])
   hasStarted = true
   void Promise.all(running.map(({ ready }) => ready)).then(() => {
-    shared.state.hasSynced = true
+    context.state.hasSynced = true
     options.log.info('Synced the rules with the cluster', {
       mode: configuration.mode,
       services: services.store.size,
@@ -57,20 +57,20 @@ export async function startProxying(
   })
   // Remove the IPVS state only after the old rules of both families are gone, because their iptables rules reference
   // its ipsets.
-  const removeRest = async () => [
+  const removeRemainingLeftovers = async () => [
     // If IPv6 is not served, no IPv6 sync removes an old IPv6 nftables table, so remove it here.
     ...(running.some(({ family }) => family === 6) ? [] : await cleanUpNftables(6)),
     ...(await cleanUpIpvs(configuration)),
   ]
   void Promise.all(running.map(({ leftoversRemoved }) => leftoversRemoved)).then(
-    createLeftoverRemoval(removeRest, shared).start,
+    createLeftoverRemoval(removeRemainingLeftovers, context).start,
   )
   await Promise.all(running.map(({ syncNow }) => syncNow()))
-  watchKernel(shared, families, running)
-  listenToZone(shared, running)
+  watchKernel(context, families, running)
+  listenToZone(context, running)
   if (configuration.isModeDefaulted)
-    void recordEvent(cluster, shared.nodeName, defaultModeEvent(shared.nodeName), Date.now(), options.log)
-  void recordEvent(cluster, shared.nodeName, startingEvent(shared.nodeName), Date.now(), options.log)
+    void recordEvent(cluster, context.nodeName, defaultModeEvent(context.nodeName), Date.now(), options.log)
+  void recordEvent(cluster, context.nodeName, startingEvent(context.nodeName), Date.now(), options.log)
 }
 
 // The warning that kube-proxy records since 1.37 when no mode is set, because the default changes to nftables in 1.40.
@@ -95,8 +95,8 @@ function startingEvent(nodeName: string) {
 }
 
 /** Requests a sync when the Node's zone label changes, because topology-aware routing depends on it. */
-function listenToZone(shared: ProxyContext, running: readonly RunningFamily[]): void {
-  shared.nodeInformer.changes$.subscribe((event) => {
+function listenToZone(context: ProxyContext, running: readonly RunningFamily[]): void {
+  context.nodeInformer.changes$.subscribe((event) => {
     const before = event.type === 'updated' ? event.previous : undefined
     if (event.type === 'deleted' || zoneOf(before) === zoneOf(event.object)) return
     for (const { request } of running) request()

@@ -10,8 +10,8 @@ import type { ProxyContext } from '../shared.ts'
  * Starts both servers. If an address cannot be bound and `bindAddressHardFail` is set, this rejects. Without that
  * setting, it keeps retrying in the background.
  */
-export async function startServers(shared: ProxyContext): Promise<void> {
-  const { options, cluster, metrics, clock, nodeInformer, nodeName, state } = shared
+export async function startServers(context: ProxyContext): Promise<void> {
+  const { options, cluster, metrics, clock, nodeInformer, nodeName, state } = context
   const { configuration, log, shutdown } = options
   const node = (): Node | undefined => nodeInformer.store.getByKey(objectKey(undefined, nodeName))
   const common = {

@@ -10,16 +10,16 @@ import type { RunningFamily } from './start-family.ts'
 
 /** Starts the polling loops of every IP family. They run until shutdown. */
 export function watchKernel(
-  shared: ProxyContext,
+  context: ProxyContext,
   families: readonly UsableFamily[],
   running: readonly RunningFamily[],
 ): void {
   for (const usable of families) {
     const runningFamily = running.find(({ family }) => family === usable.family)
     if (runningFamily === undefined) continue
-    if (usable.kind === 'iptables') watchFlush(shared, usable, runningFamily)
-    watchRules(shared, runningFamily)
-    void watchAddresses(shared, runningFamily)
+    if (usable.kind === 'iptables') watchFlush(context, usable, runningFamily)
+    watchRules(context, runningFamily)
+    void watchAddresses(context, runningFamily)
   }
 }
 
@@ -28,16 +28,16 @@ export function watchKernel(
 const maxAddressPeriodMs = 5000
 
 async function watchAddresses(
-  shared: ProxyContext,
+  context: ProxyContext,
   { family, haveAddressesChanged, request }: RunningFamily,
 ): Promise<void> {
-  const { periodMs, clock, signal, onProblem } = pollOptions(shared)
+  const { periodMs, clock, signal, onProblem } = pollOptions(context)
   for (;;) {
     await clock.sleep(Math.min(periodMs, maxAddressPeriodMs), signal)
     if (signal.aborted) return
     try {
       if (!haveAddressesChanged()) continue
-      shared.options.log.info('The addresses that serve NodePorts changed; resyncing', { family: familyName(family) })
+      context.options.log.info('The addresses that serve NodePorts changed; resyncing', { family: familyName(family) })
       request()
     } catch (error) {
       onProblem(`Failed to read the node's addresses; retrying: ${String(error)}`)
@@ -50,17 +50,17 @@ async function watchAddresses(
  * iptables.
  */
 function watchFlush(
-  shared: ProxyContext,
+  context: ProxyContext,
   { family, iptables }: Extract<UsableFamily, { readonly kind: 'iptables' }>,
   { proxier, syncNow }: RunningFamily,
 ): void {
   const ip_family = familyName(family)
-  const { log } = shared.options
+  const { log } = context.options
   void watchCanary({
-    ...pollOptions(shared),
+    ...pollOptions(context),
     iptables,
     onFlush: async () => {
-      shared.metrics.foreignChanges.inc({ ip_family, found_by: 'canary' })
+      context.metrics.foreignChanges.inc({ ip_family, found_by: 'canary' })
       log.info(`${chainNames.canary} was deleted; resyncing all rules`, { family: ip_family })
       proxier.forceFull()
       await syncNow()
@@ -75,17 +75,17 @@ function pollOptions({ options: { configuration, log, shutdown }, clock }: Proxy
 
 // Starts the periodic audit of the installed rules. In nftables mode it covers the whole table, so it also detects a
 // flush without a canary.
-function watchRules(shared: ProxyContext, { family, proxier, audit, request }: RunningFamily): void {
+function watchRules(context: ProxyContext, { family, proxier, audit, request }: RunningFamily): void {
   if (audit === undefined) return
   const ip_family = familyName(family)
   void watchForeignChanges({
-    ...pollOptions(shared),
+    ...pollOptions(context),
     audit,
-    onFound: (what) => {
-      shared.metrics.foreignChanges.inc({ ip_family, found_by: 'audit' })
-      shared.options.log.warn('Another process modified the installed rules; resyncing', {
+    onFound: (difference) => {
+      context.metrics.foreignChanges.inc({ ip_family, found_by: 'audit' })
+      context.options.log.warn('Another process modified the installed rules; resyncing', {
         family: ip_family,
-        found: what,
+        found: difference,
       })
       proxier.forceFull()
       request()

@@ -73,9 +73,9 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   const ip_family = family === 4 ? 'IPv4' : 'IPv6'
   const services = createServiceChanges(family)
   const slices = createSliceChanges(family)
-  const triggers = createTriggerTimes(clock.nowMs(), () => wallMs(clock) - clock.nowMs())
+  const triggerTimes = createTriggerTimes(clock.nowMs(), () => wallMs(clock) - clock.nowMs())
   // The keys of the Services that have a cluster IP of this family.
-  const served = new Set<string>()
+  const familyServices = new Set<string>()
   const builder = createRulesetBuilder()
   const state: State = { hasSynced: false, lastFullMs: 0, isLargeCluster: false }
   // Resolves when the current or last `apply` has ended. The conntrack cleanup waits for it.
@@ -88,10 +88,10 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   const cleaner = createFlowCleaner(options, { ...flows, staleFinder }, () => settled)
   return {
     cleaner,
-    hasServices: () => served.size > 0,
+    hasServices: () => familyServices.size > 0,
     serviceChanged(service, isDeleted) {
-      if (!isDeleted && hasClusterIp(service, family)) served.add(keyOf(service))
-      else served.delete(keyOf(service))
+      if (!isDeleted && hasClusterIp(service, family)) familyServices.add(keyOf(service))
+      else familyServices.delete(keyOf(service))
       metrics.serviceChanges.inc()
       const isPending = services.update(service, isDeleted)
       metrics.serviceChangesPending.set(services.pending)
@@ -103,7 +103,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
       metrics.endpointChanges.inc()
       const isChanged = slices.update(slice, isDeleted)
       if (!isChanged) return false
-      triggers.note(slice, isDeleted)
+      triggerTimes.note(slice, isDeleted)
       metrics.endpointChangesPending.inc()
       return true
     },
@@ -123,8 +123,8 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
       try {
         const generatorOptions = options.options()
         options.backend.prepare(isFull)
-        const how = isFull ? { rewritesAll: true } : { changed }
-        const built = builder.build(options.snapshot(), generatorOptions, how)
+        const buildScope = isFull ? { rewritesAll: true } : { changed }
+        const built = builder.build(options.snapshot(), generatorOptions, buildScope)
         // Set this before awaiting, so that a `forceFull` during the apply is not overwritten.
         state.hasSynced = true
         const applying = options.backend.apply(built, generatorOptions, isFull)
@@ -147,7 +147,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
           log.warn(`${object.kind} ${object.namespace ?? ''}/${object.name} ${path}: ${message}; ${fallback}`)
         installed = built
         recordSuccess({ built, isFull, startMs, written, ip_family }, options)
-        for (const ms of triggers.take())
+        for (const ms of triggerTimes.take())
           metrics.programmingSeconds.observe({ ip_family }, Math.max(0, wallMs(clock) - ms) / 1000)
         await updateHealthPorts(built, options)
         return true

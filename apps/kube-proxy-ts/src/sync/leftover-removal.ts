@@ -26,12 +26,12 @@ export function createLeftoverRemoval(
   remove: () => Promise<readonly Leftover[]>,
   { options: { configuration, log, shutdown }, clock, metrics }: ProxyContext,
 ): LeftoverRemoval {
-  let first: Promise<void> | undefined
+  let firstAttempt: Promise<void> | undefined
   let onDone = (): void => {}
   const done = new Promise<void>((resolve) => {
     onDone = resolve
   })
-  let reported = ''
+  let loggedError = ''
   const attempt = async (): Promise<void> => {
     if (shutdown.signal.aborted) return
     const leftovers = await remove().catch(failedRemoval)
@@ -39,12 +39,12 @@ export function createLeftoverRemoval(
     if (!isActive) onDone()
     if (leftovers.length === 0) return
     const err = [...new Set(leftovers.map(({ reason }) => reason))].join('; ')
-    if (isActive || err !== reported) metrics.leftoverFailures.inc()
-    if (err !== reported) log.warn(isActive ? activeMessage : unreferencedMessage, { err })
-    reported = err
+    if (isActive || err !== loggedError) metrics.leftoverFailures.inc()
+    if (err !== loggedError) log.warn(isActive ? activeMessage : unreferencedMessage, { err })
+    loggedError = err
     void clock.sleep(configuration.syncPeriodMs, shutdown.signal).then(attempt)
   }
-  return { done, start: () => (first ??= attempt()) }
+  return { done, start: () => (firstAttempt ??= attempt()) }
 }
 
 /**

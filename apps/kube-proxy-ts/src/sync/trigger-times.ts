@@ -15,10 +15,10 @@ export interface TriggerTimes {
 }
 
 /**
- * Creates a collector that ignores changes triggered before the proxy started at `startMs`. `stepMs` returns how far
+ * Creates a collector that ignores changes triggered before the proxy started at `startMs`. `clockAdjustmentMs` returns how far
  * the system clock has been adjusted since then.
  */
-export function createTriggerTimes(startMs: number, stepMs: () => number = () => 0): TriggerTimes {
+export function createTriggerTimes(startMs: number, clockAdjustmentMs: () => number = () => 0): TriggerTimes {
   const times = new Map<string, number[]>()
   return {
     note(slice, isDeleted) {
@@ -28,7 +28,7 @@ export function createTriggerTimes(startMs: number, stepMs: () => number = () =>
         return
       }
       const ms = Date.parse(slice.metadata?.annotations?.[annotation] ?? '')
-      if (Number.isNaN(ms) || ms <= startMs + stepMs()) return
+      if (Number.isNaN(ms) || ms <= startMs + clockAdjustmentMs()) return
       times.set(key, [...(times.get(key) ?? []), ms])
     },
     take() {

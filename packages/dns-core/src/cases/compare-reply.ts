@@ -32,14 +32,14 @@ export function readReply(messages: readonly Uint8Array[]): SeenReply | undefine
   if (first === undefined || decoded.includes(undefined)) return undefined
   // The response code has its low 4 bits in the header and its high bits in the OPT record (RFC 6891).
   const code = (first.flags & 15) | ((first.edns?.extendedRcode ?? 0) << 4)
-  const all = decoded.flatMap((message) => (message === undefined ? [] : [message]))
+  const wellFormed = decoded.flatMap((message) => (message === undefined ? [] : [message]))
   return {
     rcode: rcodeName(code),
     aa: (first.flags & 0x400) !== 0,
-    tc: all.some((message) => (message.flags & 0x200) !== 0),
-    answer: all.flatMap((message) => message.answer),
-    authority: all.flatMap((message) => message.authority),
-    additional: all.flatMap((message) => message.additional),
+    tc: wellFormed.some((message) => (message.flags & 0x200) !== 0),
+    answer: wellFormed.flatMap((message) => message.answer),
+    authority: wellFormed.flatMap((message) => message.authority),
+    additional: wellFormed.flatMap((message) => message.additional),
     otherFlags: first.flags & 0x1b0,
     ...(first.edns === undefined ? {} : { opt: optText(first.edns) }),
   }
@@ -63,10 +63,10 @@ export function compareReply(expected: ExpectedReply, seen: SeenReply | undefine
     differences.push(`answerCount: expected ${expected.answerCount}, got ${seen.answer.length}`)
   }
   for (const section of ['answer', 'authority', 'additional'] as const) {
-    const wanted = expected[section]
-    if (wanted !== undefined) {
+    const expectedTexts = expected[section]
+    if (expectedTexts !== undefined) {
       const isOrdered = expected.ordered === true && section === 'answer'
-      differences.push(...compareSection(section, wanted, seen[section], isOrdered))
+      differences.push(...compareSection(section, expectedTexts, seen[section], isOrdered))
     }
   }
   return differences
@@ -80,25 +80,25 @@ export function serialOf(seen: SeenReply | undefined): number | undefined {
 
 function compareSection(
   section: string,
-  wanted: readonly string[],
+  expectedTexts: readonly string[],
   seen: readonly DnsRecord[],
   isOrdered: boolean,
 ): string[] {
-  const expected = wanted.map(canonicalText)
+  const expected = expectedTexts.map(canonicalText)
   // If an expected SOA has `*` as its serial, print the received serials as `*` too: set them to 0, then replace the 0.
-  const anySerial = expected.some((text) => text.includes(' SOA ') && text.includes(' * '))
-  const got = seen.map((record) => printRecord(anySerial ? withoutSerial(record) : record))
-  const printed = got.map((text) => (anySerial ? text.replace(/( SOA \S+ \S+) 0 /, '$1 * ') : text))
+  const allowsAnySerial = expected.some((text) => text.includes(' SOA ') && text.includes(' * '))
+  const receivedTexts = seen.map((record) => printRecord(allowsAnySerial ? withoutSerial(record) : record))
+  const printed = receivedTexts.map((text) => (allowsAnySerial ? text.replace(/( SOA \S+ \S+) 0 /, '$1 * ') : text))
   if (isOrdered) {
     return JSON.stringify(expected) === JSON.stringify(printed)
       ? []
-      : [`${section}: expected in order ${list(expected)}, got ${list(printed)}`]
+      : [`${section}: expected in order ${formatList(expected)}, got ${formatList(printed)}`]
   }
   const absent = expected.filter((text) => !printed.includes(text))
   const extra = [...new Set(printed)].filter((text) => !expected.includes(text))
   return [
-    ...(absent.length === 0 ? [] : [`${section}: expected ${list(absent)}`]),
-    ...(extra.length === 0 ? [] : [`${section}: unexpected ${list(extra)}`]),
+    ...(absent.length === 0 ? [] : [`${section}: expected ${formatList(absent)}`]),
+    ...(extra.length === 0 ? [] : [`${section}: unexpected ${formatList(extra)}`]),
   ]
 }
 
@@ -116,7 +116,7 @@ function withoutSerial(record: DnsRecord): DnsRecord {
   return record.data.kind === 'soa' ? { ...record, data: { ...record.data, serial: 0 } } : record
 }
 
-function list(texts: readonly string[]): string {
+function formatList(texts: readonly string[]): string {
   const shown = texts.slice(0, 6).join(' | ')
   return texts.length > 6 ? `${shown} | … (${texts.length})` : `[${shown}]`
 }

@@ -106,16 +106,16 @@ export function isDnsCase(data: Readonly<Record<string, unknown>>): boolean {
 
 /** Fills in the defaults of a parsed case file. The file is not validated. */
 export function readDnsCase(data: Readonly<Record<string, unknown>>): DnsCase {
-  const of = <T>(key: string, fallback: T): T => (data[key] as T | undefined) ?? fallback
+  const valueOr = <T>(key: string, fallback: T): T => (data[key] as T | undefined) ?? fallback
   return {
-    cluster: of<readonly KubeObject[]>('cluster', []),
-    corefile: of('corefile', defaultCorefile),
-    files: of('files', {}),
-    env: of('env', {}),
-    serverAddresses: of<readonly string[]>('serverAddresses', []),
-    noApiServer: of('noApiServer', false),
-    queries: of<readonly DnsCaseQuery[]>('queries', []),
-    steps: of<readonly DnsCaseStep[]>('steps', []),
+    cluster: valueOr<readonly KubeObject[]>('cluster', []),
+    corefile: valueOr('corefile', defaultCorefile),
+    files: valueOr('files', {}),
+    env: valueOr('env', {}),
+    serverAddresses: valueOr<readonly string[]>('serverAddresses', []),
+    noApiServer: valueOr('noApiServer', false),
+    queries: valueOr<readonly DnsCaseQuery[]>('queries', []),
+    steps: valueOr<readonly DnsCaseStep[]>('steps', []),
   }
 }
 

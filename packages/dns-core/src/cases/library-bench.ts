@@ -28,7 +28,7 @@ export function createLibraryBench(): CaseServerBench {
   return { start: async (scenario) => startLibrary(scenario), close: async () => {} }
 }
 
-interface Watching {
+interface IndexWatch {
   readonly request: WatchRequest
   readonly index: ZoneIndex
 }
@@ -36,7 +36,7 @@ interface Watching {
 function startLibrary(scenario: DnsCase): CaseServer {
   const objects = new Map<string, KubeObject>(scenario.cluster.map((object) => [idOf(object), object]))
   // The kubernetes plugin receives objects through an index (`watches`), and other plugins through a sink (`sinks`).
-  const watches: Watching[] = []
+  const watches: IndexWatch[] = []
   const sinks = new Map<ObjectSink, WatchedResource>()
   const clock = { nowMs: 1_700_000_000_000 }
   const corefile = fillCorefile(scenario.corefile, { ...ports, kubeconfig: '/kubeconfig', dir: '/case' })
@@ -47,7 +47,7 @@ function startLibrary(scenario: DnsCase): CaseServer {
     surroundings: { environment: (name) => scenario.env[name], files: { read: () => [] } },
   })
   if (plans.problems.length > 0) throw new Error(plans.problems.map(printCorefileProblem).join('\n'))
-  const hot = new HotAnswers()
+  const preEncoded = new HotAnswers()
   let server: DnsServer | undefined
   const listenerAt = (port: number): Listener | undefined => server?.listeners.find((l) => l.port === port)
   const serverPorts: Ports = {
@@ -70,7 +70,7 @@ function startLibrary(scenario: DnsCase): CaseServer {
   }
   server = createDnsServer(plans.value, serverPorts)
   return {
-    ask: (query) => queryListener(listenerAt(ports.port), hot, query),
+    ask: (query) => queryListener(listenerAt(ports.port), preEncoded, query),
     async change(step) {
       // SOA serials are timestamps in seconds, so time must pass for a change to increase the serial.
       clock.nowMs += 3000
@@ -79,10 +79,10 @@ function startLibrary(scenario: DnsCase): CaseServer {
           if (isOfResource(resource, object ?? { kind }))
             applyToSink(resource, sink, objectKey(namespace, name), object)
         for (const { request, index } of watches) {
-          for (const watched of watchedKindsOf(kind)) {
-            const isThere = object !== undefined && isWatched(request, watched, object)
-            const change = isThere ? { namespace, name, object } : { namespace, name }
-            applyObject(index, request, watched, change, clock.nowMs)
+          for (const watchedKind of watchedKindsOf(kind)) {
+            const isSelected = object !== undefined && isWatched(request, watchedKind, object)
+            const change = isSelected ? { namespace, name, object } : { namespace, name }
+            applyObject(index, request, watchedKind, change, clock.nowMs)
           }
         }
       }
@@ -122,8 +122,8 @@ function* changesOf(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterab
 function watchedKindsOf(kind: string): readonly WatchedKind[] {
   // A slice can belong to a local Service or to a ServiceImport. `isWatched` later decides by its labels.
   if (kind === 'EndpointSlice') return ['EndpointSlice', 'ImportedSlice']
-  const known: readonly string[] = ['Service', 'Namespace', 'Pod', 'ServiceImport']
-  return known.includes(kind) ? [kind as WatchedKind] : []
+  const indexedKinds: readonly string[] = ['Service', 'Namespace', 'Pod', 'ServiceImport']
+  return indexedKinds.includes(kind) ? [kind as WatchedKind] : []
 }
 
 /**
@@ -132,7 +132,7 @@ function watchedKindsOf(kind: string): readonly WatchedKind[] {
  */
 async function queryListener(
   listener: Listener | undefined,
-  hot: HotAnswers,
+  preEncoded: HotAnswers,
   query: DnsCaseQuery,
 ): Promise<SeenReply | undefined> {
   // The message ID and the client's port are arbitrary.
@@ -144,11 +144,11 @@ async function queryListener(
   if (decoded.kind === 'ignore' || listener === undefined) return undefined
   if (decoded.kind === 'refuse') return readReply([decoded.bytes])
   const answer = await listener.answer(decoded.query)
-  hot.learn(decoded.query, answer)
+  preEncoded.learn(decoded.query, answer)
   const messages = encodeAnswer(decoded.query, answer)
   const out = new Uint8Array(65_535)
   const family = client.address.includes(':') ? 6 : 4
-  const length = hot.answer(bytes, bytes.length, { isDatagram: transport === 'udp', family }, out)
+  const length = preEncoded.answer(bytes, bytes.length, { isDatagram: transport === 'udp', family }, out)
   if (length > 0) return readReply([out.subarray(0, length)])
   return messages.length === 0 ? undefined : readReply(messages)
 }

@@ -29,12 +29,12 @@ export async function runDnsCase(
     // The SOA serial in the last reply to each `q`, for `expect.serial`.
     const serials = new Map<string, number | undefined>()
     for (const [i, query] of scenario.queries.entries()) {
-      probes.push(await probe(server, query, `queries[${i}]`, serials))
+      probes.push(await runQuery(server, query, `queries[${i}]`, serials))
     }
     for (const [s, step] of scenario.steps.entries()) {
       await bench.live?.pause(stepTimes.pauseMs)
       await server.change(step)
-      probes.push(...(await probeStep(bench, server, step.queries ?? [], `steps[${s}].`, serials)))
+      probes.push(...(await runStepQueries(bench, server, step.queries ?? [], `steps[${s}].`, serials)))
     }
   } finally {
     await server.close()
@@ -49,17 +49,17 @@ export async function runDnsCase(
 const stepTimes = { firstMs: 1000, untilMs: 2000, pauseMs: 1100 }
 
 /** Sends the queries of a step. On a real server, all of them are retried until they pass or the time is up. */
-async function probeStep(
+async function runStepQueries(
   bench: CaseServerBench,
   server: CaseServer,
   queries: readonly DnsCaseQuery[],
   prefix: string,
   serials: Map<string, number | undefined>,
 ): Promise<ProbeResult[]> {
-  const queryAll = async (known: Map<string, number | undefined>): Promise<ProbeResult[]> => {
+  const queryAll = async (attemptSerials: Map<string, number | undefined>): Promise<ProbeResult[]> => {
     const results: ProbeResult[] = []
     for (const [i, query] of queries.entries()) {
-      results.push(await probe(server, query, `${prefix}queries[${i}]`, known))
+      results.push(await runQuery(server, query, `${prefix}queries[${i}]`, attemptSerials))
     }
     return results
   }
@@ -68,18 +68,18 @@ async function probeStep(
   await live?.pause(stepTimes.firstMs)
   for (;;) {
     // Each attempt works on a copy, so that a retry still compares with the serials from before the change.
-    const known = new Map(serials)
-    const results = await queryAll(known)
-    const isRight = results.every((result) => result.outcome === 'passed')
-    if (isRight || live === undefined || live.nowMs() - beginMs > stepTimes.untilMs) {
-      for (const [key, value] of known) serials.set(key, value)
+    const attemptSerials = new Map(serials)
+    const results = await queryAll(attemptSerials)
+    const isAsExpected = results.every((result) => result.outcome === 'passed')
+    if (isAsExpected || live === undefined || live.nowMs() - beginMs > stepTimes.untilMs) {
+      for (const [key, value] of attemptSerials) serials.set(key, value)
       return results
     }
     await live.pause(100)
   }
 }
 
-async function probe(
+async function runQuery(
   server: CaseServer,
   query: DnsCaseQuery,
   prefix: string,
@@ -109,6 +109,6 @@ function compareSerial(query: DnsCaseQuery, before: number | undefined, now: num
   const wanted = query.expect.serial
   if (wanted === undefined) return []
   if (before === undefined) return ['serial: no earlier reply to this query has one to compare with']
-  const isRight = wanted === 'same' ? now === before : now !== undefined && now > before
-  return isRight ? [] : [`serial: expected ${wanted}, was ${before} and is ${now}`]
+  const isAsExpected = wanted === 'same' ? now === before : now !== undefined && now > before
+  return isAsExpected ? [] : [`serial: expected ${wanted}, was ${before} and is ${now}`]
 }

@@ -35,11 +35,11 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
       return failed(rcode.SERVFAIL, `plugin/${steps.at(-1)?.name ?? 'server'}: no next plugin found`)
     context.observe?.enter(step.name, query)
     // Implements `context.next`. Later plugins may return records in wire format only if this plugin can handle them.
-    const asNext = (changed: Query): Eventually<Outcome> =>
-      run(index + 1, changed, step.plugin.acceptsEncoded ? context : withoutEncoded(context))
+    const callLaterPlugins = (nextQuery: Query): Eventually<Outcome> =>
+      run(index + 1, nextQuery, step.plugin.acceptsEncoded ? context : withoutEncoded(context))
     const { lookup, server, metadata, answeredBy, acceptsEncoded = false } = context
-    const inner: Context = {
-      next: asNext,
+    const pluginContext: Context = {
+      next: callLaterPlugins,
       hasNext: index + 1 < steps.length,
       acceptsEncoded,
       isObserved: context.observe !== undefined,
@@ -48,7 +48,7 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
       metadata,
       answeredBy,
     }
-    const outcome = step.plugin.handle?.(query, inner) ?? failed(rcode.SERVFAIL)
+    const outcome = step.plugin.handle?.(query, pluginContext) ?? failed(rcode.SERVFAIL)
     // Avoid `then` where possible, because every promise costs memory while a forwarded query waits. A wrapper plugin
     // (`isWrapper`) only returns the outcome of later plugins, for which `leave` has already run. Its promise therefore
     // needs no `then` unless an observer must be notified.

@@ -35,10 +35,10 @@ function absentAncestorOf(name: Name, source: ClusterSource): Name | undefined {
   const zone = preEncodedZoneOf(name, source)
   if (zone === undefined || zone === '.' || name.endsWith('.arpa.')) return undefined
   // The labels are listed from right to left: `web.prod.svc.ZONE` gives `svc`, `prod`, `web`.
-  const [tree, namespace, service] = labelsInZone(name, zone)
+  const [kindLabel, namespace, service] = labelsInZone(name, zone)
   // `ns.dns.ZONE` is the zone's name server, and names under `pod` are derived from IP addresses, so either may exist.
-  if (tree === undefined || tree === 'dns' || tree === 'pod') return undefined
-  if (tree !== 'svc') return `${tree}.${zone}`
+  if (kindLabel === undefined || kindLabel === 'dns' || kindLabel === 'pod') return undefined
+  if (kindLabel !== 'svc') return `${kindLabel}.${zone}`
   if (namespace === undefined) return undefined
   if (!isExposed(index, options, namespace)) return `${namespace}.svc.${zone}`
   if (service === undefined || index.service(namespace, service) !== undefined) return undefined

@@ -10,42 +10,42 @@ export interface MetricDefinition {
   readonly buckets?: readonly number[]
 }
 
-const requestBuckets = powers(0.00025, 2, 16)
+const requestBuckets = exponentialBuckets(0.00025, 2, 16)
 // The buckets of CoreDNS, including its 8291 (not 8191).
 const sizeBuckets = [0, 100, 200, 300, 400, 511, 1023, 2047, 4095, 8291, 16e3, 32e3, 48e3, 64e3]
-const zone = ['server', 'zone', 'view'] as const
-const cache = ['server', 'zones', 'view'] as const
-const typed = ['server', 'type', 'zones', 'view'] as const
-const rendered = ['server', 'zone', 'view', 'class', 'type', 'section', 'template'] as const
+const zoneLabels = ['server', 'zone', 'view'] as const
+const cacheLabels = ['server', 'zones', 'view'] as const
+const cacheTypeLabels = ['server', 'type', 'zones', 'view'] as const
+const templateFailureLabels = ['server', 'zone', 'view', 'class', 'type', 'section', 'template'] as const
 
 // biome-ignore format: a table
 /** The name, kind, labels and buckets of every metric. */
 export const metricDefinitions: readonly MetricDefinition[] = [
   gauge('coredns_build_info', ['version', 'revision', 'goversion'], 'Version of this program.'),
   counter('coredns_panics_total', [], 'Unexpected exceptions that the server recovered from.'),
-  gauge('coredns_plugin_enabled', [...zone, 'name'], 'Plugins in use.'),
-  counter('coredns_dns_requests_total', [...zone, 'proto', 'family', 'type'], 'DNS queries received.'),
-  histogram('coredns_dns_request_duration_seconds', zone, requestBuckets, 'Time taken to answer a query.'),
-  histogram('coredns_dns_request_size_bytes', [...zone, 'proto'], sizeBuckets, 'Size of queries.'),
-  counter('coredns_dns_do_requests_total', zone, 'Queries with the DO bit.'),
-  histogram('coredns_dns_response_size_bytes', [...zone, 'proto'], sizeBuckets, 'Size of replies.'),
-  counter('coredns_dns_responses_total', [...zone, 'rcode', 'plugin'], 'Replies by code and plugin.'),
+  gauge('coredns_plugin_enabled', [...zoneLabels, 'name'], 'Plugins in use.'),
+  counter('coredns_dns_requests_total', [...zoneLabels, 'proto', 'family', 'type'], 'DNS queries received.'),
+  histogram('coredns_dns_request_duration_seconds', zoneLabels, requestBuckets, 'Time taken to answer a query.'),
+  histogram('coredns_dns_request_size_bytes', [...zoneLabels, 'proto'], sizeBuckets, 'Size of queries.'),
+  counter('coredns_dns_do_requests_total', zoneLabels, 'Queries with the DO bit.'),
+  histogram('coredns_dns_response_size_bytes', [...zoneLabels, 'proto'], sizeBuckets, 'Size of replies.'),
+  counter('coredns_dns_responses_total', [...zoneLabels, 'rcode', 'plugin'], 'Replies by code and plugin.'),
   counter('coredns_dns_https_responses_total', ['server', 'status'], 'DNS over HTTPS replies by status.'),
   counter('kubewire_dns_shed_total', ['kind'], 'Queries, connections and log writes dropped to stay within the memory limit.'),
   counter('kubewire_forward_merged_total', [], 'Queries that shared the upstream exchange of an identical query.'),
   counter('kubewire_connections_refused_total', ['server', 'reason'], 'Connections closed because a connection limit was reached.'),
-  histogram('coredns_kubernetes_dns_programming_duration_seconds', ['service_kind'], powers(0.001, 2, 20), 'Time from an endpoint change until DNS reflects it.'),
-  histogram('coredns_kubernetes_rest_client_request_duration_seconds', ['verb', 'host'], powers(0.001, 2, 15), 'Latency of API server requests.'),
-  histogram('coredns_kubernetes_rest_client_rate_limiter_duration_seconds', ['verb', 'host'], powers(0.001, 2, 15), 'Time API server requests waited for the rate limiter.'),
+  histogram('coredns_kubernetes_dns_programming_duration_seconds', ['service_kind'], exponentialBuckets(0.001, 2, 20), 'Time from an endpoint change until DNS reflects it.'),
+  histogram('coredns_kubernetes_rest_client_request_duration_seconds', ['verb', 'host'], exponentialBuckets(0.001, 2, 15), 'Latency of API server requests.'),
+  histogram('coredns_kubernetes_rest_client_rate_limiter_duration_seconds', ['verb', 'host'], exponentialBuckets(0.001, 2, 15), 'Time API server requests waited for the rate limiter.'),
   counter('coredns_kubernetes_rest_client_requests_total', ['code', 'method', 'host'], 'API requests.'),
-  gauge('coredns_cache_entries', typed, 'Entries in the cache.'),
-  counter('coredns_cache_requests_total', cache, 'Cache lookups.'),
-  counter('coredns_cache_hits_total', typed, 'Answers from the cache.'),
-  counter('coredns_cache_misses_total', cache, 'Cache misses.'),
-  counter('coredns_cache_prefetch_total', cache, 'Cache entries prefetched.'),
-  counter('coredns_cache_drops_total', cache, 'Replies that did not match their question.'),
-  counter('coredns_cache_served_stale_total', cache, 'Responses served from expired cache entries.'),
-  counter('coredns_cache_evictions_total', typed, 'Cache entries evicted.'),
+  gauge('coredns_cache_entries', cacheTypeLabels, 'Entries in the cache.'),
+  counter('coredns_cache_requests_total', cacheLabels, 'Cache lookups.'),
+  counter('coredns_cache_hits_total', cacheTypeLabels, 'Answers from the cache.'),
+  counter('coredns_cache_misses_total', cacheLabels, 'Cache misses.'),
+  counter('coredns_cache_prefetch_total', cacheLabels, 'Cache entries prefetched.'),
+  counter('coredns_cache_drops_total', cacheLabels, 'Replies that did not match their question.'),
+  counter('coredns_cache_served_stale_total', cacheLabels, 'Responses served from expired cache entries.'),
+  counter('coredns_cache_evictions_total', cacheTypeLabels, 'Cache entries evicted.'),
   counter('kubewire_cache_changes_total', [], 'Entries dropped because an object of the cluster changed.'),
   counter('coredns_forward_healthcheck_broken_total', [], 'Times that all upstreams were unhealthy.'),
   counter('coredns_forward_max_concurrent_rejects_total', [], 'Queries rejected by max_concurrent.'),
@@ -53,19 +53,19 @@ export const metricDefinitions: readonly MetricDefinition[] = [
   counter('coredns_proxy_healthcheck_failures_total', ['proxy_name', 'to'], 'Failed upstream health checks.'),
   counter('coredns_proxy_conn_cache_hits_total', ['proxy_name', 'to', 'proto'], 'Upstream queries sent on a reused connection.'),
   counter('coredns_proxy_conn_cache_misses_total', ['proxy_name', 'to', 'proto'], 'Upstream queries that opened a connection.'),
-  histogram('coredns_health_request_duration_seconds', [], powers(0.00025, 10, 5), 'How long a request for /health would wait, measured once a second.'),
+  histogram('coredns_health_request_duration_seconds', [], exponentialBuckets(0.00025, 10, 5), 'How long a request for /health would wait, measured once a second.'),
   counter('coredns_health_request_failures_total', [], 'Times that a request for /health would have waited more than 3 s.'),
   counter('coredns_reload_failed_total', [], 'Failed reloads of the Corefile or a file that it serves; the previous version stayed active.'),
   gauge('coredns_reload_version_info', ['hash', 'value'], 'Hash of the active configuration.'),
   gauge('coredns_hosts_entries', ['hostsfile'], 'Entries of the hosts plugin.'),
   gauge('coredns_hosts_reload_timestamp_seconds', [], 'When hosts files were read.'),
   counter('coredns_autopath_success_total', ['server'], 'Queries that autopath resolved.'),
-  counter('coredns_template_matches_total', [...zone, 'class', 'type'], 'Queries that matched a template.'),
-  counter('coredns_template_template_failures_total', rendered, 'Templates that failed.'),
-  counter('coredns_template_rr_failures_total', rendered, 'Templates whose output was not a valid record.'),
-  counter('coredns_acl_blocked_requests_total', zone, 'Queries blocked.'),
-  counter('coredns_acl_filtered_requests_total', zone, 'Queries filtered.'),
-  counter('coredns_acl_dropped_requests_total', zone, 'Queries dropped.'),
+  counter('coredns_template_matches_total', [...zoneLabels, 'class', 'type'], 'Queries that matched a template.'),
+  counter('coredns_template_template_failures_total', templateFailureLabels, 'Templates that failed.'),
+  counter('coredns_template_rr_failures_total', templateFailureLabels, 'Templates whose output was not a valid record.'),
+  counter('coredns_acl_blocked_requests_total', zoneLabels, 'Queries blocked.'),
+  counter('coredns_acl_filtered_requests_total', zoneLabels, 'Queries filtered.'),
+  counter('coredns_acl_dropped_requests_total', zoneLabels, 'Queries dropped.'),
   counter('coredns_acl_allowed_requests_total', ['server', 'view'], 'Queries allowed.'),
   counter('coredns_dns64_requests_translated_total', ['server'], 'Translated queries.'),
   counter('coredns_local_localhost_requests_total', [], 'Queries for localhost names.'),
@@ -96,6 +96,6 @@ function histogram(
   return { name, kind: 'histogram', help, labels, buckets }
 }
 
-function powers(start: number, factor: number, count: number): number[] {
+function exponentialBuckets(start: number, factor: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => start * factor ** i)
 }

@@ -31,7 +31,7 @@ interface Expansion {
 }
 
 /** The tokens of a file or snippet, with the read position and the brace depth at that position. */
-interface Source {
+interface TokenSource {
   readonly name: string
   readonly tokens: readonly Token[]
   at: number
@@ -50,20 +50,20 @@ export function expandImports(tokens: readonly Token[], files: ImportFiles, prob
     fileCount: 0,
   }
   const out: Token[] = []
-  const open = [sourceOf('', tokens)]
+  const sourceStack = [sourceOf('', tokens)]
   let tokenCount = 0
-  for (let source = open.at(-1); source !== undefined; source = open.at(-1)) {
+  for (let source = sourceStack.at(-1); source !== undefined; source = sourceStack.at(-1)) {
     expansion.within.add(source.name)
     const target = copyUntilImport(source, out, expansion)
     if (target === undefined) {
       expansion.within.delete(source.name)
-      open.pop()
+      sourceStack.pop()
       continue
     }
     // The last source on the stack is read first, so push the files in reverse order.
     for (const imported of importOne(target, expansion).toReversed()) {
       tokenCount += imported.tokens.length
-      open.push(imported)
+      sourceStack.push(imported)
     }
     if (tokenCount <= maxTokens) continue
     problems.push(corefileProblem(`imports expand to more than ${maxTokens} words`, target))
@@ -72,7 +72,7 @@ export function expandImports(tokens: readonly Token[], files: ImportFiles, prob
   return out
 }
 
-function sourceOf(name: string, tokens: readonly Token[]): Source {
+function sourceOf(name: string, tokens: readonly Token[]): TokenSource {
   return { name, tokens, at: 0, depth: 0 }
 }
 
@@ -80,19 +80,19 @@ function sourceOf(name: string, tokens: readonly Token[]): Source {
  * Copies tokens to `out` up to the next `import`, and returns its argument. Returns `undefined` at the end of the
  * source.
  */
-function copyUntilImport(source: Source, out: Token[], expansion: Expansion): Token | undefined {
+function copyUntilImport(source: TokenSource, out: Token[], expansion: Expansion): Token | undefined {
   const { tokens } = source
   for (let i = source.at; i < tokens.length; i++) {
     const token = tokens[i]
     if (token === undefined) break
-    const isFirst = token.startsLine || tokens[i - 1]?.text === '{'
+    const startsDirective = token.startsLine || tokens[i - 1]?.text === '{'
     const snippet = /^\((.+)\)$/.exec(token.text)?.[1]
     // `(name) {` at the top level defines a snippet.
-    if (source.depth === 0 && isFirst && snippet !== undefined && tokens[i + 1]?.text === '{') {
+    if (source.depth === 0 && startsDirective && snippet !== undefined && tokens[i + 1]?.text === '{') {
       i = defineSnippet(tokens, i, snippet, expansion)
       continue
     }
-    if (isFirst && token.text === 'import') {
+    if (startsDirective && token.text === 'import') {
       const target = tokens[i + 1]
       source.at = i + 2
       if (target !== undefined && !target.startsLine) return target
@@ -108,15 +108,15 @@ function copyUntilImport(source: Source, out: Token[], expansion: Expansion): To
 
 /** Records the snippet whose `(name)` token is at `at`, and returns the index of its closing brace. */
 function defineSnippet(tokens: readonly Token[], at: number, name: string, expansion: Expansion): number {
-  const head = tokens[at]
+  const nameToken = tokens[at]
   let depth = 0
   let end = at + 1
   for (; end < tokens.length; end++) {
     if (tokens[end]?.text === '{') depth++
     else if (tokens[end]?.text === '}' && --depth === 0) break
   }
-  if (head !== undefined && expansion.snippets.has(name)) {
-    expansion.problems.push(corefileProblem(`redeclaration of previously declared snippet ${name}`, head))
+  if (nameToken !== undefined && expansion.snippets.has(name)) {
+    expansion.problems.push(corefileProblem(`redeclaration of previously declared snippet ${name}`, nameToken))
   }
   const body = tokens.slice(at + 2, end)
   // The body may start on the line of its `{`, but must begin a new directive where it is imported.
@@ -128,7 +128,7 @@ function defineSnippet(tokens: readonly Token[], at: number, name: string, expan
 }
 
 /** Returns the snippet or the files that one `import` names. A snippet takes precedence over a file of that name. */
-function importOne(target: Token, expansion: Expansion): readonly Source[] {
+function importOne(target: Token, expansion: Expansion): readonly TokenSource[] {
   const { within, lexed } = expansion
   const snippet = expansion.snippets.get(target.text)
   if (snippet !== undefined) {
@@ -144,11 +144,11 @@ function importOne(target: Token, expansion: Expansion): readonly Source[] {
     )
     return []
   }
-  const found = expansion.files.read(target.text, target.file)
-  if (found.length === 0 && !/[*?]/.test(target.text)) {
+  const matchedFiles = expansion.files.read(target.text, target.file)
+  if (matchedFiles.length === 0 && !/[*?]/.test(target.text)) {
     expansion.problems.push(corefileProblem(`File to import not found: ${target.text}`, target))
   }
-  return found.flatMap(({ file, text }) => {
+  return matchedFiles.flatMap(({ file, text }) => {
     if (within.has(file) || ++expansion.fileCount > maxFiles) {
       // CoreDNS also prints the snippet limit in this message.
       expansion.problems.push(corefileProblem(`maximum file import depth (${maxSnippets}) exceeded`, target))

@@ -14,11 +14,11 @@ export function lexCorefile(text: string, file: string): Token[] {
   let value = ''
   let state: 'space' | 'word' | 'quoted' | 'comment' = 'space'
   let line = 1
-  let start = 1
+  let tokenLine = 1
   // The line on which the previous token ended. A quoted token can span several lines.
   let lastLine = 0
-  const push = (): void => {
-    tokens.push({ text: value, file, line: start, startsLine: start !== lastLine })
+  const endToken = (): void => {
+    tokens.push({ text: value, file, line: tokenLine, startsLine: tokenLine !== lastLine })
     lastLine = line
     value = ''
     state = 'space'
@@ -28,14 +28,14 @@ export function lexCorefile(text: string, file: string): Token[] {
     const c = characters[i] ?? ''
     if (state === 'quoted') {
       if (c === '\\' && characters[i + 1] === '"') value += characters[++i]
-      else if (c === '"') push()
+      else if (c === '"') endToken()
       else value += c
       if (c === '\n') line++
       continue
     }
     if (/\s/.test(c)) {
       // COMPAT: a # inside a token drops the rest of that token, not the rest of the line (caddyfile lexer).
-      if (value !== '') push()
+      if (value !== '') endToken()
       else if (c === '\n') state = 'space'
       if (c === '\n') line++
       continue
@@ -43,13 +43,13 @@ export function lexCorefile(text: string, file: string): Token[] {
     if (c === '#') state = 'comment'
     if (state === 'comment') continue
     if (value === '' && state === 'space') {
-      start = line
+      tokenLine = line
       state = c === '"' ? 'quoted' : 'word'
       if (c === '"') continue
     }
     value += c
   }
-  if (value !== '' || state === 'quoted') push()
+  if (value !== '' || state === 'quoted') endToken()
   return tokens
 }
 

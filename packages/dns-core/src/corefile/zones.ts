@@ -29,8 +29,8 @@ export function parseBlockKey(text: string, defaultPort: number): readonly Block
   if (port !== undefined && (port < 1 || port > 65535)) return { error: `invalid port '${port}' in '${text}'` }
   const zones = zonesOfHost(host)
   if (zones === undefined) return { error: `unable to normalize '${text}': not a valid domain name: ${text}` }
-  const chosen = port ?? (scheme === 'dns' ? defaultPort : schemePorts[scheme])
-  return zones.map((zone) => ({ scheme, zone, port: chosen }))
+  const effectivePort = port ?? (scheme === 'dns' ? defaultPort : schemePorts[scheme])
+  return zones.map((zone) => ({ scheme, zone, port: effectivePort }))
 }
 
 /** Returns the reverse-lookup name of an address: `10.96.0.1` gives `1.0.96.10.in-addr.arpa.`. */
@@ -72,8 +72,8 @@ function zonesOfHost(host: string): readonly Name[] | undefined {
  * two.
  */
 function reverseZones(cidr: Cidr): readonly Name[] {
-  const step = cidr.family === 4 ? 8 : 4
-  const bits = Math.ceil(cidr.bits / step) * step
+  const bitsPerLabel = cidr.family === 4 ? 8 : 4
+  const bits = Math.ceil(cidr.bits / bitsPerLabel) * bitsPerLabel
   const size = 1n << BigInt((cidr.family === 4 ? 32 : 128) - bits)
   const zones: Name[] = []
   for (let value = cidr.first; value <= cidr.last && contains(cidr, ipOf(cidr.family, value)); value += size) {

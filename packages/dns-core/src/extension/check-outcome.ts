@@ -56,8 +56,8 @@ function copyData(data: RecordData): RecordData {
   return data.kind === 'text' ? { ...data, strings: [...data.strings] } : { ...data }
 }
 
-function checkRecord(given: DnsRecord): DnsRecord {
-  const record = toDnsRecord(given)
+function checkRecord(pluginRecord: DnsRecord): DnsRecord {
+  const record = toDnsRecord(pluginRecord)
   check(typeof record?.data?.kind === 'string', 'a record, such as the result of addressRecord()', record)
   checkName(record.name)
   checkNumbers(16, 'a record type and class', record.type, record.class)
@@ -150,6 +150,6 @@ function checkStrings(strings: readonly unknown[]): void {
   }
 }
 
-function check(isValid: boolean, expected: string, found: unknown): void {
-  if (!isValid) throw new Error(`expected ${expected}, got ${String(JSON.stringify(found)).slice(0, 80)}`)
+function check(isValid: boolean, expected: string, actual: unknown): void {
+  if (!isValid) throw new Error(`expected ${expected}, got ${String(JSON.stringify(actual)).slice(0, 80)}`)
 }

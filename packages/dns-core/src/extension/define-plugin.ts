@@ -74,7 +74,7 @@ export interface PluginHandler extends Pick<Plugin, 'isReady' | 'close' | 'ignor
 export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefinition<C> {
   if (typeof spec !== 'object' || spec === null)
     throw new Error('expected an object such as { name, create } as the argument of definePlugin')
-  const { name, before = 'cache', summary = '', syntax = '', args = anyCount, properties } = spec
+  const { name, before = 'cache', summary = '', syntax = '', args = anyArity, properties } = spec
   if (typeof name !== 'string' || !/^[a-z][a-z0-9_-]*$/i.test(name)) {
     throw new Error(`expected a plugin name of letters, digits, "_" and "-", got ${JSON.stringify(name)}`)
   }
@@ -82,14 +82,17 @@ export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefiniti
     throw new Error(
       `expected a create function in plugin ${name}, such as create: () => ({ handle(query, context) { … } })`,
     )
-  const described = Object.entries(properties ?? {}).map(([key, one]) => [key, { syntax: '', summary: '', ...one }])
+  const propertySpecs = Object.entries(properties ?? {}).map(([key, property]) => [
+    key,
+    { syntax: '', summary: '', ...property },
+  ])
   return {
     name,
     before,
     summary,
     syntax,
     args,
-    properties: properties && Object.fromEntries(described),
+    properties: properties && Object.fromEntries(propertySpecs),
     configure(input) {
       try {
         const config = spec.configure?.(input) as C
@@ -109,7 +112,7 @@ export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefiniti
   }
 }
 
-const anyCount: Arity = { min: 0, max: Number.POSITIVE_INFINITY }
+const anyArity: Arity = { min: 0, max: Number.POSITIVE_INFINITY }
 
 function resourcesFor<C>(spec: PluginSpec<C>, config: C): readonly WatchedResource[] {
   return resourcesOf(watchesFor(spec, config))
@@ -141,8 +144,8 @@ function start<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: BlockFact
     reader.close()
   }
   try {
-    const own = { ...ports, schedule: timers.schedule, cluster: reader.cluster }
-    plugin = guarded(name, spec.create(config, own, block), ports)
+    const pluginPorts = { ...ports, schedule: timers.schedule, cluster: reader.cluster }
+    plugin = guardHandler(name, spec.create(config, pluginPorts, block), ports)
     reader.start((resource, sink) => {
       if (ports.watchObjects === undefined) throw new Error('this server cannot watch objects for plugins')
       return ports.watchObjects(resource, sink, { name, block })
@@ -156,7 +159,7 @@ function start<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: BlockFact
 }
 
 /** Wraps the methods of a handler, so that their exceptions and invalid results are attributed to the plugin. */
-function guarded(name: string, handler: PluginHandler, ports: Ports): Plugin {
+function guardHandler(name: string, handler: PluginHandler, ports: Ports): Plugin {
   if (typeof handler?.handle !== 'function')
     throw new Error('expected create to return an object with a handle function')
   const onError = (cause: unknown): Outcome => {

@@ -35,7 +35,7 @@ export function guardHandle(
   return (query, context) => {
     // Too many calls for this name hang, so the plugin is not called. It may enforce access control, so the query is
     // answered with REFUSED unless the plugin declares that it ignores the query.
-    if (!abandoned.admits(query.name)) return ignores?.(query) ? next : refusal(ports)
+    if (!abandoned.admits(query.name)) return ignores?.(query) ? next : shedQuery(ports)
     const call = new Call(query.name, ports, memory, abandoned)
     const check = (outcome: Outcome): Outcome => checkOutcome(outcome, call.relayed)
     try {
@@ -47,7 +47,7 @@ export function guardHandle(
   }
 }
 
-function refusal({ metrics }: Ports): Outcome {
+function shedQuery({ metrics }: Ports): Outcome {
   metrics.add('kubewire_dns_shed_total', ['query'])
   return failed(rcode.REFUSED)
 }
@@ -143,7 +143,7 @@ class Call {
 
   /** Answers with REFUSED, because the memory budget has no room for this query. */
   private shed(): void {
-    this.abandon(refusal(this.ports))
+    this.abandon(shedQuery(this.ports))
   }
 
   private abandon(outcome: Eventually<Outcome>): void {

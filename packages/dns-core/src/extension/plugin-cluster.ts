@@ -33,10 +33,10 @@ export interface PluginClusterReader extends ClusterInputs {
 }
 
 /** The objects and indexes of one watched kind. */
-interface Kind {
+interface KindStore {
   readonly resource: WatchedResource
   readonly objects: Map<string, KubeObject>
-  readonly indexes: Index[]
+  readonly indexes: ObjectIndex[]
   /** For a kind that is watched on demand (`onlyFor`): the keys of the objects that require it. */
   readonly neededBy: Set<string>
   watch?: { close(): void } | undefined
@@ -47,7 +47,7 @@ interface Kind {
   wasRead: boolean
 }
 
-interface Index {
+interface ObjectIndex {
   readonly keysOf: (object: KubeObject) => readonly string[]
   readonly keysByObject: Map<string, readonly string[]>
   readonly objectsByKey: Map<string, Map<string, KubeObject>>
@@ -64,7 +64,7 @@ export function createClusterReader(
   onError: (where: string, cause: unknown) => void,
 ): PluginClusterReader {
   const kinds = resources.map(
-    (resource): Kind => ({
+    (resource): KindStore => ({
       resource,
       objects: new Map(),
       indexes: [],
@@ -77,15 +77,15 @@ export function createClusterReader(
   const listeners: (() => void)[] = []
   let startWatch: StartWatch | undefined
   const hasSynced = (): boolean => kinds.every((kind) => kind.hasSynced || !kind.isAwaited)
-  const declared = (name: string): Kind => {
+  const storeOf = (name: string): KindStore => {
     const kind = kinds.find(({ resource }) => resource.kind === name)
     if (kind === undefined) throw new Error(`expected a kind that is listed in watch, got ${JSON.stringify(name)}`)
     return kind
   }
   // Checks that a kind can be read, and marks the kind or index as read, so that its changes notify the listeners.
-  const read = (kind: Kind, through: Kind | Index = kind): Kind => {
+  const beginRead = (kind: KindStore, readTarget: KindStore | ObjectIndex = kind): KindStore => {
     if (startWatch === undefined) throw new Error('objects cannot be read in create; read them in handle')
-    through.wasRead = true
+    readTarget.wasRead = true
     if (!kind.hasSynced) throw new NotSyncedError(`the ${kind.resource.kind} objects have not been loaded`)
     return kind
   }
@@ -93,7 +93,7 @@ export function createClusterReader(
     for (const listener of listeners) listener()
   }
   // Starts or stops the watch of an `onlyFor` kind, depending on whether any object still requires it.
-  const updateOnDemandWatch = (kind: Kind): void => {
+  const updateOnDemandWatch = (kind: KindStore): void => {
     const isNeeded = kind.neededBy.size > 0
     if (isNeeded === (kind.watch !== undefined)) return
     kind.watch?.close()
@@ -103,19 +103,19 @@ export function createClusterReader(
     kind.hasSynced = false
     kind.watch = isNeeded ? startWatch?.(kind.resource, sinkOf(kind)) : undefined
   }
-  const sinkOf = (kind: Kind): ObjectSink => ({
+  const sinkOf = (kind: KindStore): ObjectSink => ({
     apply(id, object) {
       if (object === undefined) kind.objects.delete(id)
       else kind.objects.set(id, deepFreeze(object))
       const report = (cause: unknown): void => onError(`${kind.resource.kind} ${id}`, cause)
-      const touched = kind.indexes.filter((index) => updateIndex(index, id, object, report))
-      if (kind.wasRead || touched.some(({ wasRead }) => wasRead)) notify()
+      const affectedIndexes = kind.indexes.filter((index) => updateIndex(index, id, object, report))
+      if (kind.wasRead || affectedIndexes.some(({ wasRead }) => wasRead)) notify()
       // This object may start or stop requiring a kind that is watched on demand.
-      for (const other of kinds) {
-        if (other.resource.onlyFor?.kind !== kind.resource.kind) continue
-        if (isNeededBy(other, object, report)) other.neededBy.add(id)
-        else other.neededBy.delete(id)
-        updateOnDemandWatch(other)
+      for (const dependent of kinds) {
+        if (dependent.resource.onlyFor?.kind !== kind.resource.kind) continue
+        if (isNeededBy(dependent, object, report)) dependent.neededBy.add(id)
+        else dependent.neededBy.delete(id)
+        updateOnDemandWatch(dependent)
       }
     },
     markFailed() {
@@ -130,15 +130,15 @@ export function createClusterReader(
   return {
     cluster: {
       get: <T>(kind: string, name: string, namespace?: string) =>
-        read(declared(kind)).objects.get(objectKey(namespace, name)) as T | undefined,
-      list: <T>(kind: string) => [...read(declared(kind)).objects.values()] as T[],
+        beginRead(storeOf(kind)).objects.get(objectKey(namespace, name)) as T | undefined,
+      list: <T>(kind: string) => [...beginRead(storeOf(kind)).objects.values()] as T[],
       index<T>(name: string, keysOf: (object: T) => readonly string[]) {
         if (startWatch !== undefined) throw new Error('an index can only be made in create')
-        const kind = declared(name)
-        const index = { keysOf, keysByObject: new Map(), objectsByKey: new Map(), wasRead: false } as Index
+        const kind = storeOf(name)
+        const index = { keysOf, keysByObject: new Map(), objectsByKey: new Map(), wasRead: false } as ObjectIndex
         kind.indexes.push(index)
         return (key: string) => {
-          read(kind, index)
+          beginRead(kind, index)
           return [...(index.objectsByKey.get(key)?.values() ?? [])] as T[]
         }
       },
@@ -155,7 +155,11 @@ export function createClusterReader(
   }
 }
 
-function isNeededBy({ resource }: Kind, object: KubeObject | undefined, report: (cause: unknown) => void): boolean {
+function isNeededBy(
+  { resource }: KindStore,
+  object: KubeObject | undefined,
+  report: (cause: unknown) => void,
+): boolean {
   try {
     return object !== undefined && resource.onlyFor?.when(object) === true
   } catch (cause) {
@@ -166,7 +170,7 @@ function isNeededBy({ resource }: Kind, object: KubeObject | undefined, report: 
 
 /** Re-indexes one object, and reports whether it is or was in the index. */
 function updateIndex(
-  index: Index,
+  index: ObjectIndex,
   id: string,
   object: KubeObject | undefined,
   report: (cause: unknown) => void,
@@ -176,8 +180,8 @@ function updateIndex(
     objectsByKey.get(key)?.delete(id)
     if (objectsByKey.get(key)?.size === 0) objectsByKey.delete(key)
   }
-  const wasThere = keysByObject.delete(id)
-  if (object === undefined) return wasThere
+  const wasIndexed = keysByObject.delete(id)
+  if (object === undefined) return wasIndexed
   try {
     // A plugin in plain JavaScript may return a single key, or nothing.
     const keys = [index.keysOf(object) ?? []].flat()
@@ -186,7 +190,7 @@ function updateIndex(
   } catch (cause) {
     report(cause)
   }
-  return wasThere || keysByObject.has(id)
+  return wasIndexed || keysByObject.has(id)
 }
 
 /** Freezes an object recursively, because plugins share the objects, even across reloads. */

@@ -39,11 +39,15 @@ export function buildReply(parts: ReplyParts): Reply {
     throw new Error('expected an object such as { answers: [record] } as the argument of reply()')
   const { answer, answers, authority, authorities, additional, additionals, ...rest } = parts
   // An unknown key is an error if it contains records, or if all keys are unknown.
-  const unknown = Object.entries(rest).filter(([key]) => !Object.hasOwn(replyFields, key))
-  const lost =
-    unknown.length === Object.keys(parts).length ? unknown[0] : unknown.find(([, value]) => containsRecords(value))
-  if (lost !== undefined)
-    throw new Error(`expected answers, authorities, additionals or rcode in reply(), got ${JSON.stringify(lost[0])}`)
+  const unknownEntries = Object.entries(rest).filter(([key]) => !Object.hasOwn(replyFields, key))
+  const misspelledEntry =
+    unknownEntries.length === Object.keys(parts).length
+      ? unknownEntries[0]
+      : unknownEntries.find(([, value]) => containsRecords(value))
+  if (misspelledEntry !== undefined)
+    throw new Error(
+      `expected answers, authorities, additionals or rcode in reply(), got ${JSON.stringify(misspelledEntry[0])}`,
+    )
   return {
     ...emptyReply,
     authoritative: true,

@@ -19,7 +19,7 @@ export type PluginWatch =
       readonly plural?: string
     } & Pick<WatchedResource, 'trim' | 'onlyFor'>)
 
-const groups: { readonly [kind: string]: string } = {
+const apiGroups: { readonly [kind: string]: string } = {
   ConfigMap: '',
   Namespace: '',
   Node: '',
@@ -50,8 +50,8 @@ const olderVersions: { readonly [kind: string]: readonly string[] } = {
 export function resourcesOf(watches: readonly PluginWatch[]): readonly WatchedResource[] {
   if (!Array.isArray(watches)) throw new Error("expected watch to be a list of kinds, such as ['ConfigMap']")
   const resources = watches.map(resourceOf)
-  const twice = resources.find(({ kind }, at) => resources.findIndex((other) => other.kind === kind) < at)
-  if (twice !== undefined) throw new Error(`expected each kind once in watch, got ${twice.kind} twice`)
+  const duplicate = resources.find(({ kind }, at) => resources.findIndex((other) => other.kind === kind) < at)
+  if (duplicate !== undefined) throw new Error(`expected each kind once in watch, got ${duplicate.kind} twice`)
   return resources
 }
 
@@ -72,7 +72,7 @@ export function unknownWatchKeys(watches: readonly PluginWatch[]): readonly stri
  */
 export function collectionNameOf({ kind, group }: Pick<WatchedResource, 'kind' | 'group'>): string | undefined {
   const names: { readonly [kind: string]: string } = { ...snapshotKinds, ...gatewayKinds }
-  return groups[kind] === group ? names[kind] : undefined
+  return apiGroups[kind] === group ? names[kind] : undefined
 }
 
 function resourceOf(watch: PluginWatch): WatchedResource {
@@ -94,9 +94,9 @@ function resourceOf(watch: PluginWatch): WatchedResource {
     const [version = '', group = ''] = apiVersion.split('/').reverse()
     return { ...scope, group, versions: [version], plural }
   }
-  const group = Object.hasOwn(groups, kind) ? groups[kind] : undefined
+  const group = Object.hasOwn(apiGroups, kind) ? apiGroups[kind] : undefined
   if (group === undefined) {
-    const known = Object.keys(groups).join(', ')
+    const known = Object.keys(apiGroups).join(', ')
     throw new Error(`expected one of ${known}, or { apiVersion, kind, plural }, got ${JSON.stringify(kind)}`)
   }
   // For the built-in kinds, the snapshot's field name in lower case is also the plural in API paths.

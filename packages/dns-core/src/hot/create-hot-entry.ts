@@ -32,8 +32,8 @@ export function createHotEntry(query: Query, reply: Reply, entryOptions: HotEntr
   const isCached = repeat !== undefined
   // Encode as for TCP without EDNS, so that the response is not truncated and has no OPT record.
   const canonicalQuery = queryOf(foldName(query.name), query.type, { transport: 'tcp' })
-  const spelled = isCached || canonicalQuery.name === query.name ? reply : foldReply(reply)
-  const bytes = borrowEncodedReply(canonicalQuery, spelled, isCached || coversSubtree ? 'original' : 'compressed')
+  const replyToEncode = isCached || canonicalQuery.name === query.name ? reply : foldReply(reply)
+  const bytes = borrowEncodedReply(canonicalQuery, replyToEncode, isCached || coversSubtree ? 'original' : 'compressed')
   // The question follows the 12-byte header, and ends with 4 bytes of type and class.
   const questionEnd = skipName(bytes, 12) + 4
   const questionLength = questionEnd - 12
@@ -88,7 +88,7 @@ export function isRotatable({ answer }: Reply): boolean {
 const noOffsets: readonly number[] = []
 
 function minTtlSeconds({ answer, authority }: Reply): number {
-  return (answer.length > 0 ? answer : authority).reduce((least, { ttlSeconds }) => Math.min(least, ttlSeconds), 3600)
+  return (answer.length > 0 ? answer : authority).reduce((lowest, { ttlSeconds }) => Math.min(lowest, ttlSeconds), 3600)
 }
 
 /** Stores the flags and record counts of an encoded reply. The bits that depend on the query are cleared. */

@@ -40,7 +40,7 @@ export interface HotOptions {
   readonly callsLogger?: boolean
 }
 
-type Replied = Answer & { readonly kind: 'reply' }
+type ReplyAnswer = Answer & { readonly kind: 'reply' }
 
 /** Estimated memory of a group with its counters. */
 const groupBytes = 1024
@@ -167,7 +167,7 @@ export class HotAnswers {
     return undefined
   }
 
-  private learnCluster(query: Query, answer: Replied): void {
+  private learnCluster(query: Query, answer: ReplyAnswer): void {
     const { reply, facts: serverInfo } = answer
     const source = serverInfo.hot
     if (source === undefined || !isClusterReply(query, reply) || !source.index.hasSynced()) return
@@ -175,16 +175,16 @@ export class HotAnswers {
     // Names in the data of other record types copy the question's letter case, so they are learned only from lower-case
     // questions.
     if (name !== query.name && reply.answer.some((record) => record.data.kind !== 'address')) return
-    const mayCover = reply.rcode === rcode.NXDOMAIN && name === query.name
-    const ancestor = mayCover ? coveringAncestorOf(name, query.type, source) : undefined
-    const owner = ancestor ?? name
-    if (this.seen?.repeats(owner, query.type) === false) return
-    const subject = watchedSubjectOf(owner, source)
+    const mayCoverSubtree = reply.rcode === rcode.NXDOMAIN && name === query.name
+    const ancestor = mayCoverSubtree ? coveringAncestorOf(name, query.type, source) : undefined
+    const entryName = ancestor ?? name
+    if (this.seen?.repeats(entryName, query.type) === false) return
+    const subject = watchedSubjectOf(entryName, source)
     if (subject === undefined) return
-    this.keep(ancestor === undefined ? query : { ...query, name: owner }, answer, subject, ancestor !== undefined)
+    this.keep(ancestor === undefined ? query : { ...query, name: entryName }, answer, subject, ancestor !== undefined)
   }
 
-  private learnCached(query: Query, answer: Replied): void {
+  private learnCached(query: Query, answer: ReplyAnswer): void {
     const { reply, facts: serverInfo, repeat } = answer
     if (serverInfo.cached === undefined || repeat === undefined) return
     const name = foldName(query.name)
@@ -198,7 +198,7 @@ export class HotAnswers {
   }
 
   /** Stores a response. `subject` is its eviction key: a string for the kubernetes plugin, or the cache's `Repeat`. */
-  private keep(query: Query, answer: Replied, subject: HotEntry['subject'], coversSubtree: boolean): void {
+  private keep(query: Query, answer: ReplyAnswer, subject: HotEntry['subject'], coversSubtree: boolean): void {
     const { reply, facts: serverInfo, condition } = answer
     const isCluster = typeof subject === 'string'
     const source = isCluster ? serverInfo.hot : serverInfo.cached
@@ -217,7 +217,7 @@ export class HotAnswers {
     if (coversSubtree) this.subtreeDepths = [...new Set(this.subtreeDepths).add(labelsOf(query.name).length)]
   }
 
-  private groupOf({ facts: serverInfo, reply, plugin }: Replied, type: number): HotGroup {
+  private groupOf({ facts: serverInfo, reply, plugin }: ReplyAnswer, type: number): HotGroup {
     const groups = this.groups.get(serverInfo) ?? new Map<string, HotGroup>()
     const key = `${reply.rcode} ${type} ${plugin}`
     let group = groups.get(key)

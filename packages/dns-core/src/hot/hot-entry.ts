@@ -112,7 +112,7 @@ export function writeHotEntry(
   // An OPT record without options has 11 bytes.
   const length = hasOpt ? tailEnd + 11 : tailEnd
   if (length > limit || length > out.length) return 0
-  if (!renew(entry)) return -1
+  if (!patchStoredBytes(entry)) return -1
   // Copy the query's header and question, then overwrite the flags and counts. RD (0x01) and CD (0x10) are echoed.
   for (let i = 0; i < end; i++) out[i] = bytes[i] as number
   const head = entry.at + entry.questionLength
@@ -134,7 +134,7 @@ export function writeHotEntry(
 }
 
 /** Updates the serial and TTLs in the stored bytes. Returns false if the entry has expired. */
-function renew(entry: HotEntry): boolean {
+function patchStoredBytes(entry: HotEntry): boolean {
   const { cluster, serials, repeat, memory, at, questionLength } = entry
   if (cluster !== undefined && (cluster.nowMs?.() ?? 0) >= entry.expiresMs) return false
   const tailAt = at + questionLength + headBytes
@@ -162,11 +162,11 @@ function writeTail(entry: HotEntry, out: Uint8Array, to: number): void {
   }
   // The address records have equal length, so rotating them takes only two copies.
   const rotatedBytes = rotation.size * (entry.turn++ % rotation.count)
-  const rest = rotation.size * rotation.count - rotatedBytes
+  const remainingBytes = rotation.size * rotation.count - rotatedBytes
   copy(memory, from, rotation.at, out, to)
-  copy(memory, from + rotation.at + rotatedBytes, rest, out, to + rotation.at)
-  copy(memory, from + rotation.at, rotatedBytes, out, to + rotation.at + rest)
-  const runEnd = rotation.at + rest + rotatedBytes
+  copy(memory, from + rotation.at + rotatedBytes, remainingBytes, out, to + rotation.at)
+  copy(memory, from + rotation.at, rotatedBytes, out, to + rotation.at + remainingBytes)
+  const runEnd = rotation.at + remainingBytes + rotatedBytes
   copy(memory, from + runEnd, tailLength - runEnd, out, to + runEnd)
 }
 

@@ -45,17 +45,17 @@ export class HotTable {
     }
     entry.next = this.first(entry.hash)
     this.byHash.set(entry.hash, entry)
-    const related = this.bySubject.get(entry.subject)
-    if (related === undefined) this.bySubject.set(entry.subject, [entry])
-    else related.push(entry)
+    const subjectEntries = this.bySubject.get(entry.subject)
+    if (subjectEntries === undefined) this.bySubject.set(entry.subject, [entry])
+    else subjectEntries.push(entry)
     this.account(entry, 1)
   }
 
   /** Removes an entry, which must be in the table. */
   delete(entry: HotEntry): void {
-    const related = this.bySubject.get(entry.subject) ?? []
-    related.splice(related.lastIndexOf(entry), 1)
-    if (related.length === 0) this.bySubject.delete(entry.subject)
+    const subjectEntries = this.bySubject.get(entry.subject) ?? []
+    subjectEntries.splice(subjectEntries.lastIndexOf(entry), 1)
+    if (subjectEntries.length === 0) this.bySubject.delete(entry.subject)
     this.unlink(entry)
   }
 

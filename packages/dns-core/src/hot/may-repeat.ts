@@ -47,7 +47,7 @@ type ClusterSource = NonNullable<ServerFacts['hot']>
 export function watchedSubjectOf(name: Name, source: ClusterSource): string | undefined {
   const zone = preEncodedZoneOf(name, source)
   if (zone === undefined) return undefined
-  const [tree, second] = labelsInZone(name, zone)
-  if (tree === 'pod' && source.options.podMode === 'verified') return undefined
-  return tree === 'dns' && second === 'ns' ? undefined : subjectOf(name, source.options)
+  const [kindLabel, secondLabel] = labelsInZone(name, zone)
+  if (kindLabel === 'pod' && source.options.podMode === 'verified') return undefined
+  return kindLabel === 'dns' && secondLabel === 'ns' ? undefined : subjectOf(name, source.options)
 }

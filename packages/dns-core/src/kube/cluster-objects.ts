@@ -66,21 +66,21 @@ export interface ClusterPod {
 export const importedServiceLabel = 'multicluster.kubernetes.io/service-name'
 const sourceClusterLabel = 'multicluster.kubernetes.io/source-cluster'
 
-const placeholder: readonly ClusterPort[] = [{ name: '', port: noPort, protocol: '' }]
+const placeholderPorts: readonly ClusterPort[] = [{ name: '', port: noPort, protocol: '' }]
 
 /** Extracts the DNS-relevant fields of a Service. */
 export function clusterService(service: Service): ClusterService {
   const { spec = {}, status } = service
-  const all = spec.clusterIPs?.length ? spec.clusterIPs : [spec.clusterIP ?? '']
-  const balancers = status?.loadBalancer?.ingress ?? []
-  const kind = spec.type === 'ExternalName' ? 'externalName' : all[0] === 'None' ? 'headless' : 'clusterIP'
+  const clusterIPs = spec.clusterIPs?.length ? spec.clusterIPs : [spec.clusterIP ?? '']
+  const loadBalancerIngress = status?.loadBalancer?.ingress ?? []
+  const kind = spec.type === 'ExternalName' ? 'externalName' : clusterIPs[0] === 'None' ? 'headless' : 'clusterIP'
   return {
     name: service.metadata?.name ?? '',
     namespace: service.metadata?.namespace ?? '',
     kind,
     // Drop invalid cluster IPs, which would otherwise be treated as host names and become CNAMEs.
-    addresses: kind === 'clusterIP' ? all.filter((text) => recordFamily(text) !== 'name') : all,
-    externalAddresses: [...(spec.externalIPs ?? []), ...balancers.map((b) => b.ip || b.hostname || '')],
+    addresses: kind === 'clusterIP' ? clusterIPs.filter((text) => recordFamily(text) !== 'name') : clusterIPs,
+    externalAddresses: [...(spec.externalIPs ?? []), ...loadBalancerIngress.map((b) => b.ip || b.hostname || '')],
     externalName: spec.externalName ?? '',
     ports: namedPorts(spec.ports),
     version: service.metadata?.resourceVersion ?? '',
@@ -119,8 +119,8 @@ export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: S
   const readyEndpoints = (slice.endpoints ?? []).filter((endpoint) => endpoint.conditions?.ready !== false)
   // An address that appears twice gets the zone of the last endpoint that has one.
   const zones = new Map(
-    readyEndpoints.flatMap(({ zone, addresses: own = [] }) =>
-      zone === undefined ? [] : own.map((address) => [address, foldName(zone)] as const),
+    readyEndpoints.flatMap(({ zone, addresses: endpointAddresses = [] }) =>
+      zone === undefined ? [] : endpointAddresses.map((address) => [address, foldName(zone)] as const),
     ),
   )
   for (const endpoint of readyEndpoints) {
@@ -149,7 +149,7 @@ export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: S
     service: labels[isImported ? importedServiceLabel : serviceNameLabel] ?? '',
     cluster: isImported ? (labels[sourceClusterLabel] ?? '') : '',
     addresses,
-    ports: ports.length === 0 ? placeholder : ports,
+    ports: ports.length === 0 ? placeholderPorts : ports,
     version: slice.metadata?.resourceVersion ?? '',
   }
 }
@@ -169,6 +169,6 @@ export function clusterPod(pod: Pod): ClusterPod {
 function namedPorts(
   ports: readonly { readonly name?: string; readonly port: number; readonly protocol?: string }[] | undefined,
 ): readonly ClusterPort[] {
-  if (ports === undefined || ports.length === 0) return placeholder
+  if (ports === undefined || ports.length === 0) return placeholderPorts
   return ports.map((p) => ({ name: p.name ?? '', port: p.port, protocol: p.protocol ?? 'TCP' }))
 }

@@ -35,22 +35,26 @@ export interface ExternalSource {
 export function externalEntries(source: ExternalSource, name: Name, zone: Name): readonly ExternalEntry[] | undefined {
   const { index, options } = source
   const labels = labelsOf(name.slice(0, name.length - zone.length))
-  const [namespace = '', serviceName, first, second, tooLong] = [...labels].reverse()
+  const [namespace = '', serviceName, first, second, excessLabel] = [...labels].reverse()
   if (!isExposed(index, options, namespace)) return undefined
   // The name of a namespace exists, but has no records.
   if (serviceName === undefined) return []
   const service = index.service(namespace, serviceName)
-  if (service === undefined || tooLong !== undefined) return undefined
-  const plain = (label: string | undefined): string => (label ?? '').replace(/^_/, '')
+  if (service === undefined || excessLabel !== undefined) return undefined
+  const withoutUnderscore = (label: string | undefined): string => (label ?? '').replace(/^_/, '')
   // One label before the Service name is an endpoint. Two labels are a port and its protocol.
-  const [endpoint, protocol, port] = second === undefined ? [plain(first), '', ''] : ['', plain(first), plain(second)]
-  const fits = (one: ClusterPort): boolean =>
-    (port === '' || port === one.name.toLowerCase()) && (protocol === '' || protocol === one.protocol.toLowerCase())
-  const isOfEndpoints = service.externalAddresses.length === 0 && (service.kind === 'headless' || endpoint !== '')
+  const [endpoint, protocol, port] =
+    second === undefined
+      ? [withoutUnderscore(first), '', '']
+      : ['', withoutUnderscore(first), withoutUnderscore(second)]
+  const matchesPort = (candidate: ClusterPort): boolean =>
+    (port === '' || port === candidate.name.toLowerCase()) &&
+    (protocol === '' || protocol === candidate.protocol.toLowerCase())
+  const usesEndpoints = service.externalAddresses.length === 0 && (service.kind === 'headless' || endpoint !== '')
   const entries =
-    source.hasHeadless && isOfEndpoints
-      ? endpointEntries(source, service, zone, fits).filter(({ label }) => endpoint === '' || label === endpoint)
-      : addressEntries(service, zone).filter(({ named }) => fits(named))
+    source.hasHeadless && usesEndpoints
+      ? endpointEntries(source, service, zone, matchesPort).filter(({ label }) => endpoint === '' || label === endpoint)
+      : addressEntries(service, zone).filter(({ named }) => matchesPort(named))
   return entries.length === 0 ? undefined : entries
 }
 
@@ -66,21 +70,21 @@ export function addressEntries(
 }
 
 /**
- * Returns an entry for each ready endpoint of a Service and each port that `fits` accepts. `label` is the endpoint's
+ * Returns an entry for each ready endpoint of a Service and each port that `matchesPort` accepts. `label` is the endpoint's
  * name in lower case.
  */
 export function endpointEntries(
   { index, options }: ExternalSource,
   service: ClusterService,
   zone: Name,
-  fits: (port: ClusterPort) => boolean,
+  matchesPort: (port: ClusterPort) => boolean,
 ): readonly (ExternalEntry & { readonly label: string; readonly named: ClusterPort })[] {
   const base = joinName(`${service.name}.${service.namespace}`, zone)
   return [...index.slices(service.namespace, service.name)].flatMap((slice) =>
     slice.addresses.flatMap((address) => {
       const name = endpointName(address, options.usesPodNames)
       const target = `${name}.${base}`
-      const ports = slice.ports.filter(fits)
+      const ports = slice.ports.filter(matchesPort)
       return ports.map((named) => ({
         host: address.address,
         port: named.port,
@@ -120,7 +124,7 @@ export function externalAliases(
  * Returns the SRV records of the entries without duplicates, and their glue records. `hosts` lists the targets that the
  * caller must still resolve.
  */
-export function externalServices(
+export function externalSrvRecords(
   source: ExternalSource,
   entries: readonly ExternalEntry[],
   owner: Name,
@@ -137,11 +141,11 @@ export function externalServices(
   for (const { host, port, target } of entries) {
     if (port === noPort) continue
     const isName = recordFamily(host) === 'name'
-    const to = isName ? absoluteName(host) : target
-    const key = `${to} ${port}`
-    if (!answer.has(key)) answer.set(key, srvRecord(owner, source.options.ttlSeconds, weight, port, to))
-    if (isName) hosts.add(to)
-    else glue.set(`${to} ${host}`, addressRecord(to, source.ttlSeconds, host))
+    const srvTarget = isName ? absoluteName(host) : target
+    const key = `${srvTarget} ${port}`
+    if (!answer.has(key)) answer.set(key, srvRecord(owner, source.options.ttlSeconds, weight, port, srvTarget))
+    if (isName) hosts.add(srvTarget)
+    else glue.set(`${srvTarget} ${host}`, addressRecord(srvTarget, source.ttlSeconds, host))
   }
   return { answer: [...answer.values()], additional: [...glue.values()], hosts: [...hosts] }
 }

@@ -10,31 +10,38 @@ import {
   endpointEntries,
   externalAddresses,
   externalAliases,
-  externalServices,
+  externalSrvRecords,
 } from './external-entries.ts'
 import { recordFamily } from './go-ip.ts'
 
 /** Returns the records of all Services. The caller adds the SOA and NS records. */
 export function listExternal(source: ExternalSource, zone: Name): readonly DnsRecord[] {
   const services = [...source.index.services()]
-  const seen = new Set<Name>()
+  const seenOwners = new Set<Name>()
   return services.flatMap((service) => {
-    const isOfEndpoints = source.hasHeadless && service.externalAddresses.length === 0 && service.kind === 'headless'
-    return isOfEndpoints ? endpointListing(source, service, zone) : addressListing(source, service, zone, seen)
+    const usesEndpoints = source.hasHeadless && service.externalAddresses.length === 0 && service.kind === 'headless'
+    return usesEndpoints ? endpointListing(source, service, zone) : addressListing(source, service, zone, seenOwners)
   })
 }
 
 /**
  * Lists the records of a Service's external addresses. COMPAT: only the first SRV record of each owner name is listed.
  */
-function addressListing(source: ExternalSource, service: ClusterService, zone: Name, seen: Set<Name>): DnsRecord[] {
-  const once = (records: readonly DnsRecord[]): DnsRecord[] =>
-    records.filter(({ name }) => !seen.has(name) && seen.add(name))
+function addressListing(
+  source: ExternalSource,
+  service: ClusterService,
+  zone: Name,
+  seenOwners: Set<Name>,
+): DnsRecord[] {
+  const firstPerOwner = (records: readonly DnsRecord[]): DnsRecord[] =>
+    records.filter(({ name }) => !seenOwners.has(name) && seenOwners.add(name))
   return addressEntries(service, zone).flatMap(({ named, ...entry }) => {
     const base = addressesOf(source, [entry], entry.target)
-    const services = once(externalServices(source, [entry], entry.target).answer)
-    const full = `_${named.name}._${named.protocol}.`.toLowerCase() + entry.target
-    const ports = once(externalServices(source, [{ ...entry, host: shortened(entry.host) }], full).answer)
+    const services = firstPerOwner(externalSrvRecords(source, [entry], entry.target).answer)
+    const portOwner = `_${named.name}._${named.protocol}.`.toLowerCase() + entry.target
+    const ports = firstPerOwner(
+      externalSrvRecords(source, [{ ...entry, host: withoutFirstTwoLabels(entry.host) }], portOwner).answer,
+    )
     return [...base, ...services, ...ports]
   })
 }
@@ -42,7 +49,7 @@ function addressListing(source: ExternalSource, service: ClusterService, zone: N
 /**
  * COMPAT: in the SRV record of a named port, a host name loses its first two labels (CoreDNS msg.Service, TargetStrip).
  */
-function shortened(host: string): string {
+function withoutFirstTwoLabels(host: string): string {
   const labels = recordFamily(host) === 'name' ? labelsOf(absoluteName(host)) : []
   return labels.length > 2 ? `${labels.slice(2).join('.')}.` : host
 }
@@ -62,12 +69,12 @@ function endpointListing(source: ExternalSource, service: ClusterService, zone: 
   }
   return [
     ...addressesOf(source, entries, base),
-    ...externalServices(source, entries, base).answer,
+    ...externalSrvRecords(source, entries, base).answer,
     ...entries.flatMap((entry) => [
       ...addressesOf(source, [entry], entry.target),
-      ...externalServices(source, [entry], entry.target).answer,
+      ...externalSrvRecords(source, [entry], entry.target).answer,
     ]),
-    ...[...ports].flatMap(([owner, list]) => externalServices(source, list, owner).answer),
+    ...[...ports].flatMap(([owner, list]) => externalSrvRecords(source, list, owner).answer),
   ]
 }
 

@@ -20,7 +20,7 @@ export class GroupedStore<T> {
 
   /** Returns the values in a group, which may be empty. */
   group(name: string): Iterable<T> & { readonly size: number } {
-    return this.groups.get(name) ?? nothing
+    return this.groups.get(name) ?? emptyGroup
   }
 
   /** Adds or replaces the value of a key. `undefined` removes it. */
@@ -44,4 +44,4 @@ export class GroupedStore<T> {
   }
 }
 
-const nothing: Set<never> = new Set()
+const emptyGroup: Set<never> = new Set()

@@ -63,15 +63,15 @@ export function lookupZone(zoneLookup: ZoneLookup, query: Query): Eventually<Loo
     case rrType.AAAA:
       return addressAnswer(zoneLookup, query, name)
     case rrType.SRV:
-      return serviceAnswer(zoneLookup, query, name)
+      return srvAnswer(zoneLookup, query, name)
     case rrType.CNAME:
-      return aliasAnswer(zoneLookup, query, name)
+      return cnameAnswer(zoneLookup, query, name)
     case rrType.PTR:
       return reverseAnswer(zoneLookup, query, name)
     case rrType.TXT:
       return textAnswer(zoneLookup, query, name)
     case rrType.MX:
-      return find(zoneLookup, name).kind === 'missing' ? nxdomain : nodata
+      return findEntries(zoneLookup, name).kind === 'missing' ? nxdomain : nodata
     case rrType.SOA:
       // COMPAT: a SOA query below the apex always gets NODATA, even if the name does not exist.
       return name === zoneLookup.zone
@@ -94,7 +94,7 @@ export function lookupZone(zoneLookup: ZoneLookup, query: Query): Eventually<Loo
 }
 
 /** Returns the hosts and ports of a lower-case name in the zone, regardless of the query type. */
-function find(zoneLookup: ZoneLookup, name: Name): EntryLookup {
+function findEntries(zoneLookup: ZoneLookup, name: Name): EntryLookup {
   const { index, options, zone, queryZone } = zoneLookup
   if (isDefaultNameServer(zoneLookup, name)) {
     const entries = nameServers(index, options, queryZone, zoneLookup.localAddresses).map(({ address }): HostEntry => {
@@ -130,19 +130,19 @@ function isDefaultNameServer(zoneLookup: ZoneLookup, name: Name): boolean {
 }
 
 function addressAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): Eventually<LookupResult> {
-  const found = find(zoneLookup, name)
+  const found = findEntries(zoneLookup, name)
   return found.kind === 'missing' ? nxdomain : whenReady(addressesOf(zoneLookup, query, found.entries, []), chainResult)
 }
 
 /** The records of a CNAME chain so far, and whether an external lookup in it was truncated. */
-interface Followed {
+interface ChainRecords {
   readonly records: readonly DnsRecord[]
   readonly truncated: boolean
 }
 
-const notFollowed: Followed = { records: [], truncated: false }
+const emptyChain: ChainRecords = { records: [], truncated: false }
 
-function chainResult({ records, truncated }: Followed): LookupResult {
+function chainResult({ records, truncated }: ChainRecords): LookupResult {
   return records.length === 0 ? nodata : { kind: 'records', answer: records, additional: [], truncated }
 }
 
@@ -155,15 +155,15 @@ function addressesOf(
   query: Query,
   entries: readonly HostEntry[],
   previous: readonly DnsRecord[],
-): Eventually<Followed> {
-  const wanted = query.type === rrType.A ? 'A' : 'AAAA'
-  const hosts = new Set(entries.filter(({ family }) => family === wanted).map(({ host }) => host))
+): Eventually<ChainRecords> {
+  const wantedFamily = query.type === rrType.A ? 'A' : 'AAAA'
+  const hosts = new Set(entries.filter(({ family }) => family === wantedFamily).map(({ host }) => host))
   const { ttlSeconds } = zoneLookup.options
   const records = [...hosts].map((host) => addressOf(query.name, ttlSeconds, query.type, host))
   // Follow the host names one after another, and append their records to the addresses.
   return entries
     .filter(({ family }) => family === 'name')
-    .reduce<Eventually<Followed>>(
+    .reduce<Eventually<ChainRecords>>(
       (before, { host }) =>
         whenReady(before, (left) =>
           whenReady(followAlias(zoneLookup, query, host, previous), (right) => ({
@@ -182,16 +182,16 @@ function followAlias(
   query: Query,
   host: string,
   previous: readonly DnsRecord[],
-): Eventually<Followed> {
+): Eventually<ChainRecords> {
   const target = absoluteName(host)
   const record = nameRecord(query.name, rrType.CNAME, zoneLookup.options.ttlSeconds, target)
-  if (isUnder(foldName(query.name), foldName(target))) return notFollowed
-  if (previous.length > maxChain) return notFollowed
-  if (previous.some((r) => r.data.kind === 'name' && foldName(r.data.target) === foldName(target))) return notFollowed
+  if (isUnder(foldName(query.name), foldName(target))) return emptyChain
+  if (previous.length > maxChain) return emptyChain
+  if (previous.some((r) => r.data.kind === 'name' && foldName(r.data.target) === foldName(target))) return emptyChain
   zoneLookup.onAlias?.(target)
   if (isUnder(zoneLookup.zone, foldName(target))) return followInside(zoneLookup, query, record, target, previous)
-  return whenReady(zoneLookup.lookup(withQuestion(query, target)), (reply): Followed => {
-    if (reply === undefined) return notFollowed
+  return whenReady(zoneLookup.lookup(withQuestion(query, target)), (reply): ChainRecords => {
+    if (reply === undefined) return emptyChain
     return { records: [record, ...reply.answer], truncated: reply.truncated }
   })
 }
@@ -203,17 +203,17 @@ function followInside(
   record: DnsRecord,
   target: Name,
   previous: readonly DnsRecord[],
-): Eventually<Followed> {
-  const found = find(zoneLookup, foldName(target))
-  if (found.kind === 'missing') return notFollowed
-  const rest = addressesOf(zoneLookup, withQuestion(query, target), found.entries, [...previous, record])
-  return whenReady(rest, ({ records, truncated }): Followed => {
+): Eventually<ChainRecords> {
+  const found = findEntries(zoneLookup, foldName(target))
+  if (found.kind === 'missing') return emptyChain
+  const targetRecords = addressesOf(zoneLookup, withQuestion(query, target), found.entries, [...previous, record])
+  return whenReady(targetRecords, ({ records, truncated }): ChainRecords => {
     return records.length === 0 ? { records: [], truncated } : { records: [record, ...records], truncated }
   })
 }
 
-function serviceAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
-  const found = find(zoneLookup, name)
+function srvAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
+  const found = findEntries(zoneLookup, name)
   if (found.kind === 'missing') return nxdomain
   const entries = found.entries.filter((entry) => entry.family !== 'name')
   // COMPAT: the weight is computed from all entries, including duplicates and those without a port.
@@ -231,8 +231,8 @@ function serviceAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): Lookup
   return answered([...records.values()], [...glue.values()])
 }
 
-function aliasAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
-  const found = find(zoneLookup, name)
+function cnameAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
+  const found = findEntries(zoneLookup, name)
   if (found.kind === 'missing') return nxdomain
   const [first] = found.entries
   if (first === undefined || first.family !== 'name') return nodata
@@ -244,7 +244,7 @@ function reverseAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): Lookup
   // COMPAT: a PTR query for `ns.dns.ZONE` gets NXDOMAIN, because CoreDNS's Reverse considers only Service and Pod
   // records.
   if (address === undefined && isDefaultNameServer(zoneLookup, name)) return nxdomain
-  if (address === undefined) return find(zoneLookup, name).kind === 'missing' ? nxdomain : nodata
+  if (address === undefined) return findEntries(zoneLookup, name).kind === 'missing' ? nxdomain : nodata
   const { ttlSeconds } = zoneLookup.options
   const targets = reverseTargets(zoneLookup.index, zoneLookup.options, address)
   return targets.length === 0
@@ -258,7 +258,7 @@ function textAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupRes
     return answered([textRecord(query.name, schemaVersion.ttlSeconds, [schemaVersion.text])])
   }
   if (isDefaultNameServer(zoneLookup, name)) return nxdomain
-  const found = find(zoneLookup, name)
+  const found = findEntries(zoneLookup, name)
   if (found.kind === 'missing') return nxdomain
   // COMPAT: names that exist without records are NXDOMAIN for TXT, except zonal names.
   return found.entries.length > 0 || name.includes('._zone.') ? nodata : nxdomain

@@ -20,24 +20,24 @@ export function nameServers(
   zone: Name,
   localAddresses: readonly string[],
 ): readonly NameServerAddress[] {
-  const found: NameServerAddress[] = []
+  const servers: NameServerAddress[] = []
   let isEndpoint = false
-  for (const local of localAddresses) {
-    for (const slice of index.slicesByAddress(local)) {
+  for (const localAddress of localAddresses) {
+    for (const slice of index.slicesByAddress(localAddress)) {
       isEndpoint = true
       const service = index.service(slice.namespace, slice.service)
       if (service === undefined) continue
       const name = joinName(`${service.name}.${service.namespace}.svc`, zone)
       if (service.kind === 'headless') {
         for (const endpoint of slice.addresses) {
-          found.push({ name: `${endpointName(endpoint, options.usesPodNames)}.${name}`, address: endpoint.address })
+          servers.push({ name: `${endpointName(endpoint, options.usesPodNames)}.${name}`, address: endpoint.address })
         }
       } else {
-        for (const address of service.addresses) if (address !== '') found.push({ name, address })
+        for (const address of service.addresses) if (address !== '') servers.push({ name, address })
       }
     }
   }
-  if (isEndpoint) return found
+  if (isEndpoint) return servers
   return localAddresses.map((address) => ({ name: joinName('ns.dns', zone), address }))
 }
 
@@ -51,7 +51,7 @@ export function externalServerAddresses(
   hasHeadless: boolean,
   localAddresses: readonly string[],
 ): readonly string[] {
-  const slices = localAddresses.flatMap((local) => [...index.slicesByAddress(local)])
+  const slices = localAddresses.flatMap((localAddress) => [...index.slicesByAddress(localAddress)])
   if (slices.length === 0) return localAddresses
   return slices.flatMap((slice) => {
     const service = index.service(slice.namespace, slice.service)

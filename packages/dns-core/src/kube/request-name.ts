@@ -51,12 +51,12 @@ export function parseRequestName(name: string, zone: string, options: RequestOpt
   const tree = labels.pop()
   if (tree !== 'svc' && tree !== 'pod') return invalid
   const namespace = labels.pop() ?? ''
-  const subject = labels.pop()
-  if (subject === undefined) return { kind: 'namespace', tree, namespace }
+  const objectLabel = labels.pop()
+  if (objectLabel === undefined) return { kind: 'namespace', tree, namespace }
   const service: ServiceRequest = {
     kind: 'service',
     namespace,
-    service: subject,
+    service: objectLabel,
     endpoint: '',
     cluster: '',
     port: '',
@@ -66,7 +66,7 @@ export function parseRequestName(name: string, zone: string, options: RequestOpt
   if (zonal !== undefined) return { ...service, zonal }
   if (labels.length > 2) return invalid
   // COMPAT: up to two labels before a Pod name are accepted and ignored.
-  if (tree === 'pod') return { kind: 'pod', namespace, pod: subject }
+  if (tree === 'pod') return { kind: 'pod', namespace, pod: objectLabel }
   const [first = '', second] = labels
   if (second === undefined) return { ...service, endpoint: first }
   if (options.isMulticluster && !first.startsWith('_') && !second.startsWith('_')) {

@@ -16,11 +16,11 @@ export interface Serials {
 
 /** Returns the serials that an update of a Service advances. */
 export function serialsAdvancedByService(before: ClusterService, after: ClusterService): readonly (keyof Serials)[] {
-  const moved: (keyof Serials)[] = []
-  if (!deepEqual([before.externalName, before.ports], [after.externalName, after.ports])) moved.push('internal')
+  const advanced: (keyof Serials)[] = []
+  if (!deepEqual([before.externalName, before.ports], [after.externalName, after.ports])) advanced.push('internal')
   const external = (s: ClusterService): unknown => [s.externalAddresses, s.externalAddresses.length > 0 ? s.ports : []]
-  if (!deepEqual(external(before), external(after))) moved.push('external')
-  return moved
+  if (!deepEqual(external(before), external(after))) advanced.push('external')
+  return advanced
 }
 
 /** Reports whether an update of a ServiceImport advances the multi-cluster serial. A change of addresses does not. */

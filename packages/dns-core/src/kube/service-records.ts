@@ -30,8 +30,8 @@ export function serviceEntries(
   const slices = isMulticluster ? index.importedSlices(namespace, name) : index.slices(namespace, name)
   if (request.zonal !== undefined) return zonalEntries(service, [...slices], request.zonal, options, target)
   // With `ignore empty_service`, a Service without ready endpoints does not exist.
-  if (options.ignoresEmptyServices && service.kind === 'clusterIP' && isEmpty(slices)) return missing
-  if (service.kind === 'externalName') return externalEntries(service, request, target)
+  if (options.ignoresEmptyServices && service.kind === 'clusterIP' && hasNoEndpoints(slices)) return missing
+  if (service.kind === 'externalName') return externalNameEntries(service, request, target)
   if (service.kind === 'headless' || request.endpoint !== '') {
     const naming = { options, target, isMulticluster }
     return foundOrMissing([...slices].flatMap((slice) => endpointEntries(slice, request, naming)))
@@ -51,7 +51,7 @@ function clusterIpEntries(service: ClusterService, request: ServiceRequest, targ
 }
 
 /** Returns the entry of an ExternalName Service, which has no endpoint or port names. */
-function externalEntries(service: ClusterService, request: ServiceRequest, target: Name): EntryLookup {
+function externalNameEntries(service: ClusterService, request: ServiceRequest, target: Name): EntryLookup {
   const hasLabels = request.endpoint !== '' || request.port !== '' || request.protocol !== ''
   // COMPAT: a Service whose `externalName` is an IP address gets NXDOMAIN.
   if (hasLabels || recordFamily(service.externalName) !== 'name') return missing
@@ -59,13 +59,13 @@ function externalEntries(service: ClusterService, request: ServiceRequest, targe
 }
 
 /** What is needed to name an endpoint. `target` is the name of its Service. */
-interface Naming {
+interface EndpointNaming {
   readonly options: ZoneOptions
   readonly target: Name
   readonly isMulticluster: boolean
 }
 
-function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: Naming): HostEntry[] {
+function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: EndpointNaming): HostEntry[] {
   const { options, target, isMulticluster } = naming
   // In a multi-cluster zone, the name of an endpoint must include the label of its cluster.
   const wantedCluster = request.cluster.toLowerCase()
@@ -75,8 +75,8 @@ function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: N
   for (const address of slice.addresses) {
     const label = endpointName(address, options.usesPodNames)
     if (request.endpoint !== '' && label.toLowerCase() !== request.endpoint) continue
-    const below = isMulticluster ? `${label}.${slice.cluster}` : label
-    for (const { port } of ports) entries.push(endpointEntry(address, port, `${below}.${target}`))
+    const endpointLabels = isMulticluster ? `${label}.${slice.cluster}` : label
+    for (const { port } of ports) entries.push(endpointEntry(address, port, `${endpointLabels}.${target}`))
   }
   return entries
 }
@@ -101,8 +101,8 @@ function zonalEntries(
       })),
     ),
   )
-  const here = all.filter(({ zone }) => zone !== '' && zone === zonal.topologyZone)
-  const chosen = here.length === 0 && zonal.directive === 'prefer' ? all : here
+  const inZone = all.filter(({ zone }) => zone !== '' && zone === zonal.topologyZone)
+  const chosen = inZone.length === 0 && zonal.directive === 'prefer' ? all : inZone
   return { kind: 'entries', entries: chosen.map(({ entry }) => entry) }
 }
 
@@ -117,7 +117,7 @@ function matchesPort(request: ServiceRequest, port: ClusterPort): boolean {
   )
 }
 
-function isEmpty(slices: Iterable<ClusterSlice>): boolean {
+function hasNoEndpoints(slices: Iterable<ClusterSlice>): boolean {
   for (const slice of slices) if (slice.addresses.length > 0) return false
   return true
 }

@@ -21,10 +21,10 @@ export function subjectOf(queryName: Name, options: ZoneOptions): string | undef
   // Normalize, because an address can have several reverse names: an IPv4 address also has one in ip6.arpa.
   const address = addressOfReverseName(name)
   if (address !== undefined) return reverseNameOf(address) ?? name
-  const [tree, namespace, label] = labelsInZone(name, zone)
+  const [kindLabel, namespace, label] = labelsInZone(name, zone)
   if (label === undefined) return name
-  if (tree === 'pod' && options.podMode === 'verified') return reverseNameOf(podAddress(label)) ?? name
-  return tree === 'svc' ? `${namespace}/${label}` : name
+  if (kindLabel === 'pod' && options.podMode === 'verified') return reverseNameOf(podAddress(label)) ?? name
+  return kindLabel === 'svc' ? `${namespace}/${label}` : name
 }
 
 /** Like `subjectOf`, for the zones of `k8s_external`, where names are `SERVICE.NAMESPACE.ZONE`. */

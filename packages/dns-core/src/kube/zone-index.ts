@@ -136,10 +136,10 @@ function applyChange(stores: Stores, change: ClusterChange, seconds: number): Ch
   const key = `${change.namespace}/${change.name}`
   switch (change.kind) {
     case 'Namespace': {
-      const known = stores.namespaces.has(change.name)
+      const existedBefore = stores.namespaces.has(change.name)
       if ((change.object as Namespace | undefined) === undefined) stores.namespaces.delete(change.name)
       else stores.namespaces.add(change.name)
-      return known === stores.namespaces.has(change.name) ? undefined : { addresses: [], isEverything: true }
+      return existedBefore === stores.namespaces.has(change.name) ? undefined : { addresses: [], isEverything: true }
     }
     case 'Service': {
       const after = change.object && clusterService(change.object as Service)

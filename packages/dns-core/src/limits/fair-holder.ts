@@ -27,13 +27,13 @@ export interface FairHolder {
 }
 
 /** A holder with the state that other holders need to evict from it. */
-export interface Holding extends FairHolder {
+export interface HolderState extends FairHolder {
   /** The bytes that this holder has reserved. */
   used: number
   readonly claims: WaitingList<Claim>
 }
 
-interface Bytes {
+interface ByteSource {
   take(bytes: number): boolean
   release(bytes: number): void
 }
@@ -41,17 +41,17 @@ interface Bytes {
 /**
  * Creates a holder of `budget`.
  *
- * @param busy - the budget's holders that currently have a reservation
+ * @param activeHolders - the budget's holders that currently have a reservation
  */
-export function createFairHolder(budget: Bytes, busy: WaitingList<Holding>): FairHolder {
-  let busyNode: WaitingListNode<Holding> | undefined
-  const own: Holding = {
+export function createFairHolder(budget: ByteSource, activeHolders: WaitingList<HolderState>): FairHolder {
+  let busyNode: WaitingListNode<HolderState> | undefined
+  const holder: HolderState = {
     isFailing: false,
     used: 0,
     claims: new WaitingList(),
     claim(bytes) {
       while (!budget.take(bytes)) {
-        const oldest = victimFor(own, bytes, busy)?.claims.oldest
+        const oldest = victimFor(holder, bytes, activeHolders)?.claims.oldest
         if (oldest === undefined) return undefined
         oldest.release()
         oldest.onEvicted()
@@ -59,33 +59,33 @@ export function createFairHolder(budget: Bytes, busy: WaitingList<Holding>): Fai
       const claim: Claim = {
         onEvicted: ignore,
         release() {
-          if (!own.claims.remove(node)) return
-          own.used -= bytes
+          if (!holder.claims.remove(node)) return
+          holder.used -= bytes
           budget.release(bytes)
-          if (own.claims.oldest === undefined && busyNode !== undefined) busy.remove(busyNode)
+          if (holder.claims.oldest === undefined && busyNode !== undefined) activeHolders.remove(busyNode)
         },
       }
-      own.used += bytes
-      if (own.claims.oldest === undefined) busyNode = busy.add(own)
-      const node = own.claims.add(claim)
+      holder.used += bytes
+      if (holder.claims.oldest === undefined) busyNode = activeHolders.add(holder)
+      const node = holder.claims.add(claim)
       return claim
     },
   }
-  return own
+  return holder
 }
 
 function ignore(): void {}
 
 /**
- * Chooses the holder to evict from, so that `own` can reserve `bytes`. A healthy holder evicts from any failing one.
- * Otherwise it chooses the largest holder with the same `isFailing`, provided that this uses more than `own` would
+ * Chooses the holder to evict from, so that `holder` can reserve `bytes`. A healthy holder evicts from any failing one.
+ * Otherwise it chooses the largest holder with the same `isFailing`, provided that this uses more than `holder` would
  * after the reservation.
  */
-function victimFor(own: Holding, bytes: number, busy: Iterable<Holding>): Holding | undefined {
-  let largest: Holding | undefined
-  for (const other of busy) {
-    if (other.isFailing && !own.isFailing) return other
-    if (other.isFailing === own.isFailing && other.used > (largest?.used ?? own.used + bytes)) largest = other
+function victimFor(holder: HolderState, bytes: number, activeHolders: Iterable<HolderState>): HolderState | undefined {
+  let largest: HolderState | undefined
+  for (const other of activeHolders) {
+    if (other.isFailing && !holder.isFailing) return other
+    if (other.isFailing === holder.isFailing && other.used > (largest?.used ?? holder.used + bytes)) largest = other
   }
   return largest
 }

@@ -1,7 +1,7 @@
 // Divides the daemon's memory limit among the structures that grow with traffic. The remainder is left for the runtime,
 // the cluster's objects and uncollected garbage.
 
-import { createFairHolder, type FairHolder, type Holding } from './fair-holder.ts'
+import { createFairHolder, type FairHolder, type HolderState } from './fair-holder.ts'
 import { WaitingList } from './waiting-list.ts'
 
 /** A part of a `ByteBudget` that other holders cannot use up. @beta */
@@ -20,7 +20,7 @@ export class ByteBudget {
   private readonly shares = new Set<{ readonly weight: number; used: number }>()
   private weights = 0
   /** The holders that currently have a reservation. */
-  private readonly busy = new WaitingList<Holding>()
+  private readonly busy = new WaitingList<HolderState>()
 
   constructor(bytes: number) {
     this.total = bytes
@@ -51,26 +51,27 @@ export class ByteBudget {
    * @deprecated Since 0.2.0. Use `holder`: an idle share keeps memory that a busy one needs.
    */
   share(weight: number): BudgetShare {
-    const own = { weight, used: 0 }
-    this.shares.add(own)
+    const thisShare = { weight, used: 0 }
+    this.shares.add(thisShare)
     this.weights += weight
     // Returns the part of a share's guarantee that it is not using.
-    const unused = (share: typeof own): number =>
+    const unused = (share: typeof thisShare): number =>
       Math.max(0, (this.total * share.weight) / (2 * this.weights) - share.used)
-    const owedToOthers = (): number => [...this.shares].reduce((sum, one) => sum + (one === own ? 0 : unused(one)), 0)
+    const owedToOthers = (): number =>
+      [...this.shares].reduce((sum, otherShare) => sum + (otherShare === thisShare ? 0 : unused(otherShare)), 0)
     return {
       take: (bytes) => {
         // Beyond its own guarantee, a share may take only bytes that are not guaranteed to the others.
-        if ((bytes > unused(own) && bytes > this.free - owedToOthers()) || !this.take(bytes)) return false
-        own.used += bytes
+        if ((bytes > unused(thisShare) && bytes > this.free - owedToOthers()) || !this.take(bytes)) return false
+        thisShare.used += bytes
         return true
       },
       release: (bytes) => {
-        own.used -= bytes
+        thisShare.used -= bytes
         this.release(bytes)
       },
       close: () => {
-        if (this.shares.delete(own)) this.weights -= weight
+        if (this.shares.delete(thisShare)) this.weights -= weight
       },
     }
   }

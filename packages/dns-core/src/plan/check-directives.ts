@@ -14,14 +14,14 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
   }
   const problems: Problem[] = []
   for (const directive of directives) {
-    const wrong = wrongCount(directive.args, args, directive.name)
-    if (wrong !== undefined) problems.push(argumentProblem(name, wrong))
+    const wrongCountToken = wrongCount(directive.args, args, directive.name)
+    if (wrongCountToken !== undefined) problems.push(argumentProblem(name, wrongCountToken))
     if (definition.takesNoBlock && directive.block !== undefined) {
       problems.push(pluginProblem(name, "Unexpected token '{', expecting argument", directive.name))
       continue
     }
     if (properties === undefined || checksItself) continue
-    const unknown = (propertyToken: DirectiveToken): Problem => {
+    const unknownPropertyProblem = (propertyToken: DirectiveToken): Problem => {
       const hint = nearestWord(propertyToken.text, Object.keys(properties))
       const text = (unknownProperty ?? "unknown property '%'").replace('%', () => propertyToken.text)
       return pluginProblem(name, `${text}${hintText(hint)}`, propertyToken)
@@ -29,14 +29,14 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
     for (const line of directive.block ?? []) {
       const spec = Object.hasOwn(properties, line.name.text) ? properties[line.name.text] : undefined
       if (spec === undefined) {
-        problems.push(unknown(line.name))
+        problems.push(unknownPropertyProblem(line.name))
         continue
       }
       // With `readsOn`, an extra argument is reported as an unknown property, because CoreDNS reads it as the next one.
-      const next = spec.readsOn ? line.args[spec.max] : undefined
-      const bad = next === undefined ? wrongCount(line.args, spec, line.name) : undefined
-      if (next !== undefined) problems.push(unknown(next))
-      if (bad !== undefined) problems.push(argumentProblem(name, bad))
+      const extraArgument = spec.readsOn ? line.args[spec.max] : undefined
+      const badCountToken = extraArgument === undefined ? wrongCount(line.args, spec, line.name) : undefined
+      if (extraArgument !== undefined) problems.push(unknownPropertyProblem(extraArgument))
+      if (badCountToken !== undefined) problems.push(argumentProblem(name, badCountToken))
     }
   }
   return problems

@@ -7,10 +7,12 @@ import { pluginRegistry } from '../plugins/registry.ts'
  * Returns all plugins in chain order. Custom plugins with the same `before` keep their relative order. Throws if a name
  * is already used or `before` names an unknown plugin.
  */
-export function orderPlugins(extra: readonly AnyPluginDefinition[]): readonly AnyPluginDefinition[] {
+export function orderPlugins(customPlugins: readonly AnyPluginDefinition[]): readonly AnyPluginDefinition[] {
   // A custom plugin may replace the built-in k8s_gateway, because extensions with that name may predate it.
-  const ordered = pluginRegistry.filter(({ name }) => name !== 'k8s_gateway' || !extra.some((own) => own.name === name))
-  for (const plugin of extra) {
+  const ordered = pluginRegistry.filter(
+    ({ name }) => name !== 'k8s_gateway' || !customPlugins.some((custom) => custom.name === name),
+  )
+  for (const plugin of customPlugins) {
     const { name, before = 'cache' } = plugin
     if (plugin.args === undefined || typeof plugin.configure !== 'function')
       throw new Error(`expected plugin ${name} to be made with definePlugin`)

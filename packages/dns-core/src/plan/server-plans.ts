@@ -108,9 +108,9 @@ function configure(
   block: BlockFacts,
   problems: Problem[],
 ): unknown {
-  const found = checkDirectives(definition, directives)
-  problems.push(...found)
-  if (found.length > 0) return undefined
+  const directiveProblems = checkDirectives(definition, directives)
+  problems.push(...directiveProblems)
+  if (directiveProblems.length > 0) return undefined
   return definition.configure({
     directives,
     block,
@@ -121,12 +121,12 @@ function configure(
 }
 
 function unknownDirective({ name }: Directive, registry: readonly AnyPluginDefinition[]): Problem[] {
-  const known = registry.map((definition) => definition.name)
-  if (known.includes(name.text)) return []
+  const pluginNames = registry.map((definition) => definition.name)
+  if (pluginNames.includes(name.text)) return []
   if (unsupportedPlugins.includes(name.text))
     return [corefileProblem(`plugin '${name.text}' is known but not supported`, name, 'DNS_UNKNOWN_DIRECTIVE')]
   // CoreDNS 1.5 replaced `proxy`, which many older examples still use.
-  const suggestion = name.text === 'proxy' ? 'forward' : nearestWord(name.text, known)
+  const suggestion = name.text === 'proxy' ? 'forward' : nearestWord(name.text, pluginNames)
   const text = `Unknown directive '${name.text}'${hintText(suggestion)}`
   return [
     {
@@ -147,27 +147,28 @@ function bindOf(plugins: readonly PlannedPlugin[]): readonly string[] {
 
 /** Reports each zone that is defined twice with the same port and transport on overlapping addresses. */
 function overlapProblems(plans: readonly ServerPlan[]): Problem[] {
-  const seen = new Map<string, readonly string[][]>()
+  const bindsByKey = new Map<string, readonly string[][]>()
   const problems: Problem[] = []
   for (const plan of plans) {
     const hasView = plan.facts.directives.includes('view')
-    const own = new Set<string>()
+    const blockKeys = new Set<string>()
     for (const { scheme, zone, port } of plan.facts.keys) {
       const key = `${scheme}://${zone}:${port}`
-      const others = seen.get(key) ?? []
+      const earlierBinds = bindsByKey.get(key) ?? []
       // An empty `bind` list means all addresses, and so overlaps with any other.
-      const overlaps = others.some(
-        (other) => other.length === 0 || plan.bind.length === 0 || other.some((a) => plan.bind.includes(a)),
+      const overlaps = earlierBinds.some(
+        (earlierBind) =>
+          earlierBind.length === 0 || plan.bind.length === 0 || earlierBind.some((a) => plan.bind.includes(a)),
       )
-      if (!hasView && (overlaps || own.has(key))) {
+      if (!hasView && (overlaps || blockKeys.has(key))) {
         const object = { kind: 'Corefile', name: key }
         const message = `cannot serve ${key} - it is already defined`
         const fallback = 'the configuration is not used'
         problems.push({ code: 'DNS_BLOCK_KEY', severity: 'error', object, path: '', message, fallback })
       }
-      own.add(key)
+      blockKeys.add(key)
       // Blocks with a view may share a zone with each other, and with one block without a view.
-      if (!hasView) seen.set(key, [...others, [...plan.bind]])
+      if (!hasView) bindsByKey.set(key, [...earlierBinds, [...plan.bind]])
     }
   }
   return problems

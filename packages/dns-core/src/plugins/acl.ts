@@ -110,8 +110,8 @@ function decide(rules: readonly AclRule[], query: Query, server: ServerFacts, po
     const zone = longestZone(rule.zones, name)
     if (zone === undefined) continue
     const policy = rule.policies.find(({ types, nets }) => {
-      const isClient = nets.length === 0 || (ip !== undefined && nets.some((net) => contains(net, ip)))
-      return isClient && (types.length === 0 || types.includes(query.type))
+      const matchesClient = nets.length === 0 || (ip !== undefined && nets.some((net) => contains(net, ip)))
+      return matchesClient && (types.length === 0 || types.includes(query.type))
     })
     if (policy === undefined) continue
     const labels = [server.server, zone, server.view]

@@ -45,14 +45,14 @@ export const autopath: PluginDefinition<AutopathConfig> = definePlugin({
 
 function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
   const text = config.path === undefined ? '' : ports.readFile(config.path)
-  const fixed = searchOf(text ?? '')
+  const resolvConfPath = parseSearchPath(text ?? '')
   const { path } = config
   const startError =
     text === undefined ? `failed to parse "${path}": open ${path}: no such file or directory` : undefined
-  let pathOf = (_query: Query): readonly Name[] => fixed
-  const searches = new Map<ServerFacts, Search>()
-  const searchIn = (server: ServerFacts): Search => {
-    const search = searches.get(server) ?? followSearch(server, pathOf, ports)
+  let pathOf = (_query: Query): readonly Name[] => resolvConfPath
+  const searches = new Map<ServerFacts, SearchState>()
+  const searchStateOf = (server: ServerFacts): SearchState => {
+    const search = searches.get(server) ?? createSearchState(server, pathOf, ports)
     searches.set(server, search)
     return search
   }
@@ -79,14 +79,14 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
         // `repeat` means that the cache allows resending this response without running the plugins. That is correct
         // only for clients with the same search path, which `SameWalk` checks.
         if (absentCount !== undefined && context.answeredBy.repeat !== undefined)
-          context.answeredBy.condition = new SameWalk(searchIn(context.server), query, first, absentCount)
+          context.answeredBy.condition = new SameWalk(searchStateOf(context.server), query, first, absentCount)
         return outcome
       })
     },
   }
 }
 
-interface Walked {
+interface WalkResult {
   readonly outcome: Outcome
   /** Whether one of the candidate names exists. */
   readonly isHit: boolean
@@ -98,10 +98,10 @@ interface Walked {
 }
 
 /** Looks up `base` with each search domain in turn, until a reply is not NXDOMAIN. */
-function walk(query: Query, context: Context, base: string, path: readonly Name[]): Eventually<Walked> {
+function walk(query: Query, context: Context, base: string, path: readonly Name[]): Eventually<WalkResult> {
   let lookups = 0
   // `first` is the outcome for the first candidate, which is the name in the client's query.
-  const step = (index: number, first: Outcome | undefined): Eventually<Walked> => {
+  const step = (index: number, first: Outcome | undefined): Eventually<WalkResult> => {
     const entry = path[index]
     // If no candidate exists, the client gets the response for its original name.
     if (entry === undefined) return whenReady(first ?? context.next(query), (outcome) => ({ outcome, isHit: false }))
@@ -139,7 +139,7 @@ function candidateOf(base: string, entry: Name): Name {
 }
 
 /** The state that all `SameWalk` conditions of one listener and zone share. */
-interface Search {
+interface SearchState {
   readonly server: ServerFacts
   readonly successes: { value: number }
   /** Incremented whenever a name may have been added or removed. */
@@ -147,9 +147,9 @@ interface Search {
   pathOf(query: Query): readonly Name[]
 }
 
-function followSearch(server: ServerFacts, pathOf: Search['pathOf'], { metrics }: Ports): Search {
+function createSearchState(server: ServerFacts, pathOf: SearchState['pathOf'], { metrics }: Ports): SearchState {
   const successes = metrics.counter('coredns_autopath_success_total', [server.server])
-  const search: Search = { server, successes, changes: 0, pathOf }
+  const search: SearchState = { server, successes, changes: 0, pathOf }
   server.searched?.index.onChange(() => search.changes++)
   server.searched?.skipped?.onChange?.(() => search.changes++)
   return search
@@ -160,7 +160,7 @@ function followSearch(server: ServerFacts, pathOf: Search['pathOf'], { metrics }
  * the same cache entry.
  */
 class SameWalk implements RepeatCondition {
-  private readonly search: Search
+  private readonly search: SearchState
   private readonly name: Name
   private readonly type: number
   /** The first search domain. It contains the client's namespace, and determines the other domains. */
@@ -169,7 +169,7 @@ class SameWalk implements RepeatCondition {
   /** The value of `search.changes` when the skipped candidates were last verified. */
   private checkedAt = -1
 
-  constructor(search: Search, { name, type }: Query, first: Name, absentCount: number) {
+  constructor(search: SearchState, { name, type }: Query, first: Name, absentCount: number) {
     this.search = search
     this.name = name
     this.type = type
@@ -196,13 +196,13 @@ class SameWalk implements RepeatCondition {
 
 /** Prepends a CNAME from the query name to the first owner name in the answer that differs from it. */
 function withAlias(reply: Reply, name: Name): Reply {
-  const other = reply.answer.find((record) => foldName(record.name) !== foldName(name))
-  if (other === undefined) return reply
-  return { ...reply, answer: [nameRecord(name, rrType.CNAME, other.ttlSeconds, other.name), ...reply.answer] }
+  const target = reply.answer.find((record) => foldName(record.name) !== foldName(name))
+  if (target === undefined) return reply
+  return { ...reply, answer: [nameRecord(name, rrType.CNAME, target.ttlSeconds, target.name), ...reply.answer] }
 }
 
 /** Returns the domains of the last `search` line of a resolv.conf, followed by `''` for the bare name. */
-function searchOf(resolvConf: string): Name[] {
+function parseSearchPath(resolvConf: string): Name[] {
   const lines = resolvConf.split('\n').map((line) => line.trim().split(/\s+/))
   const last = lines.filter(([keyword]) => keyword === 'search').pop() ?? []
   const names = last.slice(1).map((domain) => (domain.endsWith('.') ? domain : `${domain}.`))

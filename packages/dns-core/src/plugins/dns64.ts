@@ -17,7 +17,7 @@ interface Dns64Config {
   readonly allowsIpv4: boolean
 }
 
-const wellKnown = parseCidr('64:ff9b::/96')
+const wellKnownPrefix = parseCidr('64:ff9b::/96')
 
 export const dns64: PluginDefinition<Dns64Config> = definePlugin({
   name: 'dns64',
@@ -46,10 +46,10 @@ export const dns64: PluginDefinition<Dns64Config> = definePlugin({
   },
   create: (config, ports) => ({
     handle(query, context) {
-      const isWanted = config.allowsIpv4 || query.client.address.includes(':')
-      if (!isWanted || query.type !== rrType.AAAA || query.class !== rrClass.IN) return context.next(query)
+      const isEligibleClient = config.allowsIpv4 || query.client.address.includes(':')
+      if (!isEligibleClient || query.type !== rrType.AAAA || query.class !== rrClass.IN) return context.next(query)
       return whenReady(context.next(query), (outcome) => {
-        if (outcome.kind !== 'reply' || !isTranslated(config, outcome.reply)) return outcome
+        if (outcome.kind !== 'reply' || !needsSynthesis(config, outcome.reply)) return outcome
         const inner = withQuestion(query, foldName(query.name), rrType.A)
         return whenReady(context.lookup(inner), (reply) => {
           if (reply === undefined) return failed(rcode.SERVFAIL, 'dns64: upstream returned no response')
@@ -62,7 +62,7 @@ export const dns64: PluginDefinition<Dns64Config> = definePlugin({
 })
 
 function prefixOf(input: ConfigureInput, token: DirectiveToken | undefined): Cidr {
-  const fallback = wellKnown
+  const fallback = wellKnownPrefix
   if (fallback === undefined) throw new Error('the well-known prefix parses')
   if (token === undefined) return fallback
   const prefix = parseCidr(token.text)
@@ -80,7 +80,7 @@ function prefixOf(input: ConfigureInput, token: DirectiveToken | undefined): Cid
   return prefix
 }
 
-function isTranslated(config: Dns64Config, reply: Reply): boolean {
+function needsSynthesis(config: Dns64Config, reply: Reply): boolean {
   if (reply.rcode === rcode.NXDOMAIN && reply.answer.length === 0) return false
   return config.translatesAll || !reply.answer.some((record) => record.type === rrType.AAAA)
 }
@@ -89,8 +89,8 @@ function isTranslated(config: Dns64Config, reply: Reply): boolean {
  * Builds the synthesized reply from `first`, the reply to the AAAA query, and `inner`, the reply to the internal A
  * query.
  */
-function translate(config: Dns64Config, { edns }: Query, first: Reply, inner: Reply): Reply {
-  const soa = [...first.authority].reverse().find((record) => record.type === rrType.SOA)
+function translate(config: Dns64Config, { edns }: Query, aaaaReply: Reply, inner: Reply): Reply {
+  const soa = [...aaaaReply.authority].reverse().find((record) => record.type === rrType.SOA)
   // The TTL is capped by that of the negative AAAA response, or at 600 s if it has no SOA (RFC 6147 §5.1.7).
   const maxTtl = soa?.ttlSeconds ?? 600
   return {
@@ -108,7 +108,7 @@ function translate(config: Dns64Config, { edns }: Query, first: Reply, inner: Re
           saysDnssecOk: edns.dnssecOk || inner.saysDnssecOk === true,
         }),
     // Keep a later plugin's change to RD, because CoreDNS shares one query message between both lookups.
-    ...(first.recursionDesired === undefined ? {} : { recursionDesired: first.recursionDesired }),
+    ...(aaaaReply.recursionDesired === undefined ? {} : { recursionDesired: aaaaReply.recursionDesired }),
   }
 }
 

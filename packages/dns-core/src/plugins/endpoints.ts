@@ -127,9 +127,9 @@ function addressOf(input: ConfigureInput, otherwise: string): string {
 function lameduckOf(input: ConfigureInput): number {
   const text = lines(input, 'lameduck')[0]?.args[0]?.text
   if (text === undefined) return 0
-  const read = parseDurationOrError(text)
-  if (typeof read === 'number') return read
-  input.failPlain(`unable to parse lameduck duration value: '${text}' : ${read}`)
+  const parsed = parseDurationOrError(text)
+  if (typeof parsed === 'number') return parsed
+  input.failPlain(`unable to parse lameduck duration value: '${text}' : ${parsed}`)
   return 0
 }
 

@@ -37,27 +37,27 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
     const lines = input.directives.flatMap(({ block = [] }) => block)
     const last = (name: string): Directive | undefined => lines.filter((line) => line.name.text === name).pop()
     const [delayEvery, truncateEvery] = [amountOf(input, last('delay')), amountOf(input, last('truncate'))]
-    const dropped = last('drop')
-    const hasDropAmount = dropped !== undefined && dropped.args.length > 0
+    const dropLine = last('drop')
+    const hasDropAmount = dropLine !== undefined && dropLine.args.length > 0
     // Without an explicit amount, every second query is dropped, unless `delay` or `truncate` is set.
-    const dropEvery = hasDropAmount ? amountOf(input, dropped) : delayEvery > 0 || truncateEvery > 0 ? 0 : 2
+    const dropEvery = hasDropAmount ? amountOf(input, dropLine) : delayEvery > 0 || truncateEvery > 0 ? 0 : 2
     const delayMs = plainDuration(input, last('delay')?.args[1]) ?? 100
     return { dropEvery, delayEvery, delayMs, truncateEvery, isLarge: last('large') !== undefined }
   },
   create(config, ports) {
     let count = 0
-    const isTurn = (number: number, every: number): boolean => every > 0 && number % every === 0
+    const isTurn = (queryNumber: number, every: number): boolean => every > 0 && queryNumber % every === 0
     return {
       // A fixed search path, for testing `autopath @erratic`.
       searchPath: () => ['a.example.org.', 'b.example.org.', ''],
       handle(query): Eventually<Outcome> {
-        const number = count++
-        if (isTurn(number, config.dropEvery)) return drop
-        const wait: Eventually<void> = isTurn(number, config.delayEvery)
+        const queryNumber = count++
+        if (isTurn(queryNumber, config.dropEvery)) return drop
+        const wait: Eventually<void> = isTurn(queryNumber, config.delayEvery)
           ? new Promise((resolve) => ports.schedule(config.delayMs, resolve))
           : undefined
         // COMPAT: CoreDNS uses a bitwise AND here, not the remainder (plugin/erratic).
-        const truncated = config.truncateEvery > 0 && (number & config.truncateEvery) === 0
+        const truncated = config.truncateEvery > 0 && (queryNumber & config.truncateEvery) === 0
         return whenReady(wait, () => answerTo(query, truncated, config.isLarge))
       },
     }

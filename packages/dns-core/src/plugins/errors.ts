@@ -50,12 +50,12 @@ export const errors: PluginDefinition<ErrorsConfig> = definePlugin({
       for (const line of directive.block ?? []) {
         if (line.name.text === 'consolidate') consolidations.push(consolidationOf(input, line))
         // `stacktrace` takes no argument, so an argument after it is reported as an unknown property.
-        const unknown = line.name.text === 'stacktrace' ? line.args[0] : line.name
-        if (line.name.text === 'consolidate' || unknown === undefined) continue
+        const unknownToken = line.name.text === 'stacktrace' ? line.args[0] : line.name
+        if (line.name.text === 'consolidate' || unknownToken === undefined) continue
         // COMPAT: CoreDNS reports an unknown property in the format of a syntax error (plugin/errors/setup.go).
         input.fail(
-          `Syntax error: Unexpected token '${unknown.text}', expecting 'Unknown field ${unknown.text}'`,
-          unknown,
+          `Syntax error: Unexpected token '${unknownToken.text}', expecting 'Unknown field ${unknownToken.text}'`,
+          unknownToken,
         )
       }
     }
@@ -77,11 +77,11 @@ function consolidationOf(input: ConfigureInput, line: Directive): Consolidation 
   let level: Consolidation['level'] | undefined
   let showsFirst = false
   for (const { text } of options) {
-    const found = levels.find((levelName) => levelName === text)
-    if (found !== undefined) {
+    const matchedLevel = levels.find((levelName) => levelName === text)
+    if (matchedLevel !== undefined) {
       if (level !== undefined) input.fail('multiple log levels specified in consolidate', line.end)
       else if (showsFirst) input.fail('log level must come before show_first in consolidate', line.end)
-      level = found
+      level = matchedLevel
     } else if (text === 'show_first') showsFirst = true
     else input.fail(`unknown option in consolidate: ${text}`, line.end)
   }
@@ -93,9 +93,9 @@ function consolidationOf(input: ConfigureInput, line: Directive): Consolidation 
 
 function createErrors(consolidations: readonly Consolidation[], ports: Ports): Plugin {
   const counts = consolidations.map(() => 0)
-  const running = new Map<number, () => void>()
+  const summaryTimers = new Map<number, () => void>()
   const summarize = (index: number): void => {
-    running.delete(index)
+    summaryTimers.delete(index)
     const rule = consolidations[index]
     const count = counts[index] ?? 0
     counts[index] = 0
@@ -113,7 +113,7 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
     counts[index] = (counts[index] ?? 0) + 1
     // Only the first error of a period starts the timer, and only it may be logged in full.
     if (counts[index] !== 1) return undefined
-    running.set(
+    summaryTimers.set(
       index,
       ports.schedule(rule.periodMs, () => summarize(index)),
     )
@@ -128,8 +128,8 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
         // COMPAT: log the rewritten question. A failure that `rewrite` turned into a reply is logged with code 0
         // (NOERROR).
         const { name, type } = context.answeredBy.rewritten ?? query
-        const what = `${outcome.kind === 'fail' ? outcome.rcode : rcode.NOERROR} ${foldName(name)} ${typeName(type)}`
-        if (level !== undefined) ports.log(level, `plugin/errors: ${what}: ${error}`)
+        const queryText = `${outcome.kind === 'fail' ? outcome.rcode : rcode.NOERROR} ${foldName(name)} ${typeName(type)}`
+        if (level !== undefined) ports.log(level, `plugin/errors: ${queryText}: ${error}`)
         return outcome
       })
     },
@@ -139,7 +139,7 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
     acceptsEncoded: true,
     treatsAlike: () => true,
     close() {
-      for (const [index, cancel] of [...running]) {
+      for (const [index, cancel] of [...summaryTimers]) {
         cancel()
         summarize(index)
       }

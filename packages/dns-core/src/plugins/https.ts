@@ -45,14 +45,15 @@ export const https: PluginDefinition<HttpsConfig> = definePlugin({
 })
 
 function limitOf(input: ConfigureInput, name: string, max: number = Number.POSITIVE_INFINITY): number | undefined {
-  const [line, again] = (input.directives[0]?.block ?? []).filter((one) => one.name.text === name)
+  const [line, duplicate] = (input.directives[0]?.block ?? []).filter((candidate) => candidate.name.text === name)
   const token = line?.args[0]
   if (token === undefined) return undefined
   const limit = parseIntegerOrError(token.text, 'Atoi')
   if (typeof limit === 'string') input.fail(`invalid ${name} value '${token.text}': ${limit}`, token)
   else if (limit < 0) input.fail(`${name} must be a non-negative integer: ${limit}`, token)
   else if (limit > max) input.fail(`${name} must not exceed ${max}: ${limit}`, token)
-  else if (again !== undefined) input.fail(`${name} already defined for this server block`, again.args[0] ?? again.name)
+  else if (duplicate !== undefined)
+    input.fail(`${name} already defined for this server block`, duplicate.args[0] ?? duplicate.name)
   else return limit
   return undefined
 }

@@ -16,7 +16,7 @@ import {
   externalAddresses,
   externalAliases,
   externalEntries,
-  externalServices,
+  externalSrvRecords,
 } from '../kube/external-entries.ts'
 import { listExternal } from '../kube/external-listing.ts'
 import { externalServerAddresses } from '../kube/name-servers.ts'
@@ -91,8 +91,8 @@ export function isExternal(plugin: Plugin): plugin is ExternalPlugin {
 function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
   let source: ExternalSource | undefined
   const localAddresses = ports.localAddresses()
-  const servers = (known: ExternalSource): readonly string[] =>
-    externalServerAddresses(known.index, config.hasHeadless, localAddresses)
+  const serverAddresses = (externalSource: ExternalSource): readonly string[] =>
+    externalServerAddresses(externalSource.index, config.hasHeadless, localAddresses)
   return {
     externalZones: config.zones,
     join(plugins) {
@@ -109,9 +109,10 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
       const zone = longestZone(config.zones, name)
       if (zone === undefined || source === undefined) return next
       const soa = soaOf(source, config, zone)
-      if (config.zones.includes(name)) return apexReply(config, query, zone, soa, servers(source))
-      if (isUnder(`${config.apex}.${zone}`, name)) return serverReply(config, query, name, zone, soa, servers(source))
-      return namesReply(source, config, query, name, zone, soa, context)
+      if (config.zones.includes(name)) return apexReply(config, query, zone, soa, serverAddresses(source))
+      if (isUnder(`${config.apex}.${zone}`, name))
+        return nameServerReply(config, query, name, zone, soa, serverAddresses(source))
+      return serviceReply(source, config, query, name, zone, soa, context)
     },
     // COMPAT: an IXFR client whose serial is newer than the zone's counts as up to date.
     takesLaterSerials: true,
@@ -121,7 +122,7 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
       return [
         soaOf(source, config, zone),
         nameRecord(zone, rrType.NS, config.ttlSeconds, server),
-        ...servers(source).map((address) => addressRecord(server, config.ttlSeconds, address)),
+        ...serverAddresses(source).map((address) => addressRecord(server, config.ttlSeconds, address)),
         ...listExternal(source, zone),
       ]
     },
@@ -162,7 +163,7 @@ function apexReply(
  * Answers names at or below `dns.ZONE` (the `apex` label). That name is empty, `ns1.dns.ZONE` has the server's
  * addresses, and all others get NXDOMAIN.
  */
-function serverReply(
+function nameServerReply(
   config: ExternalConfig,
   query: Query,
   name: Name,
@@ -179,7 +180,7 @@ function serverReply(
   return replied(isServer || labels.length === 1 ? reply : { ...reply, rcode: rcode.NXDOMAIN })
 }
 
-function namesReply(
+function serviceReply(
   source: ExternalSource,
   config: ExternalConfig,
   query: Query,
@@ -207,17 +208,17 @@ function recordsReply(
   switch (query.type) {
     case rrType.A:
     case rrType.AAAA: {
-      const own = externalAddresses(source, entries, query.name, query.type === rrType.A ? 'A' : 'AAAA')
+      const addressRecords = externalAddresses(source, entries, query.name, query.type === rrType.A ? 'A' : 'AAAA')
       const aliases = externalAliases(source, entries, query.name)
       const targets = aliases.map((record) => targetOf(record) ?? '.')
       return whenReady(lookUpAll(targets, [query.type], query, context), (replies) => {
-        const found = aliases.flatMap((record, i) => [record, ...(replies[i]?.answer ?? [])])
+        const aliasRecords = aliases.flatMap((record, i) => [record, ...(replies[i]?.answer ?? [])])
         const truncated = replies.some((reply) => reply?.truncated === true)
-        return { ...authoritativeReply([...own, ...found]), truncated }
+        return { ...authoritativeReply([...addressRecords, ...aliasRecords]), truncated }
       })
     }
     case rrType.SRV: {
-      const { answer, additional, hosts } = externalServices(source, entries, query.name)
+      const { answer, additional, hosts } = externalSrvRecords(source, entries, query.name)
       return whenReady(lookUpAll(hosts, [rrType.A, rrType.AAAA], query, context), (replies) =>
         authoritativeReply(answer, [...additional, ...replies.flatMap((reply) => reply?.answer ?? [])]),
       )

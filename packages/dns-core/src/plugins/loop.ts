@@ -9,7 +9,7 @@ import { rrType } from '../message/record-types.ts'
 /** How long after startup the plugin watches for its probe. */
 const watchMs = 30_000
 
-const loopFix =
+const fixAdvice =
   "An upstream of forward sends queries back to this server. Name another one; if it comes from /etc/resolv.conf, set the kubelet's resolvConf to a file without a loopback address"
 
 export const loop: PluginDefinition<null> = definePlugin({
@@ -26,7 +26,7 @@ export const loop: PluginDefinition<null> = definePlugin({
     // Three queries for this name stop the server, so it must not be predictable (CVE-2026-26018).
     const label = (): string => String(Math.floor((ports.secureRandom?.() ?? ports.random()) * 2 ** 48))
     const probe = joinName(`${label()}.${label()}`, zone)
-    let seen = 0
+    let probesSeen = 0
     let isWatching = true
     let cancel = ports.schedule(watchMs, () => {
       isWatching = false
@@ -37,18 +37,18 @@ export const loop: PluginDefinition<null> = definePlugin({
     }
     // Reset the count for each attempt, so that retries after an upstream timeout are not mistaken for a loop.
     const onAttempt = (): void => {
-      seen = 0
+      probesSeen = 0
     }
     const stopProbing = ports.probeLoop(probe, stopWatching, { block, onAttempt })
     return {
       handle(query) {
         if (!isWatching || query.type !== rrType.HINFO || foldName(query.name) !== probe) return next
-        seen++
+        probesSeen++
         // COMPAT: seeing the probe a third time means a loop (CoreDNS plugin/loop).
-        if (seen > 2) {
+        if (probesSeen > 2) {
           const { client, local } = query
           ports.fatal(
-            `plugin/loop: Loop (${client.address}:${client.port} -> ${local.address}:${local.port}) detected for zone "${zone}", see https://coredns.io/plugins/loop#troubleshooting. Query: "HINFO ${probe}". ${loopFix}`,
+            `plugin/loop: Loop (${client.address}:${client.port} -> ${local.address}:${local.port}) detected for zone "${zone}", see https://coredns.io/plugins/loop#troubleshooting. Query: "HINFO ${probe}". ${fixAdvice}`,
           )
         }
         return next

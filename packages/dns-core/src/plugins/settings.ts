@@ -40,15 +40,15 @@ export interface TimeoutsConfig {
 
 const clientAuths: readonly ClientAuth[] = ['request', 'require', 'verify_if_given', 'require_and_verify']
 
-const many = Number.POSITIVE_INFINITY
+const unlimited = Number.POSITIVE_INFINITY
 
 export const bind: PluginDefinition<BindConfig> = definePlugin({
   name: 'bind',
   summary: 'Addresses or interfaces to listen on.',
   syntax: 'ADDRESS|INTERFACE...',
-  args: { min: 0, max: many },
+  args: { min: 0, max: unlimited },
   properties: {
-    except: { min: 0, max: many, syntax: 'ADDRESS|INTERFACE...', summary: 'Addresses or interfaces to exclude.' },
+    except: { min: 0, max: unlimited, syntax: 'ADDRESS|INTERFACE...', summary: 'Addresses or interfaces to exclude.' },
   },
   checksItself: true,
   configure: (input) =>
@@ -88,7 +88,7 @@ export const tls: PluginDefinition<TlsConfig> = definePlugin({
   configure(input) {
     const mode = input.directives[0]?.block?.find((line) => line.name.text === 'client_auth')
     const token = mode?.args[0]
-    const clientAuth = clientAuths.find((one) => one === token?.text)
+    const clientAuth = clientAuths.find((candidate) => candidate === token?.text)
     if (token !== undefined && token.text !== 'nocert' && clientAuth === undefined) {
       input.fail(`unknown authentication type '${token.text}'`, token)
     }

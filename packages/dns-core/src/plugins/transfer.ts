@@ -24,16 +24,16 @@ interface TransferRule {
  */
 const maxMessageBytes = 63_000
 
-const many = Number.POSITIVE_INFINITY
+const unlimited = Number.POSITIVE_INFINITY
 
 export const transfer: PluginDefinition<readonly TransferRule[]> = definePlugin({
   name: 'transfer',
   unknownProperty: 'unknown property "%"',
   summary: 'Serves zone transfers (AXFR and IXFR) to permitted clients.',
   syntax: '[ZONES...]',
-  args: { min: 0, max: many },
+  args: { min: 0, max: unlimited },
   properties: {
-    to: { min: 1, max: many, syntax: 'ADDRESS...|*', summary: 'Addresses that may request a transfer.' },
+    to: { min: 1, max: unlimited, syntax: 'ADDRESS...|*', summary: 'Addresses that may request a transfer.' },
     source: { min: 1, max: 1, syntax: 'ADDRESS', summary: 'Address that notifications come from.' },
   },
   configure: (input) => input.directives.map((directive) => configureRule(input, directive)),

@@ -130,12 +130,13 @@ const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes clus
  */
 export function createResolver(objects: ObjectSource, options: ResolverOptions = {}): Resolver & WireResolver {
   const { corefile = defaultCorefile, localAddresses = [], log, random, previous } = options
-  const before = previous && reusableStates.get(previous)
-  const input = readObjects(objects, options, {}, before?.input)
+  const previousState = previous && reusableStates.get(previous)
+  const input = readObjects(objects, options, {}, previousState?.input)
   // If no object was added or removed, the same Namespaces are missing as before.
-  const assumed = before && input.hasSameNames ? before.assumed : assumeNamespaces(input.objects).map(withApiDefaults)
-  const snapshot = indexObjects(input.objects.concat(assumed), before?.snapshot)
-  const indexes = new KeptIndexes(snapshot, before?.indexes)
+  const assumedNamespaces =
+    previousState && input.hasSameNames ? previousState.assumed : assumeNamespaces(input.objects).map(withApiDefaults)
+  const snapshot = indexObjects(input.objects.concat(assumedNamespaces), previousState?.snapshot)
+  const indexes = new KeptIndexes(snapshot, previousState?.indexes)
   const ports = {
     ...offlinePorts({ localAddresses, snapshot, objects: input.objects.concat(input.others) }),
     sharedIndex: indexes.open.bind(indexes),
@@ -143,19 +144,19 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
     ...(random && { random }),
   }
   const server = startOfflineServer(corefile, ports, options)
-  const suspects = findCandidates(snapshot, before?.suspects)
+  const candidates = findCandidates(snapshot, previousState?.suspects)
   // Accept a Service without ports. Its name resolves anyway, and programs that only need DNS often omit them.
   const invalid = input.invalid.filter(({ path }) => path !== 'spec.ports')
   const problems = completeProblems({ ...input, invalid }, [
     ...input.problems,
     ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'),
-    ...unansweredServices(snapshot, suspects),
-    ...missingNamespaces(snapshot, assumed),
+    ...unansweredServices(snapshot, candidates),
+    ...missingNamespaces(snapshot, assumedNamespaces),
     ...server.missing,
     ...server.unserved,
   ])
   const resolver = resolverOf(server, problems)
-  reusableStates.set(resolver, { input, snapshot, indexes, assumed, suspects })
+  reusableStates.set(resolver, { input, snapshot, indexes, assumed: assumedNamespaces, suspects: candidates })
   return resolver
 }
 
@@ -176,7 +177,8 @@ function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolv
   }
   return {
     problems,
-    answerBytes: async (bytes, client = {}) => (await exchange(bytes, client)).responses.map((one) => Buffer.from(one)),
+    answerBytes: async (bytes, client = {}) =>
+      (await exchange(bytes, client)).responses.map((message) => Buffer.from(message)),
     async answer(packet, client = {}) {
       if (typeof packet !== 'object' || packet instanceof Uint8Array)
         throw new Error(
@@ -184,11 +186,11 @@ function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolv
         )
       // Pass a copy, because `encode` adds the missing sections to its argument.
       const { query, responses } = await exchange(dnsPacket.encode({ ...packet }), client)
-      const [first, ...more] = responses.map(toPacket)
+      const [first, ...laterMessages] = responses.map(toPacket)
       if (first === undefined) return undefined
       // A zone transfer has several messages, whose answers are joined.
-      const whole = { ...first, answers: [first, ...more].flatMap(({ answers }) => answers) }
-      return query?.transport === 'udp' ? truncated(whole, replyLimit(query)) : whole
+      const response = { ...first, answers: [first, ...laterMessages].flatMap(({ answers }) => answers) }
+      return query?.transport === 'udp' ? truncatePacket(response, replyLimit(query)) : response
     },
   }
 }
@@ -197,10 +199,13 @@ function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolv
  * Warns about each assumed Namespace, but only if the input has other Namespaces. An input without any has probably
  * omitted that kind on purpose.
  */
-function missingNamespaces({ namespaces }: ClusterSnapshot, assumed: readonly KubeObject[]): readonly Problem[] {
+function missingNamespaces(
+  { namespaces }: ClusterSnapshot,
+  assumedNamespaces: readonly KubeObject[],
+): readonly Problem[] {
   // `namespaces` includes the assumed ones, so equal counts mean that the input had none.
-  if (namespaces.size === assumed.length) return []
-  return assumed.map((namespace) => ({
+  if (namespaces.size === assumedNamespaces.length) return []
+  return assumedNamespaces.map((namespace) => ({
     code: 'MODEL_ASSUMED',
     severity: 'warning',
     object: refOf(namespace),
@@ -220,9 +225,9 @@ function toPacket(bytes: Uint8Array): ResponsePacket {
  * Truncates a UDP response until dns-packet's encoding of it fits. That encoding is larger than the daemon's, because
  * it does not compress names.
  */
-function truncated(packet: ResponsePacket, limitBytes: number): ResponsePacket {
+function truncatePacket(packet: ResponsePacket, limitBytes: number): ResponsePacket {
   if (dnsPacket.encodingLength(packet) <= limitBytes) return packet
-  const short = {
+  const emptied = {
     ...packet,
     flags: (packet.flags ?? 0) | dnsPacket.TRUNCATED_RESPONSE,
     flag_tc: true,
@@ -231,10 +236,10 @@ function truncated(packet: ResponsePacket, limitBytes: number): ResponsePacket {
     additionals: packet.additionals?.filter(({ type }) => type === 'OPT'),
   }
   const headerBytes = 12
-  let room = limitBytes - dnsPacket.encodingLength(short)
+  let room = limitBytes - dnsPacket.encodingLength(emptied)
   const answers = packet.answers.filter((record) => {
     room -= dnsPacket.encodingLength({ answers: [record] }) - headerBytes
     return room >= 0
   })
-  return { ...short, answers }
+  return { ...emptied, answers }
 }

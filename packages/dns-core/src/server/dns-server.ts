@@ -96,9 +96,9 @@ const maxDepth = 64
  */
 export function createDnsServer(plans: readonly ServerPlan[], ports: Ports): DnsServer {
   const blocks = startBlocks(plans, ports)
-  const repeated = new Set(blocks.flatMap(repeatedCodes))
+  const echoedCodes = new Set(blocks.flatMap(echoedOptionCodes))
   const boundary = createErrorBoundary(ports)
-  const listeners = groupByAddress(blocks, ports).map((group) => createListener(group, ports, repeated, boundary))
+  const listeners = groupByAddress(blocks, ports).map((group) => createListener(group, ports, echoedCodes, boundary))
   const plugins = blocks.flatMap((block) => block.plugins)
   return {
     blocks,
@@ -159,18 +159,23 @@ function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string, 
 function createListener(
   group: ListenerGroup<RunningBlock>,
   ports: Ports,
-  repeated: ReadonlySet<number>,
+  echoedCodes: ReadonlySet<number>,
   boundary: ErrorBoundary,
 ): Listener {
   const { scheme, port, bind } = group
   const server = `${scheme}://${bind[0] ?? ''}:${port}`
   const entries = zoneBlocksOf(group, server, ports)
   const longestFirst = entries.toSorted((a, b) => b.zone.length - a.zone.length)
-  // The metric labels of queries that reach no server block. CoreDNS counts them under the zone `dropped`.
-  const dropped: ServerFacts = { server, zone: 'dropped', view: '', isMeasured: true }
-  const refused: Answer = { kind: 'reply', reply: { ...emptyReply, rcode: rcode.REFUSED }, facts: dropped, plugin: '' }
+  // The metric labels of queries that reach no server block. CoreDNS counts them under the zone `noBlockLabels`.
+  const noBlockLabels: ServerFacts = { server, zone: 'dropped', view: '', isMeasured: true }
+  const refused: Answer = {
+    kind: 'reply',
+    reply: { ...emptyReply, rcode: rcode.REFUSED },
+    facts: noBlockLabels,
+    plugin: '',
+  }
   // COMPAT: queries of classes other than IN are accepted only if some block of the listener has one of these plugins.
-  const takesClasses = entries.some(({ block }) =>
+  const acceptsOtherClasses = entries.some(({ block }) =>
     block.plugins.some(({ name }) => name === 'chaos' || name === 'forward' || name === 'proxy'),
   )
   const answer = (
@@ -180,10 +185,10 @@ function createListener(
     observe?: ChainObserver,
     acceptsEncoded = false,
   ): Eventually<Answer> => {
-    if (query.class !== rrClass.IN && !takesClasses) return refused
+    if (query.class !== rrClass.IN && !acceptsOtherClasses) return refused
     if ((query.edns?.version ?? 0) !== 0) {
       // Unlike the REFUSED responses here, BADVERS is not counted in metrics.
-      const serverInfo = { ...dropped, isMeasured: false }
+      const serverInfo = { ...noBlockLabels, isMeasured: false }
       return {
         kind: 'reply',
         reply: { ...emptyReply, rcode: rcode.BADVERS, udpSize: 0 },
@@ -198,14 +203,14 @@ function createListener(
       server: serverInfo,
       metadata: new Map(),
       answeredBy,
-      lookup: (inner) => lookupAgain(inner, lookups, answeredBy),
+      lookup: (inner) => internalLookup(inner, lookups, answeredBy),
       observe,
       acceptsEncoded,
     }
     return runGuarded(entry, query, context, boundary)
   }
   // Runs a plugin's internal lookup. `lookups` are the enclosing ones, so a query that is already among them is a loop.
-  const lookupAgain = (
+  const internalLookup = (
     query: Query,
     lookups: readonly Query[],
     outer: Context['answeredBy'],
@@ -219,8 +224,8 @@ function createListener(
       // Record the looked-up names in the outer query, so that the cache evicts its reply when one of them changes.
       outer.aliases = [...(outer.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
       const { reply, plugin } = result.kind === 'reply' ? result : { reply: undefined, plugin: '' }
-      const given = reply === undefined ? { plugin } : { reply, plugin }
-      ports.askedItself?.(inner, result.facts, given, ports.nowMs() - startMs)
+      const lookupResult = reply === undefined ? { plugin } : { reply, plugin }
+      ports.askedItself?.(inner, result.facts, lookupResult, ports.nowMs() - startMs)
       return reply && truncateReply(inner, reply)
     })
   }
@@ -233,10 +238,10 @@ function createListener(
     zones,
     blocks,
     answer: (query, observe, acceptsEncoded) =>
-      query.edns === undefined || repeated.size === 0
+      query.edns === undefined || echoedCodes.size === 0
         ? answer(query, [], { plugin: '' }, observe, acceptsEncoded)
         : whenReady(answer(query, [], { plugin: '' }, observe, acceptsEncoded), (result) =>
-            repeatOptions(result, query, repeated),
+            echoOptions(result, query, echoedCodes),
           ),
   }
 }
@@ -249,7 +254,7 @@ function dropIfRcodeNeedsOpt(answer: Answer, query: Query): Answer {
 }
 
 /** Returns the codes of the EDNS options that a block's rewrite rules echo. */
-function repeatedCodes({ plan }: RunningBlock): number[] {
+function echoedOptionCodes({ plan }: RunningBlock): number[] {
   const configs = plan.plugins.filter(({ definition }) => definition.name === 'rewrite').map(({ config }) => config)
   const rules = configs.flatMap((config) => (config as { readonly rules: readonly { repeats?: number }[] }).rules)
   return rules.flatMap(({ repeats }) => (repeats === undefined ? [] : [repeats]))
@@ -259,10 +264,10 @@ function repeatedCodes({ plan }: RunningBlock): number[] {
  * Echoes the query's options that any rewrite rule names. COMPAT: this applies in every server block (CoreDNS
  * edns.SetSupportedOption).
  */
-function repeatOptions(answer: Answer, query: Query, repeated: ReadonlySet<number>): Answer {
+function echoOptions(answer: Answer, query: Query, echoedCodes: ReadonlySet<number>): Answer {
   if (answer.kind !== 'reply' || answer.reply.ednsOptions || answer.reply.repeatedOptions) return answer
   if (answer.reply.rcode === rcode.BADVERS) return answer
-  const options = (query.edns?.options ?? []).filter(({ code }) => repeated.has(code))
+  const options = (query.edns?.options ?? []).filter(({ code }) => echoedCodes.has(code))
   return options.length === 0 ? answer : { ...answer, reply: { ...answer.reply, repeatedOptions: options } }
 }
 
@@ -280,12 +285,12 @@ function viewOf(plan: ServerPlan): string {
  */
 function chooseBlock(entries: readonly ZoneBlock[], query: Query): ZoneBlock | undefined {
   const name = foldName(query.name)
-  const fits = ({ zone, block, views }: ZoneBlock): boolean =>
+  const matchesQuery = ({ zone, block, views }: ZoneBlock): boolean =>
     isUnder(zone, name) && views.every(({ plugin }) => plugin.admits?.(query, labelsFor(block, query)))
-  if (query.type !== rrType.DS || query.opcode !== opcode.QUERY) return entries.find(fits)
-  const fitting = entries.filter(fits)
-  const parents = name === '.' ? fitting : fitting.filter(({ zone }) => zone !== '.')
-  return parents[parents.length - 1] ?? fitting[0]
+  if (query.type !== rrType.DS || query.opcode !== opcode.QUERY) return entries.find(matchesQuery)
+  const matching = entries.filter(matchesQuery)
+  const parents = name === '.' ? matching : matching.filter(({ zone }) => zone !== '.')
+  return parents[parents.length - 1] ?? matching[0]
 }
 
 /** Collects a block's metadata labels for a query, so that its view can read them. */

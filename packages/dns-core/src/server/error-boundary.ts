@@ -23,10 +23,10 @@ export function createErrorBoundary(ports: Pick<Ports, 'log' | 'metrics' | 'nowM
       return
     }
     const reason = cause instanceof Error ? cause.message : String(cause)
-    const others = suppressed === 0 ? '' : ` (${suppressed} earlier errors were not logged)`
+    const suppressedNote = suppressed === 0 ? '' : ` (${suppressed} earlier errors were not logged)`
     loggedMs = ports.nowMs()
     suppressed = 0
-    ports.log('error', `Recovered from panic in server: "${where}" ${reason}${others}`)
+    ports.log('error', `Recovered from panic in server: "${where}" ${reason}${suppressedNote}`)
   }
   return {
     report,

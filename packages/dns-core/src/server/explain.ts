@@ -25,12 +25,12 @@ export interface QueryExplanation extends Explanation {
 }
 
 /** A step of the explanation that is still being filled in. `where` names the plugin, and `what` is its result. */
-interface OpenStep extends Pick<Explanation, 'kind' | 'name'> {
+interface PendingStep extends Pick<Explanation, 'kind' | 'name'> {
   result?: string
   where: string
   what: string
   changed?: string
-  readonly steps: OpenStep[]
+  readonly steps: PendingStep[]
 }
 
 /**
@@ -44,17 +44,17 @@ interface OpenStep extends Pick<Explanation, 'kind' | 'name'> {
  * rrType.A))))
  */
 export function explainQuery(listener: Listener, query: Query): Eventually<QueryExplanation> {
-  const root: OpenStep = { where: `${listener.scheme}://:${listener.port}`, what: '', steps: [] }
-  const stack: OpenStep[] = [root]
+  const root: PendingStep = { where: `${listener.scheme}://:${listener.port}`, what: '', steps: [] }
+  const stack: PendingStep[] = [root]
   const queryStack: Query[] = [query]
   // The upstreams that each failing step could not reach. They are not stored in the steps, because those are returned
   // to the caller.
-  const unreached = new Map<OpenStep, readonly string[]>()
-  const failing = new Set<OpenStep>()
-  let thrown: string | undefined
+  const unreached = new Map<PendingStep, readonly string[]>()
+  const failing = new Set<PendingStep>()
+  let exceptionMessage: string | undefined
   const observer: ChainObserver = {
     enter(name, inner) {
-      const step: OpenStep = { where: `plugin ${name}`, what: '', steps: [], kind: 'plugin', name }
+      const step: PendingStep = { where: `plugin ${name}`, what: '', steps: [], kind: 'plugin', name }
       const before = queryStack[queryStack.length - 1]
       if (before !== undefined && (before.name !== inner.name || before.type !== inner.type)) {
         step.changed = `query ${questionText(before)} → ${questionText(inner)}`
@@ -78,18 +78,18 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
       // The innermost running plugin threw the exception, and the plugins that called it are interrupted.
       const [thrower = root, ...callers] = stack.splice(1).reverse()
       queryStack.splice(1)
-      thrown = cause instanceof Error ? cause.message : String(cause)
+      exceptionMessage = cause instanceof Error ? cause.message : String(cause)
       for (const step of callers) step.what = 'is interrupted'
       thrower.what = 'throws an exception'
     },
   }
   // A failing step without upstreams of its own inherits those of its last failing inner step.
-  const unreachedInside = ({ steps }: OpenStep): readonly string[] | undefined => {
+  const unreachedInside = ({ steps }: PendingStep): readonly string[] | undefined => {
     const last = steps.findLast((step) => failing.has(step))
     return last === undefined ? undefined : unreached.get(last)
   }
   return whenReady(listener.answer(query, observer), (answer) => {
-    const zone = listener.zones.find((one) => one === answer.facts.zone)
+    const zone = listener.zones.find((candidate) => candidate === answer.facts.zone)
     if (zone !== undefined) root.where = blockName(listener, zone)
     const servers = isServerFailure(answer) ? unreachedInside(root) : undefined
     root.what = `${questionText(query)} → ${servers === undefined ? answerText(answer) : forwardedText(servers)}`
@@ -101,7 +101,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
       ...root,
       ...(hasNoBlock ? { why } : {}),
       // `why` is printed after the word "because".
-      ...(thrown === undefined ? {} : { why: `of an exception: ${thrown}` }),
+      ...(exceptionMessage === undefined ? {} : { why: `of an exception: ${exceptionMessage}` }),
       outcome,
       ...(zone === undefined ? {} : { zone }),
       ...(openAlias === undefined ? {} : { openAlias }),

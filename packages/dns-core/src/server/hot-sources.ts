@@ -24,7 +24,7 @@ export function clusterSourceOf(
   const { options } = source.config
   const zones = options.zones.filter((zone) =>
     steps.every((step) =>
-      typeof step.plugin.isTransparent === 'function' ? step.plugin.isTransparent(zone) : maySkip(step),
+      typeof step.plugin.isTransparent === 'function' ? step.plugin.isTransparent(zone) : mayBypass(step),
     ),
   )
   if (zones.length === 0) return {}
@@ -52,7 +52,7 @@ export function cacheSourceOf(plugins: readonly NamedPlugin[]): Pick<ServerFacts
   // client's.
   const needsCondition = before.at(-1)?.name === 'autopath'
   const steps = needsCondition ? before.slice(0, -1) : before
-  if (!steps.every(maySkip)) return {}
+  if (!steps.every(mayBypass)) return {}
   return { cached: { isShuffled: shuffles(steps), skipped: combine(steps, []), needsCondition } }
 }
 
@@ -64,7 +64,7 @@ function handlersOf(plugins: readonly NamedPlugin[]): readonly NamedPlugin[] {
  * Reports whether a pre-encoded response may bypass a plugin: always, because it leaves answers unchanged
  * (`isTransparent`), or for the queries that its `ignores` accepts.
  */
-function maySkip({ plugin }: NamedPlugin): boolean {
+function mayBypass({ plugin }: NamedPlugin): boolean {
   return plugin.isTransparent === true || plugin.ignores !== undefined
 }
 

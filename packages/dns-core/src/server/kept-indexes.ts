@@ -8,7 +8,7 @@ import { createZoneIndex, type ZoneIndex } from '../kube/zone-index.ts'
 import { applyObject, watchedCollections } from './plain-ports.ts'
 
 /** An index, and the snapshot that it currently reflects. */
-interface Filled {
+interface FilledIndex {
   readonly index: ZoneIndex
   readonly snapshot: ClusterSnapshot
 }
@@ -16,7 +16,7 @@ interface Filled {
 /** The indexes of one resolver, one for each watch request of its Corefile. */
 export class KeptIndexes {
   readonly #snapshot: ClusterSnapshot
-  readonly #filled = new Map<string, Filled>()
+  readonly #filled = new Map<string, FilledIndex>()
   /** For each collection, the position of each object in the input, by key. It is built on first use. */
   readonly #places = new Map<keyof ClusterSnapshot, ReadonlyMap<string, number>>()
 
@@ -34,26 +34,28 @@ export class KeptIndexes {
    */
   open(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void } {
     const key = JSON.stringify([request, keepsZones])
-    const own = (): ZoneIndex => this.#index(key, request, keepsZones)
+    const currentIndex = (): ZoneIndex => this.#index(key, request, keepsZones)
     const index: ZoneIndex = {
-      serials: own().serials,
-      apply: (change, nowMs) => own().apply(change, nowMs),
+      serials: currentIndex().serials,
+      apply: (change, nowMs) => currentIndex().apply(change, nowMs),
       // A resolver's objects never change, so the index is always synced and has no changes to report.
       markSynced: () => {},
       hasSynced: () => true,
       onChange: () => {},
-      hasNamespace: (name) => own().hasNamespace(name),
-      namespaceNames: () => [...this.#snapshot.namespaces].map(keyOf).filter(own().hasNamespace),
-      service: (namespace, name) => own().service(namespace, name),
-      services: () => this.#inOrder('services', own().services()),
-      servicesByAddress: (address) => this.#inOrder('services', own().servicesByAddress(address)),
-      servicesByExternalAddress: (address) => this.#inOrder('services', own().servicesByExternalAddress(address)),
-      slices: (namespace, service) => this.#inOrder('endpointSlices', own().slices(namespace, service)),
-      slicesByAddress: (address) => this.#inOrder('endpointSlices', own().slicesByAddress(address)),
-      podsByAddress: (address) => this.#inOrder('pods', own().podsByAddress(address)),
-      imported: (namespace, name) => own().imported(namespace, name),
-      imports: () => this.#inOrder('serviceImports', own().imports()),
-      importedSlices: (namespace, service) => this.#inOrder('endpointSlices', own().importedSlices(namespace, service)),
+      hasNamespace: (name) => currentIndex().hasNamespace(name),
+      namespaceNames: () => [...this.#snapshot.namespaces].map(keyOf).filter(currentIndex().hasNamespace),
+      service: (namespace, name) => currentIndex().service(namespace, name),
+      services: () => this.#inOrder('services', currentIndex().services()),
+      servicesByAddress: (address) => this.#inOrder('services', currentIndex().servicesByAddress(address)),
+      servicesByExternalAddress: (address) =>
+        this.#inOrder('services', currentIndex().servicesByExternalAddress(address)),
+      slices: (namespace, service) => this.#inOrder('endpointSlices', currentIndex().slices(namespace, service)),
+      slicesByAddress: (address) => this.#inOrder('endpointSlices', currentIndex().slicesByAddress(address)),
+      podsByAddress: (address) => this.#inOrder('pods', currentIndex().podsByAddress(address)),
+      imported: (namespace, name) => currentIndex().imported(namespace, name),
+      imports: () => this.#inOrder('serviceImports', currentIndex().imports()),
+      importedSlices: (namespace, service) =>
+        this.#inOrder('endpointSlices', currentIndex().importedSlices(namespace, service)),
     }
     return { index, close: () => {} }
   }
@@ -85,7 +87,7 @@ export class KeptIndexes {
     const list = [...values]
     if (list.length < 2) return list
     const positions =
-      this.#places.get(collection) ?? new Map([...this.#snapshot[collection]].map((one, at) => [keyOf(one), at]))
+      this.#places.get(collection) ?? new Map([...this.#snapshot[collection]].map((object, at) => [keyOf(object), at]))
     this.#places.set(collection, positions)
     const positionOf = ({ namespace, name }: T): number => positions.get(objectKey(namespace, name)) ?? 0
     return list.sort((a, b) => positionOf(a) - positionOf(b))

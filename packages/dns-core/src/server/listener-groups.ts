@@ -34,9 +34,9 @@ export function groupByAddress<B extends { readonly plan: ServerPlan }>(
   const byBlocks = new Map<string, ListenerGroup<B>>()
   for (const group of byAddress.values()) {
     const id = `${group.scheme} ${group.port} ${group.members.map(({ block }) => blocks.indexOf(block))}`
-    const same = byBlocks.get(id)
-    if (same === undefined) byBlocks.set(id, group)
-    else same.bind.push(...group.bind)
+    const existing = byBlocks.get(id)
+    if (existing === undefined) byBlocks.set(id, group)
+    else existing.bind.push(...group.bind)
   }
   return [...byBlocks.values()]
 }

@@ -64,9 +64,9 @@ const pluginsOfMachineFiles = ['autopath', 'forward', 'loadbalance']
 export function startOfflineServer(corefile: string, ports: Ports, options: OfflineOptions = {}): OfflineServer {
   const { plugins, env } = options
   const { imports, missing, ...filePorts } = givenFiles(definedOptions(options.files))
-  const unset = new Set<string>()
+  const unsetVariables = new Set<string>()
   const environment = (name: string): string | undefined => {
-    if (env?.[name] === undefined) unset.add(name)
+    if (env?.[name] === undefined) unsetVariables.add(name)
     return env?.[name]
   }
   const surroundings = { environment, files: imports }
@@ -79,17 +79,21 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
     server.close()
     throw new Error(message)
   }
-  const unstarted: Problem[] = []
+  const startWarnings: Problem[] = []
   for (const { name, plugin } of server.blocks.flatMap((block) => block.plugins)) {
     if (plugin.startError === undefined) continue
     const lacksFile = pluginsOfMachineFiles.includes(name) || (name === 'file' && lacksZoneFile(plans.value, missing))
     if (!lacksFile) fail(`plugin/${name}: ${plugin.startError}`)
     const remedy = name === 'forward' && missing.has(resolvConf) ? `; pass ${resolvConf} in the option files` : ''
-    unstarted.push(warning('DNS_NEEDS_OPTION', 'plugin', name, plugin.startError + remedy, 'CoreDNS would not start'))
+    startWarnings.push(
+      warning('DNS_NEEDS_OPTION', 'plugin', name, plugin.startError + remedy, 'CoreDNS would not start'),
+    )
   }
-  const plain = server.listeners.filter(({ scheme }) => scheme === 'dns')
+  const plainDnsListeners = server.listeners.filter(({ scheme }) => scheme === 'dns')
   const listener =
-    plain.find(({ port }) => port === 53) ?? plain[0] ?? fail('expected a Corefile with a server block for plain DNS')
+    plainDnsListeners.find(({ port }) => port === 53) ??
+    plainDnsListeners[0] ??
+    fail('expected a Corefile with a server block for plain DNS')
   return {
     missing: [
       ...[...missing]
@@ -97,11 +101,11 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
         .map((path) =>
           warning('DNS_NEEDS_OPTION', 'File', path, 'the option files has no such path', 'it is not read'),
         ),
-      ...[...unset].map((name) =>
+      ...[...unsetVariables].map((name) =>
         warning('DNS_NEEDS_OPTION', 'Variable', name, 'the option env does not set it', 'it is empty'),
       ),
     ],
-    unserved: [...unstarted, ...needsNetwork(server, listener)],
+    unserved: [...startWarnings, ...networkWarnings(server, listener)],
     async ask(query) {
       const result = await listener.answer(query)
       if (result.kind === 'none') return []
@@ -119,7 +123,7 @@ function lacksZoneFile(plans: readonly ServerPlan[], missing: ReadonlySet<string
     .some(({ path, reloadMs }) => reloadMs === 0 && missing.has(path))
 }
 
-function needsNetwork({ listeners }: DnsServer, listener: Listener): readonly Problem[] {
+function networkWarnings({ listeners }: DnsServer, listener: Listener): readonly Problem[] {
   const problems = listeners
     .filter((other) => other !== listener)
     .map(({ scheme, port }) => `${scheme}://:${port}`)

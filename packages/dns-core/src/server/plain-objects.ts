@@ -8,18 +8,18 @@ import type { WatchedResource } from '../kube/cluster-view.ts'
 
 /**
  * Feeds a resource's objects to a sink and marks it synced. A kind that snapshots do not contain is taken from
- * `others`. If that is `undefined`, the sink never syncs.
+ * `otherObjects`. If that is `undefined`, the sink never syncs.
  */
 export function fillSink(
   resource: WatchedResource,
   sink: ObjectSink,
   snapshot: ClusterSnapshot,
-  others: Iterable<KubeObject> | undefined,
+  otherObjects: Iterable<KubeObject> | undefined,
 ): void {
   const name = collectionNameOf(resource) as keyof ClusterSnapshot | undefined
   const objects: Iterable<KubeObject> | undefined =
     name === undefined
-      ? others && [...others].filter((object) => isOfResource(resource, object))
+      ? otherObjects && [...otherObjects].filter((object) => isOfResource(resource, object))
       : (snapshot[name] ?? [])
   if (objects === undefined) return
   for (const object of objects) applyToSink(resource, sink, keyOf(object), object)

@@ -118,6 +118,6 @@ export function applyObject(
 ): void {
   if (request.kinds[kind] === undefined) return
   const { namespace, name, object } = change
-  const isThere = object !== undefined && isWatched(request, kind, object)
-  index.apply(isThere ? { kind, namespace, name, object } : { kind, namespace, name }, nowMs)
+  const isSelected = object !== undefined && isWatched(request, kind, object)
+  index.apply(isSelected ? { kind, namespace, name, object } : { kind, namespace, name }, nowMs)
 }

@@ -59,25 +59,29 @@ const optionNames = ['name', 'type', 'corefile', 'manifests', 'client', 'files',
  */
 export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
   const { name, type = 'A', corefile, manifests = [], client = '192.0.2.1' } = options
-  const number = typeNumber(type)
-  if (number === undefined) throw new Error(`expected a record type such as A or SRV, got ${JSON.stringify(type)}`)
+  const typeCode = typeNumber(type)
+  if (typeCode === undefined) throw new Error(`expected a record type such as A or SRV, got ${JSON.stringify(type)}`)
   if (!isValidName(name)) throw new Error(`expected a DNS name, got ${JSON.stringify(name)}`)
   const { objects, problems: skipped } = receivedObjects(objectsOf(manifests))
   const ports = plainPorts({ snapshot: manifestSnapshot(objects).snapshot, objects: appliedObjects(objects) })
   const errors: string[] = []
   let hasThrown = false
   // The server turns a plugin's exception into SERVFAIL. Detect it by its metric, to rethrow it below.
-  const add = (metric: string): void => {
+  const detectPanic = (metric: string): void => {
     hasThrown ||= metric === 'coredns_panics_total'
   }
   const log: Ports['log'] = (level, message) => {
     if (level === 'error') errors.push(message)
   }
-  const server = startOfflineServer(corefile, { ...ports, log, metrics: { ...ports.metrics, add } }, options)
+  const server = startOfflineServer(
+    corefile,
+    { ...ports, log, metrics: { ...ports.metrics, add: detectPanic } },
+    options,
+  )
   const problems = [...skipped, ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'), ...server.missing]
   try {
     // Use TCP, so that a large response is not truncated.
-    const query = queryOf(absoluteName(name), number, { transport: 'tcp', client: { address: client, port: 53000 } })
+    const query = queryOf(absoluteName(name), typeCode, { transport: 'tcp', client: { address: client, port: 53000 } })
     const sent = await server.ask(query)
     if (hasThrown) throw new Error(errors.join('\n'))
     const replies = sent.map((reply) => asReceived(query, reply))

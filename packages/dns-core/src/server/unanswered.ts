@@ -35,15 +35,15 @@ export function findCandidates(snapshot: ClusterSnapshot, before?: RecordlessCan
   const services = changedObjects(before?.snapshot.services ?? [], snapshot.services)
   const slices = changedObjects(before?.snapshot.endpointSlices ?? [], snapshot.endpointSlices)
   const gone = new Set([...services.gone, ...slices.gone])
-  const kept = <T extends KubeObject>(old: readonly T[] = []): T[] => old.filter((one) => !gone.has(one))
+  const kept = <T extends KubeObject>(old: readonly T[] = []): T[] => old.filter((item) => !gone.has(item))
   const lacksAddress = ({ spec }: Service): boolean =>
     !isAddress(spec?.clusterIP ?? '') || !spec?.clusterIPs?.every(isAddress)
-  const hasOtherText = ({ endpoints = [] }: EndpointSlice): boolean =>
+  const hasInvalidAddress = ({ endpoints = [] }: EndpointSlice): boolean =>
     !endpoints.every(({ addresses }) => addresses?.every(isAddress))
   return {
     snapshot,
     services: [...kept(before?.services), ...services.added.filter(lacksAddress)],
-    slices: [...kept(before?.slices), ...slices.added.filter(hasOtherText)],
+    slices: [...kept(before?.slices), ...slices.added.filter(hasInvalidAddress)],
   }
 }
 
@@ -55,15 +55,17 @@ export function unansweredServices(
   { services, namespaces, endpointSlices }: ClusterSnapshot,
   candidates?: RecordlessCandidates,
 ): readonly Problem[] {
-  const open = [...(candidates?.services ?? services)].sort(compareObjects)
-  const headless = new Set(open.filter(({ spec }) => spec?.clusterIP === 'None').map(({ metadata }) => metadata?.name))
+  const servicesToCheck = [...(candidates?.services ?? services)].sort(compareObjects)
+  const headlessNames = new Set(
+    servicesToCheck.filter(({ spec }) => spec?.clusterIP === 'None').map(({ metadata }) => metadata?.name),
+  )
   const withSlices = new Set<string>()
   // Find the headless Services that have a slice. The slices are not scanned if there is no headless Service.
-  for (const { metadata } of headless.size > 0 ? endpointSlices : []) {
+  for (const { metadata } of headlessNames.size > 0 ? endpointSlices : []) {
     const name = metadata?.labels?.[serviceNameLabel] ?? ''
-    if (headless.has(name)) withSlices.add(objectKey(metadata?.namespace, name))
+    if (headlessNames.has(name)) withSlices.add(objectKey(metadata?.namespace, name))
   }
-  const ofServices = open.flatMap((service): Problem | [] => {
+  const serviceProblems = servicesToCheck.flatMap((service): Problem | [] => {
     const unanswered = (path: string, message: string): Problem => ({
       code: 'DNS_SERVICE_NO_RECORDS',
       severity: 'warning',
@@ -83,11 +85,14 @@ export function unansweredServices(
     if (spec.clusterIP !== 'None' || withSlices.has(keyOf(service))) return []
     return unanswered('spec.clusterIP', 'it is headless, and the objects have none of its EndpointSlices; add them')
   })
-  return [...ofServices, ...[...(candidates?.slices ?? endpointSlices)].sort(compareObjects).flatMap(invalidEndpoints)]
+  return [
+    ...serviceProblems,
+    ...[...(candidates?.slices ?? endpointSlices)].sort(compareObjects).flatMap(invalidEndpoints),
+  ]
 }
 
 function invalidEndpoints(slice: EndpointSlice): readonly Problem[] {
-  const addresses = slice.addressType === 'FQDN' ? [] : (slice.endpoints ?? []).flatMap((one) => one.addresses ?? [])
+  const addresses = slice.addressType === 'FQDN' ? [] : (slice.endpoints ?? []).flatMap((item) => item.addresses ?? [])
   return addresses
     .filter((text) => !isAddress(text))
     .map((text) => ({

@@ -24,9 +24,9 @@ export function dnsOf(
   options: { readonly corefile?: string; readonly files?: { readonly [name: string]: string } } = {},
 ): DnsUnderTest {
   let server: Promise<CaseServer> | undefined
-  const given = objectsUnderTest(objects)
+  const testedObjects = objectsUnderTest(objects)
   return {
-    addressesOf: (name) => addressesOf(name, given),
+    addressesOf: (name) => addressesOf(name, testedObjects),
     async ask(question, more = {}) {
       server ??= createLibraryBench().start(
         readDnsCase({ cluster: manifestObjects(objects), ...definedOptions(options) }),

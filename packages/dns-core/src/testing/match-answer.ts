@@ -39,14 +39,14 @@ export const dnsMatchers: { readonly toAnswer: typeof toAnswer } = { toAnswer }
 
 async function toAnswer(dns: DnsUnderTest, question: string, expected: Expected): Promise<MatchResult> {
   if (typeof dns?.ask !== 'function') throw new Error('expected the result of dnsOf or loadCluster')
-  const compare = comparison(dns, expected)
+  const compare = createComparison(dns, expected)
   const seen = await dns.ask(question)
   const differences = compare(seen)
-  const doubt = await dns.doubtAbout?.(question, {
+  const uncertainty = await dns.doubtAbout?.(question, {
     isMet: differences.length === 0,
     namesObject: namesObject(expected),
   })
-  if (doubt !== undefined) throw new Error(`the answer to ${question} is not known: ${doubt}`)
+  if (uncertainty !== undefined) throw new Error(`the answer to ${question} is not known: ${uncertainty}`)
 
   const found =
     seen === undefined ? 'no reply' : [seen.rcode, ...seen.answer.map((record) => printRecord(record))].join('\n  ')
@@ -60,21 +60,21 @@ async function toAnswer(dns: DnsUnderTest, question: string, expected: Expected)
 }
 
 /** Validates an expectation, and returns a function that lists the differences of a reply from it. */
-function comparison(dns: DnsUnderTest, expected: Expected): (seen: SeenReply | undefined) => readonly string[] {
+function createComparison(dns: DnsUnderTest, expected: Expected): (seen: SeenReply | undefined) => readonly string[] {
   if (namesObject(expected) && dns.addressesOf !== undefined) {
-    const wanted = dns.addressesOf(expected)
+    const expectedAddresses = dns.addressesOf(expected)
     return (seen) => {
       const records = (seen?.answer ?? []).map((record) => / (?:A|AAAA) (\S+)$/.exec(printRecord(record))?.[1] ?? [])
       const found = records.flat()
       // A reply has addresses of only one IP family, so compare it with the object's addresses of that family.
-      const ofFamily = wanted.filter((one) => one.includes(':') === found[0]?.includes(':'))
+      const ofFamily = expectedAddresses.filter((address) => address.includes(':') === found[0]?.includes(':'))
       // The two sets are equal if their union is no larger than the smaller one.
       const isSame =
         found.length > 0 && new Set([...found, ...ofFamily]).size === Math.min(found.length, ofFamily.length)
-      return isSame ? [] : [`expected the addresses of ${expected} (${wanted.join(', ')})`]
+      return isSame ? [] : [`expected the addresses of ${expected} (${expectedAddresses.join(', ')})`]
     }
   }
-  const reply = checked(
+  const reply = validateExpected(
     typeof expected === 'string'
       ? { rcode: expected }
       : isRecords(expected)
@@ -84,7 +84,7 @@ function comparison(dns: DnsUnderTest, expected: Expected): (seen: SeenReply | u
   return (seen) => compareReply(reply, seen)
 }
 
-const types: { readonly [key: string]: string } = {
+const fieldTypes: { readonly [key: string]: string } = {
   rcode: 'string',
   aa: 'boolean',
   tc: 'boolean',
@@ -96,12 +96,16 @@ const types: { readonly [key: string]: string } = {
   serial: 'string',
 }
 
-function checked(reply: ExpectedReply): ExpectedReply {
+function validateExpected(reply: ExpectedReply): ExpectedReply {
   const fields = Object.entries(reply ?? {}).filter(([, value]) => value !== undefined)
-  const isWellTyped = fields.every(([key, value]) => types[key] === (Array.isArray(value) ? 'array' : typeof value))
+  const isWellTyped = fields.every(
+    ([key, value]) => fieldTypes[key] === (Array.isArray(value) ? 'array' : typeof value),
+  )
   // `ordered` and `serial` alone would assert nothing.
   if (!isWellTyped || fields.every(([key]) => key === 'ordered' || key === 'serial'))
-    throw new Error(`expected records, or an object with ${Object.keys(types).join(', ')}, found ${quoteFound(reply)}`)
+    throw new Error(
+      `expected records, or an object with ${Object.keys(fieldTypes).join(', ')}, found ${quoteFound(reply)}`,
+    )
   const { rcode } = reply
   if (rcode !== undefined && rcodeName(rcodeNumber(rcode) ?? -1) !== rcode && !/^RCODE\d+$/.test(rcode))
     throw new Error(`expected svc/NAMESPACE/NAME or a response code such as NXDOMAIN, found ${quoteFound(rcode)}`)

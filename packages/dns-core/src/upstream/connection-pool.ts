@@ -71,7 +71,7 @@ interface Exchange {
 const maxDatagramUses = 256
 const sweepIntervalMs = 1000
 /** How long a handshake counts against `maxHandshakes`. */
-const handshakeTurnMs = 20
+const handshakeSlotMs = 20
 
 /** Sends queries to one upstream over reused connections. @beta */
 export class ConnectionPool {
@@ -196,7 +196,7 @@ export class ConnectionPool {
     this.openCount++
     if (this.ports.maxHandshakes === undefined) return connection
     this.handshaking.add(connection)
-    this.ports.schedule(handshakeTurnMs, () => {
+    this.ports.schedule(handshakeSlotMs, () => {
       if (this.handshaking.delete(connection)) this.startWaiting()
     })
     return connection

@@ -17,7 +17,7 @@ export function readResponse(bytes: Uint8Array, isDatagram: boolean, acceptsEnco
   const message =
     (acceptsEncoded ? scanResponse(bytes) : undefined) ??
     decodeMessage(bytes) ??
-    (isDatagram ? readCutMessage(bytes) : undefined)
+    (isDatagram ? readTruncatedDatagram(bytes) : undefined)
   if (message === undefined) return exchangeFailure('malformed response')
   const reply = upstreamReply(message)
   const question = message.questions.length === 1 ? message.questions[0] : undefined
@@ -32,7 +32,7 @@ export function exchangeFailure(error: string, isTimeout = false, wasCached = fa
 const truncatedFlag = 0x200
 
 /** Returns the header and question of a datagram that ends inside a record, with TC set. Otherwise `undefined`. */
-function readCutMessage(bytes: Uint8Array): Message | undefined {
+function readTruncatedDatagram(bytes: Uint8Array): Message | undefined {
   const questionEnd = skipName(bytes, 12) + 4
   let at = questionEnd
   while (at < bytes.length) {

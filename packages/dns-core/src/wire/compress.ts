@@ -13,7 +13,7 @@ const maxPointer = 16384
  * or too long.
  *
  * @param offsets - the names written so far; `undefined` disables compression
- * @param mayPoint - whether this name may be compressed (RFC 2782 and RFC 3597 forbid it for newer types)
+ * @param mayCompress - whether this name may be compressed (RFC 2782 and RFC 3597 forbid it for newer types)
  */
 export function writeName(
   bytes: Uint8Array,
@@ -21,7 +21,7 @@ export function writeName(
   limit: number,
   name: string,
   offsets: NameOffsets | undefined,
-  mayPoint: boolean,
+  mayCompress: boolean,
 ): number {
   // Take the fast path for a name other than the root that ends with a dot (code 46) and has no escapes.
   if (offsets === undefined && name.length > 1 && name.charCodeAt(name.length - 1) === 46 && !name.includes('\\')) {
@@ -31,14 +31,14 @@ export function writeName(
   let rest = name
   while (rest !== '.' && rest !== '') {
     if (offsets !== undefined) {
-      const known = offsets.get(rest)
-      if (known === undefined) {
+      const knownOffset = offsets.get(rest)
+      if (knownOffset === undefined) {
         if (at < maxPointer) offsets.set(rest, at)
-      } else if (mayPoint) {
+      } else if (mayCompress) {
         if (at + 2 > limit) return -1
         // A pointer is the offset with its two high bits set.
-        bytes[at] = 0xc0 | (known >> 8)
-        bytes[at + 1] = known & 0xff
+        bytes[at] = 0xc0 | (knownOffset >> 8)
+        bytes[at + 1] = knownOffset & 0xff
         return at + 2
       }
     }
@@ -78,9 +78,9 @@ function writePlainName(bytes: Uint8Array, start: number, limit: number, name: s
 /** Returns the index of the first unescaped dot, or the length of the name if it has none. */
 function labelEnd(name: string): number {
   const dot = name.indexOf('.')
-  const slash = name.indexOf('\\')
-  if (slash < 0 || (dot >= 0 && dot < slash)) return dot < 0 ? name.length : dot
-  for (let i = slash; i < name.length; i++) {
+  const backslash = name.indexOf('\\')
+  if (backslash < 0 || (dot >= 0 && dot < backslash)) return dot < 0 ? name.length : dot
+  for (let i = backslash; i < name.length; i++) {
     if (name[i] === '\\') i++
     else if (name[i] === '.') return i
   }

@@ -30,20 +30,20 @@ export function decodeQuery(bytes: Uint8Array, arrival: Arrival): DecodedQuery {
   // Never answer a response (the QR bit).
   if (flags & 0x8000) return ignore
   const code = (flags >> 11) & 15
-  if (code !== opcode.QUERY && code !== opcode.NOTIFY) return refuse(bytes, rcode.NOTIMP)
+  if (code !== opcode.QUERY && code !== opcode.NOTIFY) return reject(bytes, rcode.NOTIMP)
   const [answers, authorities, additionals] = [readUint16(bytes, 6), readUint16(bytes, 8), readUint16(bytes, 10)]
   // A NOTIFY may have one answer, and an IXFR one authority record. The additional section may have OPT and TSIG.
   if (readUint16(bytes, 4) !== 1 || answers > 1 || authorities > 1 || additionals > 2) {
-    return refuse(bytes, rcode.FORMERR)
+    return reject(bytes, rcode.FORMERR)
   }
   // COMPAT: a message that counts one question but ends after the header gets SERVFAIL (miekg/dns Unpack).
-  if (bytes.length === 12) return refuse(bytes, rcode.SERVFAIL)
+  if (bytes.length === 12) return reject(bytes, rcode.SERVFAIL)
   if (answers + authorities + additionals > 0) return decodeQueryWithRecords(bytes, flags, arrival)
   const read = readName(bytes, 12)
-  if (!read) return refuse(bytes, rcode.FORMERR)
+  if (!read) return reject(bytes, rcode.FORMERR)
   // COMPAT: a question may end after its name or its type, and the missing fields are 0 (miekg/dns unpackQuestion).
   const length = bytes.length - read.end
-  if (length === 1 || length === 3) return refuse(bytes, rcode.FORMERR)
+  if (length === 1 || length === 3) return reject(bytes, rcode.FORMERR)
   const type = length === 0 ? 0 : readUint16(bytes, read.end)
   const recordClass = length <= 2 ? 0 : readUint16(bytes, read.end + 2)
   const question = { name: read.name, type, class: recordClass }
@@ -54,7 +54,7 @@ export function decodeQuery(bytes: Uint8Array, arrival: Arrival): DecodedQuery {
 function decodeQueryWithRecords(bytes: Uint8Array, flags: number, arrival: Arrival): DecodedQuery {
   const message = decodeMessage(bytes)
   const question = message?.questions[0]
-  if (!message || !question) return refuseQuestion(bytes)
+  if (!message || !question) return rejectWithQuestion(bytes)
   const { edns } = message
   const sizeBytes = questionBytes(edns === undefined ? question : { name: question.name, edns }) + recordBytes(message)
   const query: { -readonly [K in keyof Query]: Query[K] } = queryFrom(bytes, flags, arrival, question, sizeBytes)
@@ -101,7 +101,7 @@ function recordBytes({ answer, authority, additional }: Message): number {
 /**
  * Returns FORMERR. COMPAT: the question is echoed if it is valid and only the rest is malformed (miekg/dns server.go).
  */
-function refuseQuestion(bytes: Uint8Array): DecodedQuery {
+function rejectWithQuestion(bytes: Uint8Array): DecodedQuery {
   const header = encodeHeaderOnly(bytes, rcode.FORMERR)
   const end = (readName(bytes, 12)?.end ?? bytes.length) + 4
   if (end > bytes.length) return { kind: 'refuse', rcode: rcode.FORMERR, bytes: header }
@@ -111,6 +111,6 @@ function refuseQuestion(bytes: Uint8Array): DecodedQuery {
   return { kind: 'refuse', rcode: rcode.FORMERR, bytes: reply }
 }
 
-function refuse(bytes: Uint8Array, code: number): DecodedQuery {
+function reject(bytes: Uint8Array, code: number): DecodedQuery {
   return { kind: 'refuse', rcode: code, bytes: encodeHeaderOnly(bytes, code) }
 }

@@ -55,7 +55,7 @@ export function encodeRareData({ kind, data }: RareData): Uint8Array | undefined
   if (bytes === undefined) return undefined
   const again = decodeOnce(kind, bytes)
   const second = again === undefined ? undefined : encodeOnce(kind, again)
-  return second !== undefined && isSame(bytes, second) ? bytes : undefined
+  return second !== undefined && equalBytes(bytes, second) ? bytes : undefined
 }
 
 /**
@@ -66,7 +66,7 @@ export function decodeRareData(kind: RareKind, bytes: Uint8Array): RareData | un
   const data = decodeOnce(kind, bytes)
   if (data === undefined) return undefined
   const again = encodeOnce(kind, data)
-  return again !== undefined && isSame(bytes, again) ? ({ kind, data } as RareData) : undefined
+  return again !== undefined && equalBytes(bytes, again) ? ({ kind, data } as RareData) : undefined
 }
 
 function encodeOnce(kind: RareKind, data: unknown): Uint8Array | undefined {
@@ -110,6 +110,6 @@ function decodeOnce(kind: RareKind, data: Uint8Array): unknown {
   }
 }
 
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
+function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, i) => byte === b[i])
 }

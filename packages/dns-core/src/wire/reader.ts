@@ -9,9 +9,9 @@ export interface ReadName {
 
 /**
  * Reads a name at `start`, or returns `undefined` if it is malformed. Compression pointers are followed only if
- * `mayPoint` is set, and at most 126 times.
+ * `allowsPointers` is set, and at most 126 times.
  */
-export function readName(bytes: Uint8Array, start: number, mayPoint = true): ReadName | undefined {
+export function readName(bytes: Uint8Array, start: number, allowsPointers = true): ReadName | undefined {
   let at = start
   // `end` is set at the first pointer, where the name ends in the message. `total` counts the name's bytes in wire
   // format, and `count` the characters of its text.
@@ -24,7 +24,7 @@ export function readName(bytes: Uint8Array, start: number, mayPoint = true): Rea
     if (length === 0) break
     if (length >= 0xc0) {
       const low = bytes[at + 1]
-      if (!mayPoint || low === undefined || ++hops > 126) return undefined
+      if (!allowsPointers || low === undefined || ++hops > 126) return undefined
       if (end < 0) end = at + 2
       at = ((length & 0x3f) << 8) | low
       continue

@@ -20,7 +20,7 @@ const pointerTag = 0xc000
 const truncatedFlag = 0x200
 const emptyOptBytes = 11
 const soaNumberBytes = 20
-const none: readonly never[] = []
+const emptyList: readonly never[] = []
 
 /** For each offset of the current message at which a label starts, the length of the name from there; otherwise 0. */
 const nameLengths = new Uint8Array(maxMessageBytes)
@@ -43,9 +43,9 @@ export function scanResponse(bytes: Uint8Array): ScannedResponse | undefined {
     id: readUint16(bytes, 0),
     flags,
     questions: [question],
-    answer: none,
-    authority: none,
-    additional: none,
+    answer: emptyList,
+    authority: emptyList,
+    additional: emptyList,
     encoded,
   }
   if (readUint16(bytes, 10) === 0) return message
@@ -118,5 +118,5 @@ function readEmptyOpt(bytes: Uint8Array, at: number): Message['edns'] {
   if (at + emptyOptBytes > bytes.length || bytes[at] !== 0 || readUint16(bytes, at + 1) !== rrType.OPT) return undefined
   if (readUint16(bytes, at + 5) !== 0 || readUint16(bytes, at + 9) !== 0) return undefined
   const dnssecOk = (readUint16(bytes, at + 7) & 0x8000) !== 0
-  return { udpSize: readUint16(bytes, at + 3), version: 0, dnssecOk, options: none, extendedRcode: 0 }
+  return { udpSize: readUint16(bytes, at + 3), version: 0, dnssecOk, options: emptyList, extendedRcode: 0 }
 }

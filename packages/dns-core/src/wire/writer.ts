@@ -71,10 +71,10 @@ function writeReply(query: Query, reply: Reply): Written {
   if (reply.encoded !== undefined) {
     return writeEncoded(query, reply, reply.encoded, limit) ?? writeReply(query, withDecodedRecords(reply))
   }
-  const plain = writeSections(query, reply, scratch.length, undefined)
+  const uncompressed = writeSections(query, reply, scratch.length, undefined)
   const family = query.client.address.includes(':') ? 6 : 4
-  const fits = !plain.truncated && plain.length <= limit
-  if (fits && !(query.transport === 'udp' && plain.length > fragmentBytes[family])) return plain
+  const fits = !uncompressed.truncated && uncompressed.length <= limit
+  if (fits && !(query.transport === 'udp' && uncompressed.length > fragmentBytes[family])) return uncompressed
   return writeSections(query, reply, limit, new Map())
 }
 
@@ -121,8 +121,8 @@ function writeSections(query: Query, reply: Reply, limit: number, offsets: NameO
     }
   }
   const [answers = 0, authorities = 0, additionals = 0] = counts
-  const wanted = reply.answer.length + reply.authority.length + reply.additional.length
-  const hasDroppedRecords = answers + authorities + additionals < wanted
+  const totalRecords = reply.answer.length + reply.authority.length + reply.additional.length
+  const hasDroppedRecords = answers + authorities + additionals < totalRecords
   if (opt !== undefined) at = writeOpt(scratch, at, opt)
   const additionalCount = additionals + (opt === undefined ? 0 : 1)
   writeHeader(query, reply, reply.truncated || hasDroppedRecords, [answers, authorities, additionalCount])

@@ -26,13 +26,13 @@ const keys = [
 /** Converts the tokens after the record type to record data. Returns `undefined` if they are invalid. */
 export function parseBindingText(
   tokens: readonly string[],
-  absolute: (text: string) => Name | undefined,
+  toAbsolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
-  const [priority = '', target = '', ...others] = tokens
-  const name = absolute(target)
+  const [priority = '', target = '', ...parameterTokens] = tokens
+  const name = toAbsolute(target)
   if (!/^[0-9]{1,5}$/.test(priority) || Number(priority) > 65_535 || name === undefined) return undefined
   const parameters = new Map<number, Uint8Array>()
-  for (const token of joinQuoted(others)) {
+  for (const token of joinQuoted(parameterTokens)) {
     const [, key = '', , value] = /^([^=]+)(=(.*))?$/s.exec(token) ?? []
     const number = keyNumber(key)
     const bytes = number === undefined ? undefined : encodeParameter(number, value)
@@ -45,10 +45,10 @@ export function parseBindingText(
   head[1] = Number(priority) & 255
   const end = writeName(head, 2, head.length, name, undefined, false)
   // The wire format requires parameters in ascending order of their keys.
-  const rows = [...parameters].sort(([a], [b]) => a - b)
+  const sortedParameters = [...parameters].sort(([a], [b]) => a - b)
   return Uint8Array.from([
     ...head.subarray(0, end),
-    ...rows.flatMap(([key, bytes]) => [...uint16(key), ...uint16(bytes.length), ...bytes]),
+    ...sortedParameters.flatMap(([key, bytes]) => [...uint16(key), ...uint16(bytes.length), ...bytes]),
   ])
 }
 

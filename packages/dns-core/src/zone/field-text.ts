@@ -44,14 +44,14 @@ const byNumber: ReadonlyMap<number, readonly Field[]> = new Map(
 export function parseFieldText(
   type: number,
   tokens: readonly string[],
-  absolute: (text: string) => Name | undefined,
+  toAbsolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
   const fields = byNumber.get(type)
   if (fields === undefined) return undefined
   const out: number[] = []
   for (const [i, field] of fields.entries()) {
     const takesRest = field === 'base64'
-    const bytes = encodeField(field, takesRest ? tokens.slice(i).join('') : tokens[i], absolute)
+    const bytes = encodeField(field, takesRest ? tokens.slice(i).join('') : tokens[i], toAbsolute)
     if (bytes === undefined) return undefined
     out.push(...bytes)
     if (takesRest) return Uint8Array.from(out)
@@ -62,7 +62,7 @@ export function parseFieldText(
 function encodeField(
   field: Field,
   token: string | undefined,
-  absolute: (text: string) => Name | undefined,
+  toAbsolute: (text: string) => Name | undefined,
 ): Iterable<number> | undefined {
   if (token === undefined) return undefined
   switch (field) {
@@ -73,7 +73,7 @@ function encodeField(
       return field === 'u8' ? [value] : [value >> 8, value & 255]
     }
     case 'name': {
-      const name = absolute(token)
+      const name = toAbsolute(token)
       if (name === undefined) return undefined
       const bytes = new Uint8Array(256)
       return bytes.subarray(0, writeName(bytes, 0, bytes.length, name, undefined, false))

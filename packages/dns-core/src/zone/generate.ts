@@ -16,8 +16,8 @@ export function generateLines(range: string, template: string): GeneratedLines {
   const [span = '', stepText = '1'] = range.split('/')
   const fail = (error: string): GeneratedLines => ({ error: `bad ${error} in $GENERATE range`, token: range })
   if (!/^[0-9]+$/.test(stepText) || Number(stepText) === 0) return fail('step')
-  const [start, stop, none] = span.split('-')
-  if (stop === undefined || none !== undefined) return fail('start-stop')
+  const [start, stop, extraPart] = span.split('-')
+  if (stop === undefined || extraPart !== undefined) return fail('start-stop')
   if (!/^[0-9]+$/.test(start ?? '')) return fail('start')
   if (!/^[0-9]+$/.test(stop)) return fail('stop')
   const [first, last, step] = [BigInt(start ?? ''), BigInt(stop), BigInt(stepText)]
@@ -64,8 +64,8 @@ function fillTemplate(template: string, value: bigint): string | { readonly erro
 
 /** Formats a number according to `OFFSET[,WIDTH[,BASE]]`. */
 function fillModifier(modifier: string, value: number): string | { readonly error: string } {
-  const [offset = '', width = '0', base = 'd', none] = modifier.split(',')
-  if (none !== undefined) return { error: 'modifier' }
+  const [offset = '', width = '0', base = 'd', extraPart] = modifier.split(',')
+  if (extraPart !== undefined) return { error: 'modifier' }
   if (!['d', 'o', 'x', 'X'].includes(base)) return { error: 'base' }
   if (!/^-?[0-9]{1,10}$/.test(offset)) return { error: 'offset' }
   if (!/^[0-9]{1,3}$/.test(width) || Number(width) > 255) return { error: 'width' }

@@ -7,12 +7,13 @@ export function parseLocationText(tokens: readonly string[]): Uint8Array | undef
   const reader = { tokens, at: 0 }
   const latitude = readAngle(reader, 90, 'NS')
   const longitude = readAngle(reader, 180, 'EW')
-  const [altitude, size = '1m', horizontal = '10000m', vertical = '10m', none] = tokens.slice(reader.at)
+  const [altitude, size = '1m', horizontal = '10000m', vertical = '10m', extraToken] = tokens.slice(reader.at)
   // The altitude, in centimeters.
-  const meters = altitude === undefined ? undefined : centimeters(altitude)
+  const altitudeValue = altitude === undefined ? undefined : centimeters(altitude)
   const sizes = [size, horizontal, vertical].map((text) => precision(centimeters(text)))
-  if (latitude === undefined || longitude === undefined || meters === undefined || none !== undefined) return undefined
-  const height = meters + depth
+  if (latitude === undefined || longitude === undefined || altitudeValue === undefined || extraToken !== undefined)
+    return undefined
+  const height = altitudeValue + altitudeBaseCm
   if (sizes.includes(undefined) || height < 0 || height >= 2 ** 32) return undefined
   const out = Buffer.alloc(16)
   for (const [i, value] of sizes.entries()) out.writeUInt8(value ?? 0, 1 + i)
@@ -23,7 +24,7 @@ export function parseLocationText(tokens: readonly string[]): Uint8Array | undef
 }
 
 /** Altitudes are encoded relative to a base this many centimeters below the reference spheroid. */
-const depth = 10_000_000
+const altitudeBaseCm = 10_000_000
 
 /** The largest size in centimeters (RFC 1876 section 2). The bound also rejects numbers that parse as Infinity. */
 const maxCentimeters = 9e9
@@ -33,22 +34,22 @@ const equator = 2 ** 31
 
 /**
  * Reads `DEGREES [MINUTES [SECONDS]] HEMISPHERE`, and encodes it in thousandths of an arc second from `equator`.
- * `letters` lists the positive hemisphere and then the negative one.
+ * `hemispheres` lists the positive hemisphere and then the negative one.
  */
 function readAngle(
   reader: { readonly tokens: readonly string[]; at: number },
   maxDegrees: number,
-  letters: string,
+  hemispheres: string,
 ): number | undefined {
   const numbers: number[] = []
   for (; numbers.length < 4; reader.at++) {
     const token = reader.tokens[reader.at] ?? ''
-    if (letters.includes(token.toUpperCase()) && token.length === 1) {
+    if (hemispheres.includes(token.toUpperCase()) && token.length === 1) {
       reader.at++
       const [degrees = Number.NaN, minutes = 0, seconds = 0] = numbers
       if (!(degrees <= maxDegrees && minutes < 60 && seconds < 60)) return undefined
       const milliseconds = Math.round(((degrees * 60 + minutes) * 60 + seconds) * 1000)
-      return token.toUpperCase() === letters[0] ? equator + milliseconds : equator - milliseconds
+      return token.toUpperCase() === hemispheres[0] ? equator + milliseconds : equator - milliseconds
     }
     if (!/^[0-9]+(?:\.[0-9]+)?$/.test(token)) return undefined
     numbers.push(Number(token))
@@ -75,17 +76,22 @@ export function printLocationText(bytes: Uint8Array): string | undefined {
   const data = Buffer.from(bytes)
   if (data.length !== 16 || data[0] !== 0) return undefined
   const [latitude, longitude] = [angleText(data.readUInt32BE(4), 'NS'), angleText(data.readUInt32BE(8), 'EW')]
-  const meters = (data.readUInt32BE(12) - depth) / 100
+  const altitudeValue = (data.readUInt32BE(12) - altitudeBaseCm) / 100
   const sizes = [1, 2, 3].map((at) => `${sizeText(data.readUInt8(at))}m`)
-  return [latitude, longitude, `${Number.isInteger(meters) ? meters : meters.toFixed(2)}m`, ...sizes].join(' ')
+  return [
+    latitude,
+    longitude,
+    `${Number.isInteger(altitudeValue) ? altitudeValue : altitudeValue.toFixed(2)}m`,
+    ...sizes,
+  ].join(' ')
 }
 
-function angleText(value: number, letters: string): string {
+function angleText(value: number, hemispheres: string): string {
   const distance = Math.abs(value - equator)
   const seconds = ((distance % 60_000) / 1000).toFixed(3)
   const [degrees, minutes] = [Math.floor(distance / 3_600_000), Math.floor(distance / 60_000) % 60]
-  const two = (part: number): string => String(part).padStart(2, '0')
-  return `${two(degrees)} ${two(minutes)} ${seconds} ${value >= equator ? letters[0] : letters[1]}`
+  const twoDigits = (part: number): string => String(part).padStart(2, '0')
+  return `${twoDigits(degrees)} ${twoDigits(minutes)} ${seconds} ${value >= equator ? hemispheres[0] : hemispheres[1]}`
 }
 
 function sizeText(byte: number): string {

@@ -43,16 +43,16 @@ export function parseRecordLine(
   for (; at < tokens.length; at++) {
     const text = tokens[at]?.text ?? ''
     const ttl: number | undefined = hasTtl ? undefined : parseTtl(text)
-    const found = recordClass === undefined ? classNumber(text) : undefined
+    const parsedClass = recordClass === undefined ? classNumber(text) : undefined
     if (ttl !== undefined) [ttlSeconds, hasTtl] = [ttl, true]
     // `ANY` is also the name of a type, and is read as one here.
-    else if (found !== undefined && found !== rrClass.ANY) recordClass = found
+    else if (parsedClass !== undefined && parsedClass !== rrClass.ANY) recordClass = parsedClass
     else break
   }
   const typeText = tokens[at]?.text ?? ''
   const type = typeNumber(typeText)
-  const fail = (what: string, token = tokens[tokens.length - 1]): ParsedRecord => {
-    return { error: `${what}: ${JSON.stringify(token?.text ?? '')}`, place: token?.position ?? '1:0' }
+  const fail = (message: string, token = tokens[tokens.length - 1]): ParsedRecord => {
+    return { error: `${message}: ${JSON.stringify(token?.text ?? '')}`, place: token?.position ?? '1:0' }
   }
   if (owner === undefined) return fail('bad owner name', tokens[0])
   if (type === undefined) return fail(typeProblem(hasTtl, recordClass !== undefined), tokens[at])
@@ -60,8 +60,8 @@ export function parseRecordLine(
   if (recordClass !== undefined || isIndented) ttlSeconds ??= 0
   if (ttlSeconds === undefined) return fail('missing TTL with no previous value', tokens[at])
   const dataTokens = tokens.slice(at + 1)
-  const open = dataTokens.find(({ isOpen }) => isOpen)
-  if (open !== undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, open)
+  const unclosedToken = dataTokens.find(({ isOpen }) => isOpen)
+  if (unclosedToken !== undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, unclosedToken)
   // `\#` starts the generic form, which may have any number of tokens.
   const extra = dataTokens[0]?.text === '\\#' ? undefined : dataTokens[maxTokenCounts.get(type) ?? dataTokens.length]
   if (extra !== undefined) return fail('garbage after rdata', extra)

@@ -45,8 +45,8 @@ export function parseZoneFile(
   const soa = parsed.records.filter((record) => record.type === rrType.SOA).pop()
   if (soa === undefined) return { error: `file "${fileName}" has no SOA record for origin ${zoneName}` }
   // Records outside the zone are accepted but ignored.
-  const own = parsed.records.filter((record) => isUnder(zoneName, foldName(record.name)))
-  return { zone: zoneOf(zoneName, folded(soa), own.map(folded)) }
+  const inZone = parsed.records.filter((record) => isUnder(zoneName, foldName(record.name)))
+  return { zone: zoneOf(zoneName, foldRecord(soa), inZone.map(foldRecord)) }
 }
 
 /** Indexes the records of a zone. */
@@ -66,9 +66,9 @@ function zoneOf(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneD
     else if (name === origin && record.type === rrType.NS) apexNs.push(record)
     else if (name === origin && covered === rrType.NS) apexNsSignatures.push(record)
     else {
-      const same = records.get(name)
-      if (same === undefined) records.set(name, [record])
-      else same.push(record)
+      const ownerRecords = records.get(name)
+      if (ownerRecords === undefined) records.set(name, [record])
+      else ownerRecords.push(record)
       // The name exists, and so do its ancestors in the zone, even if they have no records (empty non-terminals).
       for (let at = name; isUnder(origin, at) && at !== origin; at = parentName(at)) existing.add(at)
     }
@@ -81,7 +81,7 @@ function zoneOf(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneD
  * COMPAT: converts owner names, and the names in SOA, NS, CNAME and MX data, to lower case. SRV records keep their case
  * (CoreDNS file/zone.go).
  */
-function folded(record: DnsRecord): DnsRecord {
+function foldRecord(record: DnsRecord): DnsRecord {
   const { type, data } = record
   if (type === rrType.SRV) return record
   const named = { ...record, name: foldName(record.name) }

@@ -45,8 +45,8 @@ export function lookupZoneData(at: ZoneQuery, name: Name): Eventually<ZoneResult
   for (const ancestor of ancestorsOf(zone, name)) {
     const dname = recordsOf(zone, ancestor, rrType.DNAME)[0]
     if (dname !== undefined && ancestor !== name) return followDname(at, name, ancestor, dname)
-    const cut = delegationAt(at, ancestor, name)
-    if (cut !== undefined) return cut
+    const referral = delegationAt(at, ancestor, name)
+    if (referral !== undefined) return referral
   }
   if (zone.records.has(name)) return answerOwner(at, name, name)
   // COMPAT: a wildcard also answers for an empty non-terminal at its level, contrary to RFC 4592 §2.2.2 (CoreDNS
@@ -69,7 +69,8 @@ function answerOwner(at: ZoneQuery, name: Name, owner: Name): Eventually<ZoneRes
   if (alias !== undefined && type !== rrType.CNAME) return followAlias(at, owner, alias)
   // COMPAT: ANY is looked up like any other type, and so finds no records (CoreDNS plugin/file).
   const found = synthesize(recordsOf(zone, owner, type))
-  if (found.length === 0) return result('nodata', [], [...soaOf(at), ...signed(at, owner, rrType.NSEC, 'only signed')])
+  if (found.length === 0)
+    return result('nodata', [], [...soaOf(at), ...withSignatures(at, owner, rrType.NSEC, 'only signed')])
   const signatures = at.dnssecOk ? synthesize(signaturesOf(zone, owner, type)) : []
   // A wildcard answer must prove that there is no closer match (RFC 4035 §3.1.3.3).
   const denial = owner === name ? [] : denialOf(at, name)
@@ -88,28 +89,28 @@ function followAlias(at: ZoneQuery, owner: Name, alias: DnsRecord): Eventually<Z
     const folded = foldName(target)
     if (isUnder(zone.origin, folded)) {
       for (const ancestor of ancestorsOf(zone, folded)) {
-        const cut = delegationAt(at, ancestor, folded)
-        if (cut !== undefined) return { ...cut, answer }
+        const referral = delegationAt(at, ancestor, folded)
+        if (referral !== undefined) return { ...referral, answer }
       }
     }
     // The apex's SOA and NS records are not in `records`, so such a query also goes through the whole server.
     const isApexQuery = type === rrType.NS || (type === rrType.SOA && folded === zone.origin)
-    if (!zone.records.has(folded) || isApexQuery) return finishOutside(at, answer, target)
+    if (!zone.records.has(folded) || isApexQuery) return resolveExternally(at, answer, target)
     const next = recordsOf(zone, folded, rrType.CNAME)
     if (next.length === 0) {
-      answer.push(...signed(at, folded, type))
+      answer.push(...withSignatures(at, folded, type))
       return result('success', answer, nsOf(at), additionalOf(at, answer))
     }
     // COMPAT: a CNAME that points to itself gives SERVFAIL (CoreDNS 1.15).
     if (next.some((record) => foldName(targetOf(record) ?? '') === folded)) return failure
-    answer.push(...signed(at, folded, rrType.CNAME))
+    answer.push(...withSignatures(at, folded, rrType.CNAME))
     target = (next[0] && targetOf(next[0])) ?? '.'
     if (steps > 7) return result('success', answer, nsOf(at), additionalOf(at, answer))
   }
 }
 
 /** Completes a CNAME chain by resolving its last target through the whole server. */
-function finishOutside(at: ZoneQuery, answer: readonly DnsRecord[], target: Name): Eventually<ZoneResult> {
+function resolveExternally(at: ZoneQuery, answer: readonly DnsRecord[], target: Name): Eventually<ZoneResult> {
   return whenReady(at.external(target), (reply): ZoneResult => {
     const all = [...answer, ...(reply?.answer ?? [])]
     const kind = externalKind(reply)
@@ -131,9 +132,9 @@ function followDname(at: ZoneQuery, name: Name, owner: Name, dname: DnsRecord): 
   const cnameTarget = `${name.slice(0, name.length - owner.length)}${target === '.' ? '' : target}`
   if (foldName(cnameTarget) === name) return failure
   const cname = nameRecord(name, rrType.CNAME, dname.ttlSeconds, cnameTarget)
-  const own = [dname, ...(at.dnssecOk ? signaturesOf(at.zone, owner, rrType.DNAME) : [])]
-  if (at.type === rrType.CNAME) return result('success', [...own, cname], nsOf(at))
-  return whenReady(followAlias(at, owner, cname), (found) => ({ ...found, answer: [...own, ...found.answer] }))
+  const dnameRecords = [dname, ...(at.dnssecOk ? signaturesOf(at.zone, owner, rrType.DNAME) : [])]
+  if (at.type === rrType.CNAME) return result('success', [...dnameRecords, cname], nsOf(at))
+  return whenReady(followAlias(at, owner, cname), (found) => ({ ...found, answer: [...dnameRecords, ...found.answer] }))
 }
 
 /** Returns a referral if `ancestor` is a zone cut at or above `name`. */
@@ -142,7 +143,7 @@ function delegationAt(at: ZoneQuery, ancestor: Name, name: Name): ZoneResult | u
   const servers = recordsOf(at.zone, ancestor, rrType.NS)
   // The DS records of a zone cut belong to the parent zone, so they are answered here.
   if (servers.length === 0 || (at.type === rrType.DS && ancestor === name)) return undefined
-  const authority = [...servers, ...signed(at, ancestor, rrType.DS, 'only signed')]
+  const authority = [...servers, ...withSignatures(at, ancestor, rrType.DS, 'only signed')]
   return { kind: 'delegation', answer: [], authority, additional: glueOf(at, servers) }
 }
 
@@ -167,7 +168,7 @@ function closestEncloser(zone: ZoneData, name: Name): Name {
  * Returns the records with this owner and type, plus their signatures if DO is set. With `only signed`, it returns
  * nothing unless DO is set.
  */
-function signed(at: ZoneQuery, owner: Name, type: number, when?: 'only signed'): readonly DnsRecord[] {
+function withSignatures(at: ZoneQuery, owner: Name, type: number, when?: 'only signed'): readonly DnsRecord[] {
   if (!at.dnssecOk) return when === undefined ? recordsOf(at.zone, owner, type) : []
   return [...recordsOf(at.zone, owner, type), ...signaturesOf(at.zone, owner, type)]
 }
@@ -175,7 +176,7 @@ function signed(at: ZoneQuery, owner: Name, type: number, when?: 'only signed'):
 /** Returns the NSEC record that proves that a name does not exist, if DO is set. */
 function denialOf(at: ZoneQuery, name: Name): readonly DnsRecord[] {
   const before = at.dnssecOk ? ownerBefore(at.zone, name) : undefined
-  return before === undefined ? [] : signed(at, before, rrType.NSEC)
+  return before === undefined ? [] : withSignatures(at, before, rrType.NSEC)
 }
 
 /** Returns the NSEC records that prove that neither a name nor a matching wildcard exists (RFC 4035 §3.1.3.2). */
@@ -184,8 +185,8 @@ function denialOfName(at: ZoneQuery, name: Name): readonly DnsRecord[] {
   if (!at.dnssecOk || before === undefined) return []
   const above = ownerAbove(at.zone, name)
   const wildcard = above === undefined ? undefined : ownerBefore(at.zone, `*.${above}`)
-  const ofWildcard = wildcard === undefined || wildcard === before ? [] : signed(at, wildcard, rrType.NSEC)
-  return [...signed(at, before, rrType.NSEC), ...ofWildcard]
+  const ofWildcard = wildcard === undefined || wildcard === before ? [] : withSignatures(at, wildcard, rrType.NSEC)
+  return [...withSignatures(at, before, rrType.NSEC), ...ofWildcard]
 }
 
 /** Returns the closest name at or above `name` that has records. */
@@ -231,7 +232,7 @@ function additionalTarget(record: DnsRecord): Name | undefined {
 }
 
 function addressesAt(at: ZoneQuery, name: Name): DnsRecord[] {
-  return [...signed(at, name, rrType.A), ...signed(at, name, rrType.AAAA)]
+  return [...withSignatures(at, name, rrType.A), ...withSignatures(at, name, rrType.AAAA)]
 }
 
 function result(

@@ -51,20 +51,20 @@ function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRec
   const records: DnsRecord[] = []
   for (const line of splitZoneText(text)) {
     const { tokens: tokens, isIndented } = line
-    const second = tokens[1]
-    const fail = (what: string, token = second): ZoneRecords => {
+    const argument = tokens[1]
+    const fail = (message: string, token = argument): ZoneRecords => {
       const position = token?.position ?? tokens[tokens.length - 1]?.position ?? `${line.line}:0`
-      return { error: `${fileName}: dns: ${what}: ${JSON.stringify(token?.text ?? '')} at line: ${position}` }
+      return { error: `${fileName}: dns: ${message}: ${JSON.stringify(token?.text ?? '')} at line: ${position}` }
     }
     switch (tokens[0]?.text) {
       case '$ORIGIN': {
-        const name = second === undefined ? undefined : absolute(second.text, origin)
+        const name = argument === undefined ? undefined : absolute(argument.text, origin)
         if (name === undefined) return fail('bad origin name')
         origin = foldName(name)
         continue
       }
       case '$TTL': {
-        ttlSeconds = parseTtl(second?.text ?? '')
+        ttlSeconds = parseTtl(argument?.text ?? '')
         if (ttlSeconds === undefined) return fail('expecting $TTL value, not this...')
         hasTtlDirective = true
         continue

@@ -71,21 +71,21 @@ export function chainDifference(
     if (wanted === found) return undefined
     return wanted === undefined ? `${table} ${chain} should not exist` : `${table} ${chain} does not exist`
   }
-  const order = (rules: readonly string[]): readonly string[] => {
+  const inComparableOrder = (rules: readonly string[]): readonly string[] => {
     if (!dispatchChains.has(`${table} ${chain}`)) return rules
     // kube-proxy puts this text in the comment of its jumps to KUBE-NODEPORTS.
-    const isJump = (rule: string): boolean => rule.includes('this must be the last rule')
+    const isNodePortJump = (rule: string): boolean => rule.includes('this must be the last rule')
     // The `(then)` marker only separates the two groups.
-    return [...rules.filter((rule) => !isJump(rule)).sort(), '(then)', ...rules.filter(isJump).sort()]
+    return [...rules.filter((rule) => !isNodePortJump(rule)).sort(), '(then)', ...rules.filter(isNodePortJump).sort()]
   }
-  const lastIsJump = (rules: readonly string[]): boolean =>
+  const hasNodePortJumpsLast = (rules: readonly string[]): boolean =>
     chain !== 'KUBE-SERVICES' ||
     rules.findIndex((rule) => rule.includes('this must be the last rule')) < 0 ||
     rules
       .slice(rules.findIndex((rule) => rule.includes('this must be the last rule')))
       .every((rule) => rule.includes('this must be the last rule'))
-  if (!lastIsJump(found)) return `${table} ${chain}: the node-port jump is not last`
-  const [a, b] = [order(wanted), order(found)]
+  if (!hasNodePortJumpsLast(found)) return `${table} ${chain}: the node-port jump is not last`
+  const [a, b] = [inComparableOrder(wanted), inComparableOrder(found)]
   if (a.length === b.length && a.every((rule, i) => rule === b[i])) return undefined
   const missing = a.filter((rule) => !b.includes(rule))
   const extra = b.filter((rule) => !a.includes(rule))

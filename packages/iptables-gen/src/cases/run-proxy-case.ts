@@ -179,12 +179,13 @@ async function checkRules(
       const found = linesOf(await driver.saved(number), table)
       return found.some((line) => wanted.includes(line)) ? undefined : `missing: ${saved ?? rule}`
     })
-  for (const [i, one] of (data.absent ?? []).entries())
+  for (const [i, absence] of (data.absent ?? []).entries())
     await probes.check(`${prefix}absent[${i}]`, async () => {
-      const saved = await driver.saved(one.family === 'IPv6' ? 6 : 4)
-      if (one.chain !== undefined && saved.get(one.table)?.has(one.chain)) return `${one.table} ${one.chain} exists`
-      const text = one.contains ?? one.rule
-      const hit = text === undefined ? undefined : linesOf(saved, one.table).find((line) => line.includes(text))
+      const saved = await driver.saved(absence.family === 'IPv6' ? 6 : 4)
+      if (absence.chain !== undefined && saved.get(absence.table)?.has(absence.chain))
+        return `${absence.table} ${absence.chain} exists`
+      const text = absence.contains ?? absence.rule
+      const hit = text === undefined ? undefined : linesOf(saved, absence.table).find((line) => line.includes(text))
       return hit === undefined ? undefined : `found ${hit}`
     })
   for (const [family, text] of Object.entries(data.ruleset ?? {}))

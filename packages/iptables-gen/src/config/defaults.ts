@@ -108,11 +108,11 @@ function setActiveSection(mode: string, values: Map<string, FieldValue>, given: 
     for (const section of ['iptables', 'ipvs', 'nftables'])
       values.set(`${section}.${name}`, section === active ? period : 0)
   }
-  const masquerades =
+  const masqueradesAll =
     values.get(`${!isOfFlags && active === 'nftables' ? 'nftables' : 'iptables'}.masqueradeAll`) === true
   // Only one section keeps the value: `nftables` in nftables mode, and `iptables` in the other modes.
   for (const section of ['iptables', 'nftables'])
-    values.set(`${section}.masqueradeAll`, masquerades && (section === 'nftables') === (active === 'nftables'))
+    values.set(`${section}.masqueradeAll`, masqueradesAll && (section === 'nftables') === (active === 'nftables'))
 }
 
 /** Appends the port to a bare IP address. Any other text is returned unchanged. */

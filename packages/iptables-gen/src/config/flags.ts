@@ -63,7 +63,7 @@ export const flagSyntax = { dialect: 'pflag', hasWordSeparators: true } as const
 const unbuffered = 'Ignored: log lines are written unbuffered, to one stream.'
 
 /** The flags that are not generated from the table of configuration fields. */
-const ownFlags = {
+const nonFieldFlags = {
   cleanup: {
     kind: 'bool',
     default: false,
@@ -119,7 +119,7 @@ const ownFlags = {
 /** The definitions of all flags, for parsing and for the usage text. */
 export const flagTable: FlagTable = {
   ...Object.fromEntries(fields.flatMap((field) => (field.flag === undefined ? [] : [[field.flag, flagOf(field)]]))),
-  ...ownFlags,
+  ...nonFieldFlags,
 }
 
 function flagOf(field: ConfigField): FlagTable[string] {

@@ -23,10 +23,14 @@ export async function loadConfiguration(
 ): Promise<LoadedConfiguration> {
   if (flags.problems.length > 0) return { configuration: undefined, problems: flags.problems }
   if (flags.config === '')
-    return checked(withFlags(withDefaults(withMode(flags.values, flags), { isOfFlags: true }), flags), [], {
-      kind: 'Flag',
-      name: 'feature-gates',
-    })
+    return validateConfiguration(
+      withFlags(withDefaults(withMode(flags.values, flags), { isOfFlags: true }), flags),
+      [],
+      {
+        kind: 'Flag',
+        name: 'feature-gates',
+      },
+    )
   let text: string
   try {
     text = await readText(flags.config)
@@ -35,7 +39,7 @@ export async function loadConfiguration(
   }
   const { values, problems } = parseConfiguration(text, flags.config)
   if (values === undefined) return { configuration: undefined, problems }
-  return checked(withFlags(withDefaults(withMode(values, flags)), flags), problems, {
+  return validateConfiguration(withFlags(withDefaults(withMode(values, flags)), flags), problems, {
     kind: 'File',
     name: flags.config,
   })
@@ -75,9 +79,9 @@ function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyC
  * Validates the configuration, and appends its problems to those of parsing. `source` is what the warnings about
  * feature gates name: the file, or the `--feature-gates` flag.
  */
-function checked(
+function validateConfiguration(
   configuration: ProxyConfiguration,
-  before: readonly Problem[],
+  parseProblems: readonly Problem[],
   source: ObjectRef,
 ): LoadedConfiguration {
   // kube-proxy 1.37 treats these as errors. They are warnings here, because the gate may be valid in the cluster's
@@ -86,7 +90,7 @@ function checked(
     gateWarning(source, message, 'the gate is ignored'),
   )
   const errors = [...checkConfiguration(configuration), ...loggingErrors(configuration)]
-  const problems = [...before, ...errors, ...gates, ...loopbackWarnings(configuration, addressSource(source))]
+  const problems = [...parseProblems, ...errors, ...gates, ...loopbackWarnings(configuration, addressSource(source))]
   return errors.length > 0 ? { configuration: undefined, problems } : { configuration, problems }
 }
 

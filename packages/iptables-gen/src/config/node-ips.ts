@@ -31,8 +31,8 @@ export function nodeAddresses(node: Node | undefined): readonly Ip[] {
  * family, and makes that family primary.
  */
 export function detectNodeIps(addresses: readonly Ip[], bindAddress: string): NodeIps {
-  const found = (family: IpFamily): Ip => addresses.find((ip) => ip.family === family) ?? placeholders[family]
-  const detected: NodeIps = { primaryFamily: addresses[0]?.family ?? 4, v4: found(4), v6: found(6) }
+  const addressOf = (family: IpFamily): Ip => addresses.find((ip) => ip.family === family) ?? placeholders[family]
+  const detected: NodeIps = { primaryFamily: addresses[0]?.family ?? 4, v4: addressOf(4), v6: addressOf(6) }
   const bind = parseIpSloppy(bindAddress)
   if (bind === undefined || bind.value === 0n) return detected
   return bind.family === 4 ? { ...detected, primaryFamily: 4, v4: bind } : { ...detected, primaryFamily: 6, v6: bind }

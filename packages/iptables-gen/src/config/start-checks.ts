@@ -31,25 +31,25 @@ export function checkStart(input: StartCheckInput): StartFindings {
   const { clusterCidrs, detectLocalMode, healthzBindAddress, metricsBindAddress } = configuration
   const isDualStack = families.length > 1
   const cluster = `cluster is IPv${primaryFamily}-${isDualStack ? 'primary' : 'only'}`
-  const other = `IPv${primaryFamily === 4 ? 6 : 4}`
+  const otherFamily = `IPv${primaryFamily === 4 ? 6 : 4}`
   const warnings = [...nodePortWarnings(input)]
   const fatal: string[] = []
   const report = (isFatal: boolean, text: string): void => void (isFatal ? fatal : warnings).push(text)
-  const isOther = (cidrs: readonly string[]): boolean =>
+  const hasOnlyOtherFamily = (cidrs: readonly string[]): boolean =>
     cidrs.length > 0 && familiesOf(cidrs).every((family) => family !== primaryFamily)
   // CIDRs of the wrong family are fatal only if `detectLocalMode` depends on them to recognize Pod traffic.
-  if (isOther(clusterCidrs))
+  if (hasOnlyOtherFamily(clusterCidrs))
     report(
       detectLocalMode === 'ClusterCIDR' && !isDualStack,
-      `${cluster} but clusterCIDRs contains only ${other} addresses`,
+      `${cluster} but clusterCIDRs contains only ${otherFamily} addresses`,
     )
-  if (isOther(podCidrs))
-    report(detectLocalMode === 'NodeCIDR', `${cluster} but node.spec.podCIDRs contains only ${other} addresses`)
+  if (hasOnlyOtherFamily(podCidrs))
+    report(detectLocalMode === 'NodeCIDR', `${cluster} but node.spec.podCIDRs contains only ${otherFamily} addresses`)
   for (const [name, address] of Object.entries({ healthzBindAddress, metricsBindAddress })) {
     const ip = address === '' ? undefined : parseIpSloppy(splitHostPort(address).address)
     // The value 0 is the wildcard address (`0.0.0.0` or `::`), which is accepted in either family.
     if (!isDualStack && ip !== undefined && ip.value !== 0n && ip.family !== primaryFamily)
-      warnings.push(`${cluster} but ${name} is ${other}`)
+      warnings.push(`${cluster} but ${name} is ${otherFamily}`)
   }
   return { warnings, fatal }
 }
@@ -64,15 +64,15 @@ function nodePortWarnings({ configuration, podCidrs, primaryFamily }: StartCheck
   // A keyword such as `primary` covers both families.
   if (nodePortAddresses.some((entry) => parseCidrSloppy(entry) === undefined)) return []
   const families = familiesOf(nodePortAddresses)
-  const other = primaryFamily === 4 ? 6 : 4
+  const otherFamily = primaryFamily === 4 ? 6 : 4
   const isDual = [clusterCidrs, podCidrs].some((cidrs) => new Set(familiesOf(cidrs)).size > 1)
   if (isDual && families.every((family) => family === primaryFamily))
     return [
-      `cluster appears to be dual-stack but nodePortAddresses contains only IPv${primaryFamily} addresses; NodePort connections will be accepted on all local IPv${other} IPs`,
+      `cluster appears to be dual-stack but nodePortAddresses contains only IPv${primaryFamily} addresses; NodePort connections will be accepted on all local IPv${otherFamily} IPs`,
     ]
-  if (families.every((family) => family === other))
+  if (families.every((family) => family === otherFamily))
     return [
-      `cluster appears to be IPv${primaryFamily}-primary but nodePortAddresses contains only IPv${other} addresses; NodePort connections will be accepted on all local IPv${primaryFamily} IPs`,
+      `cluster appears to be IPv${primaryFamily}-primary but nodePortAddresses contains only IPv${otherFamily} addresses; NodePort connections will be accepted on all local IPv${primaryFamily} IPs`,
     ]
   return []
 }

@@ -69,8 +69,8 @@ const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
 /** Evaluates all options of a match against the packet. Returns `unknown` if they are not modelled. */
 export function foreignMatchHolds(module: string, args: readonly string[], packet: PacketState): MatchEvaluation {
   if (packet.connection !== 'NEW') return 'unknown'
-  const whole = moduleTests.get(module)
-  if (whole !== undefined) return whole(args, packet) ?? 'unknown'
+  const moduleTest = moduleTests.get(module)
+  if (moduleTest !== undefined) return moduleTest(args, packet) ?? 'unknown'
 
   // Without a conntrack entry, these modules test only `--ctstate`, and never match if that option is absent.
   const lacksEntry = ['connmark', 'conntrack'].includes(module) && (packet.isUntracked || packet.isBeforeTracking)
@@ -86,10 +86,10 @@ export function foreignMatchHolds(module: string, args: readonly string[], packe
 
 /**
  * Evaluates a rate or connection limit for a client that is below it. Such a client matches, unless either the option
- * named by `above` or a `!` inverts the test.
+ * named by `aboveOption` or a `!` inverts the test.
  */
-function isUnderLimit(args: readonly string[], packet: PacketState, above: string): boolean | undefined {
-  return presuming(packet, 'new-client', args.includes(above) === args.includes('!'))
+function isUnderLimit(args: readonly string[], packet: PacketState, aboveOption: string): boolean | undefined {
+  return presuming(packet, 'new-client', args.includes(aboveOption) === args.includes('!'))
 }
 
 function recentHolds(args: readonly string[], packet: PacketState): boolean | undefined {

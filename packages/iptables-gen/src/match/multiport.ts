@@ -33,9 +33,9 @@ export const multiport: MatchDefinition<MultiportMatch> = defineMatch<MultiportM
     const of = sideOf[option?.name ?? '']
     const ranges = option?.values[0]?.split(',').map(parseRange) ?? []
     if (option === undefined || of === undefined || rest.length > 0) return undefined
-    const good = ranges.filter((range) => range !== undefined)
-    if (good.length < ranges.length) return undefined
-    return { kind: 'multiport', of, ...(option.negated ? { negated: true } : {}), ranges: good }
+    const validRanges = ranges.filter((range) => range !== undefined)
+    if (validRanges.length < ranges.length) return undefined
+    return { kind: 'multiport', of, ...(option.negated ? { negated: true } : {}), ranges: validRanges }
   },
   holds: ({ of, negated, ranges }, packet) => {
     const port = packet.destinationPort

@@ -37,9 +37,9 @@ export const recent: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
     const value = (name: string): string | undefined => options.find((option) => option.name === name)?.values[0]
     const has = (name: string): boolean => options.some((option) => option.name === name)
     const mask = value('--mask')
-    const isWhole = mask === undefined || Object.values(masks).includes(mask)
-    const isPlain = options.every((option) => !option.negated) && isWhole && has('--set') !== has('--rcheck')
-    if (!isPlain) return undefined
+    const hasFullMask = mask === undefined || Object.values(masks).includes(mask)
+    const isSupported = options.every((option) => !option.negated) && hasFullMask && has('--set') !== has('--rcheck')
+    if (!isSupported) return undefined
     const seconds = value('--seconds')
     return {
       kind: 'recent',

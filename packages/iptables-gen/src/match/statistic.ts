@@ -12,11 +12,11 @@ export interface StatisticMatch {
 const steps = 0x80000000
 
 // Precomputed text of 1/n, the probability of picking one of n endpoints, because `toFixed` is slow.
-const shares: readonly string[] = Array.from({ length: 33 }, (_, n) => (1 / n).toFixed(10))
+const reciprocalTexts: readonly string[] = Array.from({ length: 33 }, (_, n) => (1 / n).toFixed(10))
 
-function printShare(probability: number): string {
+function printProbability(probability: number): string {
   const n = Math.round(1 / probability)
-  return (1 / n === probability ? shares[n] : undefined) ?? probability.toFixed(10)
+  return (1 / n === probability ? reciprocalTexts[n] : undefined) ?? probability.toFixed(10)
 }
 
 /** The simulator draws no random number. It follows both branches, each with its probability. */
@@ -27,7 +27,7 @@ export const statistic: MatchDefinition<StatisticMatch> = defineMatch<StatisticM
   options: { '--mode': 1, '--probability': 1 },
   print: ({ probability }, { form }) =>
     `--mode random --probability ${
-      form === 'restore' ? printShare(probability) : (Math.round(probability * steps) / steps).toFixed(11)
+      form === 'restore' ? printProbability(probability) : (Math.round(probability * steps) / steps).toFixed(11)
     }`,
   parse: (options) => {
     const mode = options.find((option) => option.name === '--mode')?.values[0]

@@ -61,7 +61,7 @@ export function createNftTableBuilder(): NftTableBuilder {
     build(built, options) {
       // With different options nothing can be reused, so the table is built as if it were the first.
       const before = known !== undefined && deepEqual(known.options, options) ? known : undefined
-      const changes = before && followChanges(changedPorts(before.built, built), prepare(before), options)
+      const changes = before && computeTableChanges(changedPorts(before.built, built), prepare(before), options)
       if (before === undefined) content = undefined
       const table = tableOf(() => built.ports, options, before && changes && { from: before.table, changes })
       known = { built, options, table }
@@ -105,17 +105,17 @@ function tableOf(
 ): BuiltNftTable {
   // These are computed on first access and held weakly, so they can be garbage-collected when no caller uses them.
   const sharedPart = weakMemo(() => buildSharedPart(portsOf(), options))
-  const open = weakMemo(() => withOwnParts(sharedPart(), portsOf(), options))
+  const fullTable = weakMemo(() => withOwnParts(sharedPart(), portsOf(), options))
   // No closure may capture `link`, or each table would keep all earlier tables alive.
   const from = link && new WeakRef(link.from)
   const changes = link?.changes
   return {
     family: options.family,
     get chains() {
-      return open().chains
+      return fullTable().chains
     },
     get sets() {
-      return open().sets
+      return fullTable().sets
     },
     get maps() {
       return sharedPart().maps
@@ -221,7 +221,11 @@ function ownPartsOf(ports: readonly PortView[], options: NftOptions, layout = la
 
 // Computes the table changes for the changed Services. Chains and affinity sets belong to a single port, so each
 // Service is compared only with its own previous version.
-function followChanges(services: readonly PortsChange[], content: SharedContent, options: NftOptions): NftChanges {
+function computeTableChanges(
+  services: readonly PortsChange[],
+  content: SharedContent,
+  options: NftOptions,
+): NftChanges {
   const fresh: (() => NewParts)[] = []
   const draft = {
     containers: new Map<string, NftSet>(),
@@ -237,17 +241,17 @@ function followChanges(services: readonly PortsChange[], content: SharedContent,
     }
     const [was, now] = [ownPartsOf(before, options)(), ownPartsOf(after, options)()]
     const [oldChains, oldSets] = [new Map(byName(was.chains)), new Map(byName(was.sets))]
-    let isWritten = false
+    let hasChangedChain = false
     for (const chain of now.chains) {
       const old = oldChains.get(chain.name)
       oldChains.delete(chain.name)
       if (old !== undefined && deepEqual(old, chain)) continue
       draft.chains.push({ chain, isNew: old === undefined })
-      isWritten = true
+      hasChangedChain = true
     }
     for (const set of now.sets) {
       // A transaction also declares the sets that its rules refer to, so a changed chain includes all of them.
-      if (isWritten || !deepEqual(oldSets.get(set.name), set)) draft.containers.set(set.name, set)
+      if (hasChangedChain || !deepEqual(oldSets.get(set.name), set)) draft.containers.set(set.name, set)
       oldSets.delete(set.name)
     }
     // What remains in these maps is no longer needed.

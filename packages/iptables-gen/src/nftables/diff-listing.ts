@@ -14,20 +14,20 @@ import type { NftTable } from './table.ts'
  * with a different type, in which case the whole table must be replaced.
  */
 export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChanges | undefined {
-  if (isOfAnotherKind(listed, wanted)) return undefined
+  if (hasIncompatibleDefinition(listed, wanted)) return undefined
   const { family } = wanted
   const chains = [...wanted.chains.values()].filter(
     (chain) => !isEqualList(listed.chains[chain.name], listNftChain(chain, family)),
   )
   const containers = containersOf(wanted)
   // The sets and maps that must be declared, because they are missing or have a different timeout.
-  const made = [...containers.values()].filter((one) => {
+  const toDeclare = [...containers.values()].filter((one) => {
     const known = listedAs(listed, one)
     return known === undefined || known.timeout !== listDefinition(one, family).timeout
   })
   return {
     isNewTable: false,
-    containers: containersFor(chains, containers, made),
+    containers: containersFor(chains, containers, toDeclare),
     fresh: [],
     chains: chains.map((chain) => ({ chain, isNew: listed.chains[chain.name] === undefined })),
     // Sets with a timeout are session affinity sets, which traffic fills, so their elements are not compared.
@@ -55,28 +55,28 @@ export interface NftFault {
 /** Returns every difference between the kernel's listing and `wanted`. Pass `undefined` if the table does not exist. */
 export function auditNftListing(listed: ListedTable | undefined, wanted: NftTable): readonly NftFault[] {
   // A missing or unexpected object is certainly a difference. Different text may only be nft's formatting.
-  const missing = (what: string): NftFault => ({ what, mayBeSpelling: false })
-  const other = (what: string): NftFault => ({ what, mayBeSpelling: true })
-  if (listed === undefined) return [missing('the table is missing')]
+  const certainDifference = (what: string): NftFault => ({ what, mayBeSpelling: false })
+  const textualDifference = (what: string): NftFault => ({ what, mayBeSpelling: true })
+  if (listed === undefined) return [certainDifference('the table is missing')]
   const changes = diffNftListing(listed, wanted)
-  if (changes === undefined) return [other('a chain, set or map has a different type')]
+  if (changes === undefined) return [textualDifference('a chain, set or map has a different type')]
   const differencesOf = (one: NftContainer): readonly NftFault[] => {
     const known = listedAs(listed, one)
-    if (known === undefined) return [missing(`${one.kind} ${one.name} is missing`)]
+    if (known === undefined) return [certainDifference(`${one.kind} ${one.name} is missing`)]
     const isSame = one.kind === 'map' || known.timeout === listDefinition(one, wanted.family).timeout
-    return isSame ? [] : [other(`set ${one.name} has a different timeout`)]
+    return isSame ? [] : [textualDifference(`set ${one.name} has a different timeout`)]
   }
   return [
     ...changes.chains.map(({ chain: { name }, isNew }) =>
-      isNew ? missing(`chain ${name} is missing`) : other(`chain ${name} has different rules`),
+      isNew ? certainDifference(`chain ${name} is missing`) : textualDifference(`chain ${name} has different rules`),
     ),
     ...changes.elements.flatMap(({ container: { kind, name }, gone, added }) => [
-      ...gone.map((key) => other(`${kind} ${name} holds ${key}`)),
-      ...added.map((element) => other(`${kind} ${name} lacks ${element}`)),
+      ...gone.map((key) => textualDifference(`${kind} ${name} holds ${key}`)),
+      ...added.map((element) => textualDifference(`${kind} ${name} lacks ${element}`)),
     ]),
     ...changes.containers.flatMap(differencesOf),
     ...[...changes.removedChains, ...changes.removedSets, ...(changes.removedMaps ?? [])].map((name) =>
-      missing(`${name} is unexpected`),
+      certainDifference(`${name} is unexpected`),
     ),
   ]
 }
@@ -92,7 +92,7 @@ export function diffFromNothing({ frame, lots }: BuiltNftTable): NftChanges {
 /**
  * Reports whether a chain, set or map exists with a definition (hook, type or flags) that cannot be changed in place.
  */
-function isOfAnotherKind(listed: ListedTable, wanted: NftTable): boolean {
+function hasIncompatibleDefinition(listed: ListedTable, wanted: NftTable): boolean {
   const { family } = wanted
   const differs = (known: ListedSet | undefined, one: Omit<ListedSet, 'elements'>): boolean =>
     known !== undefined && (known.type !== one.type || known.flags !== one.flags)
@@ -101,7 +101,7 @@ function isOfAnotherKind(listed: ListedTable, wanted: NftTable): boolean {
       const [head] = listed.chains[chain.name] ?? []
       if (head === undefined && listed.chains[chain.name] === undefined) return false
       // If either version is a base chain, their first lines, which declare the hook, must be equal.
-      return isHead(head) || chain.hook !== undefined ? head !== listNftChain(chain, family)[0] : false
+      return isHookDeclaration(head) || chain.hook !== undefined ? head !== listNftChain(chain, family)[0] : false
     }) ||
     [...containersOf(wanted).values()].some((one) =>
       differs(listed.sets[one.name] ?? listed.maps[one.name], listDefinition(one, family)),
@@ -110,7 +110,7 @@ function isOfAnotherKind(listed: ListedTable, wanted: NftTable): boolean {
 }
 
 /** Reports whether a line is the hook declaration with which a base chain starts. */
-function isHead(line: string | undefined): boolean {
+function isHookDeclaration(line: string | undefined): boolean {
   return line !== undefined && /^type \w+ hook /.test(line)
 }
 

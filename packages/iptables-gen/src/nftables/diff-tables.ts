@@ -13,33 +13,33 @@ export function diffNftTables(installed: NftTable | undefined, wanted: NftTable)
   const containers = containersOf(wanted)
   const chains = [...wanted.chains.values()].filter((chain) => !isSameChain(knownChains.get(chain.name), chain, wanted))
   // The sets and maps that must be declared, because they are new or have a different timeout.
-  const made = [...containers.values()].filter((one) => !isSameContainer(known.get(one.name), one))
+  const toDeclare = [...containers.values()].filter((one) => !isSameContainer(known.get(one.name), one))
   const removed = (kind: NftContainer['kind']): readonly string[] =>
-    missing(containers, known).flatMap((one) => (one.kind === kind ? one.name : []))
+    valuesNotIn(containers, known).flatMap((one) => (one.kind === kind ? one.name : []))
   return {
     isNewTable: installed === undefined,
-    containers: containersFor(chains, containers, made),
+    containers: containersFor(chains, containers, toDeclare),
     fresh: [],
     chains: chains.map((chain) => ({ chain, isNew: !knownChains.has(chain.name) })),
     elements: [...containers.values()].flatMap((one) =>
       diffElements(one, known.get(one.name)?.elements.map(printNftElement), one.elements.map(printNftElement)),
     ),
-    removedChains: missing(wanted.chains, knownChains).map((chain) => chain.name),
+    removedChains: valuesNotIn(wanted.chains, knownChains).map((chain) => chain.name),
     removedSets: removed('set'),
     removedMaps: removed('map'),
   }
 }
 
 /**
- * Returns the sets and maps to declare in a transaction: those in `made`, and those that the rules of `chains`
+ * Returns the sets and maps to declare in a transaction: those in `toDeclare`, and those that the rules of `chains`
  * reference.
  */
 export function containersFor(
   chains: readonly NftChain[],
   all: ReadonlyMap<string, NftContainer>,
-  made: readonly NftContainer[],
+  toDeclare: readonly NftContainer[],
 ): readonly NftContainer[] {
-  const containers = new Map(made.map((one) => [one.name, one]))
+  const containers = new Map(toDeclare.map((one) => [one.name, one]))
   const use = (name: string): void => {
     const container = all.get(name)
     if (container !== undefined) containers.set(name, container)
@@ -67,7 +67,7 @@ function isSameContainer(before: NftContainer | undefined, one: NftContainer): b
 }
 
 /** Returns the values of the second map whose names are absent from the first. */
-function missing<T extends { readonly name: string }>(
+function valuesNotIn<T extends { readonly name: string }>(
   known: ReadonlyMap<string, unknown>,
   wanted: ReadonlyMap<string, T>,
 ): readonly T[] {

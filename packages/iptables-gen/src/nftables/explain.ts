@@ -23,14 +23,14 @@ export interface NftTrace {
  */
 export function traceNftPacket(table: TraceableTable, packet: Packet, machine: Machine): NftTrace {
   const paths = nftPaths(table, packet, machine)
-  const traceOf = (some: readonly NftPath[]): Trace => ({
+  const traceOf = (selectedPaths: readonly NftPath[]): Trace => ({
     packet,
-    outcomes: some.map((path) => outcomeOf(path, packet)),
+    outcomes: selectedPaths.map((path) => outcomeOf(path, packet)),
     isCut: false,
   })
   // Reuse the iptables summary, but without assumptions, which are appended once below.
-  const summarize = (some: readonly NftPath[]): Explanation =>
-    explainPacket(traceOf(some.map((path) => ({ ...path, assumptions: [] }))))
+  const summarize = (selectedPaths: readonly NftPath[]): Explanation =>
+    explainPacket(traceOf(selectedPaths.map((path) => ({ ...path, assumptions: [] }))))
   const { where, what } = summarize(paths)
   const assumptions = [...new Set(paths.flatMap((path) => path.assumptions))].map((one) => `assuming that ${one}`)
   const lines = paths.map((path) => [

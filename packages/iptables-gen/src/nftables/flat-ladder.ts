@@ -17,7 +17,7 @@ export const exactSlots = 16
 
 // The number of uniform draws in the ladder of a large class. Each hits with a probability above 1/2, so fewer than
 // 0.05% of packets reach the final, non-uniform draw.
-const evenDraws = 11
+const uniformDraws = 11
 
 /** The ladder for destinations too small to have a size class, as the number of slots that each rule draws from. */
 export const smallLadder: readonly number[] = countDown(smallSlots, 1)
@@ -41,7 +41,7 @@ export function classLadder(sizeClass: number): readonly number[] {
   if (sizeClass === 0) return countDown(exactSlots, smallSlots + 1)
   const slots = exactSlots << sizeClass
   // A destination in this class has more than `slots / 2` endpoints, so the final draw always hits.
-  return [...Array.from({ length: evenDraws }, () => slots), slots / 2]
+  return [...Array.from({ length: uniformDraws }, () => slots), slots / 2]
 }
 
 /**

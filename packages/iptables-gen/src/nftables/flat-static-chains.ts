@@ -124,8 +124,8 @@ export function flatChains(options: NftOptions): readonly NftChain[] {
  */
 function setLookups({ when, action }: NftRule): readonly NftRule[] {
   const external = (addressing: Addressing): readonly NftRule[] => [
-    gotoRule(`flat/cluster-policy-${addressing}`, ...when, has('external', addressing)),
-    gotoRule(`flat/local-policy-${addressing}`, ...when, has('external-local', addressing)),
+    gotoRule(`flat/cluster-policy-${addressing}`, ...when, hasTrait('external', addressing)),
+    gotoRule(`flat/local-policy-${addressing}`, ...when, hasTrait('external-local', addressing)),
   ]
   switch (action.kind === 'vmap' && action.map) {
     case 'service-ips':
@@ -136,9 +136,9 @@ function setLookups({ when, action }: NftRule): readonly NftRule[] {
     case 'service-nodeports':
       return external('nodeports')
     case 'no-endpoint-services':
-      return [gotoRule('reject-chain', has('rejected', 'ips'))]
+      return [gotoRule('reject-chain', hasTrait('rejected', 'ips'))]
     case 'no-endpoint-nodeports':
-      return [gotoRule('reject-chain', ...when, has('rejected', 'nodeports'))]
+      return [gotoRule('reject-chain', ...when, hasTrait('rejected', 'nodeports'))]
     case 'firewall-ips':
       return [gotoRule(sourceRangeChain.name, { kind: 'in-set', fields: serviceIpKey, set: restrictedSet })]
     default:
@@ -146,7 +146,7 @@ function setLookups({ when, action }: NftRule): readonly NftRule[] {
   }
 }
 
-function has(trait: (typeof traits)[number], addressing: Addressing): NftCondition {
+function hasTrait(trait: (typeof traits)[number], addressing: Addressing): NftCondition {
   return { kind: 'in-set', fields: keyFields[addressing], set: traitSet(trait, addressing) }
 }
 

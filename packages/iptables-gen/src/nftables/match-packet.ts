@@ -7,7 +7,7 @@ import type { PacketField } from './table.ts'
 import type { NftAddressRange, TraceableCondition, TraceableTable } from './traceable.ts'
 
 /** Reports whether the packet meets one condition. An unknown input interface is treated as matching no name. */
-export function holds(table: TraceableTable, condition: TraceableCondition, packet: PacketState): boolean {
+export function matchesCondition(table: TraceableTable, condition: TraceableCondition, packet: PacketState): boolean {
   const address = (field: 'saddr' | 'daddr'): Ip => (field === 'saddr' ? packet.source : packet.destination)
   switch (condition.kind) {
     case 'new-connection':
@@ -30,7 +30,7 @@ export function holds(table: TraceableTable, condition: TraceableCondition, pack
       return (matches && packet.hook !== 'OUTPUT') !== (condition.isNegated === true)
     }
     case 'not':
-      return !holds(table, condition.condition, packet)
+      return !matchesCondition(table, condition.condition, packet)
     case 'port':
       return packet.protocol === condition.protocol && packet.destinationPort === condition.port
     case 'in-ranges':

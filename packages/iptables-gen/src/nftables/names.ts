@@ -13,14 +13,14 @@ const names = new WeakMap<ServicePortInfo, string>()
 export function nftServiceName(port: ServicePortInfo): string {
   const known = names.get(port)
   if (known !== undefined) return known
-  const name = named(baseName(port))
+  const name = withHashPrefix(baseName(port))
   names.set(port, name)
   return name
 }
 
 /** Returns `HASH-namespace/service/protocol/portName__address/port`. Colons in an IPv6 address become dots. */
 export function nftEndpointName(port: ServicePortInfo, address: string, endpointPort: number): string {
-  return named(`${baseName(port)}__${address.replaceAll(':', '.')}/${endpointPort}`)
+  return withHashPrefix(`${baseName(port)}__${address.replaceAll(':', '.')}/${endpointPort}`)
 }
 
 function baseName({ namespace, serviceName, protocol, portName }: ServicePortInfo): string {
@@ -28,7 +28,7 @@ function baseName({ namespace, serviceName, protocol, portName }: ServicePortInf
 }
 
 /** Prefixes the text with its 8-character hash, and truncates the result to `maxLength`. */
-function named(text: string): string {
+function withHashPrefix(text: string): string {
   const name = `${hashName(text, 8)}-${text}`
   return name.length > maxLength ? `${name.slice(0, maxLength - 3)}...` : name
 }

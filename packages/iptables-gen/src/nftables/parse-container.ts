@@ -13,18 +13,18 @@ import { allDefined, parseFields, parseTranslation, parseVerdict, protocolName }
 export function parseContainer(name: string, lines: readonly string[]): NftContainer | undefined {
   if (!lines.every((line) => knownLine.test(line))) return undefined
   // Returns the rest of the first line that starts with the pattern, or an empty string.
-  const after = (start: RegExp): string => lines.find((line) => start.test(line))?.replace(start, '') ?? ''
+  const textAfter = (start: RegExp): string => lines.find((line) => start.test(line))?.replace(start, '') ?? ''
   // A map's type is `KEY : VALUE`, so a missing value type means a set.
-  const [keyType = '', valueType] = after(/^type(?:of)? /).split(' : ')
-  const hasRanges = valueType === undefined && after(/^flags /).includes('interval')
+  const [keyType = '', valueType] = textAfter(/^type(?:of)? /).split(' : ')
+  const hasRanges = valueType === undefined && textAfter(/^flags /).includes('interval')
   const types = keyType.split(' . ')
   const items = allDefined(
-    splitElements(after(/^elements = \{/).slice(0, -1)).map((text) => parseElement(text, types, hasRanges)),
+    splitElements(textAfter(/^elements = \{/).slice(0, -1)).map((text) => parseElement(text, types, hasRanges)),
   )
   if (items === undefined) return undefined
   const fields = parseFields(keyType)
   if (valueType === undefined) {
-    const timeout = after(/^timeout /)
+    const timeout = textAfter(/^timeout /)
     const elements = items.map(({ key }) => key)
     return { kind: 'set', name, fields, hasRanges, elements, ...(timeout && { timeoutSeconds: secondsOf(timeout) }) }
   }

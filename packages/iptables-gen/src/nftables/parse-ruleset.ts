@@ -28,24 +28,24 @@ export function isNftRuleset(text: string): boolean {
 export function parseNftRuleset(text: string, family: IpFamily): ParsedNftRuleset | undefined {
   const [ip, otherIp] = family === 4 ? ['ip', 'ip6'] : ['ip6', 'ip']
   const tables = blocksOf(text).filter(({ head }) => !head.startsWith(`table ${otherIp} `))
-  const own = tables.findLast(({ head }) => head === `table ${ip} ${nftTableName}`)
-  if (own === undefined) return undefined
-  const containers = containersIn(own, family)
+  const proxyTable = tables.findLast(({ head }) => head === `table ${ip} ${nftTableName}`)
+  if (proxyTable === undefined) return undefined
+  const containers = containersIn(proxyTable, family)
   const assumptions: string[] = []
-  const chains = own.blocks
+  const chains = proxyTable.blocks
     .filter(({ head }) => head.startsWith('chain '))
     .map((block) => parseChain(block, containers, assumptions))
-  const others = tables
-    .filter((one) => one !== own && one.blocks.length > 0)
+  const otherTableNames = tables
+    .filter((one) => one !== proxyTable && one.blocks.length > 0)
     .map(({ head }) => head.replace('table ', ''))
-  if (others.length > 0) assumptions.push(`the other tables (${others.join(', ')}) have no effect`)
-  if (!own.isClosed) assumptions.push('the missing end of the table has no effect')
+  if (otherTableNames.length > 0) assumptions.push(`the other tables (${otherTableNames.join(', ')}) have no effect`)
+  if (!proxyTable.isClosed) assumptions.push('the missing end of the table has no effect')
   if (!chains.some(({ hook }) => hook?.type === 'nat')) assumptions.push('the table really has no nat base chain')
   if (!text.includes('elements = {'))
     assumptions.push('the sets and maps really are empty (nft --terse omits their elements)')
-  const stray = own.lines.find((line) => !line.startsWith('flags '))
+  const stray = proxyTable.lines.find((line) => !line.startsWith('flags '))
   if (stray !== undefined) assumptions.push(`lines outside of chains, such as ${quoteFound(stray)}, have no effect`)
-  const isDormant = own.lines.some((line) => /^flags .*dormant/.test(line))
+  const isDormant = proxyTable.lines.some((line) => /^flags .*dormant/.test(line))
   return {
     // The kernel does not run the chains of a dormant table.
     table: { ...containers, chains: new Map(isDormant ? [] : chains.map((chain) => [chain.name, chain])) },
@@ -65,20 +65,20 @@ interface Block {
 function blocksOf(text: string): readonly Block[] {
   const tables: Block[] = []
   // The stack of blocks that have not been closed yet.
-  let open: Block[] = []
+  let openBlocks: Block[] = []
   for (const line of linesOf(text)) {
-    const parent = open.at(-1)
+    const parent = openBlocks.at(-1)
     if (line.endsWith(' {')) {
       const block: Block = { head: line.slice(0, -2).replaceAll('"', ''), lines: [], blocks: [], isClosed: false }
       const isTable = line.startsWith('table ')
       ;(isTable ? tables : parent?.blocks)?.push(block)
       // A block nested in a chain or set is also recorded there as a line, which is later treated as unsupported.
-      if (!isTable && open.length > 1) parent?.lines.push(line)
-      if (isTable) open = []
-      open.push(block)
+      if (!isTable && openBlocks.length > 1) parent?.lines.push(line)
+      if (isTable) openBlocks = []
+      openBlocks.push(block)
     } else if (line === '}' && parent !== undefined) {
       parent.isClosed = true
-      open.pop()
+      openBlocks.pop()
     } else parent?.lines.push(line)
   }
   return tables

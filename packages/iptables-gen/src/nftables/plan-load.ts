@@ -63,7 +63,7 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
   // because no packet reaches them before the last transaction.
   const isEarly = ({ container, added }: ElementChange): boolean =>
     isNewTable && !replaces && 'protocol' in container && added.length > batchSlots
-  const rest = { ...changes, elements: changes.elements.filter((one) => !isEarly(one)) }
+  const finalChanges = { ...changes, elements: changes.elements.filter((one) => !isEarly(one)) }
   const texts = [
     ...inBatches(isSmall ? [] : fresh, batchPorts).map(
       (groups) => () => groups.map((make) => printer.newParts(make())).join(''),
@@ -75,7 +75,7 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
           (slots) => () => printer.container(container) + printer.elements(container, slots),
         ),
       ),
-    () => printSwitch(rest, isSmall ? fresh : [], printer, keepsChains),
+    () => printSwitch(finalChanges, isSmall ? fresh : [], printer, keepsChains),
   ]
   return texts.map((text, i) => ({
     kind: i < texts.length - 1 ? 'create' : 'switch',

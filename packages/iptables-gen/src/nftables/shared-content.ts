@@ -61,7 +61,7 @@ export class SharedContent {
 
   #own(id: string, port: PortView): void {
     const owners = this.#owners.get(id)
-    this.#owners.set(id, owners === undefined ? [port] : [...owners, port].sort(byOrderOfRules))
+    this.#owners.set(id, owners === undefined ? [port] : [...owners, port].sort(compareInRuleOrder))
   }
 
   #disown(id: string, port: PortView): void {
@@ -77,6 +77,6 @@ export class SharedContent {
   }
 }
 
-function byOrderOfRules({ facts: a }: PortView, { facts: b }: PortView): number {
+function compareInRuleOrder({ facts: a }: PortView, { facts: b }: PortView): number {
   return compareText(`${a.namespace}/${a.serviceName}`, `${b.namespace}/${b.serviceName}`) || compareText(a.key, b.key)
 }

@@ -43,25 +43,25 @@ export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine
     steps: [],
     assumptions: [],
   }
-  const denied: Ended[] = []
+  const blockedPaths: EndedPath[] = []
   const run = (hooks: readonly NftHook['hook'][], branches: readonly NftBranch[]): readonly NftBranch[] =>
-    hooks.reduce((open, hook) => runHook(table, hook, open, denied), branches)
+    hooks.reduce((open, hook) => runHook(table, hook, open, blockedPaths), branches)
   const isLocal = (branch: NftBranch): boolean => isLocalAddress(machine, branch.packet.destination)
-  const isSent = packet.entry === 'local'
+  const isLocallyGenerated = packet.entry === 'local'
   // Run the hooks up to the point where the possibly translated destination decides between delivery and forwarding.
-  const routed = run(isSent ? ['output', 'postrouting'] : ['prerouting'], [start])
+  const routed = run(isLocallyGenerated ? ['output', 'postrouting'] : ['prerouting'], [start])
   const leaving = routed.filter((branch) => !isLocal(branch))
   const accepted = [
-    ...run(isSent ? [] : ['forward', 'postrouting'], leaving),
+    ...run(isLocallyGenerated ? [] : ['forward', 'postrouting'], leaving),
     ...run(['input'], routed.filter(isLocal)),
   ]
-  return [...denied, ...accepted.map((branch): Ended => ({ ...branch, verdict: 'accept' }))].map(withChains)
+  return [...blockedPaths, ...accepted.map((branch): EndedPath => ({ ...branch, verdict: 'accept' }))].map(withChains)
 }
 
 /** A path that has reached its verdict. */
-type Ended = Omit<NftPath, 'chains'>
+type EndedPath = Omit<NftPath, 'chains'>
 
-function withChains(path: Ended): NftPath {
+function withChains(path: EndedPath): NftPath {
   const chains: string[] = []
   for (let chain = path.entered; chain !== undefined; chain = chain.previous) chains.push(chain.name)
   return { chains: chains.reverse(), ...path }
@@ -73,13 +73,13 @@ const baseChains = oncePer(({ chains }: TraceableTable) =>
 
 /**
  * Runs the base chains of one hook in priority order. Returns the paths that continue, and appends dropped and rejected
- * ones to `denied`.
+ * ones to `blockedPaths`.
  */
 function runHook(
   table: TraceableTable,
   hook: NftHook['hook'],
   start: readonly NftBranch[],
-  denied: Ended[],
+  blockedPaths: EndedPath[],
 ): readonly NftBranch[] {
   const bases = baseChains(table).filter((chain) => chain.hook?.hook === hook)
   bases.sort((a, b) => (a.hook?.priority ?? 0) - (b.hook?.priority ?? 0))
@@ -88,9 +88,13 @@ function runHook(
     const results = open.flatMap((branch) => runChain(table, base, branch))
     open = []
     for (const { branch, end } of results) {
-      if (end === 'drop' || end === 'reject') denied.push({ ...branch, verdict: end })
+      if (end === 'drop' || end === 'reject') blockedPaths.push({ ...branch, verdict: end })
       else if (end === 'through' && base.hasDropPolicy)
-        denied.push({ ...branch, steps: [...branch.steps, { where: base.name, what: 'policy drop' }], verdict: 'drop' })
+        blockedPaths.push({
+          ...branch,
+          steps: [...branch.steps, { where: base.name, what: 'policy drop' }],
+          verdict: 'drop',
+        })
       else open.push(branch)
     }
   }

@@ -5,7 +5,7 @@ import { type Explanation, groupBy, joinHostPort, parseIp } from '@kubewire/kube
 import { LimitError } from '@kubewire/kube-model/internal'
 import { oncePer } from '../once-per.ts'
 import type { PacketState } from '../packet.ts'
-import { holds, keyOf } from './match-packet.ts'
+import { keyOf, matchesCondition } from './match-packet.ts'
 import { printNftElement, printNftRule } from './print-rule.ts'
 import type { DnatAddress, NftElement, NftSlot, NftStatement, NftVerdict } from './table.ts'
 import type { TraceableChain, TraceableStatement, TraceableTable } from './traceable.ts'
@@ -58,17 +58,17 @@ export function runChain(
   const results: Result[] = []
   const walk: Walk = { table, callers: [...callers, chain.name] }
   // The paths that are still in this chain, and so reach the next rule.
-  let open: readonly NftBranch[] = [{ ...start, entered }]
+  let activeBranches: readonly NftBranch[] = [{ ...start, entered }]
   for (const [i, rule] of chain.rules.entries()) {
-    const after = open.flatMap((branch) => runRule(rule, `${chain.name} rule ${i + 1}`, branch, walk))
+    const after = activeBranches.flatMap((branch) => runRule(rule, `${chain.name} rule ${i + 1}`, branch, walk))
     if (after.length > maxPaths) throw new LimitError(`the packet can take more than ${maxPaths} paths`)
-    open = after.filter(({ end }) => end === 'through').map(({ branch }) => branch)
+    activeBranches = after.filter(({ end }) => end === 'through').map(({ branch }) => branch)
     for (const result of after) if (result.end !== 'through') results.push(result)
   }
   return [
     // For the caller, a chain that returned is the same as one that reached its end.
     ...mergeDraws(results).map((result) => (result.end === 'returned' ? through(result.branch) : result)),
-    ...open.map(through),
+    ...activeBranches.map(through),
   ]
 }
 
@@ -101,10 +101,10 @@ function runRule(
   for (const condition of rule.when) {
     if (condition.kind === 'in-interface' && packet.inInterface === undefined && packet.hook !== 'OUTPUT')
       branch = assuming(branch, `the input interface is not ${condition.name}`)
-    if (!holds(table, condition, packet)) return [through(branch)]
+    if (!matchesCondition(table, condition, packet)) return [through(branch)]
   }
   const what = 'text' in rule ? rule.text : printNftRule(rule, table.family, 'list')
-  const results = act(rule.action, { where, what }, branch, walk)
+  const results = runAction(rule.action, { where, what }, branch, walk)
   // Omit the steps of a rule that neither changed the packet nor ended the path, such as a jump to a chain where
   // nothing matched.
   return results.map((result) =>
@@ -114,7 +114,7 @@ function runRule(
   )
 }
 
-function act(action: TraceableStatement, step: Explanation, before: NftBranch, walk: Walk): readonly Result[] {
+function runAction(action: TraceableStatement, step: Explanation, before: NftBranch, walk: Walk): readonly Result[] {
   const branch = withStep(before, step)
   const { packet } = branch
   const changed = (changes: Partial<PacketState>): NftBranch => ({ ...branch, packet: { ...packet, ...changes } })

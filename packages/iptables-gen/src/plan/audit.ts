@@ -8,7 +8,7 @@ import { PartTable } from '../ruleset/part-table.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { parseSave } from '../text/parse-save.ts'
 import { printSaveRule } from '../text/print-rule.ts'
-import { isShared } from './diff-table.ts'
+import { isKubeletOnlyFirewall } from './diff-table.ts'
 
 /** A chain to audit, with the rules that it should have. */
 export interface AuditedChain {
@@ -24,7 +24,7 @@ export interface AuditTurn {
 }
 
 /** With at most this many Services, the shared chains are checked in every turn. */
-const fewParts = 500
+const smallClusterServices = 500
 
 /**
  * Selects the chains for one turn of the audit: those of the next few Services, plus the shared chains at the start of
@@ -39,7 +39,7 @@ export function auditTurn(installed: Ruleset, startIndex: number, count: number)
   // Only a generated table (a `PartTable`) can be audited. It has one part for each Service, and its "frame" consists
   // of the shared chains.
   if (!(nat instanceof PartTable) || !(filter instanceof PartTable)) return { due, next: 0 }
-  if (startIndex === 0 || nat.parts.length <= fewParts) {
+  if (startIndex === 0 || nat.parts.length <= smallClusterServices) {
     for (const chain of filter.frameChains().values()) due.push({ table: 'filter', chain })
     for (const chain of nat.frameChains().values()) due.push({ table: 'nat', chain })
   }
@@ -73,7 +73,7 @@ export function auditChain(
   const missing = wanted.find((rule) => !found.includes(rule))
   if (missing !== undefined) return `a rule is missing: ${missing}`
   // Built-in chains (those with a policy) and the kubelet's KUBE-FIREWALL may contain other rules.
-  if (chain.policy !== undefined || isShared(chain)) return undefined
+  if (chain.policy !== undefined || isKubeletOnlyFirewall(chain)) return undefined
   const foreign = found.find((rule) => !wanted.includes(rule))
   if (foreign !== undefined) return `unexpected rule: ${foreign}`
   if (found.length !== wanted.length) return 'a rule is duplicated'

@@ -114,7 +114,7 @@ export function planIpvsCleanup(saved: string, excludeCidrs: readonly string[]):
  * -name`.
  */
 export function planIpSetCleanup(names: string): string {
-  const own =
+  const ipvsSetPattern =
     /^KUBE-(?:6-)?(?:LOOP-BACK|CLUSTER-IP|EXTERNAL-IP|LOAD-BALANCER|NODE-PORT|HEALTH-CHECK-NODE-PORT|IPVS-IPS)\S*$/gm
-  return (names.match(own) ?? []).map((name) => `destroy ${name}\n`).join('')
+  return (names.match(ipvsSetPattern) ?? []).map((name) => `destroy ${name}\n`).join('')
 }

@@ -92,16 +92,16 @@ function diffParts<P extends TablePart>(installed: PartTable<P>, wanted: PartTab
       continue
     }
     // The Service's installed chains. Those that remain in this map after the loop are removed.
-    const left = new Map((before ? installed.ownChains(before) : []).map((chain) => [chain.name, chain]))
+    const unmatched = new Map((before ? installed.ownChains(before) : []).map((chain) => [chain.name, chain]))
     const fresh: Chain[] = []
     for (const chain of after ? wanted.ownChains(after) : []) {
-      const old = left.get(chain.name)
-      left.delete(chain.name)
+      const old = unmatched.get(chain.name)
+      unmatched.delete(chain.name)
       if (old === undefined) fresh.push(chain)
       else if (!deepEqual(old.rules, chain.rules)) draft.rewrites.push(rewritten(chain))
     }
     if (fresh.length > 0) draft.creates.push({ ruleCount: countOf(fresh), make: () => fresh })
-    draft.removes.push(...left.keys())
+    draft.removes.push(...unmatched.keys())
   }
   for (const [name, frame] of wanted.frame) {
     const { old, now } = rulesByChain.get(name) ?? { old: [], now: [] }
@@ -236,14 +236,16 @@ function diffChain(before: Chain | undefined, chain: Chain, { draft, table, fami
   if (chain.policy !== undefined) {
     draft.inserts.push(...missingJumps(chain, before, family))
     draft.deletes.push(...repeatedJumps(chain, before, family))
-  } else if (isShared(chain)) draft.ensures.push(...(before === undefined ? [chain.name] : []))
+  } else if (isKubeletOnlyFirewall(chain)) draft.ensures.push(...(before === undefined ? [chain.name] : []))
   else if (before === undefined && isDispatch) draft.rewrites.push(rewritten(chain))
   else if (before === undefined) draft.creates.push({ ruleCount: chain.rules.length, make: () => [chain] })
   else if (isDispatch) {
     const edits = diffRules(before.rules, chain.rules, family)
-    const isFixed = [...edits.added, ...edits.removed].some((rule) => rule.origin === undefined && isNodePortJump(rule))
+    const changesNodePortJump = [...edits.added, ...edits.removed].some(
+      (rule) => rule.origin === undefined && isNodePortJump(rule),
+    )
     if (edits.added.length + edits.removed.length === 0) return
-    if (!isFixed && isEditable(chain.rules.length, edits)) pushEdits(chain.name, edits, draft)
+    if (!changesNodePortJump && isEditable(chain.rules.length, edits)) pushEdits(chain.name, edits, draft)
     else draft.rewrites.push(rewritten(chain))
   } else if (printSaveChain(before, family) !== printSaveChain(chain, family)) draft.rewrites.push(rewritten(chain))
 }
@@ -258,7 +260,7 @@ function editDispatchChain(name: string, edits: RuleEdits, wanted: PartTable, { 
 
 // Reports whether the chain is KUBE-FIREWALL with no rules from the proxy. It must exist, but must not be flushed,
 // because the kubelet also writes to it.
-export function isShared(chain: Chain): boolean {
+export function isKubeletOnlyFirewall(chain: Chain): boolean {
   return chain.name === 'KUBE-FIREWALL' && chain.rules.length === 0
 }
 
@@ -308,15 +310,15 @@ function isNodePortJump(rule: Rule): boolean {
 
 /** Returns the added and removed rules, comparing the lists as multisets. */
 function diffRules(before: readonly Rule[], after: readonly Rule[], family: IpFamily): RuleEdits {
-  const left = new Map<string, Rule[]>()
+  const unmatched = new Map<string, Rule[]>()
   for (const rule of before) {
     const text = printSaveRule(rule, family)
-    const same = left.get(text)
-    if (same === undefined) left.set(text, [rule])
+    const same = unmatched.get(text)
+    if (same === undefined) unmatched.set(text, [rule])
     else same.push(rule)
   }
-  const added = after.filter((rule) => left.get(printSaveRule(rule, family))?.pop() === undefined)
-  return { added, removed: [...left.values()].flat() }
+  const added = after.filter((rule) => unmatched.get(printSaveRule(rule, family))?.pop() === undefined)
+  return { added, removed: [...unmatched.values()].flat() }
 }
 
 // Sorts chains so that each follows the chains that it jumps to. iptables-restore requires a jump's target to exist,

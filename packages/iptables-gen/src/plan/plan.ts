@@ -103,13 +103,13 @@ function inBatches(created: readonly Created[], batchRules: number): readonly (r
   return batches
 }
 
-const nothing = { creates: [], rewrites: [], ensures: [], inserts: [], deletes: [], removes: [] } as const
+const noEdits = { creates: [], rewrites: [], ensures: [], inserts: [], deletes: [], removes: [] } as const
 
 function createStep(batch: readonly Created[], family: IpFamily): RestoreStep {
   const tables = [...new Set(batch.map(({ table }) => table))]
   const createsOf = (table: TableName): readonly NewChains[] =>
     batch.filter((one) => one.table === table).map(({ chains }) => chains)
-  return { kind: 'create', family, edits: tables.map((table) => ({ ...nothing, table, creates: createsOf(table) })) }
+  return { kind: 'create', family, edits: tables.map((table) => ({ ...noEdits, table, creates: createsOf(table) })) }
 }
 
 function switchStep(
@@ -132,6 +132,6 @@ function switchStep(
 function removeStep(diffs: readonly TableDiff[], family: IpFamily): RestoreStep {
   const edits = diffs
     .filter((diff) => diff.removes.length > 0)
-    .map(({ table, removes }) => ({ ...nothing, table, removes }))
+    .map(({ table, removes }) => ({ ...noEdits, table, removes }))
   return { kind: 'remove', family, edits }
 }

@@ -67,19 +67,19 @@ export function* printEdit(
     rules = 0
   }
   // All chains have been declared by now, so the remaining chunks consist only of commands.
-  let ends = [flushChunk()]
+  let commands = [flushChunk()]
   for (const { make } of rewrites)
     for (const chain of make()) {
-      ends.push(printChain(chain, family))
+      commands.push(printChain(chain, family))
       rules += chain.rules.length
       if (rules < partRules) continue
-      yield { table, text: ends.join(''), rules }
-      ends = []
+      yield { table, text: commands.join(''), rules }
+      commands = []
       rules = 0
     }
   // Insert before deleting, so that a Service address whose rule changes is never without one.
-  for (const { chain, rule } of inserts) ends.push(`-I ${chain} ${printRestoreRule(rule, family)}\n`)
-  for (const { chain, rule } of deletes) ends.push(`-D ${chain} ${printRestoreRule(rule, family)}\n`)
-  for (const name of removes.toSorted(compareText)) ends.push(`-X ${name}\n`)
-  yield { table, text: `${ends.join('')}COMMIT\n`, rules: rules + inserts.length }
+  for (const { chain, rule } of inserts) commands.push(`-I ${chain} ${printRestoreRule(rule, family)}\n`)
+  for (const { chain, rule } of deletes) commands.push(`-D ${chain} ${printRestoreRule(rule, family)}\n`)
+  for (const name of removes.toSorted(compareText)) commands.push(`-X ${name}\n`)
+  yield { table, text: `${commands.join('')}COMMIT\n`, rules: rules + inserts.length }
 }

@@ -146,7 +146,7 @@ function affectSameChains(a: ProxyOptions, b: ProxyOptions): boolean {
 }
 
 /** A Service that may have changed. `service` is absent if it was deleted or is not proxied. */
-interface Changed {
+interface ChangedService {
   readonly key: string
   readonly service?: Service
   readonly slices: readonly EndpointSlice[]
@@ -155,7 +155,7 @@ interface Changed {
 const noSlices: readonly EndpointSlice[] = []
 
 /** Looks up the current objects of the Services that the caller reported as changed. */
-function namedChanges(changed: ServicesChanged, { services }: ProxySnapshot): readonly Changed[] {
+function namedChanges(changed: ServicesChanged, { services }: ProxySnapshot): readonly ChangedService[] {
   return [...new Set(changed.services)].map((key) => {
     const slash = key.indexOf('/')
     const service = services.get(key.slice(slash + 1), key.slice(0, slash))
@@ -169,7 +169,7 @@ function findChanges(
   snapshot: ProxySnapshot,
   options: ProxyOptions,
   before: BuilderState | undefined,
-): readonly Changed[] {
+): readonly ChangedService[] {
   const groups = new Map<string, EndpointSlice[]>()
   for (const slice of snapshot.endpointSlices) {
     const key = sliceServiceKey(slice, options.family)
@@ -177,7 +177,7 @@ function findChanges(
   }
   // The Services of the previous build. Those that remain in this map after the loop were deleted.
   const missing = new Map(before?.services.map((known) => [known.key, known] as const))
-  const changes: Changed[] = []
+  const changes: ChangedService[] = []
   for (const service of snapshot.services) {
     if (!isProxiedService(service)) continue
     const key = keyOf(service)
@@ -197,11 +197,15 @@ function addTo<T>(groups: Map<string, T[]>, key: string, item: T): void {
 }
 
 /** Applies the changed Services to the previous state, and returns the new state. */
-function advance(before: BuilderState | undefined, changed: readonly Changed[], options: ProxyOptions): BuilderState {
+function advance(
+  before: BuilderState | undefined,
+  changed: readonly ChangedService[],
+  options: ProxyOptions,
+): BuilderState {
   const old = before?.services ?? []
   let endpointCount = before?.endpointCount ?? 0
   // Resolve all changed Services first, because whether their rules get comments depends on the total of endpoints.
-  const read = changed.map(({ key, service, slices }) => {
+  const resolvedServices = changed.map(({ key, service, slices }) => {
     const was = findService(old, key)
     const resolved = service && readService(key, service, slices, options)
     endpointCount += (resolved?.endpointCount ?? 0) - (was?.endpointCount ?? 0)
@@ -209,7 +213,7 @@ function advance(before: BuilderState | undefined, changed: readonly Changed[], 
   })
   const isLargeCluster = endpointCount > options.largeClusterEndpoints
   const changes: ServiceChange[] = []
-  for (const { was, reading: resolved } of read) {
+  for (const { was, reading: resolved } of resolvedServices) {
     const after = resolved && withCommentSetting(was, resolved, isLargeCluster)
     if (after !== undefined) changes.push(was === undefined ? { after } : { before: was, after })
     else if (was !== undefined) changes.push({ before: was })

@@ -86,18 +86,18 @@ export function endpointNamer(
 }
 
 // kube-proxy wrote KUBE-XLB chains before 1.24.
-const hashed = /^KUBE-(?:SVC|SVL|EXT|FW|SEP|XLB)-/
+const hashedChainPattern = /^KUBE-(?:SVC|SVL|EXT|FW|SEP|XLB)-/
 
 /** Reports whether a name is that of a per-Service or per-endpoint chain, such as KUBE-SVC-… or KUBE-SEP-…. */
 export function isHashedChain(name: string): boolean {
-  return hashed.test(name)
+  return hashedChainPattern.test(name)
 }
 
-const single: ReadonlySet<string> = new Set(Object.values(chainNames))
+const fixedNames: ReadonlySet<string> = new Set(Object.values(chainNames))
 
 /** Reports whether kube-proxy owns a chain. The kubelet's chains, including the shared KUBE-FIREWALL, are excluded. */
 export function isProxyChain(name: string): boolean {
-  return isHashedChain(name) || (single.has(name) && name !== chainNames.firewall)
+  return isHashedChain(name) || (fixedNames.has(name) && name !== chainNames.firewall)
 }
 
 const dispatch: ReadonlySet<string> = new Set([

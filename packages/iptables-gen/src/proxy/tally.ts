@@ -41,8 +41,8 @@ export function changedTally(before: Tally, changes: readonly PartChange<Service
 const noChecks: ReadonlyMap<string, HealthCheck> = new Map()
 
 function checksOf(service: ServiceRules | undefined): ReadonlyMap<string, HealthCheck> {
-  const hasOne = service?.ports.some((port) => port.facts.healthCheckNodePort !== undefined)
-  return service === undefined || !hasOne ? noChecks : healthChecks(service.ports)
+  const hasHealthCheck = service?.ports.some((port) => port.facts.healthCheckNodePort !== undefined)
+  return service === undefined || !hasHealthCheck ? noChecks : healthChecks(service.ports)
 }
 
 function countNoLocal(

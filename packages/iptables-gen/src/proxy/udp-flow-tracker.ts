@@ -47,13 +47,13 @@ const maxRemoved = 10_000
 /** Creates a tracker that knows no Service port yet. */
 export function createUdpFlowTracker(): UdpFlowTracker {
   // Destinations that earlier rules had. One that the installed rules have again is not treated as removed.
-  const former = new Map<string | number, readonly UdpFrontEnd[]>()
+  const removedDestinations = new Map<string | number, readonly UdpFrontEnd[]>()
   let last: BuiltRuleset | undefined
   const remember = (key: string | number, frontEnds: readonly UdpFrontEnd[]): void => {
-    former.set(key, frontEnds)
-    for (const oldest of former.keys()) {
-      if (former.size <= maxRemoved) break
-      former.delete(oldest)
+    removedDestinations.set(key, frontEnds)
+    for (const oldest of removedDestinations.keys()) {
+      if (removedDestinations.size <= maxRemoved) break
+      removedDestinations.delete(oldest)
     }
   }
   return {
@@ -71,7 +71,9 @@ export function createUdpFlowTracker(): UdpFlowTracker {
       // A full sync requests a cleanup if there is any current or removed destination. Otherwise a changed port must
       // have, or have had, endpoints (`all`): a Service may arrive before its EndpointSlices, and is checked once they
       // arrive.
-      return (isFull && former.size > 0) || [...before, ...after].some(({ all }) => isFull || all.length > 0)
+      return (
+        (isFull && removedDestinations.size > 0) || [...before, ...after].some(({ all }) => isFull || all.length > 0)
+      )
     },
     staleFinder(isNodePortAddress) {
       const ports = last?.ports.filter(isUdp) ?? []
@@ -79,25 +81,27 @@ export function createUdpFlowTracker(): UdpFlowTracker {
       // COMPAT: the entries of a NodePort that still exists but has lost its endpoints are kept.
       const nodePorts = new Set(ports.map(({ facts }) => facts.nodePort))
       return (flow) => {
-        const found = frontEndsAt(flow, current, isNodePortAddress)
-        if (found.length > 0) return isServed(flow, found) ? undefined : found[0]?.servicePort
+        const currentFrontEnds = frontEndsAt(flow, current, isNodePortAddress)
+        if (currentFrontEnds.length > 0)
+          return isServed(flow, currentFrontEnds) ? undefined : currentFrontEnds[0]?.servicePort
         // The rest handles destinations that the installed rules lack. An entry whose replies come from its original
         // destination was never translated, so it is not stale.
         const destination = joinHostPort(flow.destination, flow.destinationPort)
         if (flow.protocol !== 'udp' || joinHostPort(flow.replySource, flow.replySourcePort) === destination)
           return undefined
-        const byAddress = former.get(destination)
+        const byAddress = removedDestinations.get(destination)
         if (byAddress !== undefined || nodePorts.has(flow.destinationPort)) return byAddress?.[0]?.servicePort
         // Another program may DNAT the same port number, so delete only entries that point to a former endpoint.
-        const byNodePort = frontEndsAt(flow, former, isNodePortAddress)
+        const byNodePort = frontEndsAt(flow, removedDestinations, isNodePortAddress)
         return byNodePort.find((one) => isServed(flow, [one]))?.servicePort
       }
     },
     beginCleanUp() {
-      const known = [...former]
+      const known = [...removedDestinations]
       return () => {
         // Keep a destination that was removed again during the cleanup.
-        for (const [key, frontEnds] of known) if (former.get(key) === frontEnds) former.delete(key)
+        for (const [key, frontEnds] of known)
+          if (removedDestinations.get(key) === frontEnds) removedDestinations.delete(key)
       }
     },
   }

@@ -99,7 +99,7 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
     if (before.parts === this.parts) return []
     return this.#change?.from === identityTokenOf(before.parts)
       ? this.#change.parts
-      : comparedParts(before.parts, this.parts)
+      : diffParts(before.parts, this.parts)
   }
 
   /** The number of rules outside the built-in chains. */
@@ -235,7 +235,7 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
 }
 
 /** Compares two sorted lists of parts by identity, in a single merge pass. */
-function comparedParts<P extends TablePart>(old: readonly P[], now: readonly P[]): readonly PartChange<P>[] {
+function diffParts<P extends TablePart>(old: readonly P[], now: readonly P[]): readonly PartChange<P>[] {
   const changes: PartChange<P>[] = []
   for (let i = 0, j = 0; i < old.length || j < now.length; ) {
     const [a, b] = [old[i], now[j]]

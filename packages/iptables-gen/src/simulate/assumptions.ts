@@ -41,11 +41,11 @@ export function assumptionOf(match: Match, packet: PacketState, ruleId: string):
   return { subject: JSON.stringify({ ...match, negated: undefined, isDnat, at }), name: '', holds }
 }
 
-/** Adds the assumption that all of `more` are true. Returns `undefined` if that contradicts the path. */
-export function assumeAll({ claims, misses }: Assumed, more: readonly MatchAssumption[]): Assumed | undefined {
-  if (more.some((assumption) => follows(claims, opposite(assumption)))) return undefined
-  const all = [...claims, ...more]
-  return misses.some((miss) => miss.every((assumption) => follows(all, assumption)))
+/** Adds the assumption that all of `added` are true. Returns `undefined` if that contradicts the path. */
+export function assumeAll({ claims, misses }: Assumed, added: readonly MatchAssumption[]): Assumed | undefined {
+  if (added.some((assumption) => isImplied(claims, opposite(assumption)))) return undefined
+  const all = [...claims, ...added]
+  return misses.some((miss) => miss.every((assumption) => isImplied(all, assumption)))
     ? undefined
     : { claims: all, misses }
 }
@@ -53,9 +53,11 @@ export function assumeAll({ claims, misses }: Assumed, more: readonly MatchAssum
 /** Adds the assumption that at least one of `claims` is false. Returns `undefined` if that contradicts the path. */
 export function assumeNotAll(assumed: Assumed, claims: readonly MatchAssumption[]): Assumed | undefined {
   // Drop those that are already known to be true. If only one remains, it must be the false one.
-  const open = claims.filter((assumption) => !follows(assumed.claims, assumption))
-  if (open.length === 0) return undefined
-  return open.length === 1 ? assumeAll(assumed, open.map(opposite)) : { ...assumed, misses: [...assumed.misses, open] }
+  const undecided = claims.filter((assumption) => !isImplied(assumed.claims, assumption))
+  if (undecided.length === 0) return undefined
+  return undecided.length === 1
+    ? assumeAll(assumed, undecided.map(opposite))
+    : { ...assumed, misses: [...assumed.misses, undecided] }
 }
 
 function opposite(assumption: MatchAssumption): MatchAssumption {
@@ -65,7 +67,7 @@ function opposite(assumption: MatchAssumption): MatchAssumption {
 /**
  * Reports whether one of `claims` implies `assumption`. For example, `-i eth0` implies `-i eth+` and rules out `-i cni0`.
  */
-function follows(claims: readonly MatchAssumption[], assumption: MatchAssumption): boolean {
+function isImplied(claims: readonly MatchAssumption[], assumption: MatchAssumption): boolean {
   return claims.some((known) => {
     if (known.subject !== assumption.subject) return false
     if (assumption.holds) return known.holds && covers(assumption.name, known.name)

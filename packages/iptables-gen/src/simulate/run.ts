@@ -11,7 +11,7 @@ import type { Outcome, Trace, TraceStep } from './trace.ts'
 import { type ChainResult, type PacketBranch, type StepList, type WalkLimits, walkChain } from './walk-chain.ts'
 
 /** The number of times that one simulation may fork at a match that it cannot evaluate. */
-const maxUndecided = 2000
+const maxForks = 2000
 
 /**
  * Simulates the first packet of a connection against a ruleset. Pass the result to `explainPacket` for readable output.
@@ -26,7 +26,7 @@ const maxUndecided = 2000
  * simulatePacket(ruleset, packet, { localAddresses: [] }).outcomes.map((o) => o.packet.destination.text)
  */
 export function simulatePacket(ruleset: Ruleset, packet: Packet, machine: Machine): Trace {
-  const limits: WalkLimits = { branchesLeft: maxUndecided, isCut: false, matches: 0 }
+  const limits: WalkLimits = { branchesLeft: maxForks, isCut: false, matches: 0 }
   const run: Run = { ruleset, limits, outcomes: [] }
   const start: PacketBranch = {
     packet: enterPacket(packet, machine),
@@ -56,7 +56,9 @@ function runArriving(run: Run, start: PacketBranch): void {
 }
 
 function runOutgoing(run: Run, start: PacketBranch): void {
-  const routed = runStages(run, output, [leaving(start, start)], 'output').map((branch) => leaving(branch, start))
+  const routed = runStages(run, output, [withOutInterface(start, start)], 'output').map((branch) =>
+    withOutInterface(branch, start),
+  )
   for (const branch of runStages(run, postrouting, routed, 'output')) {
     if (!isForThisMachine(branch.packet)) {
       finish(run, branch, 'output')
@@ -71,7 +73,7 @@ function runOutgoing(run: Run, start: PacketBranch): void {
 
 // Sets the output interface, which is `lo` for a local destination. It is called again after OUTPUT, because DNAT there
 // reroutes the packet.
-function leaving(branch: PacketBranch, start: PacketBranch): PacketBranch {
+function withOutInterface(branch: PacketBranch, start: PacketBranch): PacketBranch {
   const outInterface = isForThisMachine(branch.packet) ? 'lo' : start.packet.outInterface
   return { ...branch, packet: { ...branch.packet, outInterface } }
 }
@@ -105,8 +107,8 @@ function runStage(run: Run, stage: HookStage, branch: PacketBranch): readonly Ch
   if (table === undefined || chain === undefined || isSkipped) return [{ branch, end: 'through' }]
   const { isBeforeTracking: _, ...rest } = branch.packet
   // The raw table runs before conntrack, except for a packet that comes back over loopback and is already tracked.
-  const isFirst = stage.table === 'raw' && !loopback.includes(stage)
-  const packet: PacketState = { ...rest, hook: stage.hook, ...(isFirst ? { isBeforeTracking: true } : {}) }
+  const precedesConntrack = stage.table === 'raw' && !loopback.includes(stage)
+  const packet: PacketState = { ...rest, hook: stage.hook, ...(precedesConntrack ? { isBeforeTracking: true } : {}) }
   return walkChain(table, chain, { ...branch, packet }, stage, run.limits).map((result) => {
     if (result.end !== 'through' || chain.policy !== 'DROP') return result
     const step: TraceStep = {

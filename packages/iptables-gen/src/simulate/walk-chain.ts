@@ -65,11 +65,11 @@ export function walkChain(
     throw new LimitError(`chains form a loop or are nested deeper than ${maxDepth}: the kernel would reject them`)
   const results: ChainResult[] = []
   // The paths that are still in this chain, and so reach the next rule.
-  let open: PacketBranch[] = [start]
+  let activeBranches: PacketBranch[] = [start]
   for (const [i, rule] of candidateRules(chain.rules, start.packet)) {
-    if (open.length === 0) break
+    if (activeBranches.length === 0) break
     const next: PacketBranch[] = []
-    for (const branch of open) {
+    for (const branch of activeBranches) {
       const match = matchRule(rule, branch.packet)
       if (match.probability === 0) {
         next.push(branch)
@@ -86,12 +86,12 @@ export function walkChain(
         else results.push(result)
       }
     }
-    open = next
+    activeBranches = next
   }
   // The calling chain continues both when the packet reaches the end of this chain and when it returns early.
   return [
     ...results.map((result) => (result.end === 'returned' ? { ...result, end: 'through' as const } : result)),
-    ...open.map((branch) => ({ branch, end: 'through' as const })),
+    ...activeBranches.map((branch) => ({ branch, end: 'through' as const })),
   ]
 }
 
@@ -189,9 +189,9 @@ function applyTarget(rule: Rule, branch: PacketBranch, context: Walk): readonly 
   const effect = targetDefinition(rule.target).act(rule.target, branch.packet)
   switch (effect.kind) {
     case 'continue':
-      return [{ branch: changed(branch, effect.packet), end: 'through' }]
+      return [{ branch: withPacket(branch, effect.packet), end: 'through' }]
     case 'accept':
-      return [{ branch: changed(assuming(branch, effect.assumes), effect.packet), end: 'accept' }]
+      return [{ branch: withPacket(assuming(branch, effect.assumes), effect.packet), end: 'accept' }]
     case 'drop':
       return [{ branch, end: 'drop' }]
     case 'reject':
@@ -242,7 +242,7 @@ function withRecentLists(packet: PacketState, rule: Rule): PacketState {
 }
 
 /** Replaces the branch's packet, and records the change in the last step. */
-function changed(branch: PacketBranch, after: PacketState): PacketBranch {
+function withPacket(branch: PacketBranch, after: PacketState): PacketBranch {
   const { destination, destinationPort, isDnat } = branch.packet
   const packet = after.isDnat && !isDnat ? { ...after, original: { destination, destinationPort } } : after
   if (packet === branch.packet || branch.steps === undefined) return { ...branch, packet }

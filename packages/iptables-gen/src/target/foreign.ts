@@ -8,17 +8,17 @@ import { valueAfter } from '../words.ts'
 import type { TargetEffect } from './define.ts'
 import { markTarget } from './mark.ts'
 
-type Act = (args: readonly string[], packet: PacketState) => TargetEffect
+type TargetSimulation = (args: readonly string[], packet: PacketState) => TargetEffect
 
 /** Targets that change nothing that the simulator tracks. */
 const passive = [
   ...['LOG', 'NFLOG', 'ULOG', 'TRACE', 'AUDIT', 'TEE', 'IDLETIMER', 'RATEEST', 'SECMARK', 'CONNSECMARK'],
   ...['TCPMSS', 'TCPOPTSTRIP', 'TOS', 'DSCP', 'ECN', 'CLASSIFY', 'CHECKSUM'],
 ]
-const pass: Act = (_, packet) => ({ kind: 'continue', packet })
+const pass: TargetSimulation = (_, packet) => ({ kind: 'continue', packet })
 
 /** The simulation of each target, by name. */
-export const foreignTargets: ReadonlyMap<string, Act> = new Map<string, Act>([
+export const foreignTargets: ReadonlyMap<string, TargetSimulation> = new Map<string, TargetSimulation>([
   ...passive.map((name) => [name, pass] as const),
   ['NOTRACK', (_, packet) => decideTracking(packet, false)],
   ['CT', (args, packet) => decideTracking(packet, !args.includes('--notrack'))],
@@ -100,9 +100,13 @@ function redirect(args: readonly string[], packet: PacketState): TargetEffect {
   const destinationPort = ports === undefined ? packet.destinationPort : Number(ports)
   if (Number.isNaN(destinationPort)) return { kind: 'unknown' }
   const loopback = ipOf(packet.family, packet.family === 4 ? 0x7f000001n : 1n)
-  const own = packet.machine.localAddresses.filter((cidr) => cidr.family === packet.family && !contains(cidr, loopback))
-  const [destination, other] = packet.hook === 'OUTPUT' ? [loopback] : own.map(({ address }) => address)
-  const address = destination === undefined || other !== undefined ? { isDestinationUnknown: true } : { destination }
+  const hostAddresses = packet.machine.localAddresses.filter(
+    (cidr) => cidr.family === packet.family && !contains(cidr, loopback),
+  )
+  const [destination, secondAddress] =
+    packet.hook === 'OUTPUT' ? [loopback] : hostAddresses.map(({ address }) => address)
+  const address =
+    destination === undefined || secondAddress !== undefined ? { isDestinationUnknown: true } : { destination }
   return { kind: 'accept', packet: { ...packet, ...address, destinationPort, isDnat: true, isRedirected: true } }
 }
 

@@ -56,7 +56,7 @@ export function isPodAddress(client: Ip, setup: PacketSetup, { nodes, pods }: Cl
  * Gives a LoadBalancer Service with source ranges a placeholder load balancer IP, because the ranges apply only at that
  * address. Returns `undefined` for any other Service.
  */
-export function throughBalancer(
+export function withPlaceholderLoadBalancer(
   service: Service | undefined,
   client: Ip,
 ): { readonly service: Service; readonly ip: Ip } | undefined {
@@ -82,13 +82,13 @@ export function whyNotKnown(
   if (isComplete === false && problems.some(({ code, object }) => code === 'CLI_NO_PODS' && printRef(object) === name))
     return `the Pods of ${name} are not in the files; pass isComplete if there are none`
   // Under a Local policy, a Pod whose node is not known may well run on the node under test.
-  const isUnplaced = [...endpointSlices].some(
+  const hasPodWithoutNode = [...endpointSlices].some(
     ({ metadata, endpoints = [] }) =>
       `${metadata?.namespace}/${metadata?.labels?.[serviceNameLabel]}` === keyOf(service) &&
       endpoints.some(({ nodeName, targetRef }) => nodeName === undefined && targetRef !== undefined),
   )
   const field = isExternal ? 'externalTrafficPolicy' : 'internalTrafficPolicy'
-  return isUnplaced && service.spec?.[field] === 'Local'
+  return hasPodWithoutNode && service.spec?.[field] === 'Local'
     ? `${name} has ${field}: Local, and the nodes of its Pods are not known`
     : undefined
 }

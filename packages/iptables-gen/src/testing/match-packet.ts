@@ -30,7 +30,7 @@ import { explainPacket } from '../explain.ts'
 import { buildRuleset } from '../proxy/build-ruleset.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { simulatePacket } from '../simulate/run.ts'
-import { isPodAddress, throughBalancer, whyNotKnown, withNode } from './assumed-setup.ts'
+import { isPodAddress, whyNotKnown, withNode, withPlaceholderLoadBalancer } from './assumed-setup.ts'
 import { localPrefixes, optionsOf, type PacketSetup, podNetworks } from './packet-setup.ts'
 
 /**
@@ -113,16 +113,17 @@ function matchFrom(
   const [, target = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(to) ?? []
   const endpoint = endpointOf(target, input)
   const service = [...snapshot.services].find(({ spec }) => spec?.clusterIPs?.includes(endpoint.ip.text))
-  const balanced = /^(?:svc|services?)\//i.test(target) && usesBalancer ? throughBalancer(service, source) : undefined
-  const destination = balanced ? { ...endpoint, ip: balanced.ip } : endpoint
-  const { services } = balanced ? snapshotOf([...snapshot.services, balanced.service]) : snapshot
+  const viaLoadBalancer =
+    /^(?:svc|services?)\//i.test(target) && usesBalancer ? withPlaceholderLoadBalancer(service, source) : undefined
+  const destination = viaLoadBalancer ? { ...endpoint, ip: viaLoadBalancer.ip } : endpoint
+  const { services } = viaLoadBalancer ? snapshotOf([...snapshot.services, viaLoadBalancer.service]) : snapshot
   if (destination.port === undefined) throw new Error(`expected a destination with a port, found ${quoteFound(to)}`)
   if (destination.ip.family !== source.family)
     throw new Error(`expected two addresses of one family, found ${source.text} and ${destination.ip.text}`)
   const wanted = landsOn
     .trim()
     .split(/\s+/)
-    .map((token) => landingOf(token, input))
+    .map((token) => parseExpectedResult(token, input))
   // A client that is known to be a Pod is treated as inside the Pod network, whatever its address.
   const isPodElsewhere =
     isPod && setup.podCidr !== '' && !podNetworks(setup).some((network) => contains(network, source))
@@ -141,11 +142,11 @@ function matchFrom(
     },
     { localAddresses: localPrefixes(withNodeAddresses(setup, snapshot)) },
   )
-  const ends = trace.outcomes.map(({ verdict, packet }) => {
+  const pathResults = trace.outcomes.map(({ verdict, packet }) => {
     if (verdict !== 'accept') return verdict === 'drop' ? 'dropped' : 'rejected'
     return packet.isDnat ? joinHostPort(packet.destination.text, packet.destinationPort ?? 0) : 'untouched'
   })
-  const found = [...new Set(ends)].sort()
+  const found = [...new Set(pathResults)].sort()
   const rewritten = trace.outcomes.some(({ packet, verdict }) => packet.isSnat && verdict === 'accept')
   // Every result must be expected, and every expected result must occur.
   const pass =
@@ -153,21 +154,22 @@ function matchFrom(
     wanted.every((fits) => found.some(fits)) &&
     rewritten === (isSourceRewritten ?? rewritten)
   // A test that expects `rejected` asserts that the Service has no Pods, so missing Pods do not make it inconclusive.
-  const isLost = found.includes('dropped') || (found.includes('rejected') && !pass)
-  const doubt =
-    isLost && rules === undefined && service
-      ? whyNotKnown(service, snapshot, problems, setup, balanced !== undefined)
+  const mayBeInconclusive = found.includes('dropped') || (found.includes('rejected') && !pass)
+  const inconclusiveReason =
+    mayBeInconclusive && rules === undefined && service
+      ? whyNotKnown(service, snapshot, problems, setup, viaLoadBalancer !== undefined)
       : undefined
-  if (doubt !== undefined) throw new Error(`where ${from} → ${to} lands is not known: ${doubt}`)
+  if (inconclusiveReason !== undefined)
+    throw new Error(`where ${from} → ${to} lands is not known: ${inconclusiveReason}`)
   const message = (): string => {
     const steps = serviceSteps(explainPacket(trace))
-    const about = new Set(steps.flatMap(({ origin = [] }) => origin.map(printRef)))
+    const tracedServices = new Set(steps.flatMap(({ origin = [] }) => origin.map(printRef)))
     const named = found.map((end) => withPodName(end, snapshot)).join(' ')
     return [
       `wanted ${pass ? 'anything but ' : ''}${landsOn}, found ${named} with its ${rewritten ? 'source rewritten' : 'own source'}\n`,
       ...steps.slice(-2).map((step) => printExplanation({ ...step, steps: [] }, 1)),
       ...problems
-        .filter(({ code, object }) => code === 'CLI_NO_PODS' && about.has(printRef(object)))
+        .filter(({ code, object }) => code === 'CLI_NO_PODS' && tracedServices.has(printRef(object)))
         .map((problem) => `  ${printProblem(problem)}\n`),
     ]
       .join('')
@@ -182,15 +184,15 @@ function endpointOf(text: string, input: Objects): ConnectionEnd {
 }
 
 function withNodeAddresses(setup: PacketSetup, { nodes }: ClusterSnapshot): PacketSetup {
-  const own = (nodes.get(setup.node)?.status?.addresses ?? []).map(({ address }) => address ?? '')
-  return { ...setup, nodeAddresses: setup.nodeAddresses ?? ['192.0.2.11', ...own] }
+  const statusAddresses = (nodes.get(setup.node)?.status?.addresses ?? []).map(({ address }) => address ?? '')
+  return { ...setup, nodeAddresses: setup.nodeAddresses ?? ['192.0.2.11', ...statusAddresses] }
 }
 
 /**
  * Parses one item of `landsOn` into a predicate on a path's result, which is `ip:port`, `untouched`, `rejected` or
  * `dropped`.
  */
-function landingOf(token: string, input: Objects): (end: string) => boolean {
+function parseExpectedResult(token: string, input: Objects): (end: string) => boolean {
   if (['untouched', 'rejected', 'dropped'].includes(token)) return (end) => end === token
   const resolved = resolveConnectionEnd(token, input)
   const isAddress = /^[^/]+:\d+$/.test(token)

@@ -44,7 +44,7 @@ function applyLine(model: NftLoadModel, line: string): void {
   else if (command === 'add element') addElements(model, name, body.slice(2, -2))
   else if (command === 'delete element') deleteElement(model, name, body.slice(2, -2))
   else if (command === 'flush chain') setRules(model, name, [])
-  else if (command === 'delete chain') requireEmpty(model, name)
+  else if (command === 'delete chain') deleteChain(model, name)
   else if (command === 'delete set' || command === 'delete map') model.containers.delete(name)
   else if (command === 'delete table') for (const map of Object.values(model)) map.clear()
   else if (command !== 'add table') throw new Error(`not known: ${line}`)
@@ -67,7 +67,7 @@ function setRules(model: NftLoadModel, name: string, rules: readonly string[]): 
 }
 
 /** Deletes a chain. Like the kernel, it fails unless the chain exists and is empty. */
-function requireEmpty(model: NftLoadModel, name: string): void {
+function deleteChain(model: NftLoadModel, name: string): void {
   if (model.chains.get(name)?.rules.length !== 0) throw new Error(`chain ${name} is not there, or not empty`)
   model.chains.delete(name)
 }

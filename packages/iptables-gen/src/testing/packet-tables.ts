@@ -12,13 +12,16 @@ export interface PacketTable {
 }
 
 // Endpoints on the node under test (`edge-1`), and on another node.
-const here = (address: string, conditions = {}) => ({ addresses: [address], nodeName: 'edge-1', conditions })
-const there = (address: string, conditions = {}) => ({ addresses: [address], nodeName: 'edge-2', conditions })
+const localEndpoint = (address: string, conditions = {}) => ({ addresses: [address], nodeName: 'edge-1', conditions })
+const remoteEndpoint = (address: string, conditions = {}) => ({ addresses: [address], nodeName: 'edge-2', conditions })
 
 const web = service('shop/web', { clusterIP: '10.96.4.4' })
-const webSlice = endpointSlice('shop/web', [here('10.244.1.5'), there('10.244.2.7')])
+const webSlice = endpointSlice('shop/web', [localEndpoint('10.244.1.5'), remoteEndpoint('10.244.2.7')])
 
-const hairpin = [service('shop/one', { clusterIP: '10.96.4.5' }), endpointSlice('shop/one', [here('10.244.1.5')])]
+const hairpin = [
+  service('shop/one', { clusterIP: '10.96.4.5' }),
+  endpointSlice('shop/one', [localEndpoint('10.244.1.5')]),
+]
 
 const edge = service(
   'shop/edge',
@@ -32,11 +35,11 @@ const edge = service(
   },
   { status: { loadBalancer: { ingress: [{ ip: '203.0.113.80' }, { ip: '203.0.113.81', ipMode: 'Proxy' }] } } },
 )
-const edgeSlice = endpointSlice('shop/edge', [here('10.244.1.6'), there('10.244.2.6')])
+const edgeSlice = endpointSlice('shop/edge', [localEndpoint('10.244.1.6'), remoteEndpoint('10.244.2.6')])
 
-const far = [edge, endpointSlice('shop/edge', [there('10.244.2.6')])]
+const withoutLocalEndpoint = [edge, endpointSlice('shop/edge', [remoteEndpoint('10.244.2.6')])]
 
-const guarded = [
+const withSourceRanges = [
   service(
     'shop/api',
     {
@@ -47,7 +50,7 @@ const guarded = [
     },
     { status: { loadBalancer: { ingress: [{ ip: '203.0.113.90' }] } } },
   ),
-  endpointSlice('shop/api', [here('10.244.1.7')]),
+  endpointSlice('shop/api', [localEndpoint('10.244.1.7')]),
 ]
 
 const empty = [
@@ -118,7 +121,7 @@ export const packetTables: readonly PacketTable[] = [
   },
   {
     title: 'externalTrafficPolicy: Local without a local endpoint',
-    setup: { objects: far, node: 'edge-1' },
+    setup: { objects: withoutLocalEndpoint, node: 'edge-1' },
     rows: [
       [
         '198.51.100.9',
@@ -133,7 +136,7 @@ export const packetTables: readonly PacketTable[] = [
   },
   {
     title: 'loadBalancerSourceRanges',
-    setup: { objects: guarded, node: 'edge-1' },
+    setup: { objects: withSourceRanges, node: 'edge-1' },
     rows: [
       ['203.0.113.9', '203.0.113.90:80', '10.244.1.7:8080', true, 'a client in the ranges is served'],
       ['203.0.113.200', '203.0.113.90:80', 'dropped', false, 'another is dropped'],

@@ -98,16 +98,16 @@ function readModuleOption(
   isChain: (name: string) => boolean,
 ): number {
   const name = args[start] ?? ''
-  const known =
+  const knownModule =
     transportModule(name, state) ?? state.modules.findLast((module) => module.definition?.options[name] !== undefined)
   const target = state.target
   // An option directly after the target belongs to the target, unless a match module knows it, since handwritten rules
   // may put match options last. `--mask` exists in both CONNMARK and `-m recent`, and always goes to the target here.
-  if (target?.after === state.modules.length && (known === undefined || name === '--mask')) {
+  if (target?.after === state.modules.length && (knownModule === undefined || name === '--mask')) {
     const arity = isChain(target.name) ? undefined : targetOfName(target.name)?.options[name]
     return takeOption(args, start, negated, arity, target.options)
   }
-  const owner = known ?? state.modules.at(-1)
+  const owner = knownModule ?? state.modules.at(-1)
   if (owner === undefined) {
     const unknown: Module = { name: '', definition: undefined, options: [] }
     state.modules.push(unknown)

@@ -82,7 +82,7 @@ function readLine(line: string, chains: Map<string, OpenChain>, declared: Readon
   const [command, name = ''] = args
   // These commands are accepted, but have no effect on the result.
   if (command === '-X' || command === '-F' || command === '-N') return name !== ''
-  if ((command !== '-A' && command !== '-I') || !isName(name) || !hasOnlyNames(args)) return false
+  if ((command !== '-A' && command !== '-I') || !isName(name) || !hasValidNames(args)) return false
   const chain = chains.get(name) ?? { policy: undefined, rules: [] }
   if (!chains.has(name)) chains.set(name, chain)
   const hasPosition = command === '-I' && /^[1-9]\d*$/.test(args[2] ?? '')
@@ -97,7 +97,7 @@ function isName(arg: string): boolean {
   return /^[^\s"'\\\p{Cc}]+$/u.test(arg)
 }
 
-function hasOnlyNames(args: readonly string[]): boolean {
+function hasValidNames(args: readonly string[]): boolean {
   return args.every((arg, i) => !['-m', '-j', '-g'].includes(arg) || isName(args[i + 1] ?? ''))
 }
 

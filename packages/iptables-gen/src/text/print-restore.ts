@@ -56,11 +56,11 @@ export function printSave(ruleset: Ruleset): string {
     if (table === undefined) continue
     const builtIn = [...table.values()].filter((chain) => chain.policy !== undefined)
     builtIn.sort((a, b) => hookOrder.indexOf(a.name) - hookOrder.indexOf(b.name))
-    const own = [...table.values()].filter((chain) => chain.policy === undefined)
-    own.sort((a, b) => compareText(a.name, b.name))
+    const userChains = [...table.values()].filter((chain) => chain.policy === undefined)
+    userChains.sort((a, b) => compareText(a.name, b.name))
     text += `*${name}\n`
-    for (const chain of [...builtIn, ...own]) text += `:${chain.name} ${chain.policy ?? '-'} [0:0]\n`
-    for (const chain of [...builtIn, ...own]) text += printSaveChain(chain, ruleset.family)
+    for (const chain of [...builtIn, ...userChains]) text += `:${chain.name} ${chain.policy ?? '-'} [0:0]\n`
+    for (const chain of [...builtIn, ...userChains]) text += printSaveChain(chain, ruleset.family)
     text += 'COMMIT\n'
   }
   return text

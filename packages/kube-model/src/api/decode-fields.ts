@@ -98,7 +98,7 @@ function decodeMessage(given: JsonObject, typeName: string, decoding: Decoding):
   const { steps } = decoding
   const known = decoding.messageOf(typeName).byName
   // `apiVersion` and `kind` are allowed at the top level, and in the PersistentVolumeClaim templates of a StatefulSet.
-  const namesType = steps.length === 0 || typeName === 'core.PersistentVolumeClaim'
+  const allowsTypeMeta = steps.length === 0 || typeName === 'core.PersistentVolumeClaim'
   const result: JsonObject = {}
   for (const name of Object.keys(given)) {
     const value = given[name]
@@ -106,7 +106,7 @@ function decodeMessage(given: JsonObject, typeName: string, decoding: Decoding):
     if (value === undefined) continue
     if (field === undefined) {
       if (value !== null) setKey(result, name, value)
-      if (!namesType || (name !== 'apiVersion' && name !== 'kind'))
+      if (!allowsTypeMeta || (name !== 'apiVersion' && name !== 'kind'))
         decoding.unknown.push({ steps: [...steps], name, value, known })
     } else if (value !== null) {
       steps.push(name)

@@ -114,11 +114,12 @@ const fieldPattern = /^([\w$-]+)(?::(\d+))? (\*?)((?:\[\]|\{\})*)([\w.]+)(!?)(?:
 function parseField(text: string, group: string): FieldSchema {
   const match = fieldPattern.exec(text)
   if (!match) throw new Error(`field table: cannot read ${JSON.stringify(text)}`)
-  const [, name = '', number = '0', pointer, wraps = '', base = '', always, mergeKey, retain, listKeys, atomic] = match
+  const [, name = '', number = '0', pointer, prefixes = '', base = '', always, mergeKey, retain, listKeys, atomic] =
+    match
   let type = baseType(base, group)
   // Each `[]` or `{}` prefix has two characters. Apply them from the innermost, which is the last.
-  for (let i = wraps.length - 2; i >= 0; i -= 2) {
-    type = { kind: wraps.slice(i, i + 2) === '[]' ? 'list' : 'map', of: type }
+  for (let i = prefixes.length - 2; i >= 0; i -= 2) {
+    type = { kind: prefixes.slice(i, i + 2) === '[]' ? 'list' : 'map', of: type }
   }
   return {
     name,

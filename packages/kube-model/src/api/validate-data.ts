@@ -44,12 +44,12 @@ export function validateConfigMap(object: ApiObject, _context: unknown, old?: Ap
   for (const key of Object.keys(binary)) {
     if (key in data) causes.push(invalidValue(`data[${key}]`, key, 'duplicate of key present in binaryData'))
   }
-  const texts = Object.values(data).reduce<number>(
+  const textBytes = Object.values(data).reduce<number>(
     (sum, value) => sum + new TextEncoder().encode(String(value)).length,
     0,
   )
   // Binary values are in base64, where four characters encode three bytes.
-  const bytes = Object.values(binary).reduce<number>((sum, value) => sum + (String(value).length * 3) / 4, texts)
+  const bytes = Object.values(binary).reduce<number>((sum, value) => sum + (String(value).length * 3) / 4, textBytes)
   if (bytes > maxDataBytes) causes.push(tooLong('', maxDataBytes))
   return old ? [...causes, ...immutableCauses(object, old, ['data', 'binaryData'])] : causes
 }

@@ -209,11 +209,12 @@ function clusterIpCauses(spec: JsonObject): FieldError[] {
 
 function balancerCauses(spec: JsonObject, type: string): FieldError[] {
   const isBalancer = type === 'LoadBalancer'
-  const only = "may only be used when `type` is 'LoadBalancer'"
+  const onlyForLoadBalancer = "may only be used when `type` is 'LoadBalancer'"
   const causes: FieldError[] = []
   const ranges = textsAt(spec, 'loadBalancerSourceRanges')
   // The API server spells this field path with a capital L.
-  if (ranges.length > 0 && !isBalancer) causes.push(forbiddenField('spec.LoadBalancerSourceRanges', only))
+  if (ranges.length > 0 && !isBalancer)
+    causes.push(forbiddenField('spec.LoadBalancerSourceRanges', onlyForLoadBalancer))
   else {
     ranges.forEach((range, i) => {
       if (parseCidr(range.trim())) return
@@ -222,12 +223,12 @@ function balancerCauses(spec: JsonObject, type: string): FieldError[] {
     })
   }
   if (!isBalancer && spec['allocateLoadBalancerNodePorts'] !== undefined) {
-    causes.push(forbiddenField('spec.allocateLoadBalancerNodePorts', only))
+    causes.push(forbiddenField('spec.allocateLoadBalancerNodePorts', onlyForLoadBalancer))
   }
   const className = spec['loadBalancerClass']
   if (typeof className === 'string') {
     const problem = qualifiedNameProblem(className)
-    if (!isBalancer) causes.push(forbiddenField('spec.loadBalancerClass', only))
+    if (!isBalancer) causes.push(forbiddenField('spec.loadBalancerClass', onlyForLoadBalancer))
     else if (problem !== undefined) causes.push(invalidValue('spec.loadBalancerClass', className, problem))
   }
   return causes

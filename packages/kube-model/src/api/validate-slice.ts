@@ -17,11 +17,11 @@ export function setSliceDefaults(slice: ApiObject): void {
     port['name'] ??= ''
     port['protocol'] ??= 'TCP'
   }
-  inOrder(slice)
+  reorderPortKeys(slice)
 }
 
 // Defaulting appends keys to each port. Reorder them so that the JSON matches the API server's.
-function inOrder(slice: ApiObject): void {
+function reorderPortKeys(slice: ApiObject): void {
   const ports = slice['ports']
   if (!Array.isArray(ports)) return
   slice['ports'] = objectsAt(slice, 'ports').map(({ name, protocol, port, ...rest }) => ({

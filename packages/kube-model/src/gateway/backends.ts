@@ -57,12 +57,12 @@ export function resolveTlsPolicies(scope: ResolveContext): TlsPolicies {
         ? { hostname: validation?.hostname ?? '', caBundles }
         : { ...cause, reason: 'UnsupportedProtocol', message: `${printRef(ref)} is invalid: ${cause.message}` }
     // Policies are visited oldest first, so a target that is already in the map belongs to an older policy.
-    const free = targets
+    const newTargets = targets
       .map(({ name, sectionName = '' }) => `${ref.namespace}/${name}/${sectionName}`)
       .filter((key) => !byTarget.has(key))
-    for (const key of free) byTarget.set(key, effect)
+    for (const key of newTargets) byTarget.set(key, effect)
     const conflict =
-      free.length < targets.length
+      newTargets.length < targets.length
         ? { reason: 'Conflicted', message: 'an older BackendTLSPolicy has the same target' }
         : undefined
     return {

@@ -19,11 +19,11 @@ export function resolutionFaults({ classes, gateways, routes, policies }: Gatewa
     for (const one of conditions) {
       // Most conditions report a problem by being false. `PartiallyInvalid` and Kubewire's own types do so by being
       // true.
-      const isTrouble =
+      const reportsProblem =
         one.status === 'False'
           ? !one.reason.startsWith('ListenersNot')
           : one.type === 'PartiallyInvalid' || one.type.startsWith('kubewire/')
-      if (isTrouble) errors.set(`${printRef(object)} ${one.path} ${one.message}`, { ...one, object })
+      if (reportsProblem) errors.set(`${printRef(object)} ${one.path} ${one.message}`, { ...one, object })
     }
   }
   const parents = gateways.flatMap((gateway) => [gateway, ...gateway.listenerSets, ...gateway.listeners])

@@ -52,12 +52,12 @@ function whyInvalid(
   matches: readonly ResolvedMatch[],
   options: ResolveOptions,
 ): string | undefined {
-  const own = fieldOfType.get(filter.type)
+  const expectedField = fieldOfType.get(filter.type)
   // `asksExternalAuth` says whether the data plane supports the ExternalAuth filter.
-  if (own === undefined || (own === 'externalAuth' && !options.asksExternalAuth))
+  if (expectedField === undefined || (expectedField === 'externalAuth' && !options.asksExternalAuth))
     return `filter type ${quoteFound(filter.type)} is not supported`
-  if ([...fieldOfType.values()].some((field) => (filter[field] !== undefined) !== (field === own)))
-    return `a filter of type ${filter.type} needs the field ${own} and no other`
+  if ([...fieldOfType.values()].some((field) => (filter[field] !== undefined) !== (field === expectedField)))
+    return `a filter of type ${filter.type} needs the field ${expectedField} and no other`
   if (filter.externalAuth !== undefined) return whyInvalidAuth(filter.externalAuth)
   for (const { name, value = '' } of changesOf(filter.requestHeaderModifier ?? filter.responseHeaderModifier)) {
     if (!httpToken.test(name)) return `${quoteFound(name)} is not a valid header name`

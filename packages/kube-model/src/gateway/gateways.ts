@@ -44,11 +44,11 @@ function resolveGatewayObjects(
   const { snapshot, options } = scope
   const names = new Set([...classes.map(({ ref }) => ref.name), ...(options.assumedClasses ?? [])])
   const rejectionOf = (gateway: Gateway): Fault | undefined => {
-    const found = classes.find(({ ref }) => ref.name === gateway.spec?.gatewayClassName)
-    const fault = (options.checkParameters ?? noParameters)(found?.object, gateway)
-    if (fault === undefined || found === undefined || isTrue(found.conditions, 'Accepted'))
+    const resolvedClass = classes.find(({ ref }) => ref.name === gateway.spec?.gatewayClassName)
+    const fault = (options.checkParameters ?? noParameters)(resolvedClass?.object, gateway)
+    if (fault === undefined || resolvedClass === undefined || isTrue(resolvedClass.conditions, 'Accepted'))
       return fault ?? validateAddresses(gateway)
-    const message = `${printRef(found.ref)} is not accepted: ${found.conditions[0]?.message}`
+    const message = `${printRef(resolvedClass.ref)} is not accepted: ${resolvedClass.conditions[0]?.message}`
     return { reason: 'InvalidParameters', path: 'spec.gatewayClassName', message }
   }
   const isWatched = ({ metadata }: KubeObject): boolean => options.watches?.(metadata?.namespace ?? '') ?? true
@@ -84,7 +84,7 @@ function resolveGateway(
   // The listeners of a rejected Gateway do not occupy ports, but they still reserve their hostnames. They therefore get
   // a throwaway `sockets` map, and the shared map of hostname `holders`.
   const hostnamesOnly = (): SocketReservations => ({ sockets: new Map(), holders: reservations.holders })
-  const own = resolveListeners(
+  const gatewayListeners = resolveListeners(
     scope,
     object,
     ref,
@@ -93,9 +93,9 @@ function resolveGateway(
   )
   const accepted =
     rejection === undefined
-      ? acceptance(own, ({ conditions }) => isTrue(conditions, 'Accepted'))
+      ? acceptance(gatewayListeners, ({ conditions }) => isTrue(conditions, 'Accepted'))
       : condition('Accepted', rejection)
-  const listeners = own.map((listener) => ({ ...listener, fault: listener.fault ?? rejection }))
+  const listeners = gatewayListeners.map((listener) => ({ ...listener, fault: listener.fault ?? rejection }))
   // The ListenerSet listeners that serve no traffic because this Gateway is not accepted, but reserve their hostnames.
   const waitingListeners: ResolvedListener[] = []
   const listenerSets = sets.map((set): Resolved<ListenerSet> => {
@@ -124,7 +124,7 @@ function resolveGateway(
   const badCertificate = isFault(certificate)
     ? certificate
     : certificate && checkLatestVersion(scope, certificate, reason)
-  const unresolved = own.some(({ conditions }) => !isTrue(conditions, 'ResolvedRefs'))
+  const unresolved = gatewayListeners.some(({ conditions }) => !isTrue(conditions, 'ResolvedRefs'))
     ? { reason: 'ListenersNotResolved', message: 'a listener has unresolved references' }
     : undefined
   const insecure = listeners.find(({ clientValidation }) => clientValidation?.isOptional)
@@ -153,30 +153,30 @@ function resolveGateway(
 }
 
 /**
- * Builds the `Accepted` condition from the listeners. If some are invalid, it is true only if `counts` is true for at
+ * Builds the `Accepted` condition from the listeners. If some are invalid, it is true only if `isUsable` is true for at
  * least one listener.
  */
 function acceptance(
   listeners: readonly ResolvedListener[],
-  counts: (listener: ResolvedListener) => boolean,
+  isUsable: (listener: ResolvedListener) => boolean,
 ): Condition {
   const invalid = listeners.filter(({ fault }) => fault !== undefined).map(({ object }) => object.name)
   if (invalid.length === 0 && listeners.length > 0) return condition('Accepted')
   return {
     type: 'Accepted',
-    status: listeners.some(counts) ? 'True' : 'False',
+    status: listeners.some(isUsable) ? 'True' : 'False',
     reason: 'ListenersNotValid',
     message: listeners.length === 0 ? 'there are no listeners' : `invalid listeners: ${invalid.join(', ')}`,
   }
 }
 
 function validateAddresses({ spec }: Gateway): Fault | undefined {
-  const other = spec?.addresses?.find(({ type = 'IPAddress' }) => type !== 'IPAddress')
+  const unsupportedAddress = spec?.addresses?.find(({ type = 'IPAddress' }) => type !== 'IPAddress')
   return (
-    other && {
+    unsupportedAddress && {
       reason: 'UnsupportedAddress',
       path: 'spec.addresses',
-      message: `address type ${quoteFound(other.type)} is not supported: use IPAddress`,
+      message: `address type ${quoteFound(unsupportedAddress.type)} is not supported: use IPAddress`,
     }
   )
 }

@@ -48,22 +48,24 @@ export function resolveListeners(
     // then the socket at which its clients arrive anyway, where it still reserves its hostname.
     const socket = isFault(assigned) ? '' : assigned
     const reached = isFault(assigned) ? (scope.options.reachedSocketOf ?? ownSocket)(gateway, listener) : assigned
-    const lostHost =
+    const hostConflict =
       olderRouteConflict(scope, owner, listener) ?? reservedHostConflict(reservations, reached, owner, listener)
-    const conflict = atListener(conflictOf(scope, listener, listeners, reservations.sockets.get(socket)) ?? lostHost)
+    const conflict = atListener(
+      conflictOf(scope, listener, listeners, reservations.sockets.get(socket)) ?? hostConflict,
+    )
     const kinds = kindsOf(scope, listener)
     const certificates = readCertificates(scope, owner, listener)
     const validation = frontendValidation(gateway, listener)
-    const cas =
+    const clientCas =
       validation &&
       resolveCaBundles(scope, refOf(gateway, 'Gateway'), validation.caCertificateRefs, 'InvalidCACertificateKind')
     const rejection = atListener(
       conflict ??
         validateProtocol(scope, listener) ??
         (isFault(assigned) ? assigned : undefined) ??
-        (cas?.caBundles.length === 0 ? noValidCa(cas.fault) : undefined),
+        (clientCas?.caBundles.length === 0 ? noValidCa(clientCas.fault) : undefined),
     )
-    const isHostTaken = lostHost !== undefined || reservations.sockets.get(socket)?.hostnames.has(hostname) === true
+    const isHostTaken = hostConflict !== undefined || reservations.sockets.get(socket)?.hostnames.has(hostname) === true
     return {
       ref: owner,
       object: listener,
@@ -71,12 +73,18 @@ export function resolveListeners(
       socket,
       supportedKinds: kinds.supported,
       certificates: certificates.usable,
-      clientValidation: cas && { caBundles: cas.caBundles, isOptional: validation?.mode === 'AllowInsecureFallback' },
+      clientValidation: clientCas && {
+        caBundles: clientCas.caBundles,
+        isOptional: validation?.mode === 'AllowInsecureFallback',
+      },
       fault: rejection ?? (certificates.canServe ? undefined : atListener(certificates.fault)),
       heldSocket: isHostTaken ? undefined : reached,
       conditions: [
         condition('Accepted', rejection),
-        condition('ResolvedRefs', atListener(certificates.fault ?? cas?.fault ?? kinds.fault ?? certificates.assumed)),
+        condition(
+          'ResolvedRefs',
+          atListener(certificates.fault ?? clientCas?.fault ?? kinds.fault ?? certificates.assumed),
+        ),
         ...notice('Conflicted', conflict),
         ...notice('OverlappingTLSConfig', atListener(overlapOf(listener, listeners))),
         ...ignoredOptions(`spec.listeners[${at}].tls.options`, listener.tls?.options),
@@ -136,11 +144,11 @@ function conflictOf(
   const competitors = siblings.filter((one) => one !== listener && one.port === port && competes(one))
   // If the data plane can tell TLS and HTTPS apart by SNI, they count as one protocol and may share a port.
   const onWire = (name: string): string => (name === 'HTTPS' && options.mixesTlsAndHttps ? 'TLS' : name)
-  const other = [reservation, ...competitors].find(
+  const conflicting = [reservation, ...competitors].find(
     (one) => one !== undefined && onWire(one.protocol) !== onWire(protocol),
   )
-  if (other !== undefined)
-    return { reason: 'ProtocolConflict', message: `another listener uses port ${port} for ${other.protocol}` }
+  if (conflicting !== undefined)
+    return { reason: 'ProtocolConflict', message: `another listener uses port ${port} for ${conflicting.protocol}` }
   const holder = reservation?.hostnames.get(hostname)
   if (holder === undefined && !competitors.some((one) => one.hostname === listener.hostname)) return undefined
   const overlap = ['TCP', 'UDP'].includes(protocol)
@@ -184,13 +192,18 @@ function reservedHostConflict(
 /** Returns the cause for `OverlappingTLSConfig` if an HTTPS listener's hostname overlaps another on the same port. */
 function overlapOf(listener: Listener, siblings: readonly Listener[]): Fault | undefined {
   if (listener.protocol !== 'HTTPS') return undefined
-  const other = siblings.find(
+  const conflicting = siblings.find(
     (one) =>
       one !== listener &&
       one.port === listener.port &&
       hostnamesIntersect(one.hostname ?? anyHostname, listener.hostname ?? anyHostname),
   )
-  return other && { reason: 'OverlappingHostnames', message: `the hostname overlaps that of listener ${other.name}` }
+  return (
+    conflicting && {
+      reason: 'OverlappingHostnames',
+      message: `the hostname overlaps that of listener ${conflicting.name}`,
+    }
+  )
 }
 
 /**
@@ -210,8 +223,11 @@ function kindsOf(
     group === gatewayGroup ? kind : `${group}/${kind}`,
   )
   const supported = possible.filter((kind) => wanted.length === 0 || wanted.includes(kind))
-  const others = wanted.filter((kind) => !possible.includes(kind))
-  return others.length === 0
+  const unsupportedKinds = wanted.filter((kind) => !possible.includes(kind))
+  return unsupportedKinds.length === 0
     ? { supported }
-    : { supported, fault: { reason: 'InvalidRouteKinds', message: `unsupported route kinds: ${others.join(', ')}` } }
+    : {
+        supported,
+        fault: { reason: 'InvalidRouteKinds', message: `unsupported route kinds: ${unsupportedKinds.join(', ')}` },
+      }
 }

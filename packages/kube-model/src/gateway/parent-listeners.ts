@@ -65,12 +65,12 @@ export function listenersByParent(
     })
   })
   // The listeners that reserve their hostname on a socket (an address and port).
-  const holding = entries.filter(({ listener }) => listener.heldSocket !== undefined)
+  const reserving = entries.filter(({ listener }) => listener.heldSocket !== undefined)
   // If two listeners have the same socket and hostname, prefer the valid one. Sorting it last makes it win in the map.
-  const servingLast = holding.toSorted((a, b) => Number(!a.listener.fault) - Number(!b.listener.fault))
-  const byName = new Map(servingLast.map((one) => [`${one.listener.heldSocket} ${one.listener.hostname}`, one]))
+  const validLast = reserving.toSorted((a, b) => Number(!a.listener.fault) - Number(!b.listener.fault))
+  const byName = new Map(validLast.map((one) => [`${one.listener.heldSocket} ${one.listener.hostname}`, one]))
   // Record each listener on the less specific listeners of other namespaces, from which it takes requests.
-  for (const { rank, listener, parent, createdMs } of holding)
+  for (const { rank, listener, parent, createdMs } of reserving)
     for (const name of new Set(coveringHostnames(listener.hostname))) {
       const broader = byName.get(`${listener.heldSocket} ${name}`)
       const { id, gateway, hostname } = parent

@@ -89,8 +89,8 @@ export function resolveCertificate(
 ): Secret | Fault {
   const to = referent(from, reference, 'Secret')
   if (!isCoreKind(reference, 'Secret')) return { reason, message: `${printRef(to)} is not a core Secret` }
-  const denied = checkReferenceGrant(scope, from, to)
-  if (denied !== undefined) return denied
+  const grantError = checkReferenceGrant(scope, from, to)
+  if (grantError !== undefined) return grantError
   const secret = scope.snapshot.secrets.get(to.name, to.namespace)
   if (secret === undefined) return missing(reason, to)
   const why = scope.options.checkCertificate?.(secret)

@@ -44,8 +44,8 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
   let before = new Map<string, ResolvedRoute['rules']>()
   return (snapshot, options) => {
     const scope = routeScope(snapshot, options)
-    const first = resolveParents(scope)
-    const byParent = listenersByParent(first.gateways)
+    const firstPass = resolveParents(scope)
+    const byParent = listenersByParent(firstPass.gateways)
     const attached = routeKinds.flatMap((kind) =>
       wellFormed(kind, snapshot[gatewayKinds[kind]])
         .filter(({ metadata }) => options.watches?.(metadata?.namespace ?? '') ?? true)
@@ -63,8 +63,8 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
     // the Gateways a second time with those listeners rejected.
     const taken = groupBy([...attached.flatMap(takenListeners), ...rejected], ({ id }) => id)
     const { classes, gateways } =
-      taken.size === 0 ? first : resolveParents({ ...scope, taken: (id) => taken.get(id) ?? [] })
-    const final = new Map([...listenersByParent(gateways).values()].flat().map((one) => [one.id, one]))
+      taken.size === 0 ? firstPass : resolveParents({ ...scope, taken: (id) => taken.get(id) ?? [] })
+    const finalListeners = new Map([...listenersByParent(gateways).values()].flat().map((one) => [one.id, one]))
     const uses = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
     const byListener = groupBy(uses, ({ listener }) => listener.id)
     // The listeners through which each Service is reached, which determine the ancestors of the BackendTLSPolicies.
@@ -80,7 +80,7 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
       routes: attached.map(({ route, listeners }) =>
         withLostHosts(
           route,
-          listeners.flatMap(({ id }) => final.get(id) ?? []),
+          listeners.flatMap(({ id }) => finalListeners.get(id) ?? []),
         ),
       ),
       policies: withAncestors(

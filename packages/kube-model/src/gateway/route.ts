@@ -62,25 +62,29 @@ export function resolveRoute(
     const candidates = listenersOf(parentKey(ref, parentRef))
     return candidates && attachRoute(scope, ref, hostnames, parentRef, candidates)
   })
-  if (attachments.every((found) => found === undefined))
+  if (attachments.every((attachment) => attachment === undefined))
     return { route: { ref, object, hostnames, rules: [], parents: [] }, listeners: [] }
   // An HTTPRoute without `rules` defaults to one rule that matches everything.
   const written = object.spec?.rules ?? (kind === 'HTTPRoute' ? [{}] : [])
   const resolved = isStreamKind(kind)
     ? resolveStreamRules(written, lookupsOf(scope, ref))
     : resolveRules(written, lookupsOf(scope, ref), scope.options)
-  const listeners = [...new Set(attachments.flatMap((found) => (found === undefined || isFault(found) ? [] : found)))]
+  const listeners = [
+    ...new Set(
+      attachments.flatMap((attachment) => (attachment === undefined || isFault(attachment) ? [] : attachment)),
+    ),
+  ]
   // The number of listener and hostname pairs that serve the route, by which its size is multiplied.
   const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
-  const excess = scope.options.checkSize?.(ref, resolved.rules, copies)
+  const sizeError = scope.options.checkSize?.(ref, resolved.rules, copies)
   const { rules, rejection, dropped, unresolved } =
-    excess === undefined
+    sizeError === undefined
       ? resolved
-      : { ...resolved, rules: [], rejection: { ...unsupported('spec', excess), isTooLarge: true } }
+      : { ...resolved, rules: [], rejection: { ...unsupported('spec', sizeError), isTooLarge: true } }
   const parents = parentRefs.flatMap((parentRef, at) => {
-    const found = attachments[at]
-    if (found === undefined) return []
-    const fault = isFault(found) ? { ...found, path: `spec.parentRefs[${at}]` } : rejection
+    const attachment = attachments[at]
+    if (attachment === undefined) return []
+    const fault = isFault(attachment) ? { ...attachment, path: `spec.parentRefs[${at}]` } : rejection
     return {
       parentRef,
       conditions: [

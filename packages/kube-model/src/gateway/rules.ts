@@ -190,10 +190,11 @@ function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresol
   }
   const target = (
     weight: number,
-    own: readonly RouteFilter[],
+    backendFilters: readonly RouteFilter[],
     outcome: Omit<RuleTarget, 'weight' | 'filters'>,
   ): RuleTarget => {
-    const filters = own.length === 0 ? ruleFilters() : resolveFilters([...(rule.filters ?? []), ...own])
+    const filters =
+      backendFilters.length === 0 ? ruleFilters() : resolveFilters([...(rule.filters ?? []), ...backendFilters])
     if (isFault(filters)) return { weight, filters: noFilters, ...report(filters, 'filters') }
     // A redirect answers the request itself, so the backend or its failure does not matter.
     return filters.redirect === undefined ? { weight, filters, ...outcome } : { weight, filters }

@@ -264,11 +264,11 @@ function replaceOwn<T>(
   isOwn: (item: T) => boolean,
   isSame: (a: T, b: T) => boolean,
 ): readonly T[] {
-  const left = [...own]
+  const unmatched = [...own]
   const kept = stored.flatMap((item) => {
     if (!isOwn(item)) return [item]
-    const at = left.findIndex((one) => isSame(one, item))
-    return at < 0 ? [] : left.splice(at, 1)
+    const at = unmatched.findIndex((one) => isSame(one, item))
+    return at < 0 ? [] : unmatched.splice(at, 1)
   })
-  return [...kept, ...left]
+  return [...kept, ...unmatched]
 }

@@ -21,10 +21,10 @@ export interface ClassOptions {
  */
 export function assumeClasses(objects: readonly KubeObject[], options: ClassOptions = {}): readonly IngressClass[] {
   const { ingressClass: name = 'nginx', controllerClass: controller = 'k8s.io/ingress-nginx' } = options
-  const isThere = classesOf(objects).some(
+  const hasControllerClass = classesOf(objects).some(
     ({ metadata, spec }) => metadata?.name === name || (name === 'nginx' && spec?.controller === controller),
   )
-  if (isThere || !objects.some(({ kind }) => kind === 'Ingress')) return []
+  if (hasControllerClass || !objects.some(({ kind }) => kind === 'Ingress')) return []
   return [{ apiVersion: 'networking.k8s.io/v1', kind: 'IngressClass', metadata: { name }, spec: { controller } }]
 }
 

@@ -103,14 +103,14 @@ function workloadPods(workload: Workload, context: PodContext): AssumedPod[] {
     const index = workload.kind === 'StatefulSet' ? at + (ordinals?.start ?? 0) : at
     const podName = `${name}-${index}`
     const nodeName = nodeNames[at] ?? hostOf(template, context.nodes, at)
-    const isMember = workload.kind === 'StatefulSet'
+    const isStatefulSet = workload.kind === 'StatefulSet'
     const spec = {
       ...template.spec,
-      ...(isMember ? { hostname: podName } : {}),
-      ...(isMember && serviceName !== undefined ? { subdomain: serviceName } : {}),
+      ...(isStatefulSet ? { hostname: podName } : {}),
+      ...(isStatefulSet && serviceName !== undefined ? { subdomain: serviceName } : {}),
       ...(nodeName === undefined ? {} : { nodeName }),
     }
-    const labels = { ...template.metadata?.labels, ...(isMember ? memberLabels(podName, index) : {}) }
+    const labels = { ...template.metadata?.labels, ...(isStatefulSet ? memberLabels(podName, index) : {}) }
     const metadata = { ...template.metadata, labels, name: podName, ...(namespace === undefined ? {} : { namespace }) }
     return podOf({ metadata, spec }, workload, podName, context)
   })
@@ -162,8 +162,8 @@ function podOf(pod: Pod, origin: KubeObject, name: string, context: PodContext):
  */
 function knownAddresses({ spec = {}, status = {} }: Pod, nodes: ReadonlyMap<string, Node>): readonly string[] {
   const { podIP, podIPs = [], hostIP } = status
-  const own = [podIP, ...podIPs.map(({ ip }) => ip)].filter((ip) => ip !== undefined && ip !== '')
-  if (own.length > 0 || spec.hostNetwork !== true) return own as string[]
+  const podIps = [podIP, ...podIPs.map(({ ip }) => ip)].filter((ip) => ip !== undefined && ip !== '')
+  if (podIps.length > 0 || spec.hostNetwork !== true) return podIps as string[]
   const addresses = nodes.get(spec.nodeName ?? '')?.status?.addresses ?? []
   const internal = addresses.flatMap(({ type, address }) => (type === 'InternalIP' && address ? [address] : []))
   return internal.length > 0 || hostIP === undefined ? internal : [hostIP]

@@ -29,25 +29,25 @@ export function assumeSlices(objects: readonly KubeObject[]): {
   )
   const mirrored = mirrorEndpoints(objects)
   // The Services that already have an EndpointSlice in the input.
-  const sliced = new Set(objects.filter(({ kind }) => kind === 'EndpointSlice').map(sliceOwner))
+  const servicesWithSlices = new Set(objects.filter(({ kind }) => kind === 'EndpointSlice').map(sliceOwner))
   const slices: EndpointSlice[] = []
   const problems: Problem[] = []
   const services = objects.filter((object): object is Service => object.kind === 'Service')
   for (const service of [...services].sort(compareObjects)) {
-    if (service.spec?.type === 'ExternalName' || sliced.has(keyOf(service))) continue
+    if (service.spec?.type === 'ExternalName' || servicesWithSlices.has(keyOf(service))) continue
     const selector = service.spec?.selector ?? {}
-    const isSelecting = Object.keys(selector).length > 0
+    const hasSelector = Object.keys(selector).length > 0
     const { namespace = 'default' } = service.metadata ?? {}
     const selected = selectPods(namespace, selector)
     const given = mirrored.get(keyOf(service))
     if (selected.length === 0 && given !== undefined) {
       slices.push(...given)
-      problems.push(mirroring(service, given))
-    } else if (isSelecting) {
+      problems.push(mirroredEndpointsWarning(service, given))
+    } else if (hasSelector) {
       slices.push(...slicesOf(service, selected))
       const idle =
         selected.length > 0 ? [] : selectIdle(namespace, selector).map(({ object }) => printRef(refOf(object)))
-      problems.push(selected.length > 0 ? assumption(service, selected) : noPods(service, idle))
+      problems.push(selected.length > 0 ? podEndpointsWarning(service, selected) : noPods(service, idle))
     }
   }
   return { objects: slices, problems }
@@ -127,21 +127,21 @@ function noPods(service: Service, idle: readonly string[]): Problem {
   return { code: 'CLI_NO_PODS', severity: 'warning', object, path: 'spec.selector', message, fallback }
 }
 
-function assumption(service: Service, pods: readonly AssumedPod[]): Problem {
+function podEndpointsWarning(service: Service, pods: readonly AssumedPod[]): Problem {
   const from = [...new Set(pods.map((pod) => pod.origin))].join(', ')
   const isAlwaysReady = service.spec?.publishNotReadyAddresses === true
   const readyCount = isAlwaysReady ? pods.length : pods.filter(isServed).length
   return endpointsAssumed(service, readyCount, pods.length - readyCount, from)
 }
 
-function mirroring(service: Service, slices: readonly EndpointSlice[]): Problem {
+function mirroredEndpointsWarning(service: Service, slices: readonly EndpointSlice[]): Problem {
   const endpoints = slices.flatMap((slice) => slice.endpoints ?? [])
   const readyCount = endpoints.filter(({ conditions }) => conditions?.ready === true).length
   const from = printRef({ ...refOf(service), kind: 'Endpoints' })
   return endpointsAssumed(service, readyCount, endpoints.length - readyCount, from)
 }
 
-function endpointsAssumed(service: Service, readyCount: number, others: number, from: string): Problem {
+function endpointsAssumed(service: Service, readyCount: number, notReadyCount: number, from: string): Problem {
   const ready = `${readyCount} ready ${readyCount === 1 ? 'endpoint' : 'endpoints'}`
   return {
     code: 'CLI_ASSUMED_ENDPOINTS',
@@ -149,6 +149,6 @@ function endpointsAssumed(service: Service, readyCount: number, others: number, 
     object: refOf(service),
     path: '',
     message: 'no EndpointSlices in the input',
-    fallback: `${ready}${others === 0 ? '' : ` and ${others} not ready`} from ${from} assumed`,
+    fallback: `${ready}${notReadyCount === 0 ? '' : ` and ${notReadyCount} not ready`} from ${from} assumed`,
   }
 }

@@ -41,14 +41,14 @@ function whyInvalid(object: KubeObject, { object: given, misfits }: DecodedField
   const { spec }: Service = given
   if (spec?.clusterIPs && !spec.clusterIP)
     errors.push({ steps: ['spec', 'clusterIPs'], message: 'expected clusterIP beside it' })
-  const ofTypes = errors.flatMap((error) =>
+  const basicErrors = errors.flatMap((error) =>
     error ? { field: printFieldPath(error.steps), message: error.message } : [],
   )
   // The validators require correct types. They apply their own defaults, except that a Secret's `stringData` must
   // already be merged.
   return misfits.length > 0
-    ? ofTypes
-    : [...ofTypes, ...checkMetadata(object), ...valueErrors(object.kind === 'Secret' ? object : given)]
+    ? basicErrors
+    : [...basicErrors, ...checkMetadata(object), ...valueErrors(object.kind === 'Secret' ? object : given)]
 }
 
 function valueErrors(object: KubeObject): readonly ObjectFault[] {

@@ -29,9 +29,9 @@ export function lostProtections(
   const inPlace = mappingAt(decoded.object, home)
   const errors: InputError[] = []
   // A work queue: the loop appends the children of each part, and so visits them too.
-  const open = rejectedParts(decoded, home)
+  const queue = rejectedParts(decoded, home)
   const seen = new Set<unknown>()
-  for (const { steps, value } of open) {
+  for (const { steps, value } of queue) {
     // A YAML mistake can turn a mapping into a multi-line string or a list of names and values, so search string values
     // too.
     const names = [String(steps.at(-1)), ...(typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : [])]
@@ -50,7 +50,7 @@ export function lostProtections(
     } else if (typeof value === 'object' && value !== null && !seen.has(value)) {
       seen.add(value)
       for (const [name, part] of Object.entries(value))
-        open.push({ steps: [...steps.slice(0, maxSteps), Array.isArray(value) ? Number(name) : name], value: part })
+        queue.push({ steps: [...steps.slice(0, maxSteps), Array.isArray(value) ? Number(name) : name], value: part })
     }
   }
   return errors

@@ -92,10 +92,10 @@ export function readItem(item: Item, at: number, { findProtections }: Checks): I
   )
   if (unusable) errors.push(errorOf(item, named, unusable, 'this object is skipped, as an API server would reject it'))
   // If the object is skipped only because of its protections, those errors suffice, so unknown fields are not reported.
-  const strays = misplaced.length + mistakes.length > 0 && !unusable ? [] : decoded.unknown
+  const unknownFields = misplaced.length + mistakes.length > 0 && !unusable ? [] : decoded.unknown
   const problems = [
     ...errors,
-    ...strays.flatMap((field) => strayProblem(item, named, field, errors.length > 0) ?? []),
+    ...unknownFields.flatMap((field) => strayProblem(item, named, field, errors.length > 0) ?? []),
     ...warnings,
   ]
   const isProtected = protections?.isProtected === true || misplaced.length > 0

@@ -152,12 +152,12 @@ export function completeProblems({ invalid, readings }: ReadObjects, found: read
   const aboutValues = found.filter(({ code }) => code !== 'MODEL_DUPLICATE_KEY' && code !== 'MODEL_DUPLICATE_OBJECT')
   const byObject = groupBy(invalid.length === 0 ? [] : aboutValues, ({ object }) => printRef(object))
   // A warning is covered if the object already has an error, or a problem at or above the warning's path.
-  const isNamed = ({ object, path }: Problem): boolean =>
+  const isCovered = ({ object, path }: Problem): boolean =>
     (byObject.get(printRef(object)) ?? []).some(
       (other) =>
         other.severity === 'error' || (other.path !== '' && path.toLowerCase().startsWith(other.path.toLowerCase())),
     )
-  const problems = [...found, ...invalid.filter((problem) => !isNamed(problem))]
+  const problems = [...found, ...invalid.filter((problem) => !isCovered(problem))]
   if (problems.length === 0) return problems
   const positions = new Map<string, Item['positionOf']>()
   // Once a position has been recorded, also record `undefined`, so that a later duplicate without one replaces it.

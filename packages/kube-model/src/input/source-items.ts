@@ -33,7 +33,7 @@ export interface SourceItems {
 /** Flattens an input into items. A text that equals the one at the same index in `known` is not parsed again. */
 export function sourceItems(root: ObjectSource, known: readonly ParsedManifestText[] = []): SourceItems {
   const { items, texts, problems }: SourceItems = { items: [], texts: [], problems: [] }
-  const open = new Set<object>()
+  const ancestors = new Set<object>()
   const add = (source: ObjectSource): void => {
     if (typeof source === 'string') {
       const earlier = known[texts.length]
@@ -56,11 +56,11 @@ export function sourceItems(root: ObjectSource, known: readonly ParsedManifestTe
   }
   const addAll = (parts: Uint8Array | Iterable<ObjectSource>): void => {
     if (ArrayBuffer.isView(parts)) add(decodeText(parts as Uint8Array))
-    else if (!open.has(parts)) {
-      // `open` guards against a list that contains itself.
-      open.add(parts)
+    else if (!ancestors.has(parts)) {
+      // `ancestors` guards against a list that contains itself.
+      ancestors.add(parts)
       for (const part of parts) add(part)
-      open.delete(parts)
+      ancestors.delete(parts)
     }
   }
   add(root)

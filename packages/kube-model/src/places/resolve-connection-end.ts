@@ -52,13 +52,14 @@ export function resolveConnectionEnd(
   preferred?: string,
 ): ResolvedConnectionEnd {
   const { snapshot } = input
-  // The form is `KIND/[NAMESPACE/]NAME[:PORT]`. `written` is the namespace, if the text has one.
-  const [, kindName = '', written, name = '', port = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(text) ?? []
+  // The form is `KIND/[NAMESPACE/]NAME[:PORT]`. `givenNamespace` is the namespace, if the text has one.
+  const [, kindName = '', givenNamespace, name = '', port = ''] =
+    /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(text) ?? []
   const kind = kinds.get(kindName.toLowerCase())
   if (kind === undefined) return { text, snapshot, notes: [] }
   const choose = <T extends KubeObject>(all: readonly T[]): T | undefined => {
-    const found = all.find(({ metadata }) => metadata?.namespace === (written ?? (preferred || 'default')))
-    if (found !== undefined || written !== undefined) return found
+    const found = all.find(({ metadata }) => metadata?.namespace === (givenNamespace ?? (preferred || 'default')))
+    if (found !== undefined || givenNamespace !== undefined) return found
     const namespaces = new Set(all.map(({ metadata }) => metadata?.namespace))
     if (namespaces.size > 1)
       throw new PlaceError(
@@ -66,7 +67,7 @@ export function resolveConnectionEnd(
       )
     return all[0]
   }
-  const asWritten = `${written ?? (preferred || 'default')}/${name}`
+  const asWritten = `${givenNamespace ?? (preferred || 'default')}/${name}`
   if (kind === 'Service') {
     const service = choose([...snapshot.services].filter(({ metadata }) => metadata?.name === name))
     return { text: `service/${service === undefined ? asWritten : keyOf(service)}${port}`, snapshot, notes: [] }
@@ -76,11 +77,12 @@ export function resolveConnectionEnd(
   const pods = named.filter(({ metadata }) => metadata?.namespace === pod?.metadata?.namespace)
   if (pod === undefined && kind !== 'Pod') {
     const workloads = appliedObjects(input.objects).filter((one) => one.kind !== 'Pod' && podTemplateOf(one))
-    const close = closestNamed(workloads, name, written ?? preferred ?? '')
+    const closest = closestNamed(workloads, name, givenNamespace ?? preferred ?? '')
     // If the closest match is the requested workload itself, it exists but has no Pods.
-    const isItself = close?.kind === kind && keyOf(close) === `${written ?? close.metadata?.namespace}/${name}`
-    const hint = close && !isItself ? `; did you mean ${printObjectName(close)}?` : ', or has no Pod'
-    throw new PlaceError(`${kind} ${written === undefined ? name : asWritten} is not in the input${hint}`)
+    const isItself =
+      closest?.kind === kind && keyOf(closest) === `${givenNamespace ?? closest.metadata?.namespace}/${name}`
+    const hint = closest && !isItself ? `; did you mean ${printObjectName(closest)}?` : ', or has no Pod'
+    throw new PlaceError(`${kind} ${givenNamespace === undefined ? name : asWritten} is not in the input${hint}`)
   }
   const fullName = `pod/${pod === undefined ? asWritten : keyOf(pod)}${port}`
   if (pod === undefined || snapshot.pods.get(pod.metadata?.name ?? '', pod.metadata?.namespace) !== undefined)

@@ -24,13 +24,13 @@ export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolea
   const { value, problems } = parseConfig(text)
   const tree = plainTree(value)
   const lines = tree.flatMap(linesOf)
-  const has = (wanted: string): boolean =>
+  const hasLine = (wanted: string): boolean =>
     (isField && text.includes(wanted)) || lines.some((line) => isLine(wanted, line))
   const results: CheckedFact[] = problems.map((problem) => resultOf('parses', problem.message))
   for (const wanted of spec.contains ?? [])
-    results.push(resultOf(`contains ${wanted}`, has(wanted) ? undefined : 'no such line'))
+    results.push(resultOf(`contains ${wanted}`, hasLine(wanted) ? undefined : 'no such line'))
   for (const wanted of spec.absent ?? [])
-    results.push(resultOf(`absent ${wanted}`, has(wanted) ? 'there is such a line' : undefined))
+    results.push(resultOf(`absent ${wanted}`, hasLine(wanted) ? 'there is such a line' : undefined))
   for (const name of spec.absentDirectives ?? []) {
     const found = lines.find((line) => line === name || line.startsWith(`${name} `))
     results.push(resultOf(`absentDirectives ${name}`, found && `found ${found}`))
@@ -61,22 +61,23 @@ function checkBlock(tree: readonly PlainNode[], block: BlockAssertions): Checked
   const server = serversOf(tree).find(
     (node) => namesOf(node).includes(block.server) && firstName(node) === block.server,
   )
-  const inner = server && (block.location === undefined ? server : locationOf(server, block.location))
-  if (server === undefined || inner === undefined) return [resultOf(where, 'there is no such block')]
-  const own = (inner.children ?? []).flatMap(linesOf)
+  const target = server && (block.location === undefined ? server : locationOf(server, block.location))
+  if (server === undefined || target === undefined) return [resultOf(where, 'there is no such block')]
+  const blockLines = (target.children ?? []).flatMap(linesOf)
   // The directives of the block and of each block around it, innermost first.
-  const levels = inner === server ? [server.children ?? [], http] : [inner.children ?? [], server.children ?? [], http]
+  const levels =
+    target === server ? [server.children ?? [], http] : [target.children ?? [], server.children ?? [], http]
   return [
     ...(block.contains ?? []).map((wanted) =>
       resultOf(
         `${where} contains ${wanted}`,
-        own.some((line) => isLine(wanted, line)) || isInherited(wanted, levels) ? undefined : 'no such line',
+        blockLines.some((line) => isLine(wanted, line)) || isInherited(wanted, levels) ? undefined : 'no such line',
       ),
     ),
     ...(block.absent ?? []).map((wanted) =>
       resultOf(
         `${where} absent ${wanted}`,
-        own.some((line) => isLine(wanted, line)) ? 'there is such a line' : undefined,
+        blockLines.some((line) => isLine(wanted, line)) ? 'there is such a line' : undefined,
       ),
     ),
   ]

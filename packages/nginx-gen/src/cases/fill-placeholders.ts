@@ -30,9 +30,9 @@ function fillText(text: string, { certificates, n }: PlaceholderValues): string 
       const pair = certificates.get(name)
       return pair === undefined ? whole : btoa(pair[part])
     })
-    .replaceAll(/\{\{repeat:(.*?):(\d+)\}\}/gs, (_, one: string, count: string) => one.repeat(Number(count)))
-    .replaceAll(/\{\{list:(.*?):(\d+)\}\}/gs, (_, one: string, count: string) =>
-      Array.from({ length: Number(count) }, (__, at) => one.replaceAll('%d', String(at + 1))).join(','),
+    .replaceAll(/\{\{repeat:(.*?):(\d+)\}\}/gs, (_, repeated: string, count: string) => repeated.repeat(Number(count)))
+    .replaceAll(/\{\{list:(.*?):(\d+)\}\}/gs, (_, repeated: string, count: string) =>
+      Array.from({ length: Number(count) }, (__, at) => repeated.replaceAll('%d', String(at + 1))).join(','),
     )
     .replaceAll('{{n}}', n === undefined ? '{{n}}' : String(n))
 }

@@ -26,19 +26,19 @@ export function checkHeaders(spec: RequestSpec, trace: Trace, findings: Assertio
     if (!isKnown || dependsOnRuntime) findings.unevaluated.push(label)
     else findings.failures.push(`${label}: expected ${wanted ?? 'none'}, found ${found ?? 'none'}`)
   }
-  for (const [name, wanted] of expected({ ...expect.headers, ...expect.responseHeaders }, expect.absentHeaders)) {
+  for (const [name, wanted] of headerPairs({ ...expect.headers, ...expect.responseHeaders }, expect.absentHeaders)) {
     const found = name === 'location' && outcome.kind === 'answer' ? outcome.location : responseHeaders[name]
     // A missing header is not a failure: the backend and nginx add headers that the configuration does not mention.
     compare(`response header ${name}`, wanted, found, found !== undefined)
   }
   if (outcome.kind !== 'proxy') return
-  const sent = new Map(expected({ ...spec.headers, ...outcome.headers }))
-  for (const [name, wanted] of expected(expect.upstream?.headers, expect.upstream?.absentHeaders)) {
+  const upstreamHeaders = new Map(headerPairs({ ...spec.headers, ...outcome.headers }))
+  for (const [name, wanted] of headerPairs(expect.upstream?.headers, expect.upstream?.absentHeaders)) {
     compare(
       `upstream header ${name}`,
       wanted,
       // nginx does not send a header whose value is empty.
-      sent.get(name) || undefined,
+      upstreamHeaders.get(name) || undefined,
       // The value is certain only if the configuration sets it. The request ID is random.
       name in outcome.headers && name !== 'x-request-id',
     )
@@ -46,7 +46,7 @@ export function checkHeaders(spec: RequestSpec, trace: Trace, findings: Assertio
 }
 
 /** Returns pairs of lower-case header name and expected value, with `undefined` for headers that must be absent. */
-function expected(
+function headerPairs(
   present: { readonly [name: string]: string } = {},
   absent: readonly string[] = [],
 ): readonly (readonly [string, string | undefined])[] {

@@ -50,14 +50,14 @@ export function runIngressCase(
   const results: ProbeResult[] = [roundTrip('round trip', rendered)]
   if (data.safety !== undefined) results.push(...roundTripEachIngress(objects, data))
   if (data.config !== undefined) results.push(...configProbes(rendered.text, data.config, file.suite))
-  const checkRequests = (requests: readonly RequestSpec[], built: Rendered, prefix: string): ProbeResult[] => {
-    const trace = createTracer(built, routes)
-    const world = { model: built.model, backends: data.backends ?? [] }
+  const checkRequests = (requests: readonly RequestSpec[], current: Rendered, prefix: string): ProbeResult[] => {
+    const trace = createTracer(current, routes)
+    const environment = { model: current.model, backends: data.backends ?? [] }
     return requests.map((spec, at) =>
       checkRequest(
         requestName(spec, `${prefix}requests[${at}]`),
         fillPlaceholders(spec, { certificates, n: 0 }),
-        world,
+        environment,
         trace,
       ),
     )
@@ -66,16 +66,17 @@ export function runIngressCase(
   const admissions = Array.isArray(data.admission) ? (data.admission as readonly AdmissionSpec[]) : []
   results.push(...admissions.map((spec, at) => runAdmission(`admission[${at}]`, spec, objects, data)))
   const modelOf = createStepModels()
-  const served = (): Model => modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(data) })
+  const translateCurrent = (): Model =>
+    modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(data) })
   // Translate the initial objects first, so that they become the last good versions for the steps.
-  if (data.steps !== undefined) served()
+  if (data.steps !== undefined) translateCurrent()
   for (const [at, step] of (data.steps ?? []).entries()) {
     objects = changeObjects(objects, step)
-    results.push(...checkRequests(step.requests ?? [], renderModel(served()), `steps[${at}].`))
+    results.push(...checkRequests(step.requests ?? [], renderModel(translateCurrent()), `steps[${at}].`))
     if (step.reload !== undefined) results.push(skip(`steps[${at}] reload`, 'needs the running controller'))
   }
-  const rest = [data.metrics, data.status].some((part) => part !== undefined)
-  if (rest) results.push(skip('metrics and status', 'need the running controller'))
+  const hasRuntimeChecks = [data.metrics, data.status].some((part) => part !== undefined)
+  if (hasRuntimeChecks) results.push(skip('metrics and status', 'need the running controller'))
   return results
 }
 
@@ -119,8 +120,8 @@ function configProbes(text: string, config: NonNullable<IngressCase['config']>, 
 const configMapName = { namespace: 'kubewire-test', name: 'ingress-config' }
 
 function completeObjects(data: IngressCase): readonly KubeObject[] {
-  const own = data.configMap === undefined ? [] : [configMapOf(data.configMap)]
-  return [...(data.cluster ?? []), ...own].map(createObjectCompleter())
+  const mainConfigMaps = data.configMap === undefined ? [] : [configMapOf(data.configMap)]
+  return [...(data.cluster ?? []), ...mainConfigMaps].map(createObjectCompleter())
 }
 
 function configMapOf(data: { readonly [key: string]: string }): KubeObject {
@@ -136,13 +137,13 @@ function changeObjects(objects: readonly KubeObject[], step: StepSpec): readonly
       isSame(object, { kind: gone.kind, metadata: { name: gone.name, namespace: gone.namespace ?? '' } } as KubeObject),
     )
   const kept = objects.filter((object) => !isDeleted(object))
-  const before = (object: KubeObject): KubeObject | undefined => kept.find((one) => isSame(one, object))
+  const existingVersionOf = (object: KubeObject): KubeObject | undefined => kept.find((one) => isSame(one, object))
   return [
     ...kept.map((object) => {
       const next = applied.find((one) => isSame(one, object))
       return next === undefined ? object : { ...next, metadata: { ...object.metadata, ...next.metadata } }
     }),
-    ...applied.filter((object) => before(object) === undefined).map(createObjectCompleter(objects.length)),
+    ...applied.filter((object) => existingVersionOf(object) === undefined).map(createObjectCompleter(objects.length)),
   ]
 }
 

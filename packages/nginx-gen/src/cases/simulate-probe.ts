@@ -31,7 +31,7 @@ export interface SimulatedWorld {
   readonly backends: readonly BackendSpec[]
 }
 
-type Served = Pick<SimulatedWorld, 'model' | 'backends'>
+type ProbeEnvironment = Pick<SimulatedWorld, 'model' | 'backends'>
 
 /** Simulates one request against `world.tree` and checks its `expect`. `probe` is the name of the result. */
 export function simulateProbe(probe: string, spec: RequestSpec, world: SimulatedWorld): ProbeResult {
@@ -46,7 +46,7 @@ export function simulateProbe(probe: string, spec: RequestSpec, world: Simulated
 export function checkRequest(
   probe: string,
   spec: RequestSpec,
-  world: Served,
+  world: ProbeEnvironment,
   traceIngresses: (request: SimulatedRequest) => Trace,
 ): ProbeResult {
   const problem = expectProblem(spec.expect, expectKeys)
@@ -83,12 +83,12 @@ export function checkRequest(
     failures: [],
     unevaluated: runtimeKeys.filter((key) => spec.expect?.[key] !== undefined),
   }
-  const serving = branches.flatMap(({ probability, trace, decision: { backends } }) => {
+  const servingBackends = branches.flatMap(({ probability, trace, decision: { backends } }) => {
     checkOutcome(spec, backends, trace.outcome, world, findings)
     checkHeaders(spec, trace, findings)
     return backends.map((one) => ({ ...one, probability: one.probability * probability }))
   })
-  checkDistribution(spec, serving, world, findings)
+  checkDistribution(spec, servingBackends, world, findings)
   const { failures, unevaluated } = findings
   if (failures.length > 0)
     return {
@@ -127,14 +127,14 @@ const runtimeKeys: readonly (keyof ExpectSpec)[] = [
  */
 function checkOutcome(
   { expect = {} }: RequestSpec,
-  serving: readonly ServingBackend[],
+  servingBackends: readonly ServingBackend[],
   outcome: RequestOutcome,
-  world: Served,
+  world: ProbeEnvironment,
   { failures, unevaluated }: AssertionResults,
 ): void {
   if (outcome.kind !== 'proxy') failures.push(...outcomeMismatches(expect, outcome, world))
   else {
-    const outcomes = serving.map(({ backend }) => ({ ...outcome, upstream: backend.name }))
+    const outcomes = servingBackends.map(({ backend }) => ({ ...outcome, upstream: backend.name }))
     failures.push(...new Set(outcomes.flatMap((one) => outcomeMismatches(expect, one, world))))
     if (
       (expect.status ?? expect.notStatus) !== undefined &&
@@ -148,12 +148,12 @@ function checkOutcome(
 /** Checks `expect.distribution` against the expected number of requests per backend: probability times `repeat`. */
 function checkDistribution(
   { expect = {}, repeat = 1 }: RequestSpec,
-  serving: readonly ServingBackend[],
-  world: Served,
+  servingBackends: readonly ServingBackend[],
+  world: ProbeEnvironment,
   { failures, unevaluated }: AssertionResults,
 ): void {
   for (const [name, [min, max]] of Object.entries(expect.distribution ?? {})) {
-    const named = serving.filter(({ backend }) => namesOf(backend.name, world).includes(name))
+    const named = servingBackends.filter(({ backend }) => namesOf(backend.name, world).includes(name))
     const count = Math.round(repeat * named.reduce((sum, { probability }) => sum + probability, 0))
     const isEndpoint = world.backends.some((one) => one.name === name)
     // The simulator picks a Service, but not an endpoint within it, so it cannot count the requests of one test server.
@@ -192,7 +192,7 @@ function whyUndecided(decision: Decision, { outcome }: Trace): string | undefine
 }
 
 // Returns why the real result may differ from the simulated one (TLS handshake, rate limits, …), or `undefined`.
-function whyRuntimeDependent(trace: Trace, spec: RequestSpec, { model }: Served): string | undefined {
+function whyRuntimeDependent(trace: Trace, spec: RequestSpec, { model }: ProbeEnvironment): string | undefined {
   if (trace.server?.children.some((node) => node.name === 'ssl_verify_client'))
     return 'the TLS handshake needs a running nginx'
   const isLimited = trace.location.some(({ children }) =>
@@ -220,7 +220,7 @@ function whyRuntimeDependent(trace: Trace, spec: RequestSpec, { model }: Served)
 }
 
 /** Returns a message for each assertion on status, redirect, backend or upstream path that `outcome` contradicts. */
-function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, world: Served): string[] {
+function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, world: ProbeEnvironment): string[] {
   const mismatches: string[] = []
   const status = outcome.kind === 'answer' ? outcome.status : echoStatus(outcome, world)
   const wanted = expect.status
@@ -254,7 +254,7 @@ function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, world: S
 
 // Predicts the backend's status: 200 for an echo server, 404 for the built-in default backend, otherwise `undefined`.
 // In a scenario without `backends`, every endpoint counts as an echo server.
-function echoStatus(outcome: RequestOutcome, world: Served): number | undefined {
+function echoStatus(outcome: RequestOutcome, world: ProbeEnvironment): number | undefined {
   if (outcome.kind !== 'proxy') return undefined
   const backend = world.model.backends.find(({ name }) => name === outcome.upstream)
   if (outcome.upstream === defaultBackendName && backend?.service === undefined) return 404
@@ -263,7 +263,7 @@ function echoStatus(outcome: RequestOutcome, world: Served): number | undefined 
 
 // Returns the names by which a scenario may refer to an upstream: its echo servers, its Service (`shop/tea` or
 // `shop/tea:http`), and the upstream's own name.
-function namesOf(upstream: string, world: Served): readonly string[] {
+function namesOf(upstream: string, world: ProbeEnvironment): readonly string[] {
   const { service, port } = world.model.backends.find((one) => one.name === upstream) ?? {}
   const key = service === undefined ? [] : [`${service.namespace}/${service.name}`]
   return [
@@ -278,7 +278,7 @@ function namesOf(upstream: string, world: Served): readonly string[] {
  * Returns the names of the echo servers (test backends that respond with 200) behind an upstream. In a scenario without
  * `backends`, it returns the endpoint addresses.
  */
-function echoNames(upstream: string, { model, backends }: Served): readonly string[] {
+function echoNames(upstream: string, { model, backends }: ProbeEnvironment): readonly string[] {
   const endpoints = model.backends.find((one) => one.name === upstream)?.endpoints ?? []
   if (backends.length === 0) return endpoints.map(({ address }) => address)
   return endpoints.flatMap(({ address, port }) =>

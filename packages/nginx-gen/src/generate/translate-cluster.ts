@@ -80,9 +80,9 @@ export function translateWith(
   const base = baseOf(snapshot, options)
   const { context, reader } = base
   const { hostOwnership, annotationsPrefix } = context.options
-  const { selected, invalid, problems: ofSelection } = ownIngresses(context)
+  const { selected, invalid, problems: selectionProblems } = ownIngresses(context)
   const read = selected.map((ingress) => reader(ingress))
-  const problems = [...base.settingProblems, ...ofSelection, ...read.flatMap((one) => one.problems)]
+  const problems = [...base.settingProblems, ...selectionProblems, ...read.flatMap((one) => one.problems)]
   // A rejected Ingress with access rules is replaced by a "denial", which answers 503 on the same paths. Otherwise its
   // requests could fall through to another Ingress that lacks those rules.
   const denials = [...invalid, ...read.filter((one) => one.isRefused).map((one) => one.ingress)]
@@ -98,11 +98,13 @@ export function translateWith(
     ? decideOwnership(claimants, recordedOwners(snapshot, options))
     : decideAliases(claimants)
   // Enforces `--max-server-blocks` for each namespace.
-  const wanting = groupBy(
+  const needingBlocks = groupBy(
     readings.filter((one) => needsServerBlocks(one, annotationsPrefix)),
     (one) => one.namespace,
   )
-  const overBudget = new Set([...wanting.values()].flatMap((all) => overBlockBudget(all, blockLimit(context.options))))
+  const overBudget = new Set(
+    [...needingBlocks.values()].flatMap((all) => overBlockBudget(all, blockLimit(context.options))),
+  )
   const allowed = readings.flatMap((one) => {
     const decisions = { rejected: ownership.rejected.get(printRef(one.ref)) ?? [], isOverBudget: overBudget.has(one) }
     return allowedPart(one, decisions, base, problems) ?? []
@@ -120,7 +122,7 @@ export function translateWith(
     problems,
     accepted: hosts.ingresses.filter((one) => !denialIn(one.ingress)).map((one) => one.ref),
     refused: [
-      ...ofSelection.filter(keepsLastGood).map(({ object }) => object),
+      ...selectionProblems.filter(keepsLastGood).map(({ object }) => object),
       ...read.filter((one) => one.isRefused || overBudget.has(one)).map((one) => one.ref),
     ],
   }

@@ -39,21 +39,23 @@ export function withGateways<T extends WithProblems<Model>>(
   const { snapshot, options } = context
   if (options.gateway === undefined) return translation
   const { value: model } = translation
-  const lost = rejectedListeners(rejected)
+  const lostListeners = rejectedListeners(rejected)
   // Rejecting a listener changes which routes attach, so the objects are then resolved again without it.
-  const wanted =
-    lost.length === 0 ? written : createResolverWithout(lost)(snapshot, resolveOptions(context, reader, extensions))
+  const unrestricted =
+    lostListeners.length === 0
+      ? written
+      : createResolverWithout(lostListeners)(snapshot, resolveOptions(context, reader, extensions))
   const attachments = new Set(claimants.flatMap(attachmentKeys))
-  const sharedHttp = wanted.gateways
+  const sharedHttp = unrestricted.gateways
     .flatMap((one) => listenersBySocket(one).get('http') ?? [])
     .filter(({ fault: error }) => error === undefined)
   // Applies host ownership to a route, and lets an ACME solver route answer challenges for hosts of Ingresses.
-  const allowed = oncePerObject((route: ResolvedRoute) => {
+  const restrictRoute = oncePerObject((route: ResolvedRoute) => {
     const key = printRef(route.ref)
-    const own = withForeignHosts(routeWithout(route, rejected.get(key) ?? []), (namespace) =>
+    const restricted = withForeignHosts(routeWithout(route, rejected.get(key) ?? []), (namespace) =>
       foreignHosts.get(namespace),
     )
-    return withChallenges(own, {
+    return withChallenges(restricted, {
       hosts: ingressHosts(model),
       isAttached: (attachment) => attachments.has(attachment),
       listeners: () =>
@@ -63,11 +65,11 @@ export function withGateways<T extends WithProblems<Model>>(
     })
   })
   const resolved = {
-    ...wanted,
-    routes: wanted.routes.map(allowed),
-    gateways: wanted.gateways.map((gateway) => ({
+    ...unrestricted,
+    routes: unrestricted.routes.map(restrictRoute),
+    gateways: unrestricted.gateways.map((gateway) => ({
       ...gateway,
-      listeners: gateway.listeners.map((listener) => ({ ...listener, routes: listener.routes.map(allowed) })),
+      listeners: gateway.listeners.map((listener) => ({ ...listener, routes: listener.routes.map(restrictRoute) })),
     })),
   }
   const resources = new Resources(context, reader, model)

@@ -62,13 +62,13 @@ export function planAddition(running: Reported, added: Reported): DataChange | u
     model.servers.every((server) => added.routed.has(server.host) && isNewHost(server, running)) &&
     model.backends.every((backend) => isCompatible(backend, running, data))
   if (!isIndependent) return undefined
-  const missing = (kind: keyof DynamicData): DataChange['routes'] =>
+  const newEntriesOf = (kind: keyof DynamicData): DataChange['routes'] =>
     Object.fromEntries(Object.entries(data[kind]).filter(([key]) => !Object.hasOwn(running.data[kind], key)))
   return {
-    backends: missing('backends'),
-    servers: missing('servers'),
-    certificates: missing('certificates'),
-    routes: missing('routes'),
+    backends: newEntriesOf('backends'),
+    servers: newEntriesOf('servers'),
+    certificates: newEntriesOf('certificates'),
+    routes: newEntriesOf('routes'),
   }
 }
 

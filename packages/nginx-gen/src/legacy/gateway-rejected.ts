@@ -27,10 +27,10 @@ export async function findRejectedObjects(
   const suspects = loaded.map(versionKey)
   const rejection = suspects.length === 0 ? undefined : await test({})
   if (rejection === undefined) return {}
-  const { guilty } = await findGuilty(suspects, rejection, (kept) =>
+  const { guilty: culprits } = await findGuilty(suspects, rejection, (kept) =>
     test(Object.fromEntries(suspects.filter((key) => !kept.includes(key)).map((key) => [key, 'under test']))),
   )
-  return Object.fromEntries(guilty.map(({ item, refusal }) => [item, `nginx rejects it: ${refusal.message}`]))
+  return Object.fromEntries(culprits.map(({ item, refusal }) => [item, `nginx rejects it: ${refusal.message}`]))
 }
 
 /**
@@ -42,10 +42,10 @@ export async function findRejectedObjects(
 export function createRegexAudit(compiler: PatternCompiler): (model: GatewayModel) => Promise<Rejected> {
   const accepted = new WeakSet<ResolvedRoute['rules']>()
   return async ({ resolution }) => {
-    const fresh = resolution.routes.map(({ rules }) => rules).filter((rules) => !accepted.has(rules))
-    const patterns = fresh.flatMap(regexesOf)
+    const uncheckedRules = resolution.routes.map(({ rules }) => rules).filter((rules) => !accepted.has(rules))
+    const patterns = uncheckedRules.flatMap(regexesOf)
     const invalidPatterns = patterns.length === 0 ? [] : [...(await compiler.refusedPatterns([...new Set(patterns)]))]
-    if (invalidPatterns.length === 0) for (const rules of fresh) accepted.add(rules)
+    if (invalidPatterns.length === 0) for (const rules of uncheckedRules) accepted.add(rules)
     return Object.fromEntries(
       invalidPatterns.map(([pattern, message]) => [pattern, `nginx rejects the regular expression: ${message}`]),
     )

@@ -23,18 +23,18 @@ export type PatternAudit = (wanted: Pick<WantedState, 'model' | 'data'>) => Prom
  * @deprecated Since 0.2.0. There is no public successor.
  */
 export function createPatternAudit(push: PatternCompiler): PatternAudit {
-  let good: ReadonlySet<string> = new Set()
+  let validPatterns: ReadonlySet<string> = new Set()
   return async ({ model, data }) => {
-    const uses = model.servers.flatMap((server) =>
+    const regexLocations = model.servers.flatMap((server) =>
       server.usesRegex && Object.hasOwn(data.routes, server.host)
         ? server.locations.filter(({ route }) => route.match === 'regex' && route.ingress !== undefined)
         : [],
     )
-    const patterns = new Set(uses.map(({ route }) => patternOf(route.path)))
-    const unknown = [...patterns].filter((pattern) => !good.has(pattern))
-    const errors = unknown.length === 0 ? new Map<string, string>() : await push.refusedPatterns(unknown)
-    good = new Set([...patterns].filter((pattern) => !errors.has(pattern)))
-    return uses.flatMap(({ route, field }) => {
+    const patterns = new Set(regexLocations.map(({ route }) => patternOf(route.path)))
+    const unchecked = [...patterns].filter((pattern) => !validPatterns.has(pattern))
+    const errors = unchecked.length === 0 ? new Map<string, string>() : await push.refusedPatterns(unchecked)
+    validPatterns = new Set([...patterns].filter((pattern) => !errors.has(pattern)))
+    return regexLocations.flatMap(({ route, field }) => {
       const message = errors.get(patternOf(route.path))
       if (message === undefined) return []
       const ingress = objectKey(route.ingress?.namespace, route.ingress?.name ?? '')

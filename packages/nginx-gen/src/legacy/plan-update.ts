@@ -43,12 +43,12 @@ export function planUpdate(running: NginxState | undefined, wanted: NginxState):
   // `rendered` lists the settings classes in nginx.conf, and `classes` those that routes use. `frame` identifies the
   // rest of nginx.conf.
   const runningClasses = new Set(running.rendered)
-  const isNew = (name: string): boolean => !runningClasses.has(name)
-  if (running.frame !== wanted.frame || wanted.classes.some(isNew)) {
+  const isNewClass = (name: string): boolean => !runningClasses.has(name)
+  if (running.frame !== wanted.frame || wanted.classes.some(isNewClass)) {
     return {
       kind: 'reload',
-      reasons: reasonsOf(running, wanted, isNew),
-      early: earlyChange(change, isNew, running.model, wanted.model, running.routed),
+      reasons: reasonsOf(running, wanted, isNewClass),
+      early: earlyChange(change, isNewClass, running.model, wanted.model, running.routed),
     }
   }
   return isEmptyChange(change) ? { kind: 'nothing' } : { kind: 'data', change }
@@ -72,10 +72,10 @@ export function withDataOf<S extends NginxState>(running: S, wanted: S): S {
 export function withChange<S extends NginxState>(running: S, change: DataChange): S {
   const { backends, servers, certificates, routes } = running.data
   const data: DynamicData = {
-    backends: changed(backends, change.backends),
-    servers: changed(servers, change.servers),
-    certificates: changed(certificates, change.certificates),
-    routes: changed(routes, change.routes),
+    backends: withEntriesChanged(backends, change.backends),
+    servers: withEntriesChanged(servers, change.servers),
+    certificates: withEntriesChanged(certificates, change.certificates),
+    routes: withEntriesChanged(routes, change.routes),
   }
   return { ...running, data }
 }
@@ -86,7 +86,7 @@ const noChange: DataChange = { backends: {}, servers: {}, certificates: {}, rout
 // refer to those entries.
 function earlyChange(
   change: DataChange,
-  isNew: (name: string) => boolean,
+  isNewClass: (name: string) => boolean,
   before: Model,
   after: Model,
   routed: ReadonlySet<string>,
@@ -102,27 +102,27 @@ function earlyChange(
   // A host that still has a server block does not read its route before the reload, but needs it immediately
   // afterwards.
   const blocks = new Set(before.servers.map(({ host }) => host).filter((host) => !routed.has(host)))
-  const entersNew = (text: string, host: string): boolean => !blocks.has(host) && classesIn(text).some(isNew)
+  const needsNewClass = (text: string, host: string): boolean => !blocks.has(host) && classesIn(text).some(isNewClass)
   return {
     backends: additions(change.backends),
     servers: additions(change.servers),
     certificates: additions(change.certificates),
-    routes: additions(change.routes, entersNew),
+    routes: additions(change.routes, needsNewClass),
   }
 }
 
 function additions(
   entries: { readonly [key: string]: string | null },
-  waits: (text: string, key: string) => boolean = () => false,
+  mustWait: (text: string, key: string) => boolean = () => false,
 ): { readonly [key: string]: string } {
   return Object.fromEntries(
     Object.entries(entries).filter(
-      (entry): entry is [string, string] => entry[1] !== null && !waits(entry[1], entry[0]),
+      (entry): entry is [string, string] => entry[1] !== null && !mustWait(entry[1], entry[0]),
     ),
   )
 }
 
-function changed(
+function withEntriesChanged(
   before: { readonly [key: string]: string },
   change: { readonly [key: string]: string | null },
 ): { readonly [key: string]: string } {
@@ -133,16 +133,21 @@ function changed(
 
 // Lists the reasons for a reload. A change to a host in the routing table counts only if the host needs a new settings
 // class.
-function reasonsOf(running: NginxState, wanted: NginxState, isNew: (name: string) => boolean): readonly string[] {
-  const isServer = ({ host }: Server): boolean => !running.routed.has(host) || !wanted.routed.has(host)
-  const serversOf = (state: NginxState): Model => ({ ...state.model, servers: state.model.servers.filter(isServer) })
+function reasonsOf(running: NginxState, wanted: NginxState, isNewClass: (name: string) => boolean): readonly string[] {
+  const hasServerBlock = ({ host }: Server): boolean => !running.routed.has(host) || !wanted.routed.has(host)
+  const serversOf = (state: NginxState): Model => ({
+    ...state.model,
+    servers: state.model.servers.filter(hasServerBlock),
+  })
   const waiting = Object.entries(wanted.data.routes).filter(
     // A key that starts with `P` is a part of a large entry, and would repeat its host.
-    ([host, text]) => !host.startsWith('P') && running.data.routes[host] !== text && classesIn(text).some(isNew),
+    ([host, text]) => !host.startsWith('P') && running.data.routes[host] !== text && classesIn(text).some(isNewClass),
   )
-  const news = waiting.slice(0, maxReasons).map(([host]) => `host ${host.split(' ').at(-1)} has settings that are new`)
-  if (running.frame === wanted.frame) return news.length > 0 ? news : ['settings of routes are new']
-  return [...news, ...reloadReasons(serversOf(running), serversOf(wanted))].slice(0, maxReasons + 1)
+  const hostReasons = waiting
+    .slice(0, maxReasons)
+    .map(([host]) => `host ${host.split(' ').at(-1)} has settings that are new`)
+  if (running.frame === wanted.frame) return hostReasons.length > 0 ? hostReasons : ['settings of routes are new']
+  return [...hostReasons, ...reloadReasons(serversOf(running), serversOf(wanted))].slice(0, maxReasons + 1)
 }
 
 function changedEntries(

@@ -58,21 +58,26 @@ export async function recoverState<R extends Rejection>(
     const isFound: boolean =
       (await rejectSetting(parts, served)) ||
       (await rejectInvalid(parts, served)) ||
-      ((await isValidAlone(parts, state)) && dropUnusedClasses(parts, state)) ||
+      ((await isValidWithoutUnusedClasses(parts, state)) && dropUnusedClasses(parts, state)) ||
       (await rejectConflicting(parts, served)) ||
       dropUnusedClasses(parts, state)
     if (!isFound) throw new Error(`nginx rejects the configuration: ${rejection.message}`)
-    state = parts.renderer.render(usable(parts), parts.fateOf)
+    state = parts.renderer.render(usableSnapshot(parts), parts.fateOf)
     rejection = await parts.test(state)
   }
   return state
 }
 
-function usable<R extends Rejection>({ snapshot, configMap, leftOut, renderer }: RecoveryParts<R>): ClusterSnapshot {
+function usableSnapshot<R extends Rejection>({
+  snapshot,
+  configMap,
+  leftOut,
+  renderer,
+}: RecoveryParts<R>): ClusterSnapshot {
   return withoutLeftOut(snapshot, configMap, leftOut, renderer.goodSettings)
 }
 
-function testIn<R extends Rejection>(
+function createIngressTest<R extends Rejection>(
   parts: RecoveryParts<R>,
   snapshot: ClusterSnapshot,
   served: readonly Ingress[],
@@ -84,13 +89,13 @@ async function rejectSetting<R extends Rejection>(
   parts: RecoveryParts<R>,
   served: readonly Ingress[],
 ): Promise<boolean> {
-  const snapshot = usable(parts)
+  const snapshot = usableSnapshot(parts)
   const keys = keysByDependency(mainConfigMap(snapshot, parts.configMap)?.data ?? {})
   // Tests with one plain Ingress, because some settings, such as global authentication, appear only in an Ingress's
   // location.
   const sample = served.slice(0, 1).map(minimalIngress)
   const test = (kept: readonly string[]): Promise<R | undefined> =>
-    testIn(
+    createIngressTest(
       parts,
       withoutSettings(snapshot, parts.configMap, (key) => !kept.includes(key)),
       served,
@@ -99,12 +104,12 @@ async function rejectSetting<R extends Rejection>(
   if (rejection === undefined) return false
   const [found] = (await findGuilty(keys, rejection, test, 1)).guilty
   const value = found && mainConfigMap(parts.snapshot, parts.configMap)?.data?.[found.item]
-  const isRepeated = found !== undefined && parts.leftOut.get(found.item) === value
-  if (found === undefined || value === undefined || (isRepeated && !parts.renderer.goodSettings[found.item])) {
+  const isAlreadyRejected = found !== undefined && parts.leftOut.get(found.item) === value
+  if (found === undefined || value === undefined || (isAlreadyRejected && !parts.renderer.goodSettings[found.item])) {
     throw new Error(`nginx rejects the configuration: ${rejection.message}`)
   }
   // The value was already replaced by its last valid one, so nginx has now rejected that too.
-  if (isRepeated) parts.renderer.forgetSetting(found.item)
+  if (isAlreadyRejected) parts.renderer.forgetSetting(found.item)
   parts.leftOut.set(found.item, value)
   parts.onSetting(found.item, found.refusal)
   return true
@@ -114,10 +119,10 @@ async function rejectInvalid<R extends Rejection>(
   parts: RecoveryParts<R>,
   served: readonly Ingress[],
 ): Promise<boolean> {
-  const fresh = served.filter((one) => !parts.renderer.isAccepted(one))
+  const notYetAccepted = served.filter((one) => !parts.renderer.isAccepted(one))
   const invalid = await isolateInvalid(
-    fresh.length > 0 ? fresh : served,
-    testIn(parts, usable(parts), served),
+    notYetAccepted.length > 0 ? notYetAccepted : served,
+    createIngressTest(parts, usableSnapshot(parts), served),
     parts.parallelTests,
   )
   for (const [ingress, rejection] of invalid) quarantine(parts, ingress, rejection)
@@ -128,9 +133,12 @@ async function rejectInvalid<R extends Rejection>(
  * Reports whether nginx accepts the state without the unused settings classes (shared named locations) that are kept
  * from earlier states.
  */
-async function isValidAlone<R extends Rejection>(parts: RecoveryParts<R>, state: WantedState): Promise<boolean> {
+async function isValidWithoutUnusedClasses<R extends Rejection>(
+  parts: RecoveryParts<R>,
+  state: WantedState,
+): Promise<boolean> {
   if (state.rendered.length === state.classes.length) return false
-  return (await parts.test(parts.renderer.renderOnly(usable(parts), [...state.served.values()]))) === undefined
+  return (await parts.test(parts.renderer.renderOnly(usableSnapshot(parts), [...state.served.values()]))) === undefined
 }
 
 // Drops the unused settings classes, because one may refer to a variable or zone that is no longer defined. This is the
@@ -145,7 +153,7 @@ async function rejectConflicting<R extends Rejection>(
   parts: RecoveryParts<R>,
   served: readonly Ingress[],
 ): Promise<boolean> {
-  const snapshot = usable(parts)
+  const snapshot = usableSnapshot(parts)
   const test = withVariablesOf(served, (ingresses) =>
     parts.test(parts.renderer.render({ ...snapshot, ingresses: collectionOf(ingresses) }, () => 'serve')),
   )

@@ -39,18 +39,18 @@ export function refreshEndpoints(
 function affectsConfigText(model: Model, services: ReadonlySet<ObjectKey>): boolean {
   if (model.options.balancing === 'static') return true
   if (model.stream.some(({ service }) => services.has(objectKey(service.namespace, service.name)))) return true
-  const touched = new Set(model.backends.filter((one) => services.has(serviceKey(one))).map((one) => one.name))
-  if (touched.has(defaultBackendName)) return true
+  const changedBackends = new Set(model.backends.filter((one) => services.has(serviceKey(one))).map((one) => one.name))
+  if (changedBackends.has(defaultBackendName)) return true
   return model.servers.some((server) => {
-    const isRootTouched = server.locations.some(({ route }) => route.path === '/' && touched.has(route.backend))
+    const isRootTouched = server.locations.some(({ route }) => route.path === '/' && changedBackends.has(route.backend))
     if (server.passthrough !== undefined && isRootTouched) return true
     return server.locations.some(({ route, features }) => {
       const { service } = featureOf(features, errorHandling)
       if (service === undefined) return false
       return (
-        touched.has(route.backend) ||
+        changedBackends.has(route.backend) ||
         services.has(objectKey(route.ingress?.namespace, service)) ||
-        isMainOf(route, services)
+        isRuleServiceChanged(route, services)
       )
     })
   })
@@ -58,7 +58,7 @@ function affectsConfigText(model: Model, services: ReadonlySet<ObjectKey>): bool
 
 // If a location's Service has no endpoints, its backend is the default backend, but `serviceName` is still the rule's
 // Service.
-function isMainOf(
+function isRuleServiceChanged(
   route: Model['servers'][number]['locations'][number]['route'],
   services: ReadonlySet<ObjectKey>,
 ): boolean {

@@ -105,13 +105,13 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
   let runningClasses = noClasses
   let extension: NamedExtension | undefined
   let goodExtension: NamedExtension | undefined
-  let good: ReadonlyMap<ObjectKey, Ingress> = new Map()
+  let lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress> = new Map()
   let goodSettings: SettingTexts = {}
-  const whole = createCachedRenderer(parts)
-  const partial = createCachedRenderer(parts)
+  const fullRenderer = createCachedRenderer(parts)
+  const subsetRenderer = createCachedRenderer(parts)
   const configure = (changed: Partial<ControllerOptions>): void => {
     options = { ...options, ...changed }
-    for (const pipeline of [whole, partial])
+    for (const pipeline of [fullRenderer, subsetRenderer])
       pipeline.translator = createTranslator({ ...options, extraFamilies: extension?.families ?? [] })
   }
   const extend = (next: NamedExtension | undefined): void => {
@@ -120,30 +120,33 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     configure({})
   }
   const render = (pipeline: CachedRenderer, snapshot: ClusterSnapshot, classes: RunningClasses): WantedState => {
-    const reference = options.configMap as ObjectKey | undefined
-    const { value: kept, problems } = withLastGoodSettings(snapshot, reference, goodSettings)
+    const configMapKey = options.configMap as ObjectKey | undefined
+    const { value: kept, problems } = withLastGoodSettings(snapshot, configMapKey, goodSettings)
     const first = pipeline.translator.translate(kept)
-    const rejectedKeys = first.refused.map((ref) => objectKey(ref.namespace, ref.name)).filter((key) => good.has(key))
+    const rejectedKeys = first.refused
+      .map((ref) => objectKey(ref.namespace, ref.name))
+      .filter((key) => lastGoodIngresses.has(key))
     // A rejected update keeps the previous version active, as in ingress-nginx.
-    const used = rejectedKeys.length === 0 ? kept : substituted(kept, new Set(rejectedKeys), good)
+    const used = rejectedKeys.length === 0 ? kept : withLastGoodVersions(kept, new Set(rejectedKeys), lastGoodIngresses)
     const { value: model, accepted } = used === kept ? first : pipeline.translator.translate(used)
     return {
       ...pipeline.render(model, extension, classes),
       problems: [...problems, ...first.problems],
-      served: servedOf(used, accepted, good),
-      settingTexts: mainConfigMap(used, reference)?.data ?? {},
+      served: servedOf(used, accepted, lastGoodIngresses),
+      settingTexts: mainConfigMap(used, configMapKey)?.data ?? {},
     }
   }
   return {
-    render: (snapshot, fateOf) => render(whole, withQuarantineApplied(snapshot, fateOf, good), runningClasses),
-    renderOnly: (snapshot, ingresses) => render(partial, snapshotOfIngresses(snapshot, ingresses), noClasses),
+    render: (snapshot, fateOf) =>
+      render(fullRenderer, withQuarantineApplied(snapshot, fateOf, lastGoodIngresses), runningClasses),
+    renderOnly: (snapshot, ingresses) => render(subsetRenderer, snapshotOfIngresses(snapshot, ingresses), noClasses),
     get goodSettings() {
       return goodSettings
     },
     forgetSetting: (key) => {
       goodSettings = { ...goodSettings, [key]: '' }
     },
-    isAccepted: (ingress) => good.get(keyOf(ingress)) === ingress,
+    isAccepted: (ingress) => lastGoodIngresses.get(keyOf(ingress)) === ingress,
     configure,
     refresh: (state, snapshot, services) => {
       const model = refreshEndpoints(state.model, snapshot, services)
@@ -153,23 +156,23 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
       return { ...state, model, data: { ...state.data, backends } }
     },
     accept: (state) => {
-      good = state.served
+      lastGoodIngresses = state.served
       runningClasses = { ...runningClasses, entered: state.classes }
       goodSettings = state.settingTexts
       goodExtension = extension
     },
     acceptIngresses: (served) => {
-      good = served
+      lastGoodIngresses = served
     },
-    hasGood: (key) => good.has(key),
+    hasGood: (key) => lastGoodIngresses.has(key),
     keepClasses: (names) => {
       runningClasses = { ...runningClasses, all: names }
     },
     extend,
     giveUpExtension: () => {
-      const given = extension === goodExtension ? undefined : extension
+      const abandoned = extension === goodExtension ? undefined : extension
       extend(goodExtension)
-      return given
+      return abandoned
     },
   }
 }
@@ -230,7 +233,7 @@ function printTransformed(tree: ConfigTree, extension: Extension | undefined, mo
 function servedOf(
   snapshot: ClusterSnapshot,
   accepted: readonly ObjectRef[],
-  good: ReadonlyMap<ObjectKey, Ingress>,
+  lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress>,
 ): ReadonlyMap<ObjectKey, Ingress> {
   const served = new Map<ObjectKey, Ingress>()
   const fresh = new Map<ObjectKey, Ingress>()
@@ -238,7 +241,7 @@ function servedOf(
     const ingress = snapshot.ingresses.get(name, namespace)
     if (ingress === undefined) continue
     const key = objectKey(namespace, name)
-    if (good.get(key) === ingress) served.set(key, ingress)
+    if (lastGoodIngresses.get(key) === ingress) served.set(key, ingress)
     else fresh.set(key, ingress)
   }
   for (const [key, ingress] of fresh) served.set(key, ingress)
@@ -248,27 +251,28 @@ function servedOf(
 function withQuarantineApplied(
   snapshot: ClusterSnapshot,
   fateOf: (ingress: Ingress) => IngressFate,
-  good: ReadonlyMap<ObjectKey, Ingress>,
+  lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress>,
 ): ClusterSnapshot {
   let isChanged = false
   const kept: Ingress[] = []
   for (const ingress of snapshot.ingresses) {
     const treatment = fateOf(ingress)
-    const version = treatment === 'serve' ? ingress : treatment === 'previous' ? good.get(keyOf(ingress)) : undefined
+    const version =
+      treatment === 'serve' ? ingress : treatment === 'previous' ? lastGoodIngresses.get(keyOf(ingress)) : undefined
     if (version !== undefined) kept.push(version)
     if (version !== ingress) isChanged = true
   }
   return isChanged ? { ...snapshot, ingresses: collectionOf(kept) } : snapshot
 }
 
-function substituted(
+function withLastGoodVersions(
   snapshot: ClusterSnapshot,
   wanted: ReadonlySet<ObjectKey>,
-  good: ReadonlyMap<ObjectKey, Ingress>,
+  lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress>,
 ): ClusterSnapshot {
   const ingresses = [...snapshot.ingresses].map((ingress) => {
     const key = keyOf(ingress)
-    return wanted.has(key) ? (good.get(key) ?? ingress) : ingress
+    return wanted.has(key) ? (lastGoodIngresses.get(key) ?? ingress) : ingress
   })
   return { ...snapshot, ingresses: collectionOf(ingresses) }
 }

@@ -48,17 +48,17 @@ export function checkAccess(
 // `allow` and `deny` form one list, which comes from the innermost block that has either directive.
 function addressCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
   const level = levels.findLast((nodes) => nodes.some(isRule))
-  const passed: SourceNode[] = []
+  const unmatchedRules: SourceNode[] = []
   for (const node of [...(level?.filter(isRule) ?? []), ...(state.routeRules ?? [])]) {
     const [range = ''] = node.args
     const isAllowed = node.name === 'allow'
     if (!covers(range, state.request.clientAddress)) {
-      passed.push(node)
+      unmatchedRules.push(node)
       continue
     }
     // Describe a final `deny all` by the allowed ranges that the client is not in, and the reverse.
-    const others = passed.filter(({ name }) => name !== node.name).map(({ args }) => args[0])
-    const where = range === 'all' && others.length > 0 ? `none of ${others.join(', ')}` : range
+    const oppositeRanges = unmatchedRules.filter(({ name }) => name !== node.name).map(({ args }) => args[0])
+    const where = range === 'all' && oppositeRanges.length > 0 ? `none of ${oppositeRanges.join(', ')}` : range
     const what = `${state.request.clientAddress} is in ${where}`
     return { node, result: isAllowed ? 'allowed' : 'refused', status: 403, what, fact: 'address-denied' }
   }
@@ -74,8 +74,9 @@ function passwordCheck(levels: readonly (readonly SourceNode[])[], state: Reques
   const users = effectiveDirectives(levels, 'auth_basic_user_file')[0]
   // Without `auth_basic_user_file`, the module does nothing (ngx_http_auth_basic_handler).
   if (node === undefined || users === undefined || expand(node.args[0] ?? 'off', state) === 'off') return undefined
-  const has = state.request.headers.get('authorization')?.toLowerCase().startsWith('basic ') === true
-  if (has) return { node, result: 'unknown', status: 401, what: 'the password file decides', fact: 'needs-password' }
+  const hasCredentials = state.request.headers.get('authorization')?.toLowerCase().startsWith('basic ') === true
+  if (hasCredentials)
+    return { node, result: 'unknown', status: 401, what: 'the password file decides', fact: 'needs-password' }
   return { node, result: 'refused', status: 401, what: 'no user and password are given', fact: 'needs-password' }
 }
 

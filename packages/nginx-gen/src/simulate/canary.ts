@@ -30,41 +30,46 @@ export function servingBackends(
   const backends = backendsByName(model)
   const main = backends.get(upstream ?? '')
   if (main === undefined) return []
-  const alternative = backends.get(main.alternatives[0] ?? '')
+  const canaryBackend = backends.get(main.alternatives[0] ?? '')
   const share =
-    alternative === undefined || alternative.endpoints.length === 0
+    canaryBackend === undefined || canaryBackend.endpoints.length === 0
       ? undefined
-      : (affinityShare(main, alternative, request) ?? canaryShare(alternative, request))
-  if (alternative === undefined || share === undefined) return [{ backend: main, probability: 1 }]
+      : (affinityShare(main, canaryBackend, request) ?? canaryShare(canaryBackend, request))
+  if (canaryBackend === undefined || share === undefined) return [{ backend: main, probability: 1 }]
   const pair = [
     { backend: main, ...share, probability: 1 - share.probability },
-    { backend: alternative, ...share },
+    { backend: canaryBackend, ...share },
   ]
   return pair.filter((one) => one.probability > 0)
 }
 
-const indexes = new WeakMap<Model, ReadonlyMap<string, Backend>>()
+const indexCache = new WeakMap<Model, ReadonlyMap<string, Backend>>()
 
 /** Returns the backends of a model by name. The map is cached per model. */
 export function backendsByName(model: Model): ReadonlyMap<string, Backend> {
-  const index = indexes.get(model) ?? new Map(model.backends.map((backend) => [backend.name, backend]))
-  indexes.set(model, index)
+  const index = indexCache.get(model) ?? new Map(model.backends.map((backend) => [backend.name, backend]))
+  indexCache.set(model, index)
   return index
 }
 
 type Share = Omit<ServingBackend, 'backend'>
 
 /** Decides by the affinity cookie. Its value has the form `ENDPOINT|BACKEND`, and keeps a client on that backend. */
-function affinityShare(main: Backend, alternative: Backend, request: SimulatedRequest): Share | undefined {
+function affinityShare(main: Backend, canaryBackend: Backend, request: SimulatedRequest): Share | undefined {
   const hash = (text: string): string => bytesToHex(md5(utf8ToBytes(text)))
-  const named = [main, alternative].find(({ name, affinity, endpoints }) => {
+  const pinnedBackend = [main, canaryBackend].find(({ name, affinity, endpoints }) => {
     if (endpoints.length === 0) return false
     const value = affinity && cookieValue(fullRequest(request).headers.get('cookie'), affinity.cookieName)
     const label = backendLabel(name)
     // The cookie names a backend by the same double MD5 hash as in lua/kubewire/backends.lua.
     return value !== undefined && /\|(.*)/.exec(value)?.[1] === hash(hash(label) + label)
   })
-  return named && { probability: named === main ? 0 : 1, why: `the affinity cookie names ${named.name}` }
+  return (
+    pinnedBackend && {
+      probability: pinnedBackend === main ? 0 : 1,
+      why: `the affinity cookie names ${pinnedBackend.name}`,
+    }
+  )
 }
 
 /**

@@ -22,12 +22,12 @@ export function contentOf(
     effectiveDirectives(handlers, 'proxy_pass')[0] ??
     effectiveDirectives(handlers, 'grpc_pass')[0] ??
     effectiveDirectives(handlers, 'fastcgi_pass')[0]
-  if (pass !== undefined) return { node: pass, outcome: proxied(pass, levels, locationText, state) }
+  if (pass !== undefined) return { node: pass, outcome: proxyOutcome(pass, levels, locationText, state) }
   for (const name of ['content_by_lua_block', 'stub_status', 'try_files', 'alias', 'root']) {
     const node = effectiveDirectives(name === 'root' ? levels : handlers, name)[0]
     if (node === undefined) continue
-    const otherwise = name === 'try_files' ? node.args.at(-1) : undefined
-    return { node, outcome: { kind: 'other', by: name, ...(otherwise === undefined ? {} : { otherwise }) } }
+    const fallback = name === 'try_files' ? node.args.at(-1) : undefined
+    return { node, outcome: { kind: 'other', by: name, ...(fallback === undefined ? {} : { otherwise: fallback }) } }
   }
   return { node: undefined, outcome: { kind: 'other', by: 'static files' } }
 }
@@ -41,21 +41,22 @@ export function addedHeaders(
   const headers: { [name: string]: string } = {}
   for (const node of effectiveDirectives(levels, 'add_header')) {
     const [name = '', value = '', always] = node.args
-    if (always !== 'always' && status !== undefined && !plainStatuses.has(status)) continue
+    if (always !== 'always' && status !== undefined && !addHeaderStatuses.has(status)) continue
     const text = expand(value, state)
     if (text !== '') headers[name.toLowerCase()] = text
   }
   // Unlike `add_header`, headers-more applies the directives of every level, outermost first.
   for (const level of levels) {
-    for (const node of level.filter((child) => child.name === 'more_set_headers')) setMore(node, headers, state)
+    for (const node of level.filter((child) => child.name === 'more_set_headers'))
+      applyMoreSetHeaders(node, headers, state)
   }
   return headers
 }
 
 // Without `always`, `add_header` applies only to these statuses.
-const plainStatuses: ReadonlySet<number> = new Set([200, 201, 204, 206, 301, 302, 303, 304, 307, 308])
+const addHeaderStatuses: ReadonlySet<number> = new Set([200, 201, 204, 206, 301, 302, 303, 304, 307, 308])
 
-function setMore(node: SourceNode, headers: { [name: string]: string }, state: RequestState): void {
+function applyMoreSetHeaders(node: SourceNode, headers: { [name: string]: string }, state: RequestState): void {
   for (const arg of node.args) {
     const colon = arg.indexOf(':')
     const name = arg.slice(0, colon).trim().toLowerCase()
@@ -65,14 +66,14 @@ function setMore(node: SourceNode, headers: { [name: string]: string }, state: R
   }
 }
 
-function proxied(
+function proxyOutcome(
   pass: SourceNode,
   levels: readonly (readonly SourceNode[])[],
   locationText: string | undefined,
   state: RequestState,
 ): RequestOutcome {
-  const written = pass.args[0] ?? ''
-  const target = expand(written, state)
+  const rawTarget = pass.args[0] ?? ''
+  const target = expand(rawTarget, state)
   const url = /^(?:[a-z]+:\/\/)?([^/]*)(\/.*)?$/s.exec(target)
   const name = state.values.get('proxy_upstream_name')
   const setHeader = pass.name === 'grpc_pass' ? 'grpc_set_header' : 'proxy_set_header'
@@ -86,7 +87,7 @@ function proxied(
     target,
     upstream: name !== undefined && name !== '' ? name : (url?.[1] ?? target),
     method: expand(effectiveDirectives(levels, 'proxy_method')[0]?.args[0] ?? state.request.method, state),
-    path: backendPath(url?.[2], written, locationText, state),
+    path: backendPath(url?.[2], rawTarget, locationText, state),
     headers,
   }
 }
@@ -95,13 +96,13 @@ function proxied(
 // matched. If `proxy_pass` contains variables, its URI is sent unchanged.
 function backendPath(
   uri: string | undefined,
-  written: string,
+  rawTarget: string,
   locationText: string | undefined,
   state: RequestState,
 ): string {
   const query = state.args === '' ? '' : `?${state.args}`
   if (uri === undefined) return state.wasRewritten ? `${escapePath(state.uri)}${query}` : state.request.target
-  if (written.includes('$')) return uri
+  if (rawTarget.includes('$')) return uri
   const rest =
     locationText !== undefined && state.uri.startsWith(locationText) ? state.uri.slice(locationText.length) : ''
   return `${uri}${escapePath(rest)}${query}`

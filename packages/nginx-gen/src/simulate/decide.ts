@@ -31,9 +31,9 @@ export type DecisionOutcome =
  * An outcome with the details that the simulation found. The details assume that credentials are accepted, and that a
  * regex that cannot be evaluated does not match.
  */
-export type Decision = DecisionOutcome & Found
+export type Decision = DecisionOutcome & DecisionDetails
 
-interface Found {
+interface DecisionDetails {
   /** The response status, if the controller responds itself instead of a backend. */
   readonly status: number | undefined
   /** The backends of the matching rule, even if the request does not reach them. */
@@ -57,7 +57,7 @@ export function decideRequest(
   problems: readonly Problem[] = [],
 ): Decision {
   const { outcome, variables } = trace
-  const isPassthrough = has(trace, 'passthrough')
+  const isPassthrough = hasTag(trace, 'passthrough')
   const server = trace.isGateway ? undefined : serverFor(model, hostName(request.host))
   const location = isPassthrough
     ? server?.locations.find(({ route }) => route.rulePath === '/')
@@ -72,8 +72,8 @@ export function decideRequest(
   const backends = chosen.length > 1 ? chosen.filter(({ backend }) => backend.endpoints.length > 0) : chosen
   const isBuiltIn = backends.length > 0 && backends.every(({ backend }) => isBuiltInBackend(backend))
   const status = outcome.kind === 'answer' ? outcome.status : isBuiltIn ? 404 : undefined
-  const found = { status, targets, backends, server, location }
-  return { ...found, ...outcomeOf(request, trace, found, problems) }
+  const details = { status, targets, backends, server, location }
+  return { ...details, ...outcomeOf(request, trace, details, problems) }
 }
 
 /** Reports whether a backend is the controller's built-in default backend, which answers 404. */
@@ -85,21 +85,21 @@ export function isBuiltInBackend({ name, service }: Backend): boolean {
 function outcomeOf(
   request: SimulatedRequest,
   trace: Trace,
-  { status, backends, server, location }: Found,
+  { status, backends, server, location }: DecisionDetails,
   problems: readonly Problem[],
 ): DecisionOutcome {
   const { outcome } = trace
   const url = outcome.kind === 'answer' ? outcome.location : undefined
   const clientAuth = server?.clientAuth
   if (outcome.kind === 'refused') return { kind: 'denied', by: 'listener' }
-  if (has(trace, 'passthrough')) return { kind: 'proxied', isPassthrough: true }
+  if (hasTag(trace, 'passthrough')) return { kind: 'proxied', isPassthrough: true }
   if (clientAuth?.kind === 'denied') return deniedBy(problems, server?.locations ?? [])
-  if (has(trace, 'unknown-regex')) return { kind: 'unknown', by: 'regex' }
+  if (hasTag(trace, 'unknown-regex')) return { kind: 'unknown', by: 'regex' }
   if (location?.denied !== undefined && url === undefined) return deniedBy(problems, [location])
-  if (has(trace, 'no-endpoints')) return { kind: 'no-endpoints' }
-  if (has(trace, 'address-denied')) return { kind: 'denied', by: 'address' }
-  if (has(trace, 'needs-password')) return { kind: 'needs-credentials', by: 'password' }
-  if (has(trace, 'needs-subrequest')) return { kind: 'needs-credentials', by: 'subrequest' }
+  if (hasTag(trace, 'no-endpoints')) return { kind: 'no-endpoints' }
+  if (hasTag(trace, 'address-denied')) return { kind: 'denied', by: 'address' }
+  if (hasTag(trace, 'needs-password')) return { kind: 'needs-credentials', by: 'password' }
+  if (hasTag(trace, 'needs-subrequest')) return { kind: 'needs-credentials', by: 'subrequest' }
   if (url !== undefined) return { kind: 'redirected', url }
   // The simulated client has no certificate, so a server that checks the common name rejects it with `return 403`.
   // Report that as missing credentials.
@@ -113,7 +113,7 @@ function outcomeOf(
   return backends.length > 0 ? { kind: 'proxied', isPassthrough: false } : { kind: 'unknown', by: 'upstream' }
 }
 
-function has({ steps }: Trace, fact: TraceStep['fact']): boolean {
+function hasTag({ steps }: Trace, fact: TraceStep['fact']): boolean {
   return steps.some((step) => step.fact === fact)
 }
 
@@ -121,11 +121,11 @@ function has({ steps }: Trace, fact: TraceStep['fact']): boolean {
 function deniedBy(problems: readonly Problem[], locations: readonly Location[]): DecisionOutcome {
   const owners = new Set(locations.flatMap(({ route }) => (route.ingress ? printRef(route.ingress) : [])))
   const denying = problems.filter(({ effect }) => effect === 'denies' || effect === 'rejects')
-  const own = denying.filter(({ object }) => owners.has(printRef(object)))
+  const ofIngress = denying.filter(({ object }) => owners.has(printRef(object)))
   return {
     kind: 'denied',
     by: 'problem',
-    problems: own.length > 0 ? own : denying.filter(({ object }) => object.kind === 'ConfigMap'),
+    problems: ofIngress.length > 0 ? ofIngress : denying.filter(({ object }) => object.kind === 'ConfigMap'),
   }
 }
 
@@ -149,11 +149,11 @@ export function serverFor(model: Model, host: string): Server | undefined {
 
 /** Finds the model's location by the variables that the request set: its Ingress and path. */
 function locationIn(server: Server | undefined, { variables }: Trace): Location | undefined {
-  const own = server?.locations.filter(
+  const ofIngress = server?.locations.filter(
     ({ route: { ingress } }) =>
       ingress !== undefined &&
       ingress.name === variables['ingress_name'] &&
       ingress.namespace === variables['namespace'],
   )
-  return own?.find(({ route }) => route.rulePath === variables['location_path']) ?? own?.[0]
+  return ofIngress?.find(({ route }) => route.rulePath === variables['location_path']) ?? ofIngress?.[0]
 }

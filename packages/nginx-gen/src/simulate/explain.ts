@@ -11,11 +11,11 @@ import type { RequestOutcome, Trace, TraceStep } from './trace.ts'
  */
 export function explainRequest(trace: Trace): Explanation {
   const origin = [...new Set(trace.location.map((node) => originOf(node.source)).filter((ref) => ref !== undefined))]
-  const unread = trace.steps.flatMap(({ node }) => (node?.name === 'include' ? node.args : []))
+  const includedFiles = trace.steps.flatMap(({ node }) => (node?.name === 'include' ? node.args : []))
   return {
     where: 'request',
     what: printOutcome(trace.outcome),
-    ...(unread.length === 0 ? {} : { why: `assuming that nothing in ${unread.join(' or ')} applies` }),
+    ...(includedFiles.length === 0 ? {} : { why: `assuming that nothing in ${includedFiles.join(' or ')} applies` }),
     ...(origin.length === 0 ? {} : { origin }),
     steps: [
       ...trace.steps.map(explainStep),

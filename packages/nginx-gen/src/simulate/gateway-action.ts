@@ -41,13 +41,13 @@ export function beginAction(
   if (redirect !== undefined) {
     const scheme = redirect.scheme ?? values.get('gateway_forwarded_scheme') ?? request.scheme
     const { hostname = hostName(request.host), statusCode = 302 } = redirect
-    const usual = scheme === 'https' ? 443 : 80
-    const to = redirect.port ?? (redirect.scheme === undefined ? port : usual)
+    const defaultPort = scheme === 'https' ? 443 : 80
+    const redirectPort = redirect.port ?? (redirect.scheme === undefined ? port : defaultPort)
     return {
       kind: 'answer',
       followsAccess: action.redirectsLate ?? false,
       status: statusCode,
-      location: `${scheme}://${hostname}${to === usual ? '' : `:${to}`}${target}`,
+      location: `${scheme}://${hostname}${redirectPort === defaultPort ? '' : `:${redirectPort}`}${target}`,
       what: 'the RequestRedirect filter answers',
     }
   }
@@ -66,16 +66,16 @@ export function finishAction(action: ActionEntry, request: FullRequest, trace: T
   const apply = (
     headers: Record<string, string>,
     changes: readonly HeaderChange[],
-    given?: FullRequest['headers'],
+    originalHeaders?: FullRequest['headers'],
   ): Record<string, string> => {
     for (const change of changes) {
       const name = change.name.toLowerCase()
-      headers[name] = changedValue(headers[name] ?? given?.get(name), change)
+      headers[name] = changedValue(headers[name] ?? originalHeaders?.get(name), change)
     }
     return headers
   }
   const { outcome } = trace
-  const unmanaged = requestChanges(action).filter(({ variable }) => variable === undefined)
+  const directChanges = requestChanges(action).filter(({ variable }) => variable === undefined)
   return {
     ...trace,
     responseHeaders: apply(
@@ -87,7 +87,7 @@ export function finishAction(action: ActionEntry, request: FullRequest, trace: T
         ? {
             ...outcome,
             path: trace.variables['gateway_target'] ?? outcome.path,
-            headers: { ...apply({}, unmanaged, request.headers), ...outcome.headers },
+            headers: { ...apply({}, directChanges, request.headers), ...outcome.headers },
           }
         : outcome,
   }

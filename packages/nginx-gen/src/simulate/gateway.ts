@@ -77,37 +77,37 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   const full = fullRequest(request)
   const target = normalizeTarget(full.target)
   const host = hostName(full.host)
-  const meetsIngresses = gateway === undefined && full.port === (full.scheme === 'https' ? 443 : 80)
+  const isOnSharedAddress = gateway === undefined && full.port === (full.scheme === 'https' ? 443 : 80)
   if (target === undefined) return undefined
-  const isOfIngress = meetsIngresses && isForIngress(model, host, target.uri)
+  const isIngressHost = isOnSharedAddress && isForIngress(model, host, target.uri)
   // On the host of an Ingress, a route can serve only ACME challenges.
-  if (isOfIngress && !challengePath.test(target.uri)) return undefined
+  if (isIngressHost && !challengePath.test(target.uri)) return undefined
   const { table } = runningConfig(model)
   const routes = routesByName(model.gateway)
   const normalized = { ...full, ...target, host }
-  const [best, ...rest] = candidates(model.gateway, table, normalized, gateway, isOfIngress).filter(
+  const [best, ...otherCandidates] = candidates(model.gateway, table, normalized, gateway, isIngressHost).filter(
     ({ port }) => !isPassedThrough(model, port, host),
   )
   if (best === undefined) return undefined
   const { port, listener, found } = best
   const rejectsUnknown = full.scheme === 'https' && model.settings['ssl-reject-handshake']
-  if (meetsIngresses && rejectsUnknown && found.hostnames.length === 0) return undefined
+  if (isOnSharedAddress && rejectsUnknown && found.hostnames.length === 0) return undefined
   // No listener or route names this host, so an Ingress's alias or an Ingress without a host takes precedence.
   if (
-    meetsIngresses &&
+    isOnSharedAddress &&
     (found.hostnames.length === 0 || [found.listener, ...found.hostnames].every((name) => name === anyHostname))
   ) {
     const aliases = model.servers.flatMap((server) => server.aliases).flatMap(aliasPatterns)
     if (aliases.some((alias) => matchesHost(alias, host))) return undefined
     // If the host's Ingress has only ACME challenge paths, look its other paths up on the catch-all host.
-    const isSolved = found.hostnames.length > 0 && solversOf(model).get(host) !== undefined
-    const caught = matchRoute(lookupIn(table), {
+    const hasSolverIngress = found.hostnames.length > 0 && solversOf(model).get(host) !== undefined
+    const ingressMatch = matchRoute(lookupIn(table), {
       ...normalized,
-      host: isSolved ? catchAllHost : host,
+      host: hasSolverIngress ? catchAllHost : host,
       variable: () => '',
     })
     // No match means that an Ingress has the default server as a server block, so it is not in the table.
-    if (caught.kind !== 'class' || caught.set['ingress_name']) return undefined
+    if (ingressMatch.kind !== 'class' || ingressMatch.set['ingress_name']) return undefined
   }
   // A GRPCRoute match that wins a tie is in the table twice.
   const isRepeated = (match: MatchEntry, at: number): boolean =>
@@ -121,20 +121,20 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   })
   const [winner] = rules
   const context = { features: model.gateway.features, policy: port.policy, settings: model.settings }
-  const stored = (at: number): TargetEntry | undefined => {
+  const targetEntryAt = (at: number): TargetEntry | undefined => {
     const entry = winner?.match.targets[at]
-    return entry && isOfIngress ? { ...entry, action: { ...entry.action, isChallenge: true } } : entry
+    return entry && isIngressHost ? { ...entry, action: { ...entry.action, isChallenge: true } } : entry
   }
   const total = winner?.rule.targets.reduce((sum, { weight }) => sum + weight, 0) ?? 1
   const [first = { probability: 1, trace: traceTarget(model, request, port, undefined, '') }, ...more] =
     winner?.rule.targets.map(
       (one, at): GatewayBranch => ({
         probability: one.weight / total,
-        trace: traceTarget(model, request, port, stored(at), winner.match.prefix ?? ''),
+        trace: traceTarget(model, request, port, targetEntryAt(at), winner.match.prefix ?? ''),
         ...serveTarget(context, winner.route.namespace, winner.rule, one),
       }),
     ) ?? []
-  const others = rest.filter((one) => one.found.matches.length > 0).map((one) => one.port.gateway)
+  const others = otherCandidates.filter((one) => one.found.matches.length > 0).map((one) => one.port.gateway)
   return { port, listener, rules, branches: [first, ...more], others, isUncertain: found.isUncertain }
 }
 
@@ -166,7 +166,7 @@ function candidates(
   table: RouteTable,
   request: GatewayRequest & FullRequest,
   gateway: string | undefined,
-  isOfIngress: boolean,
+  isIngressHost: boolean,
 ): readonly { readonly port: GatewayPort; readonly listener: ResolvedListener; readonly found: GatewayMatch }[] {
   const names = coveringHostnames(request.host)
   // Ranks by hostname only, because DNS sends a host to one Gateway regardless of the path.
@@ -175,12 +175,12 @@ function candidates(
   return ports
     .filter(
       (one) =>
-        (isOfIngress ? socketName(one) === 'http' : one.port === request.port && one.scheme === request.scheme) &&
+        (isIngressHost ? socketName(one) === 'http' : one.port === request.port && one.scheme === request.scheme) &&
         (gateway === undefined || gateway === objectKey(one.gateway.namespace, one.gateway.name)),
     )
     .flatMap((port) => {
-      const found = matchGateway(table, isOfIngress ? challengeSocket : socketName(port), request)
-      if (isOfIngress && found?.matches.length === 0) return []
+      const found = matchGateway(table, isIngressHost ? challengeSocket : socketName(port), request)
+      if (isIngressHost && found?.matches.length === 0) return []
       const listener = port.listeners.find(({ hostname }) => hostname === found?.listener)
       return found && listener ? { port, listener, found } : []
     })
@@ -196,7 +196,7 @@ function traceTarget(
   prefix: string,
 ): Trace {
   // The `ssl-client-*` headers that the router sets for the backend.
-  const identity: Record<string, string> = {}
+  const identityHeaders: Record<string, string> = {}
   const lua: LuaPort = (code, state) => {
     if (target === undefined) return { kind: 'answer', status: 404, what: 'no rule matches' }
     if (port.localPort === undefined && model.settings['use-forwarded-headers']) takeSharedOrigin(state)
@@ -221,18 +221,19 @@ function traceTarget(
       pass_port: String(clientPort),
     }
     for (const [name, value] of Object.entries(variables)) state.values.set(name, value)
-    for (const [header, name] of Object.entries(target.identity ?? {})) identity[header] = name && variable(name, state)
+    for (const [header, name] of Object.entries(target.identity ?? {}))
+      identityHeaders[header] = name && variable(name, state)
     applyRouteData(target.data, lookupIn(runningConfig(model).table), state)
     return { kind: 'enter', location: target.class, what: `the rule enters ${target.class}` }
   }
   const { httpPort, httpsPort } = model.options
   const local = port.localPort ?? (request.scheme === 'https' ? httpsPort : httpPort)
   const trace = { ...simulateSource(runningConfig(model).nodes, { ...request, port: local }, { lua }), isGateway: true }
-  const seen = fullRequest({ ...request, headers: { ...request.headers, ...identity } })
-  const finished = target?.action === undefined ? trace : finishAction(target.action, seen, trace)
+  const requestWithIdentity = fullRequest({ ...request, headers: { ...request.headers, ...identityHeaders } })
+  const finished = target?.action === undefined ? trace : finishAction(target.action, requestWithIdentity, trace)
   const { outcome } = finished
   if (outcome.kind !== 'proxy') return finished
-  return { ...finished, outcome: { ...outcome, headers: { ...identity, ...outcome.headers } } }
+  return { ...finished, outcome: { ...outcome, headers: { ...identityHeaders, ...outcome.headers } } }
 }
 
 /** A TypeScript copy of `take_shared_origin` in lua/kubewire/route.lua. */

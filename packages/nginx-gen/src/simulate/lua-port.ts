@@ -133,19 +133,19 @@ function httpsRedirect(dataPlane: DataPlaneFacts, state: RequestState): LuaEffec
   if (redirectMode === '' || redirectMode === 'off' || variable('pass_access_scheme', state) !== 'http')
     return undefined
   const host = hostName(state.request.host)
-  const mask = host.replace(/^[^.]+/, '*')
-  const hasMask = dataPlane.hasCertificate(mask) && !dataPlane.isUnderAlias?.(host)
-  if (redirectMode === 'tls' && !dataPlane.hasCertificate(host) && !hasMask) return undefined
-  const named = variable('best_http_host', state) || state.request.host
+  const wildcard = host.replace(/^[^.]+/, '*')
+  const hasWildcardCertificate = dataPlane.hasCertificate(wildcard) && !dataPlane.isUnderAlias?.(host)
+  if (redirectMode === 'tls' && !dataPlane.hasCertificate(host) && !hasWildcardCertificate) return undefined
+  const hostWithPort = variable('best_http_host', state) || state.request.host
   const target = state.request.target
   // As in ingress-nginx, the redirect drops a trailing slash unless `preserve-trailing-slash` is set.
   const uri = variable('redirect_slash', state) !== 'keep' && target.endsWith('/') ? target.slice(0, -1) : target
   const port = variable('redirect_port', state)
-  const bare = /^\[[^\]]*\]|^[^:]*/.exec(named)?.[0] ?? named
+  const hostWithoutPort = /^\[[^\]]*\]|^[^:]*/.exec(hostWithPort)?.[0] ?? hostWithPort
   return {
     kind: 'answer',
     status: Number(variable('redirect_code', state) || 308),
-    location: `https://${bare}${port === '' ? '' : `:${port}`}${uri}`,
+    location: `https://${hostWithoutPort}${port === '' ? '' : `:${port}`}${uri}`,
     what: redirectMode === 'tls' ? 'the host has a certificate: redirect to https' : 'redirect to https is forced',
   }
 }

@@ -22,32 +22,32 @@ export interface SelectedLocation {
 export function matchLocation(level: readonly SourceNode[], uri: string): SelectedLocation | undefined {
   const locations = locationsOf(level)
   const exact = locations.find((location) => location.modifier === '=' && location.text === uri)
-  if (exact !== undefined) return chosen([exact.node], `= ${exact.text} is the URI`)
-  const slash = locations.find((location) => isSlashOf(location, uri))
+  if (exact !== undefined) return selection([exact.node], `= ${exact.text} is the URI`)
+  const slash = locations.find((location) => redirectsWithSlash(location, uri))
   const prefix = longestPrefix(locations, uri)
   if (slash !== undefined && (prefix === undefined || prefix.text.length < uri.length)) {
-    return { ...chosen([slash.node], `the URI lacks the trailing slash of ${slash.text}`), redirectsToSlash: true }
+    return { ...selection([slash.node], `the URI lacks the trailing slash of ${slash.text}`), redirectsToSlash: true }
   }
   const nested = prefix === undefined ? undefined : matchLocation(prefix.node.children, uri)
-  const ofPrefix = prefix && joined(prefix, nested)
-  if (nested !== undefined && isFinal(nested)) return ofPrefix
+  const ofPrefix = prefix && withinPrefix(prefix, nested)
+  if (nested !== undefined && skipsRegexes(nested)) return ofPrefix
   if (prefix?.modifier === '^~') return ofPrefix
   const expression = firstRegex(locations, uri)
   return expression ?? ofPrefix
 }
 
-const readLevels = new WeakMap<readonly SourceNode[], readonly ReadLocation[]>()
+const locationCache = new WeakMap<readonly SourceNode[], readonly ParsedLocation[]>()
 
-function locationsOf(level: readonly SourceNode[]): readonly ReadLocation[] {
-  const known = readLevels.get(level)
+function locationsOf(level: readonly SourceNode[]): readonly ParsedLocation[] {
+  const known = locationCache.get(level)
   if (known !== undefined) return known
   const read = childrenNamed(level, 'location').map(readLocation)
-  readLevels.set(level, read)
+  locationCache.set(level, read)
   return read
 }
 
 /** Splits a location's arguments into its modifier (`=`, `^~`, `~`, `~*`, `@` or none) and its path, regex or name. */
-export function readLocation(node: SourceNode): ReadLocation {
+export function readLocation(node: SourceNode): ParsedLocation {
   const [first = '', second] = node.args
   if (second !== undefined) return { node, modifier: first, text: second }
   // The modifier may be written without a space, as in `=/path`.
@@ -56,14 +56,14 @@ export function readLocation(node: SourceNode): ReadLocation {
   return { node, modifier: glued[1] ?? '', text: glued[1] === '@' ? first : (glued[2] ?? '') }
 }
 
-interface ReadLocation {
+interface ParsedLocation {
   readonly node: SourceNode
   readonly modifier: string
   readonly text: string
 }
 
-function longestPrefix(locations: readonly ReadLocation[], uri: string): ReadLocation | undefined {
-  let best: ReadLocation | undefined
+function longestPrefix(locations: readonly ParsedLocation[], uri: string): ParsedLocation | undefined {
+  let best: ParsedLocation | undefined
   for (const location of locations) {
     if (location.modifier !== '' && location.modifier !== '^~') continue
     if (uri.startsWith(location.text) && location.text.length >= (best?.text.length ?? 0)) best = location
@@ -71,7 +71,7 @@ function longestPrefix(locations: readonly ReadLocation[], uri: string): ReadLoc
   return best
 }
 
-function firstRegex(locations: readonly ReadLocation[], uri: string): SelectedLocation | undefined {
+function firstRegex(locations: readonly ParsedLocation[], uri: string): SelectedLocation | undefined {
   for (const { node, modifier, text } of locations) {
     if (modifier !== '~' && modifier !== '~*') continue
     const match = compilePattern(text, modifier === '~*')?.exec(uri)
@@ -79,29 +79,29 @@ function firstRegex(locations: readonly ReadLocation[], uri: string): SelectedLo
     const nested = matchLocation(node.children, uri)
     const path = [node, ...(nested?.path ?? [])]
     const why = `${modifier} ${text} is the first regex that matches`
-    return { ...chosen(path, why), captures: new Map([...capturesOf(match), ...(nested?.captures ?? [])]) }
+    return { ...selection(path, why), captures: new Map([...capturesOf(match), ...(nested?.captures ?? [])]) }
   }
   return undefined
 }
 
 // Reports whether nginx redirects the URI to this location by adding a slash. It does so for a location that ends in a
 // slash and proxies (auto_redirect).
-function isSlashOf(location: ReadLocation, uri: string): boolean {
+function redirectsWithSlash(location: ParsedLocation, uri: string): boolean {
   if (!['', '^~', '='].includes(location.modifier) || location.text !== `${uri}/`) return false
   return location.node.children.some((child) => /^(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass$/.test(child.name))
 }
 
-function joined(prefix: ReadLocation, nested: SelectedLocation | undefined): SelectedLocation {
-  if (nested === undefined) return chosen([prefix.node], `${prefix.text} is the longest prefix of the URI`)
+function withinPrefix(prefix: ParsedLocation, nested: SelectedLocation | undefined): SelectedLocation {
+  if (nested === undefined) return selection([prefix.node], `${prefix.text} is the longest prefix of the URI`)
   return { ...nested, path: [prefix.node, ...nested.path] }
 }
 
 /** Reports whether a nested match ends the search, which any match but a plain prefix does. */
-function isFinal(match: SelectedLocation): boolean {
+function skipsRegexes(match: SelectedLocation): boolean {
   const { modifier } = readLocation(match.path.at(-1) as SourceNode)
   return modifier !== ''
 }
 
-function chosen(path: readonly SourceNode[], why: string): SelectedLocation {
+function selection(path: readonly SourceNode[], why: string): SelectedLocation {
   return { path, why, captures: new Map(), redirectsToSlash: false }
 }

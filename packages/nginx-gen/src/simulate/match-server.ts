@@ -21,7 +21,7 @@ export function matchServer(http: readonly SourceNode[], request: FullRequest): 
   if (listener === undefined) return undefined
   const host = hostName(request.host)
   const exact = listener.exact.get(host)
-  if (exact !== undefined) return found(exact.server, `server_name ${exact.name} is the host`)
+  if (exact !== undefined) return matchOf(exact.server, `server_name ${exact.name} is the host`)
   const matched = wildcard(listener.wildcards, host) ?? matchRegexName(listener.expressions, host)
   if (matched !== undefined) return matched
   const { server, isDefault } = listener.fallback
@@ -56,7 +56,7 @@ function readListener(http: readonly SourceNode[], port: number): Listener | und
   const servers = childrenNamed(http, 'server').filter((server) => listensOn(server, port))
   const [first] = servers
   if (first === undefined) return undefined
-  const chosen = servers.find((server) => isDefault(server, port))
+  const defaultServer = servers.find((server) => isDefault(server, port))
   const named = servers.flatMap((server) => namesOf(server).map((name): NamedServer => ({ server, name })))
   const exact = new Map<string, NamedServer>()
   for (const one of named) {
@@ -66,9 +66,9 @@ function readListener(http: readonly SourceNode[], port: number): Listener | und
   }
   return {
     exact,
-    wildcards: named.filter(({ name }) => leadingLabel(name) !== undefined || closingLabel(name) !== undefined),
+    wildcards: named.filter(({ name }) => wildcardSuffix(name) !== undefined || wildcardPrefix(name) !== undefined),
     expressions: named.filter(({ name }) => name.startsWith('~')),
-    fallback: { server: chosen ?? first, isDefault: chosen !== undefined },
+    fallback: { server: defaultServer ?? first, isDefault: defaultServer !== undefined },
   }
 }
 
@@ -106,27 +106,27 @@ export function listenPort(listen: SourceNode): number | undefined {
 
 // Returns the longest matching name that starts with an asterisk, or else the longest that ends with one.
 function wildcard(names: readonly NamedServer[], host: string): ServerMatch | undefined {
-  for (const side of [leadingLabel, closingLabel]) {
+  for (const fixedPartOf of [wildcardSuffix, wildcardPrefix]) {
     let best: NamedServer | undefined
     for (const one of names) {
-      const fixed = side(one.name.toLowerCase())
+      const fixed = fixedPartOf(one.name.toLowerCase())
       if (fixed === undefined || (best !== undefined && one.name.length <= best.name.length)) continue
-      const matches = side === leadingLabel ? host.endsWith(fixed) : host.startsWith(fixed)
+      const matches = fixedPartOf === wildcardSuffix ? host.endsWith(fixed) : host.startsWith(fixed)
       if (matches && host.length > fixed.length) best = one
     }
-    if (best !== undefined) return found(best.server, `server_name ${best.name} is the longest wildcard that matches`)
+    if (best !== undefined) return matchOf(best.server, `server_name ${best.name} is the longest wildcard that matches`)
   }
   return undefined
 }
 
 /** Returns the fixed end of a name with a leading wildcard: `*.example.org` gives `.example.org`. */
-function leadingLabel(name: string): string | undefined {
+function wildcardSuffix(name: string): string | undefined {
   if (name.startsWith('*.')) return name.slice(1)
   return name.startsWith('.') ? name : undefined
 }
 
 /** Returns the fixed start of a name with a trailing wildcard: `mail.*` gives `mail.`. */
-function closingLabel(name: string): string | undefined {
+function wildcardPrefix(name: string): string | undefined {
   return name.endsWith('.*') ? name.slice(0, -1) : undefined
 }
 
@@ -134,11 +134,11 @@ function matchRegexName(names: readonly NamedServer[], host: string): ServerMatc
   for (const { server, name } of names) {
     // nginx matches regex server names case-insensitively.
     const match = compilePattern(name.slice(1), true)?.exec(host)
-    if (match) return { ...found(server, `server_name ${name} matches`), captures: capturesOf(match) }
+    if (match) return { ...matchOf(server, `server_name ${name} matches`), captures: capturesOf(match) }
   }
   return undefined
 }
 
-function found(server: SourceNode, why: string): ServerMatch {
+function matchOf(server: SourceNode, why: string): ServerMatch {
   return { server, why, serverName: firstName(server), captures: new Map() }
 }

@@ -7,24 +7,24 @@ import type { Model } from '../read/model/model.ts'
 import { servingBackends } from './canary.ts'
 import { kubewireLua, type LuaPort } from './lua-port.ts'
 
-const known = new WeakMap<Model, LuaPort>()
+const cache = new WeakMap<Model, LuaPort>()
 
 /**
  * Returns the `lua` option of `simulateRequest` for a model. It simulates HTTPS redirects by the model's certificates,
  * and 503 for backends without endpoints. The result is cached per model.
  */
 export function modelLua(model: Model): LuaPort {
-  const lua = known.get(model) ?? readModel(model)
-  known.set(model, lua)
+  const lua = cache.get(model) ?? createLua(model)
+  cache.set(model, lua)
   return lua
 }
 
 /** Like `modelLua`, but for a configuration with dynamic routing and this routing table. The result is not cached. */
 export function routedLua(model: Model, routes: RouteLookup): LuaPort {
-  return readModel(model, routes)
+  return createLua(model, routes)
 }
 
-function readModel(model: Model, routes?: RouteLookup): LuaPort {
+function createLua(model: Model, routes?: RouteLookup): LuaPort {
   const counts = new Map(model.backends.map((backend) => [backend.name, backend.endpoints.length]))
   // The host names that must not use the wildcard certificate of another host's alias.
   const underAliases = new Set(namesUnderAliases(model))

@@ -8,6 +8,8 @@ import type { Trace } from './trace.ts'
  * ConfigMap.
  */
 export function isInspected({ settings }: Model, { location }: Trace): boolean {
-  const own = location.at(-1)?.children.find(({ name }) => name === 'modsecurity')
-  return own === undefined ? location.length > 0 && settings['enable-modsecurity'] : own.args[0] === 'on'
+  const locationSetting = location.at(-1)?.children.find(({ name }) => name === 'modsecurity')
+  return locationSetting === undefined
+    ? location.length > 0 && settings['enable-modsecurity']
+    : locationSetting.args[0] === 'on'
 }

@@ -33,13 +33,13 @@ export function followPreread(nodes: readonly SourceNode[], request: FullRequest
     ({ args }) => args[0] === '$ssl_preread_server_name' && args[1] === variable,
   )
   const node = map && entryFor(map.children, hostName(request.host))
-  const [first] = node?.args ?? []
-  if (node === undefined || first === undefined) return undefined
-  const port = /^127\.0\.0\.1:(\d+)$/.exec(first)?.[1]
+  const [mapTarget] = node?.args ?? []
+  if (node === undefined || mapTarget === undefined) return undefined
+  const port = /^127\.0\.0\.1:(\d+)$/.exec(mapTarget)?.[1]
   if (port !== undefined) return { kind: 'terminated', node, port: Number(port) }
   // The map may name another stream server, which then forwards to the backend.
-  const second = targetOf(({ args }) => args[0] === first) ?? first
-  return { kind: 'passed', node, target: second.startsWith('$') ? 'the backend' : second }
+  const finalTarget = targetOf(({ args }) => args[0] === mapTarget) ?? mapTarget
+  return { kind: 'passed', node, target: finalTarget.startsWith('$') ? 'the backend' : finalTarget }
 }
 
 /**

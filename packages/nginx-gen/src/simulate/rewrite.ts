@@ -59,7 +59,7 @@ function runLevel(
     } else if (node.name === 'break') {
       progress.stopped = true
     } else if (node.name === 'return') {
-      return returned(node, state)
+      return returnOf(node, state)
     } else if (node.name === 'rewrite') {
       const ended = rewriteUri(node, state, recordStep, progress)
       if (ended !== undefined) return ended
@@ -68,7 +68,7 @@ function runLevel(
   return undefined
 }
 
-function returned(node: SourceNode, state: RequestState): Returned {
+function returnOf(node: SourceNode, state: RequestState): Returned {
   const [first = '', second] = node.args
   // `return URL;` without a status is a 302 redirect.
   if (!/^\d+$/.test(first)) return { kind: 'return', status: 302, text: expand(first, state), node }
@@ -85,7 +85,7 @@ function rewriteUri(
   const [pattern = '', replacement = '', flag] = node.args
   const match = compilePattern(pattern, false)?.exec(state.uri)
   if (!match) return undefined
-  remember(match, state)
+  storeCaptures(match, state)
   const target = expand(replacement, state)
   const isUrl = /^(?:https?:\/\/|\$scheme)/.test(replacement)
   if (flag === 'redirect' || flag === 'permanent' || isUrl) {
@@ -97,8 +97,8 @@ function rewriteUri(
   state.wasRewritten = true
   // The request's query is appended to the new one, unless the replacement ends in a question mark.
   if (query.length > 0) {
-    const own = query.join('?')
-    state.args = target.endsWith('?') || state.args === '' ? own.replace(/\?$/, '') : `${own}&${state.args}`
+    const newQuery = query.join('?')
+    state.args = target.endsWith('?') || state.args === '' ? newQuery.replace(/\?$/, '') : `${newQuery}&${state.args}`
   }
   recordStep(node, `the URI becomes ${state.uri}${before === state.uri ? ' (as it was)' : ''}`)
   progress.uriChanged = flag !== 'break'
@@ -115,11 +115,11 @@ function isConditionTrue(node: SourceNode, state: RequestState): boolean {
   if (operator === '=') return value === expand(right, state)
   if (operator === '!=') return value !== expand(right, state)
   const match = compilePattern(right, operator.endsWith('*'))?.exec(value)
-  if (match) remember(match, state)
+  if (match) storeCaptures(match, state)
   return Boolean(match) !== operator.startsWith('!')
 }
 
-function remember(match: PatternMatch, state: RequestState): void {
+function storeCaptures(match: PatternMatch, state: RequestState): void {
   state.captures = capturesOf(match)
   // Named groups also become variables, which outlast the next regex.
   for (const [name, text] of state.captures) if (!/^\d/.test(name)) state.values.set(name, text)

@@ -115,7 +115,7 @@ interface Run {
 
 function runServer(run: Run): RequestOutcome {
   const result = rewriteLevel(run, run.server.children)
-  if (result.kind === 'return') return answer(run, result)
+  if (result.kind === 'return') return responseOf(run, result)
   return runLocations(run)
 }
 
@@ -154,7 +154,7 @@ function runLocations(run: Run): RequestOutcome {
       for (const [name, text] of match.captures) if (!/^\d/.test(name)) run.state.values.set(name, text)
     }
     const result = rewriteLevel(run, node.children)
-    if (result.kind === 'return') return answer(run, result)
+    if (result.kind === 'return') return responseOf(run, result)
     if (!result.uriChanged) return runContent(run, node)
   }
   return { kind: 'answer', status: 500 }
@@ -172,8 +172,8 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
   const { state, steps, levels } = run
   const script = effectiveDirectives(levels, 'rewrite_by_lua_block')[0]
   const effect = script === undefined ? undefined : run.options.lua?.(script.code ?? '', state)
-  const late = effect?.kind === 'answer' && effect.followsAccess ? effect : undefined
-  if (script !== undefined && effect !== undefined && late === undefined) {
+  const deferredResponse = effect?.kind === 'answer' && effect.followsAccess ? effect : undefined
+  if (script !== undefined && effect !== undefined && deferredResponse === undefined) {
     const fact = effect.kind === 'enter' ? 'enters-class' : effect.kind === 'answer' ? effect.fact : undefined
     steps.push({ phase: 'rewrite', node: script, what: effect.what, ...(fact && { fact }) })
     if (effect.kind === 'answer') return { kind: 'answer', status: effect.status, ...locationOf(effect.location) }
@@ -183,9 +183,9 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
   for (const { node, what, result: verdict, fact } of access.checks)
     steps.push({ phase: 'access', node, what: `${verdict}: ${what}`, ...(fact === access.fact && { fact }) })
   if (access.status !== undefined) return { kind: 'answer', status: access.status }
-  if (late !== undefined) {
-    steps.push({ phase: 'access', node: script, what: late.what })
-    return { kind: 'answer', status: late.status, ...locationOf(late.location) }
+  if (deferredResponse !== undefined) {
+    steps.push({ phase: 'access', node: script, what: deferredResponse.what })
+    return { kind: 'answer', status: deferredResponse.status, ...locationOf(deferredResponse.location) }
   }
   const text = location === undefined ? undefined : readLocation(location).text
   const { node, outcome } = contentOf(levels, text, state)
@@ -205,12 +205,13 @@ function errorPages(run: Run, outcome: RequestOutcome, depth: number): RequestOu
     const target = node.args.at(-1) ?? ''
     const codes = node.args.slice(0, -1).filter((arg) => !arg.startsWith('='))
     if (!codes.includes(String(outcome.status))) continue
-    const changed = node.args.find((arg) => arg.startsWith('='))
+    const statusOverride = node.args.find((arg) => arg.startsWith('='))
     run.steps.push({ phase: 'error-page', node, what: `${outcome.status} is answered by ${target}` })
-    const made = errorPageOutcome(run, expand(target, run.state), outcome)
+    const pageOutcome = errorPageOutcome(run, expand(target, run.state), outcome)
     // Without an `=` argument, a successful error page keeps the original status.
-    if (made.kind === 'answer' && changed === undefined && made.status < 300) return { ...made, status: outcome.status }
-    return errorPages(run, made, depth + 1)
+    if (pageOutcome.kind === 'answer' && statusOverride === undefined && pageOutcome.status < 300)
+      return { ...pageOutcome, status: outcome.status }
+    return errorPages(run, pageOutcome, depth + 1)
   }
   return outcome
 }
@@ -220,8 +221,8 @@ function errorPageOutcome(run: Run, target: string, outcome: RequestOutcome): Re
   if (!target.startsWith('/')) return { kind: 'answer', status: 302, location: target }
   run.state.uri = target.split('?')[0] ?? target
   run.state.wasRewritten = true
-  const made = runLocations(run)
-  return made.kind === 'answer' && made.status === 404 ? outcome : made
+  const pageOutcome = runLocations(run)
+  return pageOutcome.kind === 'answer' && pageOutcome.status === 404 ? outcome : pageOutcome
 }
 
 function enterNamed(run: Run, name: string): RequestOutcome {
@@ -229,11 +230,11 @@ function enterNamed(run: Run, name: string): RequestOutcome {
   if (named === undefined) return { kind: 'answer', status: 500 }
   enter(run, [named])
   const result = rewriteLevel(run, named.children)
-  if (result.kind === 'return') return answer(run, result)
+  if (result.kind === 'return') return responseOf(run, result)
   return runContent(run, named)
 }
 
-function answer(
+function responseOf(
   run: Run,
   result: { readonly status: number; readonly text: string | undefined; readonly node: SourceNode },
 ): RequestOutcome {
@@ -251,10 +252,10 @@ function absolute({ state, levels }: Run, target: string): string {
   const isOff = (name: string): boolean => effectiveDirectives(levels, name)[0]?.args[0] === 'off'
   if (!target.startsWith('/') || isOff('absolute_redirect')) return target
   const { scheme, port, host } = state.request
-  const isUsual = port === (scheme === 'https' ? 443 : 80)
+  const isDefaultPort = port === (scheme === 'https' ? 443 : 80)
   const name =
     effectiveDirectives(levels, 'server_name_in_redirect')[0]?.args[0] === 'on' ? state.serverName : hostName(host)
-  return `${scheme}://${name}${isUsual || isOff('port_in_redirect') ? '' : `:${port}`}${target}`
+  return `${scheme}://${name}${isDefaultPort || isOff('port_in_redirect') ? '' : `:${port}`}${target}`
 }
 
 function rewriteStepRecorder(run: Run): (node: SourceNode, what: string) => void {

@@ -17,7 +17,7 @@ export interface SourceNode {
 }
 
 // A cache, because locations with equal settings share their nodes.
-const inLocations = new WeakMap<ConfigNode, SourceNode[]>()
+const locationNodeCache = new WeakMap<ConfigNode, SourceNode[]>()
 
 /** Converts a tree for `simulateSource`. The result can be reused for any number of requests. */
 export function sourceTree(tree: ConfigTree, parent = ''): readonly SourceNode[] {
@@ -30,12 +30,12 @@ export function sourceTree(tree: ConfigTree, parent = ''): readonly SourceNode[]
       case 'lua':
         return [{ name: node.name, args: [], children: [], code: node.code, source: node }]
       default: {
-        const known = parent === 'location' ? inLocations.get(node) : undefined
+        const known = parent === 'location' ? locationNodeCache.get(node) : undefined
         if (known !== undefined) return known
         const args = node.args.map((arg, index) => argumentText(arg, { directive: node.name, index, parent }))
         const children = node.kind === 'block' ? sourceTree(node.children, node.name) : []
         const read = [{ name: node.name, args, children, source: node }]
-        if (parent === 'location') inLocations.set(node, read)
+        if (parent === 'location') locationNodeCache.set(node, read)
         return read
       }
     }

@@ -29,11 +29,11 @@ const patternsOf: (block: SourceNode) => readonly UsedPattern[] = oncePerObject(
   block.children.flatMap((node) => {
     const inner = node.children.length === 0 ? [] : patternsOf(node)
     const operator = node.args.at(-2) ?? ''
-    const isTest = (node.name === 'location' || node.name === 'if') && /^!?~\*?$/.test(operator)
-    const pattern = node.name === 'rewrite' ? node.args[0] : isTest ? node.args.at(-1) : undefined
+    const hasRegexOperator = (node.name === 'location' || node.name === 'if') && /^!?~\*?$/.test(operator)
+    const pattern = node.name === 'rewrite' ? node.args[0] : hasRegexOperator ? node.args.at(-1) : undefined
     if (pattern === undefined) return inner
     return [
-      { node, pattern, isCompiled: compilePattern(pattern, isTest && operator.endsWith('*')) !== undefined },
+      { node, pattern, isCompiled: compilePattern(pattern, hasRegexOperator && operator.endsWith('*')) !== undefined },
       ...inner,
     ]
   }),

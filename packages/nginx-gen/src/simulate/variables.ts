@@ -41,7 +41,7 @@ export function expand(text: string, state: RequestState): string {
 /** Returns the value of a variable. An unknown variable is empty, and is added to `state.unknown`. */
 export function variable(name: string, state: RequestState): string {
   if (/^\d+$/.test(name)) return state.captures.get(name) ?? ''
-  const known = state.values.get(name) ?? mapped(name, state) ?? builtIn(name, state)
+  const known = state.values.get(name) ?? mapOrGeoValue(name, state) ?? builtIn(name, state)
   if (known !== undefined) return known
   state.unknown.add(name)
   return ''
@@ -110,7 +110,7 @@ function cookie(name: string, header: string): string {
   return ''
 }
 
-function mapped(name: string, state: RequestState): string | undefined {
+function mapOrGeoValue(name: string, state: RequestState): string | undefined {
   for (const map of childrenNamed(state.http, 'map')) {
     if (map.args[1] === `$${name}`) return mapValue(map, state)
   }
@@ -124,13 +124,15 @@ function mapped(name: string, state: RequestState): string | undefined {
 // in order, and finally the default.
 function mapValue(map: SourceNode, state: RequestState): string {
   const key = expand(map.args[0] ?? '', state)
-  const low = key.toLowerCase()
-  const entries = map.children.filter((entry) => !mapSwitches.has(entry.name))
-  const exact = entries.find((entry) => !entry.name.startsWith('~') && plainKey(entry.name).toLowerCase() === low)
+  const lowerKey = key.toLowerCase()
+  const entries = map.children.filter((entry) => !mapKeywords.has(entry.name))
+  const exact = entries.find((entry) => !entry.name.startsWith('~') && plainKey(entry.name).toLowerCase() === lowerKey)
   if (exact !== undefined && exact.name !== 'default') return expand(exact.args[0] ?? '', state)
   if (map.children.some((entry) => entry.name === 'hostnames')) {
-    const masks = entries.filter((entry) => /^\*?\./.test(entry.name) && low.endsWith(entry.name.replace(/^\*/, '')))
-    const best = masks.sort((a, b) => b.name.length - a.name.length)[0]
+    const wildcards = entries.filter(
+      (entry) => /^\*?\./.test(entry.name) && lowerKey.endsWith(entry.name.replace(/^\*/, '')),
+    )
+    const best = wildcards.sort((a, b) => b.name.length - a.name.length)[0]
     if (best !== undefined) return expand(best.args[0] ?? '', state)
   }
   for (const entry of entries) {
@@ -151,7 +153,7 @@ function mapValue(map: SourceNode, state: RequestState): string {
   return fallback === undefined ? '' : expand(fallback.args[0] ?? '', state)
 }
 
-const mapSwitches: ReadonlySet<string> = new Set(['hostnames', 'include', 'volatile'])
+const mapKeywords: ReadonlySet<string> = new Set(['hostnames', 'include', 'volatile'])
 
 // Removes the backslash that stops a key from being read as a keyword or a regex.
 function plainKey(name: string): string {

@@ -37,7 +37,7 @@ export function denyingReplacements(unread: readonly Unread[], context: Context)
     .filter(({ source }) => isNearOwnClass(source))
   const candidates: readonly Unread[] = [...unread, ...invalid.flatMap(withSource), ...mistyped]
   if (candidates.length === 0) return []
-  const taken = new Set(served.map(keyOf))
+  const usedKeys = new Set(served.map(keyOf))
   const hasOwnClass = ownClass(snapshot, options)
   const neighbours = neighboursAmong(served)
   return candidates.flatMap((candidate): Replacement | [] => {
@@ -47,7 +47,7 @@ export function denyingReplacements(unread: readonly Unread[], context: Context)
     const { ingress } = salvaged
     // Skip an Ingress that clearly belongs to another controller.
     if (classOf(ingress) && !hasOwnClass(ingress) && !isNearOwnClass(ingress)) return []
-    const denial = denialFor(withFreeName(salvaged, taken), neighbours, context)
+    const denial = denialFor(withFreeName(salvaged, usedKeys), neighbours, context)
     if (denial === undefined) return []
     const hosts = [...new Set(denial.spec?.rules?.map(({ host }) => host || 'the catch-all host'))].join(', ')
     const effect = `${effectOfDenial(denial)} (${hosts})`
@@ -128,12 +128,12 @@ function denialFor(salvaged: Salvaged, served: Neighbours, context: Context): In
     metadata: { ...ingress.metadata, annotations },
     spec: { rules, tls: ingress.spec?.tls ?? [] },
   }
-  const usual = denialOf(own, context)
-  if (usual === undefined && hasAllAnnotations) return undefined
-  const closesHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
+  const pathDenial = denialOf(own, context)
+  if (pathDenial === undefined && hasAllAnnotations) return undefined
+  const deniesWholeHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
   // Blocks the whole hosts as broken client certificates would. Unlike a `server-snippet`, this does not depend on the
   // host's other Ingresses.
-  return closesHosts ? strictDenialOf(own, context, 'client-certificates') : usual
+  return deniesWholeHosts ? strictDenialOf(own, context, 'client-certificates') : pathDenial
 }
 
 /**
@@ -147,8 +147,8 @@ function guessedRules(
   return [...new Set(hosts)].flatMap((host) => {
     if (!patternsFor(host).some((pattern) => byHost.has(pattern))) return []
     const own = (byHost.get(host) ?? []).flatMap(({ http }) => http?.paths ?? [])
-    const free = paths?.filter(({ path }) => !own.some((one) => one.path === path))
-    return free?.length === 0 ? [] : { host, http: { paths: free ?? [] } }
+    const unservedPaths = paths?.filter(({ path }) => !own.some((one) => one.path === path))
+    return unservedPaths?.length === 0 ? [] : { host, http: { paths: unservedPaths ?? [] } }
   })
 }
 
@@ -162,10 +162,10 @@ function patternsFor(host: string): readonly string[] {
 }
 
 /** Renames the Ingress until its name is unique. A guessed name must not replace a served Ingress or another denial. */
-function withFreeName(salvaged: Salvaged, taken: Set<string>): Salvaged {
+function withFreeName(salvaged: Salvaged, usedKeys: Set<string>): Salvaged {
   let { ingress } = salvaged
-  while (taken.has(keyOf(ingress)))
-    ingress = { ...ingress, metadata: { ...ingress.metadata, name: `${ingress.metadata?.name}-${taken.size}` } }
-  taken.add(keyOf(ingress))
+  while (usedKeys.has(keyOf(ingress)))
+    ingress = { ...ingress, metadata: { ...ingress.metadata, name: `${ingress.metadata?.name}-${usedKeys.size}` } }
+  usedKeys.add(keyOf(ingress))
   return { ...salvaged, ingress }
 }

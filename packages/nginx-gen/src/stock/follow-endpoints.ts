@@ -24,24 +24,25 @@ export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot:
   // These features have endpoints outside `model.backends`.
   if (options.tcpServices || options.udpServices || options.sslPassthrough) return undefined
   // The Service of a `default-backend` annotation is used only while it has endpoints and the main backend has none.
-  const substitutes = substitutesIn(model)
-  if ([options.defaultBackendService ?? '', ...substitutes].some((key) => changed.has(key))) return undefined
+  const defaultBackendServices = defaultBackendServicesIn(model)
+  if ([options.defaultBackendService ?? '', ...defaultBackendServices].some((key) => changed.has(key))) return undefined
 
   const slicesOf = indexSlices(snapshot)
   const backends = [...model.backends]
   for (const [at, old] of model.backends.entries()) {
     if (old.service === undefined || !changed.has(objectKey(old.service.namespace, old.service.name))) continue
-    const now = withEndpoints(old, { snapshot, options }, slicesOf)
-    if (substitutes.size > 0 && (old.endpoints.length === 0) !== (now.endpoints.length === 0)) return undefined
+    const updated = withEndpoints(old, { snapshot, options }, slicesOf)
+    if (defaultBackendServices.size > 0 && (old.endpoints.length === 0) !== (updated.endpoints.length === 0))
+      return undefined
     // `withEndpoints` assumes that an endpoint equal to the cluster IP means `service-upstream`, but a slice may have
     // listed that address.
-    if (now === old && listsAddress(before, old.endpoints[0]?.address ?? '')) return undefined
-    backends[at] = now
+    if (updated === old && listsAddress(before, old.endpoints[0]?.address ?? '')) return undefined
+    backends[at] = updated
   }
   return { ...model, backends }
 }
 
-function substitutesIn({ servers }: Model): ReadonlySet<string> {
+function defaultBackendServicesIn({ servers }: Model): ReadonlySet<string> {
   const keys = new Set<string>()
   for (const { locations } of servers)
     for (const { features, route } of locations) {

@@ -142,12 +142,12 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
   for (const [name, port] of Object.entries(flags).filter(([name]) => name.endsWith('Port')))
     if (typeof port !== 'number' || !Number.isInteger(port) || port < 1 || port > 65_535)
       throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
-  const remembered = previous && cachedResults.get(previous)
+  const cached = previous && cachedResults.get(previous)
   // The previous result can be reused only if the options are the same.
-  const before = deepEqual(remembered?.flags, flags) ? remembered : undefined
+  const before = deepEqual(cached?.flags, flags) ? cached : undefined
   const read = readObjects(objects, flags, { findProtections: protectionsUnder(flags.annotationsPrefix) }, before?.read)
-  const given = indexObjects(read.objects, before?.given)
-  const { input, translation, warnings } = (before && withNewEndpoints(before, read, given)) ?? translate(read, flags)
+  const indexed = indexObjects(read.objects, before?.given)
+  const { input, translation, warnings } = (before && withNewEndpoints(before, read, indexed)) ?? translate(read, flags)
   const renderer = before?.renderer ?? createRenderer()
   const model = translation.value
 
@@ -175,7 +175,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
     ...unservedProblems(read.objects, translation, resolvers),
   ])
   const result = { files: files.map(toWritable), problems }
-  cachedResults.set(result, { flags, read, given, renderer, input, translation, warnings })
+  cachedResults.set(result, { flags, read, given: indexed, renderer, input, translation, warnings })
   return result
 }
 
@@ -199,14 +199,14 @@ function withNewEndpoints(
   before: CachedResult,
   // `unread` lists the objects that could not be parsed.
   { unread }: ReadObjects,
-  given: ClusterSnapshot,
+  indexed: ClusterSnapshot,
 ): Translated | undefined {
-  const isRestSame =
-    translatedKinds.every((name) => given[name] === before.given[name]) &&
+  const areOtherKindsSame =
+    translatedKinds.every((name) => indexed[name] === before.given[name]) &&
     unread.length === before.read.unread.length &&
     unread.every((one, at) => one === before.read.unread[at])
-  const value = isRestSame ? followEndpoints(before.translation.value, before.given, given) : undefined
-  const input = { ...before.input, snapshot: { ...before.input.snapshot, endpointSlices: given.endpointSlices } }
+  const value = areOtherKindsSame ? followEndpoints(before.translation.value, before.given, indexed) : undefined
+  const input = { ...before.input, snapshot: { ...before.input.snapshot, endpointSlices: indexed.endpointSlices } }
   return value && { input, translation: { ...before.translation, value }, warnings: before.warnings }
 }
 

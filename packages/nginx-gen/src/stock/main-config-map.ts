@@ -19,7 +19,7 @@ export interface MainConfigMap {
  * Keys for which an invalid value could admit more clients than intended, by falling back to the default or by dropping
  * entries of a deny list.
  */
-const openingKeys: readonly string[] = [
+const failOpenKeys: readonly string[] = [
   'allow-snippet-annotations',
   'block-cidrs',
   'block-referers',
@@ -33,7 +33,7 @@ const openingKeys: readonly string[] = [
 
 /** Reports whether a ConfigMap key affects which clients are admitted. */
 export function decidesAccess(key: string): boolean {
-  return settingOf(key)?.protective === true || openingKeys.includes(key)
+  return settingOf(key)?.protective === true || failOpenKeys.includes(key)
 }
 
 /**
@@ -48,13 +48,14 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
   const isNamed = (one: ConfigMap): boolean =>
     one.kind === 'ConfigMap' && one.metadata?.name === name && (one.metadata?.namespace || 'default') === namespace
   if (name === undefined)
-    return missing(object, `expected namespace/name as the option configMap, got ${quoteFound(reference)}`)
+    return missingConfigMap(object, `expected namespace/name as the option configMap, got ${quoteFound(reference)}`)
 
   const read = input.objects.find(isNamed)
-  if (read !== undefined) return checked(object, read, [])
+  if (read !== undefined) return checkValues(object, read, [])
   // Look among the objects that could not be parsed, and repair the ConfigMap if that is safe.
   const unread = input.unread.findLast(({ source }) => typeof source !== 'string' && isNamed(source))
-  if (unread === undefined) return missing(object, 'the option configMap names it, but it is not among the objects')
+  if (unread === undefined)
+    return missingConfigMap(object, 'the option configMap names it, but it is not among the objects')
 
   const { data } = unread.source as ConfigMap
   const entries = entriesOf(data)
@@ -62,17 +63,17 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
     .map(([key, value]) => [key, value === null ? '' : scalarText(value)] as const)
   const hasUnreadProtection = entries.some(([key, text]) => text === undefined && decidesAccess(key))
   if (!isMapping(data) || hasUnreadProtection || unread.protections?.misplaced.length)
-    return closed(object, [unread.problem])
+    return denyAllFor(object, [unread.problem])
   const fallback = 'numbers and booleans are read as text, and other values are ignored'
   const readable = Object.fromEntries(entries.flatMap(([key, text]) => (text === undefined ? [] : [[key, text]])))
-  return checked(object, { data: readable }, [{ ...unread.problem, fallback }])
+  return checkValues(object, { data: readable }, [{ ...unread.problem, fallback }])
 }
 
-function checked(object: ObjectRef, { data }: ConfigMap, problems: readonly Problem[]): MainConfigMap {
-  const opening = parseSettings(data, object).problems.filter(
-    ({ code, path }) => code === 'NGX_SETTING_VALUE' && openingKeys.some((key) => path === `data["${key}"]`),
+function checkValues(object: ObjectRef, { data }: ConfigMap, problems: readonly Problem[]): MainConfigMap {
+  const failOpenProblems = parseSettings(data, object).problems.filter(
+    ({ code, path }) => code === 'NGX_SETTING_VALUE' && failOpenKeys.some((key) => path === `data["${key}"]`),
   )
-  if (opening.length > 0) return closed(object, [...problems, ...opening])
+  if (failOpenProblems.length > 0) return denyAllFor(object, [...problems, ...failOpenProblems])
   const blank = Object.entries(data ?? {})
     .filter(([key, text]) => isAccessRule(key) && decidesAccess(key) && text.trim() === '')
     .map(
@@ -89,12 +90,12 @@ function checked(object: ObjectRef, { data }: ConfigMap, problems: readonly Prob
   return { configMap: configMapOf(object, data ?? {}), problems: [...problems, ...blank] }
 }
 
-function missing(object: ObjectRef, message: string): MainConfigMap {
-  return closed(object, [{ code: 'NGX_NEEDS_OPTION', severity: 'error', object, path: '', message, fallback: '' }])
+function missingConfigMap(object: ObjectRef, message: string): MainConfigMap {
+  return denyAllFor(object, [{ code: 'NGX_NEEDS_OPTION', severity: 'error', object, path: '', message, fallback: '' }])
 }
 
 /** Returns a ConfigMap that denies every request, and reports `causes` as the reasons. */
-function closed(object: ObjectRef, causes: readonly Problem[]): MainConfigMap {
+function denyAllFor(object: ObjectRef, causes: readonly Problem[]): MainConfigMap {
   return {
     configMap: denyingAll(object),
     problems: causes.map((cause) => ({ ...cause, severity: 'error', effect: 'denies', fallback: allDenied })),

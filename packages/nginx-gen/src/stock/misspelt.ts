@@ -16,22 +16,22 @@ export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: strin
   const known = annotations.flatMap(({ names }) => names)
   const protections = annotations.filter(({ protective }) => protective).flatMap(({ names }) => names)
   return ingresses.flatMap((ingress) => {
-    const all = ingress.metadata?.annotations ?? {}
-    return Object.keys(all).flatMap((key): Problem | [] => {
+    const ingressAnnotations = ingress.metadata?.annotations ?? {}
+    return Object.keys(ingressAnnotations).flatMap((key): Problem | [] => {
       const name = key.slice(key.lastIndexOf('/') + 1)
       const isUnknown = key.startsWith(`${prefix}/`) && !known.includes(name) && !retiredAnnotations.includes(name)
       const isMisplaced =
         protections.includes(name) &&
-        !(`${prefix}/${name}` in all) &&
+        !(`${prefix}/${name}` in ingressAnnotations) &&
         isLikePrefix(key.slice(0, -name.length - 1), prefix)
       if (!isUnknown && !isMisplaced) return []
-      const meant = nearestWord(name, known, 3)
+      const suggestion = nearestWord(name, known, 3)
       return {
         code: 'NGX_ANNOTATION_UNKNOWN',
         severity: 'warning',
         object: refOf(ingress, 'Ingress'),
         path: `metadata.annotations["${key}"]`,
-        message: `unknown annotation${meant === undefined ? '' : `, did you mean ${prefix}/${meant}?`}`,
+        message: `unknown annotation${suggestion === undefined ? '' : `, did you mean ${prefix}/${suggestion}?`}`,
         fallback: 'it is ignored',
         effect: 'ignored',
       }
@@ -53,7 +53,7 @@ function isLikePrefix(found: string, prefix: string): boolean {
  */
 export function blankAccessRules(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
   return ingresses.flatMap((ingress) => {
-    const all = ingress.metadata?.annotations ?? {}
+    const ingressAnnotations = ingress.metadata?.annotations ?? {}
     const ignored = (name: string, message: string): Problem => ({
       code: 'NGX_ANNOTATION_VALUE',
       severity: 'warning',
@@ -63,13 +63,16 @@ export function blankAccessRules(ingresses: readonly Ingress[], prefix: string):
       fallback: name.endsWith('-range') || name.endsWith('-cn') ? 'it keeps nobody out' : 'it asks nobody to log in',
       effect: 'ignored',
     })
-    const lacksType = Boolean(all[`${prefix}/auth-secret`]) && !all[`${prefix}/auth-type`]
+    const lacksType = Boolean(ingressAnnotations[`${prefix}/auth-secret`]) && !ingressAnnotations[`${prefix}/auth-type`]
     // When blank, these deny access, and translation already reports that.
-    const denying = ['allowlist-source-range', ...(all[`${prefix}/auth-type`]?.trim() ? ['auth-secret'] : [])]
-    const blank = Object.keys(all)
-      .filter((key) => key.startsWith(`${prefix}/`) && all[key]?.trim() === '' && isAccessRule(key))
+    const denyWhenBlank = [
+      'allowlist-source-range',
+      ...(ingressAnnotations[`${prefix}/auth-type`]?.trim() ? ['auth-secret'] : []),
+    ]
+    const blank = Object.keys(ingressAnnotations)
+      .filter((key) => key.startsWith(`${prefix}/`) && ingressAnnotations[key]?.trim() === '' && isAccessRule(key))
       .map((key) => key.slice(prefix.length + 1))
-      .filter((name) => !denying.includes(name) && !(lacksType && name === 'auth-type'))
+      .filter((name) => !denyWhenBlank.includes(name) && !(lacksType && name === 'auth-type'))
       .map((name) => ignored(name, name === 'auth-url' ? 'expected a URL, got ""' : 'the value is blank'))
     return lacksType ? [ignored('auth-secret', 'expected auth-type beside it'), ...blank] : blank
   })

@@ -28,42 +28,43 @@ export function protectionsUnder(
   const prefix = `${annotationsPrefix}/`
   const names = annotations.flatMap(({ protective, names }) => (protective ? names : []))
   const keys = [...names.map((name) => prefix + name), ...Object.keys(settings).filter(decidesAccess)]
-  // `decoded` is the object after validation, with its unknown fields. `given` is the object as the caller passed it.
-  return (decoded, given) => {
+  // `decoded` is the object after validation, with its unknown fields. `rawObject` is the object as the caller passed it.
+  return (decoded, rawObject) => {
     const object: Ingress & ConfigMap = decoded.object
     const isIngress = object.kind === 'Ingress'
     if (!isIngress && object.kind !== 'ConfigMap') return undefined
     // The field where access rules belong. In the results, `steps` is the path to a field.
-    const home = isIngress ? ['metadata', 'annotations'] : ['data']
+    const expectedPath = isIngress ? ['metadata', 'annotations'] : ['data']
     const inPlace = (isIngress ? object.metadata?.annotations : object.data) ?? {}
     const isOwnRule = (key: string): boolean => key.startsWith(prefix) && isAccessRule(key)
     const inLabels = Object.keys(object.metadata?.labels ?? {})
       .filter((key) => isOwnRule(key) && !inPlace[key])
-      .map((key) => ({ steps: ['metadata', 'labels', key], message: `expected it under ${home.join('.')}` }))
-    const misplaced = inLabels.length > 0 ? inLabels : lostProtections(decoded, home, keys)
+      .map((key) => ({ steps: ['metadata', 'labels', key], message: `expected it under ${expectedPath.join('.')}` }))
+    const misplaced = inLabels.length > 0 ? inLabels : lostProtections(decoded, expectedPath, keys)
     // An access rule whose value is `undefined`, such as an unset variable in the caller's code, would be dropped
     // silently.
-    const unset = entriesOf(home.reduce<unknown>(fieldOf, given))
+    const undefinedValues = entriesOf(expectedPath.reduce<unknown>(fieldOf, rawObject))
       .filter(([key, value]) => value === undefined && (isIngress ? isOwnRule : isAccessRule)(key))
-      .map(([key]) => ({ steps: [...home, key], message: 'expected string, got undefined' }))
-    if (!isIngress) return { isProtected: Object.keys(inPlace).some(decidesAccess), misplaced, mistakes: unset }
+      .map(([key]) => ({ steps: [...expectedPath, key], message: 'expected string, got undefined' }))
+    if (!isIngress)
+      return { isProtected: Object.keys(inPlace).some(decidesAccess), misplaced, mistakes: undefinedValues }
 
     const isProtected =
-      unset.length > 0 ||
+      undefinedValues.length > 0 ||
       Object.entries(inPlace).some(
         ([key, text]) => key.startsWith(prefix) && isAccessAnnotation(key.slice(prefix.length), text),
       )
     const lost = lostFields(decoded, object).filter(
       ({ field }) => isProtected || misplaced.length > 0 || narrowingFields.includes(field),
     )
-    const mistakes = [...unset, ...lost, ...(isProtected ? unmatchedPaths(object) : [])]
+    const mistakes = [...undefinedValues, ...lost, ...(isProtected ? unmatchedPaths(object) : [])]
     // These annotations decide which requests the access rules apply to, so they must not be misplaced either.
-    const scope = [
+    const scopeKeys = [
       `${prefix}use-regex`,
       `${prefix}rewrite-target`,
       ...(object.spec?.ingressClassName ? [] : ['kubernetes.io/ingress.class']),
     ]
-    const all = isProtected && misplaced.length === 0 ? lostProtections(decoded, home, scope) : misplaced
+    const all = isProtected && misplaced.length === 0 ? lostProtections(decoded, expectedPath, scopeKeys) : misplaced
     return { isProtected, misplaced: all, mistakes, lostFields: lost.map(({ field }) => field) }
   }
 }
@@ -76,7 +77,7 @@ const narrowingFields: readonly string[] = ['host', 'path', 'pathType', 'ingress
  * place.
  */
 function lostFields(decoded: DecodedFields, ingress: Ingress): readonly (InputError & { readonly field: string })[] {
-  const unknown = [...decoded.unknown, ...straysInMetadata(decoded, ingress)]
+  const unknown = [...decoded.unknown, ...fieldsInMetadata(decoded, ingress)]
   if (unknown.length === 0) return []
   const { spec } = ingress
   const rules = spec?.rules ?? []
@@ -105,7 +106,7 @@ function lostFields(decoded: DecodedFields, ingress: Ingress): readonly (InputEr
  * Returns the labels and annotations that may be misplaced fields. None of these can occur in an Ingress that an API
  * server accepts.
  */
-function straysInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingress): DecodedFields['unknown'] {
+function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingress): DecodedFields['unknown'] {
   const known = new Map()
   // `misfits` are the values of the wrong type, such as a `rules` list that was indented under `annotations`.
   const strays = misfits.flatMap(({ steps, key, value }) =>

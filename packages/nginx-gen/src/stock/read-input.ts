@@ -31,9 +31,9 @@ export interface StockInput {
  * Builds the snapshot. It adds the assumed IngressClass, and denying replacements for an unusable main ConfigMap and
  * for unreadable Ingresses with access rules.
  */
-export function readInput(input: ReadObjects, given: Partial<ControllerOptions>): StockInput {
-  const main = (given.configMap ?? '') === '' ? undefined : mainConfigMap(input, given.configMap)
-  const flags = main === undefined ? given : { ...given, configMap: keyOf(main.configMap) }
+export function readInput(input: ReadObjects, givenFlags: Partial<ControllerOptions>): StockInput {
+  const main = (givenFlags.configMap ?? '') === '' ? undefined : mainConfigMap(input, givenFlags.configMap)
+  const flags = main === undefined ? givenFlags : { ...givenFlags, configMap: keyOf(main.configMap) }
   const options = { ...defaultExtendedOptions, ...flags }
 
   // The empty Ingress ensures that the class is assumed even if no Ingress could be read, since the replacements need
@@ -48,12 +48,16 @@ export function readInput(input: ReadObjects, given: Partial<ControllerOptions>)
     settings: parseSettings(main?.configMap.data).value,
   })
 
-  const updated = [...(main?.problems ?? []), ...denied.map(({ problem }) => problem)]
+  const replacementProblems = [...(main?.problems ?? []), ...denied.map(({ problem }) => problem)]
   const { ingresses } = withObjects(
     snapshot.ingresses,
     denied.map(({ denial }) => denial),
   )
-  const problems = [...missingClasses(input.objects, classes), ...unselectedProblems(snapshot, options), ...updated]
+  const problems = [
+    ...missingClasses(input.objects, classes),
+    ...unselectedProblems(snapshot, options),
+    ...replacementProblems,
+  ]
   return { snapshot: { ...snapshot, ingresses }, flags, problems }
 }
 

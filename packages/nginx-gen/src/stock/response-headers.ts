@@ -55,27 +55,27 @@ const rewriteServer = oncePerTerms(rewrite)
 /** Rewrites one block and the blocks inside it. */
 function rewrite(scope: Block, inherited: Inherited): Block {
   const children = scope.children.flatMap((node) => (node.kind === 'raw' ? parseConfig(node.text).value : node))
-  const own = headersIn(children)
-  const headers = lastOfEachName([...inherited.headers, ...own])
-  const ownNative = named(children, nativeDirectives)
+  const ownHeaders = headersIn(children)
+  const headers = lastOfEachName([...inherited.headers, ...ownHeaders])
+  const ownNative = directivesNamed(children, nativeDirectives)
   // The inherited native directives, which the block would lose once it gets one of the same name.
-  const repeated = named(
+  const repeated = directivesNamed(
     inherited.native,
-    nativeDirectives.filter((name) => named(ownNative, [name]).length === 0),
+    nativeDirectives.filter((name) => directivesNamed(ownNative, [name]).length === 0),
   )
-  const passed = { headers, native: [...repeated, ...ownNative] }
-  const rest = children
+  const forChildren = { headers, native: [...repeated, ...ownNative] }
+  const otherChildren = children
     .filter((node) => !isNamed(node, moduleDirectives))
-    .map((node) => (isScope(node) ? (node.name === 'server' ? rewriteServer : rewrite)(node, passed) : node))
+    .map((node) => (isScope(node) ? (node.name === 'server' ? rewriteServer : rewrite)(node, forChildren) : node))
 
   // An `if` block cannot hide headers, so its location does that for it. An `if` with `return` reaches no backend and
   // is skipped.
   const conditional = children
     .filter(isScope)
-    .filter((node) => node.name === 'if' && named(node.children, ['return']).length === 0)
+    .filter((node) => node.name === 'if' && directivesNamed(node.children, ['return']).length === 0)
     .flatMap((node) => headersIn(node.children))
   // A block that changes no header simply inherits everything.
-  if (own.length + ownNative.length + conditional.length === 0) return { ...scope, children: rest }
+  if (ownHeaders.length + ownNative.length + conditional.length === 0) return { ...scope, children: otherChildren }
 
   const added = headers
     .filter(({ value }) => value !== '')
@@ -84,13 +84,17 @@ function rewrite(scope: Block, inherited: Inherited): Block {
     hideDirectives.map((hide) => directive(hide, literal(name))),
   )
   // An empty `add_header` sends nothing, but stops this block from inheriting a header that it removes.
-  const stop = added.length === 0 ? own.map(({ name }) => directive('add_header', literal(name), literal(''))) : []
-  const all = [...repeated, ...added, ...stop, ...hidden]
-  return { ...scope, children: [...(scope.name === 'if' ? named(all, ['add_header']) : all), ...rest] }
+  const inheritanceStops =
+    added.length === 0 ? ownHeaders.map(({ name }) => directive('add_header', literal(name), literal(''))) : []
+  const all = [...repeated, ...added, ...inheritanceStops, ...hidden]
+  return {
+    ...scope,
+    children: [...(scope.name === 'if' ? directivesNamed(all, ['add_header']) : all), ...otherChildren],
+  }
 }
 
 function headersIn(nodes: ConfigTree): readonly Header[] {
-  return plainTree(named(nodes, moduleDirectives))
+  return plainTree(directivesNamed(nodes, moduleDirectives))
     .flatMap(({ name: action, args }) =>
       args.map((text) => {
         const [name = '', ...value] = text.split(':')
@@ -112,6 +116,6 @@ function isNamed(node: ConfigNode, names: readonly string[]): boolean {
   return node.kind === 'directive' && names.includes(node.name)
 }
 
-function named(nodes: ConfigTree, names: readonly string[]): ConfigTree {
+function directivesNamed(nodes: ConfigTree, names: readonly string[]): ConfigTree {
   return nodes.filter((node) => isNamed(node, names))
 }

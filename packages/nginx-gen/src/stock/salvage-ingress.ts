@@ -26,10 +26,10 @@ export interface Salvaged {
 }
 
 /** Recovers what it can from an unreadable object. Returns `undefined` if the object does not look like an Ingress. */
-export function salvageIngress({ source, kind: meant, protections }: Unread): Salvaged | undefined {
+export function salvageIngress({ source, kind: intendedKind, protections }: Unread): Salvaged | undefined {
   if (typeof source === 'string') return salvageDocument(source)
   const [metadata, spec] = [fieldOf(source, 'metadata'), fieldOf(source, 'spec')]
-  const kind = meant ?? (typeof source.kind === 'string' ? source.kind : '')
+  const kind = intendedKind ?? (typeof source.kind === 'string' ? source.kind : '')
   const isIngress = kind === '' ? fieldOf(spec, 'rules') !== undefined : kind === 'Ingress'
   if (!isIngress || isOtherGroup({ ...source, kind: 'Ingress' })) return undefined
 
@@ -77,7 +77,7 @@ function salvageRules({ apiVersion: _, ...source }: KubeObject, lost: readonly s
 function salvageRule(rule: unknown): SalvagedRule {
   if (!isMapping(rule)) return unknownRule
   const host = fieldOf(rule, 'host') ?? ''
-  const hosts = typeof host === 'string' && isPlain({ host }) ? [host] : hostsIn(host)
+  const hosts = typeof host === 'string' && isValidRule({ host }) ? [host] : hostsIn(host)
   const http = fieldOf(rule, 'http') ?? {}
   const paths = itemsOf(fieldOf(http, 'paths')).map(salvagePath)
   return {
@@ -95,7 +95,7 @@ function salvagePath(entry: unknown): IngressPath | undefined {
   if (!isMapping(entry) || typeof path !== 'string' || !path.startsWith('/')) return undefined
   if (matchesNoRequest(path, fieldOf(entry, 'pathType'))) return undefined
   const salvaged = { path, pathType: fieldOf(entry, 'pathType') === 'Exact' ? 'Exact' : 'Prefix' } as const
-  return isPlain({ http: { paths: [salvaged] } }) ? salvaged : undefined
+  return isValidRule({ http: { paths: [salvaged] } }) ? salvaged : undefined
 }
 
 /** Recovers an Ingress from a document that is not valid YAML or has no kind. Only its hosts can be determined. */
@@ -125,6 +125,6 @@ function nameIn(value: unknown): string | undefined {
 }
 
 /** Reports whether a rule's host and paths pass the controller's validation. */
-function isPlain(rule: NonNullable<NonNullable<Ingress['spec']>['rules']>[number]): boolean {
+function isValidRule(rule: NonNullable<NonNullable<Ingress['spec']>['rules']>[number]): boolean {
   return inspect({ spec: { rules: [rule] } }, { deepInspect: true }) === undefined
 }

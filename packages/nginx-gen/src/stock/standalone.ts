@@ -20,10 +20,10 @@ export function standalone(tree: ConfigTree, model: Model, defaultCertificate: s
   }
   const inHttp = (node: ConfigNode): ConfigNode | [] =>
     node.kind === 'block' && node.name === 'server' ? standaloneServer(node, context) : node
-  return without(tree, 'load_module', 'stream').map((node) => {
+  return withoutNamed(tree, 'load_module', 'stream').map((node) => {
     if (node.kind !== 'block') return node
-    if (node.name === 'events') return { ...node, children: without(node.children, 'use') }
-    return { ...node, children: without(node.children, 'include', 'aio').flatMap(inHttp) }
+    if (node.name === 'events') return { ...node, children: withoutNamed(node.children, 'use') }
+    return { ...node, children: withoutNamed(node.children, 'include', 'aio').flatMap(inHttp) }
   })
 }
 
@@ -36,7 +36,7 @@ interface ServerContext {
 
 /** Adapts one server, or returns `[]` to drop the status server. The result is cached for each server and context. */
 const standaloneServer = oncePerTerms((server: Block, context: ServerContext): Block | [] => {
-  if (server.children.some((one) => has(one, 'listen', context.statusAddress))) return []
+  if (server.children.some((one) => hasArgument(one, 'listen', context.statusAddress))) return []
   return context.missingCertificate === undefined
     ? server
     : withoutDefaultCertificate(server, context, context.missingCertificate)
@@ -47,25 +47,25 @@ const standaloneServer = oncePerTerms((server: Block, context: ServerContext): B
  * host has a certificate, the HTTPS listeners are removed instead.
  */
 function withoutDefaultCertificate(server: Block, { hasCertificates }: ServerContext, path: string): Block {
-  const isTlsListener = (node: ConfigNode): boolean => has(node, 'listen', 'ssl')
+  const isTlsListener = (node: ConfigNode): boolean => hasArgument(node, 'listen', 'ssl')
   const children = server.children.filter(
-    (node) => !has(node, 'ssl_certificate', path) && !has(node, 'ssl_certificate_key', path),
+    (node) => !hasArgument(node, 'ssl_certificate', path) && !hasArgument(node, 'ssl_certificate_key', path),
   )
   if (!hasCertificates) return { ...server, children: children.filter((node) => !isTlsListener(node)) }
-  const hasOwn = children.some((node) => node.kind === 'directive' && node.name === 'ssl_certificate')
-  if (hasOwn || !children.some(isTlsListener)) return server
+  const hasOwnCertificate = children.some((node) => node.kind === 'directive' && node.name === 'ssl_certificate')
+  if (hasOwnCertificate || !children.some(isTlsListener)) return server
   return {
     ...server,
-    children: [directive('ssl_reject_handshake', 'on'), ...without(children, 'ssl_reject_handshake')],
+    children: [directive('ssl_reject_handshake', 'on'), ...withoutNamed(children, 'ssl_reject_handshake')],
   }
 }
 
-function has(node: ConfigNode, name: string, argument: string): boolean {
+function hasArgument(node: ConfigNode, name: string, argument: string): boolean {
   return (
     node.kind === 'directive' && node.name === name && plainTree([node]).some(({ args }) => args.includes(argument))
   )
 }
 
-function without(nodes: ConfigTree, ...names: readonly string[]): ConfigTree {
+function withoutNamed(nodes: ConfigTree, ...names: readonly string[]): ConfigTree {
   return nodes.filter((node) => !('name' in node && names.includes(node.name)))
 }

@@ -21,7 +21,8 @@ import { denialOf, effectOfDenial, hostGuardOf, strictDenialOf } from '../read/t
 import { allDenied, denyingAll } from './main-config-map.ts'
 import { hasStockForm } from './response-headers.ts'
 
-const ofAddedModule = /_by_lua|^(?:lua_|more_|js_|perl|brotli|geoip|modsecurity|opentelemetry|image_filter|xslt_)/
+const addedModuleDirective =
+  /_by_lua|^(?:lua_|more_|js_|perl|brotli|geoip|modsecurity|opentelemetry|image_filter|xslt_)/
 const snippetKey = /(?:^|\/)(?:main|http|server|location|configuration|auth|global-auth)-snippet$/
 
 /** Translates without Lua. The result's `problems` name each Ingress or ConfigMap that was removed or replaced. */
@@ -33,21 +34,26 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
   const ingresses = new Map([...snapshot.ingresses].map((one) => [keyOf(one), one]))
   const configMaps = [...snapshot.configMaps]
   const problems: Problem[] = []
-  for (const own of groupBy(errors, ({ object }) => printRef(object)).values()) {
-    const { object } = own[0] as Problem
+  for (const objectErrors of groupBy(errors, ({ object }) => printRef(object)).values()) {
+    const { object } = objectErrors[0] as Problem
     const ingress = object.kind === 'Ingress' ? snapshot.ingresses.get(object.name, object.namespace) : undefined
-    const denial = ingress && denyingReplacement(ingress, own, translation.value)
+    const denial = ingress && denyingReplacement(ingress, objectErrors, translation.value)
     // A faulty snippet in the main ConfigMap may be what protects all hosts, so every request is denied.
     if (ingress === undefined) configMaps.push(denyingAll(object))
     else if (denial === undefined) ingresses.delete(keyOf(ingress))
     else ingresses.set(keyOf(ingress), denial)
-    problems.push(...own.map((error) => ({ ...error, fallback: ingress === undefined ? allDenied : effectOf(denial) })))
+    problems.push(
+      ...objectErrors.map((error) => ({ ...error, fallback: ingress === undefined ? allDenied : effectOf(denial) })),
+    )
   }
-  const left = snapshotOf([...ingresses.values(), ...configMaps])
+  const remaining = snapshotOf([...ingresses.values(), ...configMaps])
   // Translates again, because another snippet may use a variable that a removed one defined. Each round has fewer
   // snippets, so this ends.
-  const rest = translateForStock({ ...snapshot, ingresses: left.ingresses, configMaps: left.configMaps }, flags)
-  return { ...rest, problems: [...problems, ...rest.problems] }
+  const retranslated = translateForStock(
+    { ...snapshot, ingresses: remaining.ingresses, configMaps: remaining.configMaps },
+    flags,
+  )
+  return { ...retranslated, problems: [...problems, ...retranslated.problems] }
 }
 
 function missingModuleErrors(
@@ -65,7 +71,7 @@ function missingModuleErrors(
     for (const [key, text] of entries.filter(([key]) => snippetKey.test(key))) {
       const directives = nestedDirectives(snippetDirectives(snippetNode(String(text)).text))
       // `hasStockForm` is true for the headers-more directives that response-headers.ts can replace.
-      const found = directives.find((one) => ofAddedModule.test(one.name) && !hasStockForm(one))
+      const found = directives.find((one) => addedModuleDirective.test(one.name) && !hasStockForm(one))
       if (found !== undefined) report(object, `${field}["${key}"]`, found.name)
     }
   }

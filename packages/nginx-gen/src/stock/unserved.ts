@@ -78,9 +78,9 @@ function settingProblems(
       needsModule(object, `escaping the return address of ${key}`, 'the sign-in page loses what follows the first &'),
     ]
   // A URL needs a resolver unless its host is an IP address.
-  const isLookedUp =
+  const needsDns =
     ['auth-url', 'global-auth-url', 'mirror-target'].includes(key) && !/^\w+:\/\/(?:\[|[\d.]+(?:[:/$]|$))/.test(value)
-  if (!isLookedUp || resolvers.length > 0) return []
+  if (!needsDns || resolvers.length > 0) return []
   const fallback = key === 'mirror-target' ? 'nothing is mirrored' : 'requests get 500'
   return [warning('NGX_NEEDS_OPTION', object, `the host name in ${key} needs the option resolvers`, fallback)]
 }
@@ -105,12 +105,14 @@ function certificateProblems({ servers, tls }: Model): readonly Problem[] {
 function redirectProblems({ host, aliases, certificate, locations }: Server, { tls }: Model): readonly Problem[] {
   const hasCertificate = (name: string): boolean =>
     name !== catchAllHost && [name, name.replace(/^[^.]+/, '*')].some((one) => Object.hasOwn(tls.hosts, one))
-  const redirects = certificate !== undefined
+  const serverRedirects = certificate !== undefined
   const ingress = locations.find(({ route }) => route.ingress !== undefined)?.route.ingress
   if (ingress === undefined) return []
-  const fallback = redirects ? 'HTTP is redirected without a certificate' : 'HTTP is served; list the host under tls'
+  const fallback = serverRedirects
+    ? 'HTTP is redirected without a certificate'
+    : 'HTTP is served; list the host under tls'
   return [host, ...aliases]
-    .filter((name) => hasCertificate(name) !== redirects)
+    .filter((name) => hasCertificate(name) !== serverRedirects)
     .map((name) => needsModule(ingress, `deciding on ssl-redirect for the name ${name}`, fallback))
 }
 

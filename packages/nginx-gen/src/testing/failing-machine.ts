@@ -26,7 +26,7 @@ export class FailingMachine extends Simulation {
     super(objects)
     const { port } = this
     const { writeFiles, reload, pushAll, pushChange } = port
-    const need = async (...parts: readonly (typeof outages)[number][]): Promise<void> => {
+    const failIfDown = async (...parts: readonly (typeof outages)[number][]): Promise<void> => {
       for (const part of parts) if (this.failing.has(part)) throw new Error(`${part} failed`)
     }
     const replaced: Partial<typeof port> = {
@@ -36,16 +36,16 @@ export class FailingMachine extends Simulation {
       test: async (candidate) => {
         this.tests++
         await new Promise<void>((resolve) => this.#testing.push(resolve))
-        await need('disk', 'fork')
+        await failIfDown('disk', 'fork')
         return this.#rejectionOf(candidate)
       },
       writeFiles: async (files) => {
-        if (files.some(({ name }) => !this.files.has(name))) await need('disk')
+        if (files.some(({ name }) => !this.files.has(name))) await failIfDown('disk')
         await writeFiles(files)
       },
-      reload: (request) => need('disk', 'socket').then(() => reload(request)),
-      pushAll: (data) => need('socket').then(() => pushAll(data)),
-      pushChange: (change) => need('socket').then(() => pushChange(change)),
+      reload: (request) => failIfDown('disk', 'socket').then(() => reload(request)),
+      pushAll: (data) => failIfDown('socket').then(() => pushAll(data)),
+      pushChange: (change) => failIfDown('socket').then(() => pushChange(change)),
     }
     Object.assign(port, replaced)
   }

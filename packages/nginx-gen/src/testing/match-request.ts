@@ -25,13 +25,13 @@ function toServe(
   if (!/^(?:[\w.*-]+|\[[\da-f:.]+\])(?::\d+)?$/i.test(request?.host ?? ''))
     throw new Error(`expected [METHOD] URL such as GET https://shop.example.org/, found ${quoteFound(requestInput)}`)
   const wanted = readAnswer(controller, answer)
-  const { gateway: routed, branches } = simulateController(controller.model, request, undefined, () =>
+  const { gateway: gatewayTrace, branches } = simulateController(controller.model, request, undefined, () =>
     controller.request(request),
   )
   const [{ trace: first, decision }] = branches
-  const isServed = routed ? routed.rules.length > 0 : Boolean(first.variables['ingress_name'])
-  const doubt =
-    routed?.isUncertain || (decision.kind === 'unknown' && decision.by === 'regex')
+  const isServed = gatewayTrace ? gatewayTrace.rules.length > 0 : Boolean(first.variables['ingress_name'])
+  const uncertainty =
+    gatewayTrace?.isUncertain || (decision.kind === 'unknown' && decision.by === 'regex')
       ? 'a regular expression could not be evaluated'
       : branches.map(({ trace }) => controller.doubt?.(request, trace, isServed)).find(Boolean)
   const found = branches.flatMap((branch) => matchingExpectations(controller, branch))
@@ -39,8 +39,8 @@ function toServe(
   // If this controller has a rule for the request, a passing result stands even if another controller also serves the
   // host.
   const hasRule = isServed || decision.kind !== 'denied' || (decision.by !== 'no-rule' && decision.by !== 'listener')
-  if (doubt !== undefined && !(pass && hasRule && !routed?.isUncertain))
-    throw new Error(`the answer is not known: ${doubt}`)
+  if (uncertainty !== undefined && !(pass && hasRule && !gatewayTrace?.isUncertain))
+    throw new Error(`the answer is not known: ${uncertainty}`)
   // If the objects have no creation times, the result must be the same in every order of creation.
   if (controller.inOtherOrders?.(request).some((other) => toServe(other, request, answer).pass !== pass))
     throw new Error(
@@ -99,9 +99,13 @@ function readAnswer({ model, servicePorts = [] }: IngressUnderTest, answer: Expe
   // A name without a namespace is accepted if only one namespace has it.
   const inAnyNamespace = [...new Set(known)].filter((one) => one.endsWith(`/${name}${port}`))
   if (inAnyNamespace.length === 1) return `backend ${inAnyNamespace[0]}${path}`
-  const own = known.filter((one) => one.startsWith(`${name}:`))
-  const there = [...new Set(own.length > 0 ? own : known.filter((one) => /^[^:]+\/[^:]+$/.test(one)))].sort()
-  throw new Error(`Service ${name}${port} is not in the input; there is ${there.slice(0, 8).join(', ') || 'none'}`)
+  const portsOfService = known.filter((one) => one.startsWith(`${name}:`))
+  const suggestions = [
+    ...new Set(portsOfService.length > 0 ? portsOfService : known.filter((one) => /^[^:]+\/[^:]+$/.test(one))),
+  ].sort()
+  throw new Error(
+    `Service ${name}${port} is not in the input; there is ${suggestions.slice(0, 8).join(', ') || 'none'}`,
+  )
 }
 
 function namesOf({ name, service, port, servicePort }: Backend): readonly string[] {
@@ -121,11 +125,11 @@ function matchingExpectations(
   return serving.map(({ backend }) => {
     const names = namesOf(backend)
 
-    const spelled = [
+    const expectations = [
       ...names,
       ...(controller.servicePorts?.find((aliases) => aliases.includes(names[1] ?? '')) ?? []),
       outcome.upstream,
     ].flatMap((name) => [`backend ${name}`, `backend ${name} ${outcome.path}`])
-    return isBuiltInBackend(backend) ? ['404', ...spelled] : spelled
+    return isBuiltInBackend(backend) ? ['404', ...expectations] : expectations
   })
 }

@@ -8,21 +8,21 @@ import type { Model } from '../read/model/model.ts'
 /**
  * Describes an Ingress or route of another class that may serve `host`, or returns `undefined` if there is none.
  *
- * @param own - the Ingresses that this controller has accepted or rejected
+ * @param ownIngresses - the Ingresses that this controller has accepted or rejected
  * @param isServed - whether this controller has a rule for the request; if so, other controllers' rules without a host
  * are ignored
  */
 export function findOtherControllerRule(
   snapshot: ClusterSnapshot & GatewaySnapshot,
   { gateway }: Model,
-  own: readonly ObjectRef[],
+  ownIngresses: readonly ObjectRef[],
   host: string,
   isServed: boolean,
 ): string | undefined {
   const names = coveringHostnames(host).filter((name) => name !== '*' || !isServed)
-  const known = new Set(
+  const ownObjects = new Set(
     [
-      ...own,
+      ...ownIngresses,
       ...(gateway?.resolution.gateways ?? []).flatMap((one) => [one, ...one.listenerSets]).map(({ ref }) => ref),
     ].map(printRef),
   )
@@ -30,7 +30,7 @@ export function findOtherControllerRule(
     const { rules = [], defaultBackend } = ingress.spec ?? {}
     const hosts = [...rules.map((rule) => rule.host || '*'), ...(defaultBackend ? ['*'] : [])]
     const name = printRef(refOf(ingress, 'Ingress'))
-    if (!known.has(name) && hosts.some((one) => names.includes(one)))
+    if (!ownObjects.has(name) && hosts.some((one) => names.includes(one)))
       return `${name} of class ${classOf(ingress) ?? '(none)'}`
   }
   for (const route of [snapshot.httpRoutes, snapshot.grpcRoutes, snapshot.tlsRoutes].flatMap((all) => [
@@ -43,7 +43,7 @@ export function findOtherControllerRule(
       const hosts = route.spec?.hostnames?.length
         ? route.spec.hostnames
         : listeners.map(({ hostname = '*' }) => hostname)
-      if (key !== '' && !known.has(key) && hosts.some((one) => names.includes(one)))
+      if (key !== '' && !ownObjects.has(key) && hosts.some((one) => names.includes(one)))
         return `${printRef(refOf(route))} on ${key} of class ${gatewayClassName}`
     }
   }

@@ -11,7 +11,7 @@ export interface RequestTable {
   readonly rows: readonly RequestRow[]
 }
 
-const answering = (name: string, names: string, more = ''): string =>
+const serverBlock = (name: string, names: string, more = ''): string =>
   `server { listen 80 ${more}; server_name ${names}; location / { return 200 ${name}; } location /pass { proxy_pass http://${name}; } }`
 
 /**
@@ -24,13 +24,13 @@ export const requestTables: readonly RequestTable[] = [
   {
     what: 'which server answers',
     servers:
-      answering('first', 'first.example') +
-      answering('exact', 'a.example.org') +
-      answering('short', '*.example.org') +
-      answering('long', '*.b.example.org') +
-      answering('closing', 'mail.*') +
-      answering('pattern', '~^(?<user>x+)\\.test$') +
-      answering('default', '_', 'default_server') +
+      serverBlock('first', 'first.example') +
+      serverBlock('exact', 'a.example.org') +
+      serverBlock('short', '*.example.org') +
+      serverBlock('long', '*.b.example.org') +
+      serverBlock('closing', 'mail.*') +
+      serverBlock('pattern', '~^(?<user>x+)\\.test$') +
+      serverBlock('default', '_', 'default_server') +
       'server { listen 8080; location / { return 404; } }',
     rows: [
       ['a.example.org/pass', 'backend exact', 'an exact name wins over a wildcard'],

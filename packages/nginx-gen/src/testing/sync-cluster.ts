@@ -34,7 +34,9 @@ const collections: { readonly [kind: string]: ClusterChange['kind'] } = {
   EndpointSlice: 'endpointSlices',
 }
 
-const withoutObjects = Object.fromEntries(Object.values(gatewayKinds).map((name) => [name, snapshotOf([]).ingresses]))
+const emptyGatewayCollections = Object.fromEntries(
+  Object.values(gatewayKinds).map((name) => [name, snapshotOf([]).ingresses]),
+)
 
 function serviceOf({ metadata }: KubeObject): string {
   return `${metadata?.namespace}/${metadata?.labels?.['kubernetes.io/service-name']}`
@@ -67,7 +69,7 @@ export class SimulatedCluster {
   }
 
   snapshot(): GatewaySnapshot {
-    this.#snapshot ??= { ...withoutObjects, ...snapshotOf(this.objects()) } as GatewaySnapshot
+    this.#snapshot ??= { ...emptyGatewayCollections, ...snapshotOf(this.objects()) } as GatewaySnapshot
     return this.#snapshot
   }
 
@@ -103,14 +105,14 @@ export class SimulatedCluster {
 
   /** Creates the pipeline of a newly started controller. */
   newPipeline(): Pipeline {
-    const now = (name: string): ObjectCollection<KubeObject> => this.snapshot()[name as 'ingresses']
+    const currentCollection = (name: string): ObjectCollection<KubeObject> => this.snapshot()[name as 'ingresses']
     // Like an informer's store, each collection always shows the current objects.
     const live = (name: string): ObjectCollection<KubeObject> => ({
       get size() {
-        return now(name).size
+        return currentCollection(name).size
       },
-      get: (...key) => now(name).get(...key),
-      [Symbol.iterator]: () => now(name)[Symbol.iterator](),
+      get: (...key) => currentCollection(name).get(...key),
+      [Symbol.iterator]: () => currentCollection(name)[Symbol.iterator](),
     })
     const snapshot = { ...this.snapshot() }
     for (const name of Object.keys(snapshot)) Object.assign(snapshot, { [name]: live(name) })

@@ -121,10 +121,11 @@ export class Simulation extends SimulatedCluster {
 
   /** Runs until the synchronizer is idle. Throws if it does not get there. */
   async settled(): Promise<this> {
-    const setbacks = (): number => this.reports.filter(({ kind }) => kind === 'failed' || kind === 'rejected').length
-    const before = setbacks()
+    const failureCount = (): number =>
+      this.reports.filter(({ kind }) => kind === 'failed' || kind === 'rejected').length
+    const before = failureCount()
     for (let calls = 0; await this.run(10); calls += 10) {
-      if (calls > 400 || setbacks() > before + 8) throw new Error(`the sync does not end: ${this.calls.slice(-10)}`)
+      if (calls > 400 || failureCount() > before + 8) throw new Error(`the sync does not end: ${this.calls.slice(-10)}`)
     }
     return this
   }
@@ -182,11 +183,11 @@ export class Simulation extends SimulatedCluster {
 
   /** Reloads in two steps, as nginx does: the master reads the routes, and the new workers take over a moment later. */
   async #reload({ text, data, files }: ReloadRequest): Promise<void> {
-    const handed = { ...data.routes }
-    this.#handed = handed
+    const reloadRoutes = { ...data.routes }
+    this.#handed = reloadRoutes
     for (const { name } of files) this.files.add(name)
     try {
-      const routes = await this.#call('reload', () => ({ ...handed }))
+      const routes = await this.#call('reload', () => ({ ...reloadRoutes }))
       await this.#call('switch', () => {
         if (rejectionOf({ text, files })) this.violations.push('reloaded with a rejected configuration')
         this.nginx = { text, data: { backends: {}, servers: {}, certificates: {}, ...this.nginx?.data, routes } }

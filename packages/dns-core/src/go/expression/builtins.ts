@@ -17,50 +17,50 @@ export function isMap(value: ExpressionValue): value is { readonly [key: string]
 /** The built-in functions by name. Each throws if an argument has the wrong type. */
 export const builtins: { readonly [name: string]: (...args: readonly ExpressionValue[]) => ExpressionValue } = {
   len: (value = null) =>
-    typeof value === 'string' ? [...value].length : isMap(value) ? Object.keys(value).length : list(value).length,
-  lower: (value) => text(value).toLowerCase(),
-  upper: (value) => text(value).toUpperCase(),
-  trim: (value, characters) => trimmed(text(value), characters, true, true),
+    typeof value === 'string' ? [...value].length : isMap(value) ? Object.keys(value).length : asList(value).length,
+  lower: (value) => asString(value).toLowerCase(),
+  upper: (value) => asString(value).toUpperCase(),
+  trim: (value, characters) => trimmed(asString(value), characters, true, true),
   trimPrefix: (value, prefix = ' ') =>
-    text(value).startsWith(text(prefix)) ? text(value).slice(text(prefix).length) : text(value),
+    asString(value).startsWith(asString(prefix)) ? asString(value).slice(asString(prefix).length) : asString(value),
   trimSuffix: (value, suffix = ' ') =>
-    text(suffix) !== '' && text(value).endsWith(text(suffix))
-      ? text(value).slice(0, -text(suffix).length)
-      : text(value),
-  split: (value, separator, limit = -1) => splitText(text(value), text(separator), number(limit)),
+    asString(suffix) !== '' && asString(value).endsWith(asString(suffix))
+      ? asString(value).slice(0, -asString(suffix).length)
+      : asString(value),
+  split: (value, separator, limit = -1) => splitText(asString(value), asString(separator), asNumber(limit)),
   splitAfter: (value, separator) =>
-    text(value)
-      .split(text(separator))
-      .map((part, i, all) => (i + 1 < all.length ? part + text(separator) : part)),
+    asString(value)
+      .split(asString(separator))
+      .map((part, i, all) => (i + 1 < all.length ? part + asString(separator) : part)),
   // The callback keeps JavaScript from interpreting `$` patterns in the replacement.
-  replace: (value, from, to) => text(value).replaceAll(text(from), () => text(to)),
-  repeat: (value, count) => text(value).repeat(number(count)),
-  join: (values = null, separator = '') => list(values).map(text).join(text(separator)),
-  indexOf: (value, part) => text(value).indexOf(text(part)),
-  lastIndexOf: (value, part) => text(value).lastIndexOf(text(part)),
-  hasPrefix: (value, prefix) => text(value).startsWith(text(prefix)),
-  hasSuffix: (value, suffix) => text(value).endsWith(text(suffix)),
+  replace: (value, from, to) => asString(value).replaceAll(asString(from), () => asString(to)),
+  repeat: (value, count) => asString(value).repeat(asNumber(count)),
+  join: (values = null, separator = '') => asList(values).map(asString).join(asString(separator)),
+  indexOf: (value, part) => asString(value).indexOf(asString(part)),
+  lastIndexOf: (value, part) => asString(value).lastIndexOf(asString(part)),
+  hasPrefix: (value, prefix) => asString(value).startsWith(asString(prefix)),
+  hasSuffix: (value, suffix) => asString(value).endsWith(asString(suffix)),
   int: (value) => wholeNumber(value),
-  float: (value) => (typeof value === 'number' ? value : floatOf(text(value))),
+  float: (value) => (typeof value === 'number' ? value : floatOf(asString(value))),
   string: (value = null) =>
     typeof value === 'string' ? value : typeof value === 'object' ? JSON.stringify(value) : String(value),
-  abs: (value) => Math.abs(number(value)),
-  ceil: (value) => Math.ceil(number(value)),
-  floor: (value) => Math.floor(number(value)),
-  round: (value) => Math.round(number(value)),
-  max: (...values) => Math.max(...values.flat().map((value) => number(value as ExpressionValue))),
-  min: (...values) => Math.min(...values.flat().map((value) => number(value as ExpressionValue))),
-  sum: (values = null) => list(values).reduce<number>((sum, value) => sum + number(value), 0),
-  first: (values = null) => list(values)[0] ?? null,
-  last: (values = null) => list(values).at(-1) ?? null,
-  reverse: (values = null) => [...list(values)].reverse(),
-  keys: (value = null) => (isMap(value) ? Object.keys(value) : wrong('map')),
-  values: (value = null) => (isMap(value) ? Object.values(value) : wrong('map')),
-  bitand: (a, b) => number(a) & number(b),
-  bitor: (a, b) => number(a) | number(b),
-  bitxor: (a, b) => number(a) ^ number(b),
-  bitshl: (a, b) => number(a) << number(b),
-  bitshr: (a, b) => number(a) >> number(b),
+  abs: (value) => Math.abs(asNumber(value)),
+  ceil: (value) => Math.ceil(asNumber(value)),
+  floor: (value) => Math.floor(asNumber(value)),
+  round: (value) => Math.round(asNumber(value)),
+  max: (...values) => Math.max(...values.flat().map((value) => asNumber(value as ExpressionValue))),
+  min: (...values) => Math.min(...values.flat().map((value) => asNumber(value as ExpressionValue))),
+  sum: (values = null) => asList(values).reduce<number>((sum, value) => sum + asNumber(value), 0),
+  first: (values = null) => asList(values)[0] ?? null,
+  last: (values = null) => asList(values).at(-1) ?? null,
+  reverse: (values = null) => [...asList(values)].reverse(),
+  keys: (value = null) => (isMap(value) ? Object.keys(value) : throwTypeError('map')),
+  values: (value = null) => (isMap(value) ? Object.values(value) : throwTypeError('map')),
+  bitand: (a, b) => asNumber(a) & asNumber(b),
+  bitor: (a, b) => asNumber(a) | asNumber(b),
+  bitxor: (a, b) => asNumber(a) ^ asNumber(b),
+  bitshl: (a, b) => asNumber(a) << asNumber(b),
+  bitshr: (a, b) => asNumber(a) >> asNumber(b),
 }
 
 type Closure = (items: readonly ExpressionValue[], body: (item: ExpressionValue) => ExpressionValue) => ExpressionValue
@@ -78,25 +78,25 @@ export const closures: ReadonlyMap<string, Closure> = new Map<string, Closure>([
   ['findIndex', (items, body) => items.findIndex((item) => body(item) === true)],
 ])
 
-function wrong(type: string): never {
+function throwTypeError(type: string): never {
   throw new Error(`invalid argument (type is not ${type})`)
 }
 
-function text(value: ExpressionValue | undefined): string {
-  return typeof value === 'string' ? value : wrong('string')
+function asString(value: ExpressionValue | undefined): string {
+  return typeof value === 'string' ? value : throwTypeError('string')
 }
 
-function number(value: ExpressionValue | undefined): number {
-  return typeof value === 'number' ? value : wrong('number')
+function asNumber(value: ExpressionValue | undefined): number {
+  return typeof value === 'number' ? value : throwTypeError('number')
 }
 
-function list(value: ExpressionValue): readonly ExpressionValue[] {
-  return Array.isArray(value) ? value : wrong('array')
+function asList(value: ExpressionValue): readonly ExpressionValue[] {
+  return Array.isArray(value) ? value : throwTypeError('array')
 }
 
 function wholeNumber(value: ExpressionValue | undefined): number {
   if (typeof value === 'number') return Math.trunc(value)
-  const digits = text(value)
+  const digits = asString(value)
   if (!/^[+-]?[0-9]+$/.test(digits)) throw new Error(`invalid operation: int(${digits})`)
   return Number(digits)
 }
@@ -119,7 +119,7 @@ function splitText(value: string, separator: string, limit: number): string[] {
 
 function trimmed(value: string, characters: ExpressionValue | undefined, atStart: boolean, atEnd: boolean): string {
   if (characters === undefined) return value.trim()
-  const set = text(characters)
+  const set = asString(characters)
   let [from, to] = [0, value.length]
   while (atStart && from < to && set.includes(value[from] ?? '')) from++
   while (atEnd && to > from && set.includes(value[to - 1] ?? '')) to--

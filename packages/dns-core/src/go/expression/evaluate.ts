@@ -11,9 +11,9 @@ export interface ExpressionScope {
   readonly functions: { readonly [name: string]: (...args: readonly ExpressionValue[]) => ExpressionValue }
 }
 
-/** Returns the first identifier that is neither built in nor accepted by `known`. */
-export function unknownName(expression: Expression, known: (name: string) => boolean): string | undefined {
-  const isKnown = (name: string): boolean => known(name) || Object.hasOwn(builtins, name) || closures.has(name)
+/** Returns the first identifier that is neither built in nor accepted by `isDefined`. */
+export function unknownName(expression: Expression, isDefined: (name: string) => boolean): string | undefined {
+  const isKnown = (name: string): boolean => isDefined(name) || Object.hasOwn(builtins, name) || closures.has(name)
   return namesOf(expression).find((name) => !isKnown(name))
 }
 
@@ -59,8 +59,8 @@ export function evaluate(expression: Expression, scope: ExpressionScope, element
       return Object.fromEntries(expression.entries.map(([key, item]) => [String(value(key)), value(item)]))
     case 'unary':
       return expression.operator === 'not'
-        ? !truth(value(expression.operand))
-        : signed(expression.operator, value(expression.operand))
+        ? !asBoolean(value(expression.operand))
+        : applySign(expression.operator, value(expression.operand))
     case 'binary':
       return binary(
         expression.operator,
@@ -68,7 +68,7 @@ export function evaluate(expression: Expression, scope: ExpressionScope, element
         () => value(expression.right),
       )
     case 'choice':
-      return truth(value(expression.test)) ? value(expression.yes) : value(expression.no)
+      return asBoolean(value(expression.test)) ? value(expression.yes) : value(expression.no)
     case 'member':
       return memberOf(value(expression.object), value(expression.key), expression.isOptional)
     case 'slice':
@@ -87,8 +87,8 @@ function call(
   scope: ExpressionScope,
   element: ExpressionValue | undefined,
 ): ExpressionValue {
-  const own = Object.hasOwn(scope.functions, name) ? scope.functions[name] : undefined
-  if (own !== undefined) return own(...args.map((arg) => evaluate(arg, scope, element)))
+  const scopeFunction = Object.hasOwn(scope.functions, name) ? scope.functions[name] : undefined
+  if (scopeFunction !== undefined) return scopeFunction(...args.map((arg) => evaluate(arg, scope, element)))
   const closure = closures.get(name)
   if (closure !== undefined) {
     const [list, body] = args
@@ -101,12 +101,12 @@ function call(
   return builtin(...args.map((arg) => evaluate(arg, scope, element)))
 }
 
-function truth(value: ExpressionValue): boolean {
+function asBoolean(value: ExpressionValue): boolean {
   if (typeof value !== 'boolean') throw new Error('expected a boolean')
   return value
 }
 
-function signed(operator: string, value: ExpressionValue): number {
+function applySign(operator: string, value: ExpressionValue): number {
   if (typeof value !== 'number') throw new Error(`invalid operation: ${operator} (mismatched type)`)
   return operator === '-' ? -value : value
 }
@@ -116,10 +116,10 @@ function binary(operator: string, left: () => ExpressionValue, right: () => Expr
   switch (operator) {
     case '||':
     case 'or':
-      return truth(left()) || truth(right())
+      return asBoolean(left()) || asBoolean(right())
     case '&&':
     case 'and':
-      return truth(left()) && truth(right())
+      return asBoolean(left()) && asBoolean(right())
     case '??':
       return left() ?? right()
   }

@@ -23,8 +23,8 @@ export function parseExpression(text: string): ParsedExpression {
   try {
     const reader = new TokenReader(lex(text))
     const expression = readPipe(reader)
-    const rest = reader.peek()
-    if (rest.kind !== 'end') throw unexpected(rest)
+    const trailingToken = reader.peek()
+    if (trailingToken.kind !== 'end') throw unexpected(trailingToken)
     return { expression }
   } catch (cause) {
     if (cause instanceof ExpressionError) return { error: cause.message }
@@ -43,15 +43,15 @@ interface Token {
 }
 
 /** Matches one token, or else white space or a `//` comment, which have no named group and are skipped. */
-const pattern =
+const tokenPattern =
   /\s+|\/\/.*|(?<string>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`)|(?<number>0x[0-9a-fA-F_]+|[0-9][0-9_]*(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?)|(?<word>[A-Za-z_$][A-Za-z0-9_]*)|(?<sign>\?\?|\?\.|==|!=|<=|>=|&&|\|\||\*\*|\.\.|[-+*/%^!<>?:.,|#(){}[\]])/y
 
 function lex(text: string): Token[] {
   const tokens: Token[] = []
-  pattern.lastIndex = 0
-  while (pattern.lastIndex < text.length) {
-    const at = pattern.lastIndex
-    const groups = pattern.exec(text)?.groups
+  tokenPattern.lastIndex = 0
+  while (tokenPattern.lastIndex < text.length) {
+    const at = tokenPattern.lastIndex
+    const groups = tokenPattern.exec(text)?.groups
     if (groups === undefined)
       throw new ExpressionError(`unrecognized character: ${JSON.stringify(text[at])} (1:${at + 1})`)
     for (const kind of ['string', 'number', 'word', 'sign'] as const) {
@@ -83,8 +83,8 @@ class TokenReader {
   /** Consumes and returns the next token if it is one of these keywords or operators. */
   takeIf(...texts: readonly string[]): string | undefined {
     const token = this.peek()
-    const isOne = (token.kind === 'word' || token.kind === 'sign') && texts.includes(token.text)
-    if (!isOne) return undefined
+    const isMatch = (token.kind === 'word' || token.kind === 'sign') && texts.includes(token.text)
+    if (!isMatch) return undefined
     this.at++
     return token.text
   }
@@ -104,7 +104,7 @@ function unexpected({ kind, text, at }: Token): ExpressionError {
 
 /** Reads a pipeline. `a | f(b)` becomes `f(a, b)`. */
 function readPipe(reader: TokenReader): Expression {
-  let left = readChoice(reader)
+  let left = readConditional(reader)
   while (reader.takeIf('|') !== undefined) {
     const token = reader.take()
     if (token.kind !== 'word') throw unexpected(token)
@@ -115,17 +115,17 @@ function readPipe(reader: TokenReader): Expression {
 }
 
 /** Reads `test ? yes : no`, or its short form `test ?: no`. */
-function readChoice(reader: TokenReader): Expression {
+function readConditional(reader: TokenReader): Expression {
   const test = readBinary(reader, 0)
   if (reader.takeIf('?') === undefined) return test
-  if (reader.takeIf(':') !== undefined) return { kind: 'choice', test, yes: test, no: readChoice(reader) }
-  const yes = readChoice(reader)
+  if (reader.takeIf(':') !== undefined) return { kind: 'choice', test, yes: test, no: readConditional(reader) }
+  const yes = readConditional(reader)
   reader.expect(':')
-  return { kind: 'choice', test, yes, no: readChoice(reader) }
+  return { kind: 'choice', test, yes, no: readConditional(reader) }
 }
 
 /** The binary operators, from lowest to highest precedence. */
-const levels: readonly (readonly string[])[] = [
+const precedenceLevels: readonly (readonly string[])[] = [
   ['or', '||'],
   ['and', '&&'],
   ['==', '!=', '<', '>', '<=', '>=', 'in', 'not', 'matches', 'contains', 'startsWith', 'endsWith'],
@@ -137,7 +137,7 @@ const levels: readonly (readonly string[])[] = [
 ]
 
 function readBinary(reader: TokenReader, level: number): Expression {
-  const operators = levels[level]
+  const operators = precedenceLevels[level]
   if (operators === undefined) return readUnary(reader)
   let left = readBinary(reader, level + 1)
   for (;;) {

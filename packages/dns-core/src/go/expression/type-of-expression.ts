@@ -41,7 +41,7 @@ function typeOf(expression: Expression, scope: Scope): ValueType {
     case 'name':
       return scope.names.get(expression.name) ?? 'any'
     case 'list':
-      return `list ${common(expression.items.map((item) => typeOf(item, scope)))}`
+      return `list ${commonType(expression.items.map((item) => typeOf(item, scope)))}`
     case 'map':
       // The values are visited only to find type errors in them.
       for (const [, value] of expression.entries) typeOf(value, scope)
@@ -53,7 +53,7 @@ function typeOf(expression: Expression, scope: Scope): ValueType {
     case 'choice': {
       const test = typeOf(expression.test, scope)
       if (!isAssignable(test, 'bool')) throw new TypeProblem(`non-bool expression (type ${test}) used as condition`)
-      return common([typeOf(expression.yes, scope), typeOf(expression.no, scope)])
+      return commonType([typeOf(expression.yes, scope), typeOf(expression.no, scope)])
     }
     case 'member':
       return memberType(expression, scope)
@@ -70,7 +70,7 @@ function typeOfValue(value: string | number | boolean | null): ValueType {
   return typeof value === 'boolean' ? 'bool' : 'string'
 }
 
-function common(types: readonly ValueType[]): ValueType {
+function commonType(types: readonly ValueType[]): ValueType {
   const [first = 'any'] = types
   return types.every((type) => type === first) ? first : 'any'
 }
@@ -88,15 +88,15 @@ function isNumber(type: ValueType): boolean {
 }
 
 function unaryType(operator: string, operand: ValueType): ValueType {
-  const isGood = operator === 'not' ? isAssignable(operand, 'bool') : isNumber(operand)
-  if (!isGood) throw new TypeProblem(`invalid operation: ${operator} (mismatched type ${goTypeName(operand)})`)
+  const isValid = operator === 'not' ? isAssignable(operand, 'bool') : isNumber(operand)
+  if (!isValid) throw new TypeProblem(`invalid operation: ${operator} (mismatched type ${goTypeName(operand)})`)
   return operand
 }
 
 function binaryType(operator: string, left: ValueType, right: ValueType): ValueType {
-  const both = (...wanted: readonly ValueType[]): boolean =>
+  const bothAre = (...wanted: readonly ValueType[]): boolean =>
     isAssignable(left, ...wanted) && isAssignable(right, ...wanted)
-  const result = resultOf(operator, left, right, both)
+  const result = resultOf(operator, left, right, bothAre)
   if (result !== undefined) return result
   throw new TypeProblem(
     `invalid operation: ${operator} (mismatched types ${goTypeName(left)} and ${goTypeName(right)})`,
@@ -108,7 +108,7 @@ function resultOf(
   operator: string,
   left: ValueType,
   right: ValueType,
-  both: (...wanted: readonly ValueType[]) => boolean,
+  bothAre: (...wanted: readonly ValueType[]) => boolean,
 ): ValueType | undefined {
   switch (operator) {
     case '==':
@@ -118,31 +118,31 @@ function resultOf(
     case '||':
     case 'and':
     case '&&':
-      return both('bool') ? 'bool' : undefined
+      return bothAre('bool') ? 'bool' : undefined
     case '<':
     case '>':
     case '<=':
     case '>=':
-      return both('int', 'float') || both('string') ? 'bool' : undefined
+      return bothAre('int', 'float') || bothAre('string') ? 'bool' : undefined
     case '+':
-      if (both('string') && (left === 'string' || right === 'string')) return 'string'
-      return both('int', 'float') ? sumType(left, right) : undefined
+      if (bothAre('string') && (left === 'string' || right === 'string')) return 'string'
+      return bothAre('int', 'float') ? sumType(left, right) : undefined
     case '-':
     case '*':
-      return both('int', 'float') ? sumType(left, right) : undefined
+      return bothAre('int', 'float') ? sumType(left, right) : undefined
     case '/':
     case '**':
     case '^':
-      return both('int', 'float') ? 'float' : undefined
+      return bothAre('int', 'float') ? 'float' : undefined
     case '%':
-      return both('int') ? 'int' : undefined
+      return bothAre('int') ? 'int' : undefined
     case '..':
-      return both('int') ? 'list int' : undefined
+      return bothAre('int') ? 'list int' : undefined
     case 'matches':
     case 'contains':
     case 'startsWith':
     case 'endsWith':
-      return both('string') ? 'bool' : undefined
+      return bothAre('string') ? 'bool' : undefined
     case 'in':
       return inType(left, right)
     default:
@@ -170,14 +170,14 @@ function areComparable(left: ValueType, right: ValueType): boolean {
 }
 
 function memberType({ object, key }: Expression & { readonly kind: 'member' }, scope: Scope): ValueType {
-  const of = typeOf(object, scope)
-  const by = typeOf(key, scope)
-  if (of === 'any' || of === 'map' || of === 'nil') return 'any'
-  if (of.startsWith('list ')) {
-    if (isAssignable(by, 'int')) return elementOf(of)
-    throw new TypeProblem(`array elements can only be selected using an integer (got ${goTypeName(by)})`)
+  const objectType = typeOf(object, scope)
+  const keyType = typeOf(key, scope)
+  if (objectType === 'any' || objectType === 'map' || objectType === 'nil') return 'any'
+  if (objectType.startsWith('list ')) {
+    if (isAssignable(keyType, 'int')) return elementOf(objectType)
+    throw new TypeProblem(`array elements can only be selected using an integer (got ${goTypeName(keyType)})`)
   }
-  throw new TypeProblem(`type ${of}[${goTypeName(by)}] is undefined`)
+  throw new TypeProblem(`type ${objectType}[${goTypeName(keyType)}] is undefined`)
 }
 
 interface Signature {
@@ -192,21 +192,21 @@ const signatures: ReadonlyMap<string, Signature> = new Map<string, Signature>([
   ['metadata', { takes: ['string'], gives: 'string' }],
   ['group', { takes: ['any'], gives: 'string' }],
   ['do', { takes: [], gives: 'bool' }],
-  ...each(['type', 'name', 'class', 'proto', 'client_ip', 'port', 'server_ip', 'server_port'], {
+  ...withSignature(['type', 'name', 'class', 'proto', 'client_ip', 'port', 'server_ip', 'server_port'], {
     takes: [],
     gives: 'string',
   }),
-  ...each(['size', 'id', 'opcode', 'bufsize'], { takes: [], gives: 'int' }),
-  ...each(['lower', 'upper', 'trim', 'trimPrefix', 'trimSuffix', 'replace', 'repeat', 'join', 'string'], {
+  ...withSignature(['size', 'id', 'opcode', 'bufsize'], { takes: [], gives: 'int' }),
+  ...withSignature(['lower', 'upper', 'trim', 'trimPrefix', 'trimSuffix', 'replace', 'repeat', 'join', 'string'], {
     gives: 'string',
   }),
-  ...each(['len', 'indexOf', 'lastIndexOf', 'int', 'count', 'findIndex'], { gives: 'int' }),
-  ...each(['hasPrefix', 'hasSuffix', 'all', 'any', 'none', 'one'], { gives: 'bool' }),
-  ...each(['split', 'splitAfter'], { gives: 'list string' }),
+  ...withSignature(['len', 'indexOf', 'lastIndexOf', 'int', 'count', 'findIndex'], { gives: 'int' }),
+  ...withSignature(['hasPrefix', 'hasSuffix', 'all', 'any', 'none', 'one'], { gives: 'bool' }),
+  ...withSignature(['split', 'splitAfter'], { gives: 'list string' }),
   ['float', { gives: 'float' }],
 ])
 
-function each(names: readonly string[], signature: Signature): (readonly [string, Signature])[] {
+function withSignature(names: readonly string[], signature: Signature): (readonly [string, Signature])[] {
   return names.map((name) => [name, signature] as const)
 }
 
@@ -216,18 +216,18 @@ const closureNames: ReadonlySet<string> = new Set([
 
 function callType(name: string, args: readonly Expression[], scope: Scope): ValueType {
   const [first, ...others] = args
-  const over = first === undefined ? 'any' : typeOf(first, scope)
+  const firstType = first === undefined ? 'any' : typeOf(first, scope)
   // In a call such as `any(list, # > 1)`, `#` has the element type of the first argument.
-  const inner = closureNames.has(name) ? { ...scope, element: elementOf(over) } : scope
-  const types = first === undefined ? [] : [over, ...others.map((arg) => typeOf(arg, inner))]
+  const inner = closureNames.has(name) ? { ...scope, element: elementOf(firstType) } : scope
+  const types = first === undefined ? [] : [firstType, ...others.map((arg) => typeOf(arg, inner))]
   const { takes, gives }: Signature = signatures.get(name) ?? { gives: 'any' }
   if (takes !== undefined && types.length !== takes.length)
     throw new TypeProblem(`${types.length < takes.length ? 'not enough' : 'too many'} arguments to call ${name}`)
-  const wrong = types.findIndex((type, at) => !isAssignable(type, takes?.[at] ?? type))
-  if (wrong >= 0)
+  const mismatchIndex = types.findIndex((type, at) => !isAssignable(type, takes?.[at] ?? type))
+  if (mismatchIndex >= 0)
     // The trailing space is part of expr-lang's message.
     throw new TypeProblem(
-      `cannot use ${goTypeName(types[wrong] ?? 'any')} as argument (type ${takes?.[wrong]}) to call ${name} `,
+      `cannot use ${goTypeName(types[mismatchIndex] ?? 'any')} as argument (type ${takes?.[mismatchIndex]}) to call ${name} `,
     )
   return gives
 }

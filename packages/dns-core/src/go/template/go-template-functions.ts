@@ -32,10 +32,10 @@ export const templateFunctions: { readonly [name: string]: TemplateFunction } = 
     checkComparable(a, b)
     return a !== b
   },
-  lt: ([a, b]) => ordered(a, b) < 0,
-  le: ([a, b]) => ordered(a, b) <= 0,
-  gt: ([a, b]) => ordered(a, b) > 0,
-  ge: ([a, b]) => ordered(a, b) >= 0,
+  lt: ([a, b]) => compareValues(a, b) < 0,
+  le: ([a, b]) => compareValues(a, b) <= 0,
+  gt: ([a, b]) => compareValues(a, b) > 0,
+  ge: ([a, b]) => compareValues(a, b) >= 0,
   // Go adds a space between two operands if neither is a string.
   print: (args) =>
     args
@@ -102,7 +102,7 @@ function checkComparable(a: TemplateValue, b: TemplateValue): void {
   if (typeof a !== typeof b) throw new Error('incompatible types for comparison')
 }
 
-function ordered(a: TemplateValue, b: TemplateValue): number {
+function compareValues(a: TemplateValue, b: TemplateValue): number {
   checkComparable(a, b)
   if (typeof a === 'string' && typeof b === 'string') return a < b ? -1 : a > b ? 1 : 0
   if (typeof a === 'number' && typeof b === 'number') return a - b

@@ -131,18 +131,18 @@ function readControl(reader: Reader, keyword: Keyword): Part {
   reader.variables = new Set(outer)
   const head = readAssignment(text, reader)
   reader.at++
-  const yes = readParts(reader)
-  const no = readElse(reader, keyword)
+  const body = readParts(reader)
+  const elseBody = readElse(reader, keyword)
   reader.variables = outer
   if (reader.pieces[reader.at]?.text !== 'end') throw new Error('unexpected EOF')
   return (currentScope) => {
     const scope: Scope = { dot: currentScope.dot, variables: new Map(currentScope.variables) }
     const value = head.expression(scope)
-    if (keyword === 'range') return renderRange(value, head.names, yes, no, scope)
+    if (keyword === 'range') return renderRange(value, head.names, body, elseBody, scope)
     const [name] = head.names
     if (name !== undefined) scope.variables.set(name, value)
-    if (!isTrue(value)) return render(no, scope)
-    return render(yes, keyword === 'with' ? { ...scope, dot: value } : scope)
+    if (!isTrue(value)) return render(elseBody, scope)
+    return render(body, keyword === 'with' ? { ...scope, dot: value } : scope)
   }
 }
 
@@ -161,12 +161,12 @@ function readElse(reader: Reader, keyword: Keyword): Part[] {
 function renderRange(
   value: TemplateValue,
   names: readonly string[],
-  yes: readonly Part[],
-  no: readonly Part[],
+  body: readonly Part[],
+  elseBody: readonly Part[],
   scope: Scope,
 ): string {
   const entries = entriesOf(value)
-  if (entries.length === 0) return render(no, scope)
+  if (entries.length === 0) return render(elseBody, scope)
   return entries
     .map(([key, item]) => {
       const variables = new Map(scope.variables)
@@ -174,7 +174,7 @@ function renderRange(
       const [first, second] = names
       if (second !== undefined) variables.set(second, item)
       if (first !== undefined) variables.set(first, second === undefined ? item : key)
-      return render(yes, { dot: item, variables })
+      return render(body, { dot: item, variables })
     })
     .join('')
 }
@@ -218,25 +218,25 @@ function readPipeline(reader: TokenReader): Expression {
 function readCall(reader: TokenReader): Expression {
   const head = reader.tokens[reader.at]
   if (head === undefined) throw new Error('missing value for command')
-  const known: TemplateFunction | undefined = Object.hasOwn(templateFunctions, head)
+  const builtin: TemplateFunction | undefined = Object.hasOwn(templateFunctions, head)
     ? templateFunctions[head]
     : undefined
-  if (known !== undefined) reader.at++
+  if (builtin !== undefined) reader.at++
   const operands: Expression[] = []
   for (let token = reader.tokens[reader.at]; token !== undefined && token !== '|' && token !== ')'; ) {
     operands.push(readOperand(reader))
     token = reader.tokens[reader.at]
   }
-  if (known !== undefined) {
+  if (builtin !== undefined) {
     return (currentScope, piped) =>
-      known(operands.map((o) => o(currentScope)).concat(piped === undefined ? [] : [piped]))
+      builtin(operands.map((o) => o(currentScope)).concat(piped === undefined ? [] : [piped]))
   }
   const [first, ...args] = operands
   if (first === undefined) throw new Error('missing value for command')
   // A field may be a function: `.Meta "kubernetes/client-namespace"`.
   return (currentScope, piped) => {
-    const given = args.map((arg) => arg(currentScope)).concat(piped === undefined ? [] : [piped])
-    return given.length === 0 ? first(currentScope) : callField(head, currentScope, given)
+    const argValues = args.map((arg) => arg(currentScope)).concat(piped === undefined ? [] : [piped])
+    return argValues.length === 0 ? first(currentScope) : callField(head, currentScope, argValues)
   }
 }
 
@@ -262,13 +262,13 @@ function readOperand(reader: TokenReader): Expression {
   if (token === 'true' || token === 'false') return () => token === 'true'
   if (token === 'nil') return () => undefined
   // A variable, a field path, or both: `$x`, `.Name`, `$x.Name`.
-  const named = /^(\$\w*)?(\.[\w.]*)?$/.exec(token)
-  if (token !== '' && named !== null) {
-    const variable = named[1]
+  const reference = /^(\$\w*)?(\.[\w.]*)?$/.exec(token)
+  if (token !== '' && reference !== null) {
+    const variable = reference[1]
     if (variable !== undefined && !reader.variables.has(variable)) {
       throw new Error(`undefined variable ${JSON.stringify(variable)}`)
     }
-    const path = pathOf(named[2] ?? '')
+    const path = pathOf(reference[2] ?? '')
     return (currentScope) =>
       path.reduce<TemplateValue>(
         fieldOf,

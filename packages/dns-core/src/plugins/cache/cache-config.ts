@@ -49,20 +49,20 @@ export interface CacheConfig {
   readonly prefersPositive: boolean
 }
 
-const many = Number.POSITIVE_INFINITY
+const unlimited = Number.POSITIVE_INFINITY
 /** CoreDNS's default of 10,000, rounded down to a multiple of its 256 shards. */
 const defaultCapacity = 9984
 
 export const cacheProperties: { readonly [name: string]: PropertySpec } = {
   success: {
     min: 1,
-    max: many,
+    max: unlimited,
     syntax: 'CAPACITY [TTL] [MINTTL]',
     summary: 'Capacity and TTL limits for positive responses; the default maximum TTL is 3600.',
   },
   denial: {
     min: 1,
-    max: many,
+    max: unlimited,
     syntax: 'CAPACITY [TTL] [MINTTL]',
     summary: 'Capacity and TTL limits for NXDOMAIN and NODATA; the default maximum TTL is 1800.',
   },
@@ -82,7 +82,7 @@ export const cacheProperties: { readonly [name: string]: PropertySpec } = {
   servfail: { min: 1, max: 1, syntax: 'DURATION', summary: 'How long SERVFAIL is cached, 0 to 5 minutes.' },
   disable: {
     min: 1,
-    max: many,
+    max: unlimited,
     syntax: 'success|denial [ZONES...]',
     summary: 'Disables caching of positive or negative responses in these zones.',
   },
@@ -94,12 +94,12 @@ export function configureCache(input: ConfigureInput): CacheConfig {
   if (directive === undefined) throw new Error('a plugin is configured only where its directive stands')
   const [first, ...others] = directive.args
   const hasTtl = first !== undefined && /^[+-]?[0-9]+$/.test(first.text)
-  const ttl = hasTtl ? positiveTtl(input, first) : undefined
+  const ttl = hasTtl ? parsePositiveTtl(input, first) : undefined
   const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
   const prefetch = lines('prefetch').pop()
   const stale = lines('serve_stale').pop()
   const policy = lines('serve_stale_policy').pop()
-  const isPreferring = prefersPositive(input, policy)
+  const hasPreferPositive = prefersPositive(input, policy)
   if (stale === undefined && policy !== undefined) {
     input.fail('serve_stale_policy requires serve_stale', directive.end)
   }
@@ -113,13 +113,13 @@ export function configureCache(input: ConfigureInput): CacheConfig {
     denial: cacheClass(input, lines('denial'), lines('disable'), 'denial', ttl ?? 1800),
     failSeconds: failSeconds(input, lines('servfail').pop()),
     keepsTtl: lines('keepttl').length > 0,
-    prefersPositive: isPreferring,
+    prefersPositive: hasPreferPositive,
     ...(prefetch === undefined ? {} : { prefetch: prefetchOf(input, prefetch) }),
     ...(stale === undefined ? {} : { stale: staleOf(input, stale) }),
   }
 }
 
-function positiveTtl(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
+function parsePositiveTtl(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   const value = integerArgument(input, token)
   if (value !== undefined && value <= 0 && token !== undefined) {
     input.fail(`cache TTL can not be zero or negative: ${value}`, token)
@@ -143,7 +143,7 @@ function cacheClass(
   return {
     // COMPAT: the minimum is 1024, because CoreDNS has 256 shards of at least four entries each (plugin/pkg/cache).
     capacity: Math.max(1024, integerArgument(input, capacity) ?? defaultCapacity),
-    maxTtl: positiveTtl(input, max) ?? ttl,
+    maxTtl: parsePositiveTtl(input, max) ?? ttl,
     minTtl,
     except,
   }
@@ -179,9 +179,9 @@ function prefetchOf(input: ConfigureInput, line: Directive): NonNullable<CacheCo
 }
 
 function percentOf(input: ConfigureInput, token: DirectiveToken): number {
-  const read = parseIntegerOrError(token.text.replace(/%$/, ''), 'Atoi')
-  if (typeof read === 'string' && token.text.endsWith('%')) input.fail(read, token)
-  return typeof read === 'string' ? Number.NaN : read
+  const parsed = parseIntegerOrError(token.text.replace(/%$/, ''), 'Atoi')
+  if (typeof parsed === 'string' && token.text.endsWith('%')) input.fail(parsed, token)
+  return typeof parsed === 'string' ? Number.NaN : parsed
 }
 
 /** Parses a non-negative duration of `serve_stale`. `what` and `negative` complete the error messages. */
@@ -192,10 +192,10 @@ function staleDuration(
   negative: string,
 ): number {
   if (token === undefined) return 0
-  const read = parseDurationOrError(token.text)
-  if (typeof read === 'string') input.fail(`invalid serve_stale ${what}: ${read}`, token)
-  else if (read < 0) input.fail(`invalid negative ${negative}`, token)
-  return Number(read)
+  const parsed = parseDurationOrError(token.text)
+  if (typeof parsed === 'string') input.fail(`invalid serve_stale ${what}: ${parsed}`, token)
+  else if (parsed < 0) input.fail(`invalid negative ${negative}`, token)
+  return Number(parsed)
 }
 
 function staleOf(input: ConfigureInput, line: Directive): ServeStale {

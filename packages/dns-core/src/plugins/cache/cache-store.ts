@@ -61,8 +61,8 @@ export class CacheStore {
   get(key: string, nowMs: number, staleMs: number, prefersPositive: boolean): CacheItem | undefined {
     const usable = (item: CacheItem | undefined): CacheItem | undefined => {
       if (item === undefined) return undefined
-      const left = remainingSeconds(item, nowMs)
-      return left > 0 || (staleMs > 0 && -left < staleMs / 1000) ? item : undefined
+      const secondsLeft = remainingSeconds(item, nowMs)
+      return secondsLeft > 0 || (staleMs > 0 && -secondsLeft < staleMs / 1000) ? item : undefined
     }
     const positive = usable(this.sides.success.get(key))
     const denial = usable(this.sides.denial.get(key))
@@ -145,13 +145,13 @@ export class CacheStore {
   }
 
   /** Removes the entries that depend on any of the subjects, and returns their number. */
-  drop(touched: Iterable<string>): number {
+  drop(changedSubjects: Iterable<string>): number {
     let dropped = 0
-    for (const subject of touched) {
+    for (const subject of changedSubjects) {
       this.changes.add(subject)
       for (const key of this.subjects.get(subject) ?? []) {
-        const wasThere = this.remove('success', key)
-        if (this.remove('denial', key) || wasThere) dropped++
+        const removedSuccess = this.remove('success', key)
+        if (this.remove('denial', key) || removedSuccess) dropped++
       }
       this.subjects.delete(subject)
     }

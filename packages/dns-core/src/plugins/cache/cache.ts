@@ -52,12 +52,12 @@ export const cache: PluginDefinition<CacheConfig> = definePlugin({
 
 function createCache(config: CacheConfig, ports: Ports): Plugin {
   const store = new CacheStore(config, ports.cacheBytes)
-  const cached: Caching = { config, ports, store, zonesLabel: config.zones.join(','), readers: [] }
+  const caching: CacheState = { config, ports, store, zonesLabel: config.zones.join(','), readers: [] }
   return {
     handle(query, context) {
       const name = foldName(query.name)
       if (query.opcode !== opcode.QUERY || longestZone(config.zones, name) === undefined) return next
-      const labels = metricLabels(cached, context)
+      const labels = metricLabels(caching, context)
       ports.metrics.add('coredns_cache_requests_total', labels)
       const key = cacheKey(query, name)
       // A Pod's search list produces unlimited names below a few nonexistent ones, such as `com.svc.cluster.local`.
@@ -69,11 +69,11 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       const reply = item && unpackReply(item.packed)
       if (item === undefined || reply === undefined) {
         ports.metrics.add('coredns_cache_misses_total', labels)
-        return refresh(cached, query, key, context, isSearchMiss ? 'pass' : 'first')
+        return refresh(caching, query, key, context, isSearchMiss ? 'pass' : 'first')
       }
       context.answeredBy.isCacheable = true
-      ports.metrics.add('coredns_cache_hits_total', sideLabels(cached, context, sideOf(item.replyClass)))
-      return serveItem(cached, item, reply, query, context)
+      ports.metrics.add('coredns_cache_hits_total', sideLabels(caching, context, sideOf(item.replyClass)))
+      return serveItem(caching, item, reply, query, context)
     },
     // The server may bypass the cache with the kubernetes plugin's pre-encoded responses. For a reply that is not
     // stored, the cache only sets the TTL, to the same value each time. Stored replies are marked `isCacheable`, and
@@ -86,12 +86,12 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       const report = (count: number): void => ports.metrics.add('kubewire_cache_changes_total', [], count)
       const externalZones = plugins.flatMap(({ plugin }) => (isExternal(plugin) ? plugin.externalZones : []))
       for (const { plugin } of plugins) if (isKubernetes(plugin)) store.follow(plugin, externalZones, report)
-      cached.readers = followReaders(plugins, (subject) => report(store.drop([subject])))
+      caching.readers = followReaders(plugins, (subject) => report(store.drop([subject])))
     },
   }
 }
 
-interface Caching {
+interface CacheState {
   readonly config: CacheConfig
   readonly ports: Ports
   readonly store: CacheStore
@@ -102,7 +102,7 @@ interface Caching {
 
 /** Answers from a cached item, and starts a refresh if it is stale or due for a prefetch. */
 function serveItem(
-  caching: Caching,
+  caching: CacheState,
   item: CacheItem,
   reply: Reply,
   query: Query,
@@ -111,58 +111,58 @@ function serveItem(
   const { config, ports } = caching
   const { key } = item
   const nowMs = ports.nowMs()
-  const left = remainingSeconds(item, nowMs)
-  const stored = (): Outcome => {
+  const secondsLeft = remainingSeconds(item, nowMs)
+  const serveStored = (): Outcome => {
     const staleTtl = config.stale?.ttlSeconds ?? 0
-    const ttl = config.keepsTtl ? item.ttlSeconds : left > 0 ? left : staleTtl
-    if (left <= 0) ports.metrics.add('coredns_cache_served_stale_total', metricLabels(caching, context))
+    const ttl = config.keepsTtl ? item.ttlSeconds : secondsLeft > 0 ? secondsLeft : staleTtl
+    if (secondsLeft <= 0) ports.metrics.add('coredns_cache_served_stale_total', metricLabels(caching, context))
     return replied(withUniformTtl(query, reply, ttl))
   }
-  if (left > 0) {
+  if (secondsLeft > 0) {
     countHit(config, item, nowMs)
-    if (!isNearExpiry(config, item, left)) offerRepeat(caching, item, context)
+    if (!isNearExpiry(config, item, secondsLeft)) offerRepeat(caching, item, context)
     else if (item.hits >= (config.prefetch?.hits ?? 0))
       refreshInBackground(caching, item, query, key, context, 'prefetch')
-    return stored()
+    return serveStored()
   }
   if (config.stale?.mode !== 'verify') {
     refreshInBackground(caching, item, query, key, context, 'stale')
-    return stored()
+    return serveStored()
   }
-  return verifyFirst(caching, item, query, key, context, stored)
+  return verifyFirst(caching, item, query, key, context, serveStored)
 }
 
 // Implements `serve_stale verify`: queries the later plugins first, and serves the stale entry if that fails. With a
 // timeout or recheck interval, only one verification runs at a time (CoreDNS 1.15).
 function verifyFirst(
-  caching: Caching,
+  caching: CacheState,
   item: CacheItem,
   query: Query,
   key: string,
   context: Context,
-  stored: () => Outcome,
+  serveStored: () => Outcome,
 ): Eventually<Outcome> {
   const { config, ports } = caching
   const { verifyTimeoutMs = 0, recheckMs = 0 } = config.stale ?? {}
   const isTracked = verifyTimeoutMs > 0 || recheckMs > 0
-  if (isTracked && (item.isRefreshing || ports.nowMs() < item.retryAfterMs)) return stored()
+  if (isTracked && (item.isRefreshing || ports.nowMs() < item.retryAfterMs)) return serveStored()
   if (isTracked) item.isRefreshing = true
   const fresh = whenReady(refresh(caching, query, key, context, 'verify'), (outcome) => {
     item.isRefreshing = false
-    const isGood = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
-    if (!isGood && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
-    return isGood ? outcome : stored()
+    const isReplacement = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
+    if (!isReplacement && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
+    return isReplacement ? outcome : serveStored()
   })
   if (verifyTimeoutMs === 0 || !(fresh instanceof Promise)) return fresh
   return new Promise((resolve, reject) => {
-    const cancel = ports.schedule(verifyTimeoutMs, () => resolve(stored()))
+    const cancel = ports.schedule(verifyTimeoutMs, () => resolve(serveStored()))
     fresh.finally(cancel).then(resolve, reject)
   })
 }
 
 /** Refreshes an item in the background, unless a refresh is running or must wait for the recheck interval. */
 function refreshInBackground(
-  caching: Caching,
+  caching: CacheState,
   item: CacheItem,
   query: Query,
   key: string,
@@ -179,8 +179,8 @@ function refreshInBackground(
   ports.schedule(0, () => {
     void whenReady(refresh(caching, refreshQuery, key, context, mode), (outcome) => {
       item.isRefreshing = false
-      const isGood = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
-      if (!isGood && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
+      const isReplacement = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
+      if (!isReplacement && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
       const renewed = caching.store.peek(key)
       // The new item inherits the hit count, so that a popular name keeps being prefetched.
       if (renewed !== undefined && renewed !== item) renewed.hits = item.hits
@@ -209,7 +209,7 @@ function shouldStore({ prefersPositive }: CacheConfig, mode: RefreshMode, query:
 
 /** Queries the later plugins, stores the reply if allowed, and returns it with the cache's TTL. */
 function refresh(
-  caching: Caching,
+  caching: CacheState,
   query: Query,
   key: string,
   context: Context,
@@ -223,7 +223,7 @@ function refresh(
     if (outcome.kind === 'fail' && outcome.error !== undefined && outcome.rcode === rcode.SERVFAIL) {
       if (config.failSeconds > 0 && mode === 'first') {
         const reply: Reply = { ...emptyReply, rcode: rcode.SERVFAIL }
-        keep(
+        storeReply(
           caching,
           key,
           query,
@@ -248,7 +248,7 @@ function refresh(
     const { reply, seconds, replyClass: replyClass } = withCacheTtl(caching, query, outcome.reply)
     const mayStore = shouldStore(config, mode, query, outcome.reply)
     if (seconds > 0 && mayStore && isStorable(query, replyClass, outcome.reply)) {
-      keep(
+      storeReply(
         caching,
         key,
         query,
@@ -263,8 +263,8 @@ function refresh(
 }
 
 /** Stores a reply, unless cluster data that it depends on has changed since the change counter was `changeCountAtQuery`. */
-function keep(
-  caching: Caching,
+function storeReply(
+  caching: CacheState,
   key: string,
   query: Query,
   classified: ClassifiedReply,
@@ -297,14 +297,14 @@ function keep(
 /**
  * Prepares a fresh reply for the client: removes its OPT record, and gives every record the TTL that it is cached with.
  */
-function withCacheTtl(caching: Caching, query: Query, reply: Reply): ClassifiedReply {
+function withCacheTtl(caching: CacheState, query: Query, reply: Reply): ClassifiedReply {
   const replyClass = classifyReply(query, reply)
   const seconds = lifetimeSeconds(caching.config, replyClass, reply)
   return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(seconds)), seconds, replyClass: replyClass }
 }
 
 /** Allows the server to resend this hit as a pre-encoded response. */
-function offerRepeat(caching: Caching, item: CacheItem, context: Context): void {
+function offerRepeat(caching: CacheState, item: CacheItem, context: Context): void {
   if (item.isSuperseded) return
   item.repeat ??= new ItemRepeat(caching, item, context)
   context.answeredBy.repeat = item.repeat
@@ -312,13 +312,13 @@ function offerRepeat(caching: Caching, item: CacheItem, context: Context): void 
 
 /** Allows answering from an item without the chain, until it expires, is superseded, or may be due for a prefetch. */
 class ItemRepeat implements Repeat {
-  private readonly caching: Caching
+  private readonly caching: CacheState
   private readonly item: CacheItem
   private readonly requests: { value: number }
   private readonly hits: { value: number }
   private listeners: readonly ((repeat: Repeat) => void)[] = []
 
-  constructor(caching: Caching, item: CacheItem, context: Context) {
+  constructor(caching: CacheState, item: CacheItem, context: Context) {
     const { metrics } = caching.ports
     this.caching = caching
     this.item = item
@@ -330,12 +330,12 @@ class ItemRepeat implements Repeat {
     const { item } = this
     const { config, ports } = this.caching
     const nowMs = ports.nowMs()
-    const left = remainingSeconds(item, nowMs)
-    if (left <= 0 || item.isSuperseded || isNearExpiry(config, item, left)) return undefined
+    const secondsLeft = remainingSeconds(item, nowMs)
+    if (secondsLeft <= 0 || item.isSuperseded || isNearExpiry(config, item, secondsLeft)) return undefined
     countHit(config, item, nowMs)
     this.requests.value++
     this.hits.value++
-    return config.keepsTtl ? item.ttlSeconds : left
+    return config.keepsTtl ? item.ttlSeconds : secondsLeft
   }
 
   onEnd(listener: (repeat: Repeat) => void): void {
@@ -354,9 +354,9 @@ function countHit({ prefetch }: CacheConfig, item: CacheItem, nowMs: number): vo
 }
 
 /** Reports whether an item's remaining TTL is within the prefetch percentage. */
-function isNearExpiry({ prefetch }: CacheConfig, item: CacheItem, left: number): boolean {
+function isNearExpiry({ prefetch }: CacheConfig, item: CacheItem, secondsLeft: number): boolean {
   if (prefetch === undefined || prefetch.hits <= 0) return false
-  return left <= Math.ceil((prefetch.percent / 100) * item.ttlSeconds)
+  return secondsLeft <= Math.ceil((prefetch.percent / 100) * item.ttlSeconds)
 }
 
 function cacheKey(query: Query, name: string): string {
@@ -364,10 +364,10 @@ function cacheKey(query: Query, name: string): string {
   return String.fromCharCode(query.type, query.class, bits) + name
 }
 
-function metricLabels({ zonesLabel }: Caching, { server }: Context): readonly string[] {
+function metricLabels({ zonesLabel }: CacheState, { server }: Context): readonly string[] {
   return [server.server, zonesLabel, server.view]
 }
 
-function sideLabels({ zonesLabel }: Caching, { server }: Context, side: string): readonly string[] {
+function sideLabels({ zonesLabel }: CacheState, { server }: Context, side: string): readonly string[] {
   return [server.server, side, zonesLabel, server.view]
 }

@@ -24,11 +24,12 @@ export function followReaders(
   const cacheAt = plugins.findIndex(({ name }) => name === 'cache')
   return plugins.flatMap(({ name, plugin }, at): WatchingPlugin[] => {
     if (plugin.inputs === undefined) return []
-    const sees = (query: Query): boolean => plugin.ignores?.(query) !== true
+    const mayHandle = (query: Query): boolean => plugin.ignores?.(query) !== true
     const reader: WatchingPlugin = {
       subject: `plugin ${name}`,
       // Only a plugin after the cache sees the query itself. A CNAME target is looked up through the whole chain.
-      mayAffect: (query, aliases) => (at > cacheAt && sees(query)) || aliases.some((name) => sees({ ...query, name })),
+      mayAffect: (query, aliases) =>
+        (at > cacheAt && mayHandle(query)) || aliases.some((name) => mayHandle({ ...query, name })),
     }
     plugin.inputs.onChange(() => drop(reader.subject))
     return [reader]

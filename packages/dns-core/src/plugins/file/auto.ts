@@ -80,31 +80,31 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
   const { directory, reloadMs } = config
   const zones = new Map<Name, ServedZone>()
   const scan = (): void => {
-    const found = new Map<Name, string>()
+    const pathsByZone = new Map<Name, string>()
     for (const fileName of [...ports.listDirectory(directory)].sort()) {
       const name = zoneNameOf(fileName, config)
-      if (name !== undefined && !found.has(name)) found.set(name, `${directory}/${fileName}`)
+      if (name !== undefined && !pathsByZone.has(name)) pathsByZone.set(name, `${directory}/${fileName}`)
     }
-    const unlisted = ports.fileError?.(directory)
+    const listingError = ports.fileError?.(directory)
     // A missing directory counts as empty. Any other listing error is logged.
-    if (unlisted?.isAbsent === false) {
+    if (listingError?.isAbsent === false) {
       ports.metrics.add('coredns_reload_failed_total', [])
-      ports.log('warning', `plugin/auto: Failed to list the zone files, keeping the zones: ${unlisted.message}`)
+      ports.log('warning', `plugin/auto: Failed to list the zone files, keeping the zones: ${listingError.message}`)
     }
     for (const [name, { source }] of zones) {
       // Keep a zone whose file was not listed, unless the file is known to be gone.
-      if (!found.has(name) && !isAbsent(source.path, ports)) found.set(name, source.path)
-      if (found.has(name)) continue
+      if (!pathsByZone.has(name) && !isAbsent(source.path, ports)) pathsByZone.set(name, source.path)
+      if (pathsByZone.has(name)) continue
       zones.delete(name)
       ports.log('info', `plugin/auto: Deleting zone \`${name}'`)
     }
-    for (const [name, path] of found) {
-      const known = zones.get(name)
-      const zone = known?.source.path === path ? known : servedZone({ path, reloadMs, reloadsByTime: false })
+    for (const [name, path] of pathsByZone) {
+      const loadedZone = zones.get(name)
+      const zone = loadedZone?.source.path === path ? loadedZone : servedZone({ path, reloadMs, reloadsByTime: false })
       const error = loadZone(name, zone, ports)
       if (error !== undefined) ports.log('warning', `plugin/auto: Parse zone \`${name}': ${error}`)
       // A new file that does not parse is not served. A zone that was loaded before keeps its last valid data.
-      if (zone.data === undefined || known === zone) continue
+      if (zone.data === undefined || loadedZone === zone) continue
       zones.set(name, zone)
       ports.log('info', `plugin/auto: Inserting zone \`${name}' from: ${path}`)
     }

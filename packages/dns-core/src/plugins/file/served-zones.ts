@@ -123,10 +123,10 @@ export function serveZones(zones: ReadonlyMap<Name, ServedZone>, { fallthrough, 
       if (query.type === rrType.AXFR || query.type === rrType.IXFR) return failed(rcode.REFUSED)
       const isApex = name === zoneName && (query.type === rrType.SOA || query.type === rrType.NS)
       if (!isApex && hasTooManyAliases(query)) return failed(rcode.SERVFAIL)
-      const external = (target: Name) => context.lookup(followingAlias(query, target))
+      const lookupExternal = (target: Name) => context.lookup(followingAlias(query, target))
       const dnssecOk = query.edns?.dnssecOk ?? false
-      const at = { zone: zone.data, type: query.type, dnssecOk, external }
-      return whenReady(lookupZoneData(at, name), (result) => outcomeOf(result, fallthrough, name))
+      const zoneQuery = { zone: zone.data, type: query.type, dnssecOk, external: lookupExternal }
+      return whenReady(lookupZoneData(zoneQuery, name), (result) => outcomeOf(result, fallthrough, name))
     },
     transfer(zoneName) {
       const data = zones.get(zoneName)?.data

@@ -53,10 +53,10 @@ export interface ForwardConfig {
 }
 
 // In the table below, `readsOn` reports an extra argument as an unknown property, as CoreDNS does.
-const many = Number.POSITIVE_INFINITY
+const unlimited = Number.POSITIVE_INFINITY
 
 export const forwardProperties: { readonly [name: string]: PropertySpec } = {
-  except: { min: 1, max: many, syntax: 'ZONES...', summary: 'Names that are not forwarded.' },
+  except: { min: 1, max: unlimited, syntax: 'ZONES...', summary: 'Names that are not forwarded.' },
   force_tcp: { min: 0, max: 0, syntax: '', summary: 'Always uses TCP to the upstream.' },
   prefer_udp: { min: 0, max: 0, syntax: '', summary: 'Tries UDP first, even for queries received over TCP.' },
   expire: { min: 1, max: 1, syntax: 'DURATION', summary: 'Idle time after which a connection is closed, default 10s.' },
@@ -107,7 +107,7 @@ export const forwardProperties: { readonly [name: string]: PropertySpec } = {
   },
   next: {
     min: 1,
-    max: many,
+    max: unlimited,
     syntax: 'RCODE...',
     summary: 'Response codes that pass the query to the next forward directive.',
   },
@@ -120,11 +120,11 @@ export const forwardProperties: { readonly [name: string]: PropertySpec } = {
   },
   failover: {
     min: 1,
-    max: many,
+    max: unlimited,
     syntax: 'RCODE...',
     summary: 'Response codes after which the next upstream is tried.',
   },
-  resolver: { min: 1, max: many, syntax: 'IP...', summary: 'Servers that resolve host names of upstreams.' },
+  resolver: { min: 1, max: unlimited, syntax: 'IP...', summary: 'Servers that resolve host names of upstreams.' },
   source_address: { min: 1, max: 1, readsOn: true, syntax: 'IP', summary: 'Address queries are sent from.' },
   doh_method: { min: 1, max: 1, syntax: 'GET|POST', summary: 'HTTP method for https:// upstreams.' },
 }
@@ -153,8 +153,8 @@ export function configureForward(inputWithPosition: ConfigureInput, directive: D
   if (sourceAddress !== undefined && parseGoIp(sourceAddress) === undefined) {
     inputWithPosition.fail(`invalid IP address: ${sourceAddress}`, arg('source_address') ?? directive.end)
   }
-  const expireMs = positiveDuration(input, arg('expire'), 'expire') ?? 10_000
-  const maxAgeMs = positiveDuration(input, arg('max_age'), 'max_age') ?? 0
+  const expireMs = nonNegativeDuration(input, arg('expire'), 'expire') ?? 10_000
+  const maxAgeMs = nonNegativeDuration(input, arg('max_age'), 'max_age') ?? 0
   if (maxAgeMs > 0 && maxAgeMs < expireMs) {
     const [age, expire] = [maxAgeMs, expireMs].map(printGoDuration)
     input.fail(`max_age (${age}) must not be less than expire (${expire})`, directive.end)
@@ -171,13 +171,13 @@ export function configureForward(inputWithPosition: ConfigureInput, directive: D
     maxAgeMs,
     maxFails: unsignedInteger(input, arg('max_fails')) ?? 2,
     ...(attempts === undefined ? {} : { maxConnectAttempts: attempts }),
-    maxIdle: positiveInteger(input, arg('max_idle_conns'), 'max_idle_conns') ?? 0,
+    maxIdle: nonNegativeInteger(input, arg('max_idle_conns'), 'max_idle_conns') ?? 0,
     readTimeoutMs: readTimeoutOf(input, arg('read_timeout')),
     ...(lines('tls').length === 0 ? {} : { tls: tlsFiles(cert, key, ca) }),
     ...(tlsServerName === undefined ? {} : { tlsServerName }),
     policy: policyOf(inputWithPosition, arg('policy')),
     healthCheck: healthCheckOf(inputWithPosition, input, lines('health_check').pop()),
-    maxConcurrent: positiveInteger(input, arg('max_concurrent'), 'max_concurrent') ?? 0,
+    maxConcurrent: nonNegativeInteger(input, arg('max_concurrent'), 'max_concurrent') ?? 0,
     nextRcodes: rcodes('next'),
     nextOnNodata: lines('next_on_nodata').length > 0,
     failsFast: lines('failfast_all_unhealthy_upstreams').length > 0,
@@ -302,7 +302,7 @@ function healthCheckOf(
     else if (keyword === 'domain') domain = domainOf(inputWithPosition, input, options[++at], options[at - 1])
     else if (line !== undefined) input.fail(`health_check: unknown option ${keyword}`, line.end)
   }
-  return { intervalMs: positiveDuration(input, interval, 'health_check') ?? 500, recursionDesired, domain }
+  return { intervalMs: nonNegativeDuration(input, interval, 'health_check') ?? 500, recursionDesired, domain }
 }
 
 function domainOf(
@@ -333,13 +333,21 @@ function rcodeOf(input: ConfigureInput, token: DirectiveToken): number[] {
   return code === undefined ? [] : [code]
 }
 
-function positiveDuration(input: ConfigureInput, token: DirectiveToken | undefined, name: string): number | undefined {
+function nonNegativeDuration(
+  input: ConfigureInput,
+  token: DirectiveToken | undefined,
+  name: string,
+): number | undefined {
   const ms = durationArgument(input, token)
   if (ms !== undefined && ms < 0 && token !== undefined) input.fail(`${name} can't be negative: ${token.text}`, token)
   return ms
 }
 
-function positiveInteger(input: ConfigureInput, token: DirectiveToken | undefined, name: string): number | undefined {
+function nonNegativeInteger(
+  input: ConfigureInput,
+  token: DirectiveToken | undefined,
+  name: string,
+): number | undefined {
   const value = integerArgument(input, token)
   if (value !== undefined && value < 0 && token !== undefined) input.fail(`${name} can't be negative: ${value}`, token)
   return value
@@ -347,8 +355,8 @@ function positiveInteger(input: ConfigureInput, token: DirectiveToken | undefine
 
 function unsignedInteger(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
-  const read = parseIntegerOrError(token.text, 'ParseUint', 32)
-  if (typeof read === 'number') return read
-  input.fail(read, token)
+  const parsed = parseIntegerOrError(token.text, 'ParseUint', 32)
+  if (typeof parsed === 'number') return parsed
+  input.fail(parsed, token)
   return undefined
 }

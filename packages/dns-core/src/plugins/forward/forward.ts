@@ -26,7 +26,7 @@ import {
   upstreamAt,
   upstreamHost,
 } from './forward-config.ts'
-import { overallMs } from './query-upstreams.ts'
+import { queryDeadlineMs } from './query-upstreams.ts'
 import { SharedExchanges } from './shared-exchanges.ts'
 import { createUpstreamHealth } from './upstream-health.ts'
 
@@ -64,13 +64,13 @@ interface Forwarder {
 function createForwarder(config: ForwardConfig, ports: Ports): Forwarder {
   const resolved = config.to.map((to) => resolveTo(to, config, ports))
   const upstreams = resolved
-    .flatMap((found) => ('error' in found ? [] : found.upstreams))
+    .flatMap((resolution) => ('error' in resolution ? [] : resolution.upstreams))
     .map((upstream) => createUpstreamHealth(upstream, config, ports, exchangeOptions(config)))
   const close = (): void => {
     for (const upstream of upstreams) upstream.close()
   }
   const startError =
-    resolved.flatMap((found) => ('error' in found ? [found.error] : []))[0] ??
+    resolved.flatMap((resolution) => ('error' in resolution ? [resolution.error] : []))[0] ??
     (upstreams.length === 0
       ? `no valid upstream addresses found: add a nameserver line to ${config.to.join(' or ')}`
       : undefined)
@@ -136,7 +136,7 @@ function forwardThrough(
       if (result.kind === 'mismatch') return replied({ ...emptyReply, rcode: rcode.FORMERR })
       if (result.kind === 'error')
         return { kind: 'fail', rcode: rcode.SERVFAIL, error: result.error, unreached: config.to }
-      if (index + 1 < forwarders.length && isHandedOver(config, result.reply)) {
+      if (index + 1 < forwarders.length && passesToNextDirective(config, result.reply)) {
         return forwardThrough(forwarders, index + 1, query, context)
       }
       // Lets the cache store the received bytes without encoding the reply again.
@@ -159,7 +159,7 @@ function isCollecting(labels: Context['metadata']): boolean {
 }
 
 /** Reports whether `next` or `next_on_nodata` passes this reply's query to the next directive. */
-function isHandedOver(config: ForwardConfig, reply: Reply): boolean {
+function passesToNextDirective(config: ForwardConfig, reply: Reply): boolean {
   const isEmpty = reply.rcode === rcode.NOERROR && !hasAnswers(reply)
   return config.nextRcodes.includes(reply.rcode) || (config.nextOnNodata && isEmpty)
 }
@@ -171,7 +171,7 @@ function exchangeOptions(config: ForwardConfig): ExchangeOptions {
     timeoutMs: config.readTimeoutMs,
     // The handshake gets half of a query's total time, or all of it if there is only one attempt (CoreDNS
     // plugin/forward/forward.go).
-    handshakeTimeoutMs: config.maxConnectAttempts === 1 ? overallMs : overallMs / 2,
+    handshakeTimeoutMs: config.maxConnectAttempts === 1 ? queryDeadlineMs : queryDeadlineMs / 2,
     expireMs: config.expireMs,
     maxAgeMs: config.maxAgeMs,
     maxIdle: config.maxIdle,

@@ -25,7 +25,7 @@ export interface Attempt {
 }
 
 /** The deadline for starting another attempt. An attempt that has started still gets its full `read_timeout`. */
-export const overallMs = 5000
+export const queryDeadlineMs = 5000
 /** The number of retries after a reused connection turns out to be closed. These do not count as attempts. */
 const maxStaleConnections = 3
 
@@ -52,58 +52,59 @@ export async function queryUpstreams(
   progress: { upstream: UpstreamHealth | undefined },
 ): Promise<Attempt> {
   const { config, ports } = group
-  const list = orderOf(group)
-  const deadlineMs = ports.nowMs() + overallMs
-  const maxAttempts = config.maxConnectAttempts ?? 2 * list.length
+  const upstreams = orderOf(group)
+  const deadlineMs = ports.nowMs() + queryDeadlineMs
+  const maxAttempts = config.maxConnectAttempts ?? 2 * upstreams.length
   let useTcp = config.forceTcp || (query.transport !== 'udp' && !config.preferUdp)
   let attempts = 0
   let failovers = 0
   // These two count the upstreams in the current round that were unhealthy, or had no memory for the query.
-  let downs = 0
-  let fulls = 0
+  let downCount = 0
+  let noRoomCount = 0
   const bytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
-  let last = noAttempt
+  let lastAttempt = noAttempt
   for (let i = 0; ports.nowMs() < deadlineMs && (maxAttempts === 0 || attempts < maxAttempts); i++) {
-    if (i % list.length === 0) {
+    if (i % upstreams.length === 0) {
       // Give up after a whole round in which no upstream could take the query, and at least one lacked memory.
-      if (fulls > 0 && fulls + downs >= list.length) return last === noAttempt ? noRoom : last
-      downs = 0
-      fulls = 0
+      if (noRoomCount > 0 && noRoomCount + downCount >= upstreams.length)
+        return lastAttempt === noAttempt ? noRoom : lastAttempt
+      downCount = 0
+      noRoomCount = 0
     }
-    let upstream = list[i % list.length]
+    let upstream = upstreams[i % upstreams.length]
     if (upstream === undefined) break
     if (upstream.isDown()) {
       // Skip an unhealthy upstream. If all are unhealthy, try a random one anyway, unless `failsFast` is set.
-      if (++downs < list.length) continue
+      if (++downCount < upstreams.length) continue
       ports.metrics.add('coredns_forward_healthcheck_broken_total', [])
       if (config.failsFast) break
-      upstream = list[Math.floor(ports.random() * list.length)] ?? upstream
+      upstream = upstreams[Math.floor(ports.random() * upstreams.length)] ?? upstream
     }
     progress.upstream = upstream
     let result: ExchangeResult | undefined
     // Repeat with the same upstream after a truncated reply under `prefer_udp` (now over TCP), or after a reused
     // connection turned out to be closed (`wasCached`).
-    for (let stale = 0; ; ) {
+    for (let staleConnections = 0; ; ) {
       const startMs = ports.nowMs()
       result = await upstream.exchange(query, useTcp, acceptsEncoded, bytes)
       if (result?.kind === 'reply') {
         upstream.observe(result.reply.rcode, ports.nowMs() - startMs)
         if (!result.reply.truncated || !config.preferUdp || useTcp) break
         useTcp = true
-      } else if (!result?.wasCached || ++stale > maxStaleConnections) break
+      } else if (!result?.wasCached || ++staleConnections > maxStaleConnections) break
     }
-    if (result === undefined) fulls++
+    if (result === undefined) noRoomCount++
     else if (result.kind === 'error') {
-      last = { result, upstream }
+      lastAttempt = { result, upstream }
       if (config.maxFails > 0) upstream.startProbing()
       attempts++
     } else if (!isSameQuestion(query, result.question)) return { result: { kind: 'mismatch' }, upstream }
     // A `failover` code moves on to the next upstream, until each has had its turn.
-    else if (!config.failoverRcodes.includes(result.reply.rcode) || ++failovers >= list.length)
+    else if (!config.failoverRcodes.includes(result.reply.rcode) || ++failovers >= upstreams.length)
       return { result, upstream }
-    else last = { result, upstream }
+    else lastAttempt = { result, upstream }
   }
-  return last
+  return lastAttempt
 }
 
 function isSameQuestion(query: Query, question: Pick<Query, 'name' | 'type' | 'class'> | undefined): boolean {

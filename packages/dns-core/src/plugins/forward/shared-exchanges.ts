@@ -62,30 +62,30 @@ export class SharedExchanges {
   /** Returns the shared result, or `undefined` if the exchange can no longer be joined or the memory budget is full. */
   private join(
     exchange: Exchange,
-    leftMs: number,
+    windowLeftMs: number,
     query: Query,
     acceptsEncoded: boolean,
   ): Promise<Attempt> | undefined {
     const { group } = this
     const { attempt, upstream } = exchange
-    if (leftMs <= 0 || attempt === undefined || upstream === undefined) return undefined
-    const claim = upstream.memory?.claim(joinedQueryBytes)
-    if (upstream.memory !== undefined && claim === undefined) return undefined
+    if (windowLeftMs <= 0 || attempt === undefined || upstream === undefined) return undefined
+    const reservation = upstream.memory?.claim(joinedQueryBytes)
+    if (upstream.memory !== undefined && reservation === undefined) return undefined
     group.ports.metrics.add('kubewire_forward_merged_total', [])
     // Use the first exchange's result, or the reply of a second exchange that starts when the join window ends.
     exchange.joined ??= new Promise((resolve, reject) => {
-      const cancel = group.ports.schedule(leftMs, () => {
-        queryUpstreams(group, query, acceptsEncoded, { upstream: undefined }).then((again) => {
-          if (again.result.kind === 'reply') resolve(again)
+      const cancel = group.ports.schedule(windowLeftMs, () => {
+        queryUpstreams(group, query, acceptsEncoded, { upstream: undefined }).then((retry) => {
+          if (retry.result.kind === 'reply') resolve(retry)
         }, reject)
       })
       attempt.finally(cancel).then(resolve, reject)
     })
     const { joined } = exchange
-    if (claim === undefined) return joined
+    if (reservation === undefined) return joined
     return new Promise<Attempt>((resolve, reject) => {
-      claim.onEvicted = () => resolve(noRoom)
-      joined.finally(claim.release).then(resolve, reject)
+      reservation.onEvicted = () => resolve(noRoom)
+      joined.finally(reservation.release).then(resolve, reject)
     })
   }
 }

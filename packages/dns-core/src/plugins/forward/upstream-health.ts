@@ -26,7 +26,7 @@ export interface UpstreamHealth {
 }
 
 /** Consecutive failed health checks that are logged as an outage. Fewer may be lost packets. */
-const loggedFailures = 3
+const outageThreshold = 3
 
 export function createUpstreamHealth(
   upstream: Upstream,
@@ -39,7 +39,7 @@ export function createUpstreamHealth(
   const label = joinHostPort(upstream.address, upstream.port)
   const probe = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
   // Build the four combinations of options once, so that no query has to allocate its own.
-  const variants = [false, true].flatMap((useTcp) =>
+  const optionVariants = [false, true].flatMap((useTcp) =>
     [false, true].map((acceptsEncoded) => ({ ...options, useTcp, acceptsEncoded })),
   )
   const memory = ports.pendingQueries?.holder()
@@ -53,13 +53,13 @@ export function createUpstreamHealth(
     // Any reply counts as healthy, whatever its code.
     if (result.kind === 'reply' || isClosed) {
       if (memory !== undefined) memory.isFailing = false
-      if (failures >= loggedFailures && !isClosed) ports.log('info', `plugin/forward: upstream ${label} answers again`)
+      if (failures >= outageThreshold && !isClosed) ports.log('info', `plugin/forward: upstream ${label} answers again`)
       failures = 0
       isProbing = false
       return
     }
     failures++
-    if (failures === loggedFailures)
+    if (failures === outageThreshold)
       ports.log(
         'warning',
         `plugin/forward: upstream ${label} of zone "${config.from}" fails its health checks${result.kind === 'error' ? `: ${result.error}` : ''}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it`,
@@ -71,18 +71,18 @@ export function createUpstreamHealth(
     label,
     memory,
     exchange(query, useTcp, acceptsEncoded, bytes) {
-      const variant = variants[(useTcp ? 2 : 0) + (acceptsEncoded ? 1 : 0)] as ExchangeOptions
+      const variant = optionVariants[(useTcp ? 2 : 0) + (acceptsEncoded ? 1 : 0)] as ExchangeOptions
       if (memory === undefined) return ports.exchange(target, query, variant)
       return new Promise((resolve, reject) => {
-        const claim = memory.claim(bytes)
-        if (claim === undefined) return resolve(undefined)
-        claim.onEvicted = () => {
+        const reservation = memory.claim(bytes)
+        if (reservation === undefined) return resolve(undefined)
+        reservation.onEvicted = () => {
           ports.abandonExchange?.(target, query)
           resolve(undefined)
         }
         const repliesBefore = replies
-        const succeed = (result: ExchangeResult): void => {
-          claim.release()
+        const onResult = (result: ExchangeResult): void => {
+          reservation.release()
           if (result.kind === 'reply') replies++
           // `isFailing` makes this upstream's queries the first to be evicted when memory is short. A reply clears it.
           // A timeout sets it, unless the upstream answered other queries in the meantime.
@@ -90,11 +90,11 @@ export function createUpstreamHealth(
           resolve(result)
         }
         const fail = (cause: unknown): void => {
-          claim.release()
+          reservation.release()
           reject(cause)
         }
         try {
-          ports.exchange(target, query, variant).then(succeed, fail)
+          ports.exchange(target, query, variant).then(onResult, fail)
         } catch (cause) {
           fail(cause)
         }

@@ -18,7 +18,7 @@ export interface HostsTable {
 
 /** Longer fields are ignored (CoreDNS 1.15). */
 const maxFieldBytes = 1024
-const none: readonly string[] = []
+const noAddresses: readonly string[] = []
 
 /** Parses lines of the form `ADDRESS NAME...`. Names outside `zones` and lines with an invalid address are skipped. */
 export function parseHosts(text: string, zones: readonly Name[], hasReverse: boolean): HostsTable {
@@ -50,12 +50,12 @@ export function parseHosts(text: string, zones: readonly Name[], hasReverse: boo
  * wildcard independently, even if another has an exact entry.
  */
 export function addressesOf(tables: readonly HostsTable[], family: 'v4' | 'v6', name: Name): readonly string[] {
-  if (!tables.some((table) => table.hasWildcards || table[family].has(name))) return none
+  if (!tables.some((table) => table.hasWildcards || table[family].has(name))) return noAddresses
   const [first] = labelsOf(name)
-  const covering = first === undefined ? undefined : `*.${name.slice(first.length + 1)}`
+  const wildcardName = first === undefined ? undefined : `*.${name.slice(first.length + 1)}`
   return tables.flatMap((table) => {
-    const found = table[family].get(name)
-    return found ?? (covering === undefined ? undefined : table[family].get(covering)) ?? []
+    const exact = table[family].get(name)
+    return exact ?? (wildcardName === undefined ? undefined : table[family].get(wildcardName)) ?? []
   })
 }
 

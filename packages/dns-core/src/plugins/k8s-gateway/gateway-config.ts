@@ -33,22 +33,22 @@ export interface GatewayConfig {
 
 export const routeKinds: readonly string[] = ['HTTPRoute', 'TLSRoute', 'GRPCRoute']
 
-const many = Number.POSITIVE_INFINITY
+const unlimited = Number.POSITIVE_INFINITY
 
 // biome-ignore format: a table
 export const gatewayProperties: { readonly [name: string]: PropertySpec } = {
-  resources: { min: 1, max: many, syntax: 'KIND...', summary: 'Kinds to answer for, in order of precedence: `Ingress`, `Service`, `HTTPRoute`, `GRPCRoute`, `TLSRoute`, `DNSEndpoint`, `Node`. The default is `Ingress Service`.' },
-  ingressClasses: { min: 1, max: many, syntax: 'CLASS...', summary: 'Only Ingresses with one of these as `ingressClassName`.' },
-  gatewayClasses: { min: 1, max: many, syntax: 'CLASS...', summary: 'Only Gateways with one of these as `gatewayClassName`.' },
-  serviceLabelSelectors: { min: 1, max: many, syntax: 'SELECTOR...', summary: 'Only Services that match one of these label selectors.' },
+  resources: { min: 1, max: unlimited, syntax: 'KIND...', summary: 'Kinds to answer for, in order of precedence: `Ingress`, `Service`, `HTTPRoute`, `GRPCRoute`, `TLSRoute`, `DNSEndpoint`, `Node`. The default is `Ingress Service`.' },
+  ingressClasses: { min: 1, max: unlimited, syntax: 'CLASS...', summary: 'Only Ingresses with one of these as `ingressClassName`.' },
+  gatewayClasses: { min: 1, max: unlimited, syntax: 'CLASS...', summary: 'Only Gateways with one of these as `gatewayClassName`.' },
+  serviceLabelSelectors: { min: 1, max: unlimited, syntax: 'SELECTOR...', summary: 'Only Services that match one of these label selectors.' },
   nodeAddressType: { min: 1, max: 1, syntax: 'TYPE', summary: 'The addresses of a Node: `InternalIP`, the default, or `ExternalIP`.' },
   loadBalancerAddressPreference: { min: 1, max: 1, syntax: 'FIELD', summary: 'Which to use when a status entry of an Ingress or Service has both: `hostname`, the default, or `ip`.' },
-  ttl: { min: 1, max: many, syntax: 'SECONDS', summary: 'TTL of the answers, from 0 to 3600. The default is 60.' },
-  apex: { min: 1, max: many, syntax: 'NAME.NAMESPACE', summary: "The Service of the zone's name server. The default is `dns1.kube-system`." },
-  secondary: { min: 1, max: many, syntax: 'NAME.NAMESPACE', summary: 'The Service of a second name server.' },
-  kubeconfig: { min: 1, max: many, syntax: 'FILE [CONTEXT]', summary: 'The cluster to read. The default is that of the `kubernetes` plugin.' },
-  fallthrough: { min: 0, max: many, syntax: '[ZONES...]', summary: 'Passes names without an address to the next plugin.' },
-  controllerService: { min: 1, max: many, syntax: 'NAMESPACE/NAME [KIND...]', summary: 'Answers the hostnames of these kinds, by default `Ingress`, with the ClusterIPs of this Service.' },
+  ttl: { min: 1, max: unlimited, syntax: 'SECONDS', summary: 'TTL of the answers, from 0 to 3600. The default is 60.' },
+  apex: { min: 1, max: unlimited, syntax: 'NAME.NAMESPACE', summary: "The Service of the zone's name server. The default is `dns1.kube-system`." },
+  secondary: { min: 1, max: unlimited, syntax: 'NAME.NAMESPACE', summary: 'The Service of a second name server.' },
+  kubeconfig: { min: 1, max: unlimited, syntax: 'FILE [CONTEXT]', summary: 'The cluster to read. The default is that of the `kubernetes` plugin.' },
+  fallthrough: { min: 0, max: unlimited, syntax: '[ZONES...]', summary: 'Passes names without an address to the next plugin.' },
+  controllerService: { min: 1, max: unlimited, syntax: 'NAMESPACE/NAME [KIND...]', summary: 'Answers the hostnames of these kinds, by default `Ingress`, with the ClusterIPs of this Service.' },
 }
 
 /** The settings of all `k8s_gateway` directives in a server block. */
@@ -65,16 +65,16 @@ export function configureGateway(input: ConfigureInput): GatewayBlock {
     const zones = zonesOrBlock(input, directive.args).join(' ')
     byZones.set(zones, [...(byZones.get(zones) ?? []), directive])
   }
-  const directives = [...byZones.values()].map((same) => configureDirective({ ...input, directives: same }))
-  const [kubeconfig, ...others] = directives.flatMap((one) => one.kubeconfig ?? [])
+  const directives = [...byZones.values()].map((sameZones) => configureDirective({ ...input, directives: sameZones }))
+  const [kubeconfig, ...others] = directives.flatMap((config) => config.kubeconfig ?? [])
   if (others.some((other) => !deepEqual(other, kubeconfig)))
     input.failPlain('the directives of one server block read one cluster; give each kubeconfig a block of its own')
   return { directives, zones: directives.flatMap(({ zones }) => zones), kubeconfig }
 }
 
 function configureDirective(input: ConfigureInput): GatewayConfig {
-  const all = input.directives.flatMap(({ block = [] }) => block)
-  const lines = (name: string): readonly Directive[] => all.filter((line) => line.name.text === name)
+  const propertyLines = input.directives.flatMap(({ block = [] }) => block)
+  const lines = (name: string): readonly Directive[] => propertyLines.filter((line) => line.name.text === name)
   const argumentsOf = (name: string): readonly string[] =>
     lines(name)
       .at(-1)
@@ -99,8 +99,8 @@ function configureDirective(input: ConfigureInput): GatewayConfig {
   const [apex = 'dns1.kube-system'] = nameOf('apex')
   const [key, ...kinds] = argumentsOf('controllerService')
   check(/^[a-z0-9-]+\/[a-z0-9-]+$/.test(key ?? ''), 'controllerService', `expected NAMESPACE/NAME, got '${key}'`)
-  const unknown = kinds.find((kind) => kind !== 'Ingress' && !routeKinds.includes(kind))
-  check(unknown === undefined, 'controllerService', `expected Ingress or a kind of route, got '${unknown}'`)
+  const invalidKind = kinds.find((kind) => kind !== 'Ingress' && !routeKinds.includes(kind))
+  check(invalidKind === undefined, 'controllerService', `expected Ingress or a kind of route, got '${invalidKind}'`)
   const [file, context] = argumentsOf('kubeconfig')
   const fallthrough = lines('fallthrough').at(-1)
   return {

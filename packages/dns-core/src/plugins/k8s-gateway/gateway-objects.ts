@@ -7,9 +7,9 @@ import { type GatewayConfig, routeKinds } from './gateway-config.ts'
 
 export const ignoreLabel = 'k8s-gateway.dns/ignore'
 const endpointsAnnotation = 'k8s-gateway.dns/resolve-endpoints'
-const ownHostname = 'coredns.io/hostname'
-const alphaHostname = 'external-dns.alpha.kubernetes.io/hostname'
-const stableHostname = 'external-dns.kubernetes.io/hostname'
+const corednsHostnameAnnotation = 'coredns.io/hostname'
+const alphaHostnameAnnotation = 'external-dns.alpha.kubernetes.io/hostname'
+const stableHostnameAnnotation = 'external-dns.kubernetes.io/hostname'
 
 /** A tree of the fields to keep. `true` keeps the whole value, and the fields of a list apply to each item. */
 type Fields = true | { readonly [name: string]: Fields }
@@ -17,10 +17,10 @@ type Fields = true | { readonly [name: string]: Fields }
 const only = (...names: readonly string[]): { readonly [name: string]: Fields } =>
   Object.fromEntries(names.map((name) => [name, true]))
 const metadata = { ...only('name', 'namespace'), labels: only(ignoreLabel, serviceNameLabel) }
-const balancer = { loadBalancer: { ingress: only('ip', 'hostname') } }
+const loadBalancerFields = { loadBalancer: { ingress: only('ip', 'hostname') } }
 
 const fieldsByKind: { readonly [kind: string]: Fields } = {
-  Ingress: { metadata, spec: { ingressClassName: true, rules: only('host') }, status: balancer },
+  Ingress: { metadata, spec: { ingressClassName: true, rules: only('host') }, status: loadBalancerFields },
   ...Object.fromEntries(routeKinds.map((kind) => [kind, { metadata, spec: only('hostnames', 'parentRefs') }])),
   Gateway: { metadata, spec: only('gatewayClassName'), status: only('addresses') },
   DNSEndpoint: { metadata, spec: { endpoints: only('dnsName', 'recordType', 'targets') } },
@@ -30,10 +30,15 @@ const serviceFields: Fields = {
   metadata: {
     ...metadata,
     labels: true,
-    annotations: only(endpointsAnnotation, ownHostname, alphaHostname, stableHostname),
+    annotations: only(
+      endpointsAnnotation,
+      corednsHostnameAnnotation,
+      alphaHostnameAnnotation,
+      stableHostnameAnnotation,
+    ),
   },
   spec: only('type', 'externalIPs', 'clusterIP', 'clusterIPs'),
-  status: balancer,
+  status: loadBalancerFields,
 }
 const dnsEndpoints = { apiVersion: 'externaldns.k8s.io/v1alpha1', plural: 'dnsendpoints' }
 
@@ -50,9 +55,9 @@ const endpointSlices: PluginWatch = {
 
 /** Returns the watches that a server block's directives need. */
 export function gatewayWatches(configs: readonly GatewayConfig[]): readonly PluginWatch[] {
-  const named = configs.flatMap(({ resources }) => resources)
+  const configuredKinds = configs.flatMap(({ resources }) => resources)
   const isWanted = (kind: string): boolean =>
-    kind === 'Gateway' ? routeKinds.some((route) => named.includes(route)) : named.includes(kind)
+    kind === 'Gateway' ? routeKinds.some((route) => configuredKinds.includes(route)) : configuredKinds.includes(kind)
   const watches = Object.entries(fieldsByKind)
     .filter(([kind]) => isWanted(kind))
     .map(
@@ -62,9 +67,9 @@ export function gatewayWatches(configs: readonly GatewayConfig[]): readonly Plug
         trim: { id: 'k8s_gateway', apply: (object) => pick(object, fields) },
       }),
     )
-  const controllers = configs.flatMap(({ controller }) => controller?.key ?? [])
-  if (isWanted('Service')) return [...watches, services(controllers), endpointSlices]
-  return controllers.length > 0 ? [...watches, services(controllers)] : watches
+  const controllerServiceKeys = configs.flatMap(({ controller }) => controller?.key ?? [])
+  if (isWanted('Service')) return [...watches, serviceWatch(controllerServiceKeys), endpointSlices]
+  return controllerServiceKeys.length > 0 ? [...watches, serviceWatch(controllerServiceKeys)] : watches
 }
 
 /** Reports whether a Service is annotated to resolve to its endpoints. */
@@ -81,17 +86,21 @@ export function serviceHostnames(service: Service): readonly string[] {
   // `NAME.NAMESPACE`. The stable annotation only adds names, because k8s_gateway 1.8 ignores it and its names must keep
   // working.
   return (
-    listed(ownHostname) ?? [...(listed(alphaHostname) ?? [`${name}.${namespace}`]), ...(listed(stableHostname) ?? [])]
+    listed(corednsHostnameAnnotation) ?? [
+      ...(listed(alphaHostnameAnnotation) ?? [`${name}.${namespace}`]),
+      ...(listed(stableHostnameAnnotation) ?? []),
+    ]
   )
 }
 
 /** Returns a watch that keeps only the Services that have a hostname or that a `controllerService` setting names. */
-function services(controllers: readonly string[]): PluginWatch {
-  const isRead = (service: Service): boolean =>
-    serviceHostnames(service).length > 0 || controllers.includes(keyOf(service))
-  const apply = (service: Service): Service | undefined => (isRead(service) ? pick(service, serviceFields) : undefined)
+function serviceWatch(controllerServiceKeys: readonly string[]): PluginWatch {
+  const isRelevant = (service: Service): boolean =>
+    serviceHostnames(service).length > 0 || controllerServiceKeys.includes(keyOf(service))
+  const apply = (service: Service): Service | undefined =>
+    isRelevant(service) ? pick(service, serviceFields) : undefined
   // The id includes the Service keys, so that watches that keep different Services are not shared.
-  return { kind: 'Service', trim: { id: `k8s_gateway ${controllers}`, apply } }
+  return { kind: 'Service', trim: { id: `k8s_gateway ${controllerServiceKeys}`, apply } }
 }
 
 /** Trims a slice to its metadata and one endpoint that lists all ready addresses. */

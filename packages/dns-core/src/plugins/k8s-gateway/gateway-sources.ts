@@ -55,7 +55,7 @@ export const sourceKinds: ReadonlyMap<string, CreateSource> = new Map([
 
 function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
   const find = indexHostnames<Ingress>(cluster, kind, ({ spec }) =>
-    admits(config.ingressClasses, spec?.ingressClassName) ? (spec?.rules ?? []).map(({ host }) => host) : [],
+    matchesClass(config.ingressClasses, spec?.ingressClassName) ? (spec?.rules ?? []).map(({ host }) => host) : [],
   )
   const controller = controllerTargets(cluster, config, kind)
   // With `controllerService`, that Service's cluster IPs replace the addresses in the object's status.
@@ -65,7 +65,7 @@ function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
 function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
   const find = indexHostnames<GatewayRoute>(cluster, kind, ({ spec }) => spec?.hostnames ?? [])
   const gateways = cluster.index<Gateway>('Gateway', (gateway) =>
-    admits(config.gatewayClasses, gateway.spec?.gatewayClassName) ? [keyOf(gateway)] : [],
+    matchesClass(config.gatewayClasses, gateway.spec?.gatewayClassName) ? [keyOf(gateway)] : [],
   )
   const parentsOf = ({ metadata, spec }: GatewayRoute): readonly Gateway[] =>
     (spec?.parentRefs ?? [])
@@ -74,7 +74,9 @@ function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string
   const controller = controllerTargets(cluster, config, kind)
   const targetsOf = ({ status }: Gateway): readonly HostnameTarget[] =>
     (status?.addresses ?? []).flatMap(({ type = 'IPAddress', value }) =>
-      type === 'IPAddress' || type === 'Hostname' ? targets(type === 'Hostname' ? 'hostname' : 'address', [value]) : [],
+      type === 'IPAddress' || type === 'Hostname'
+        ? toTargets(type === 'Hostname' ? 'hostname' : 'address', [value])
+        : [],
     )
   return (hostname) =>
     find(hostname)
@@ -85,7 +87,7 @@ function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string
 function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
   const { serviceSelectors } = config
   const isSelected = ({ metadata }: Service): boolean =>
-    serviceSelectors.length === 0 || serviceSelectors.some((one) => matchesSelector(one, metadata?.labels))
+    serviceSelectors.length === 0 || serviceSelectors.some((item) => matchesSelector(item, metadata?.labels))
   const find = indexHostnames<Service>(cluster, kind, (service) =>
     isSelected(service) ? serviceHostnames(service) : [],
   )
@@ -96,16 +98,18 @@ function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
     if (usesEndpoints(service))
       return slices(keyOf(service))
         .flatMap(({ endpoints }) => endpoints ?? [])
-        .flatMap(({ addresses = [], conditions }) => (conditions?.ready === false ? [] : targets('address', addresses)))
+        .flatMap(({ addresses = [], conditions }) =>
+          conditions?.ready === false ? [] : toTargets('address', addresses),
+        )
     const { externalIPs = [] } = service.spec ?? {}
-    return externalIPs.length > 0 ? targets('address', externalIPs) : loadBalancerTargets(service, config)
+    return externalIPs.length > 0 ? toTargets('address', externalIPs) : loadBalancerTargets(service, config)
   }
   return (hostname) => find(hostname).flatMap(targetsOf)
 }
 
 function dnsEndpointSource(cluster: PluginCluster, _config: GatewayConfig, kind: string): HostnameSource {
   const find = indexHostnames<DnsEndpoint>(cluster, kind, ({ spec }) =>
-    (spec?.endpoints ?? []).map((one) => one.dnsName),
+    (spec?.endpoints ?? []).map((item) => item.dnsName),
   )
   return (hostname) =>
     find(hostname)
@@ -113,14 +117,14 @@ function dnsEndpointSource(cluster: PluginCluster, _config: GatewayConfig, kind:
       .filter(
         ({ dnsName = '', recordType = '' }) => hostKey(dnsName) === hostname && /^(?:A|AAAA|TXT)$/.test(recordType),
       )
-      .flatMap((endpoint) => targets(endpoint.recordType === 'TXT' ? 'text' : 'address', endpoint.targets ?? []))
+      .flatMap((endpoint) => toTargets(endpoint.recordType === 'TXT' ? 'text' : 'address', endpoint.targets ?? []))
 }
 
 function nodeSource(cluster: PluginCluster, { nodeAddressType }: GatewayConfig, kind: string): HostnameSource {
   const addressesOf = ({ status }: Node, wanted: string): readonly (string | undefined)[] =>
     (status?.addresses ?? []).filter(({ type }) => type === wanted).map(({ address }) => address)
   const find = indexHostnames<Node>(cluster, kind, (node) => addressesOf(node, 'Hostname'))
-  return (hostname) => find(hostname).flatMap((node) => targets('address', addressesOf(node, nodeAddressType)))
+  return (hostname) => find(hostname).flatMap((node) => toTargets('address', addressesOf(node, nodeAddressType)))
 }
 
 /**
@@ -138,7 +142,7 @@ function controllerTargets(
   )
   return () => {
     const { clusterIP, clusterIPs = [clusterIP] } = find(controller.key)[0]?.spec ?? {}
-    const found = targets('address', clusterIPs).filter(({ value }) => value !== 'None')
+    const found = toTargets('address', clusterIPs).filter(({ value }) => value !== 'None')
     return found.length > 0 ? found : undefined
   }
 }
@@ -162,14 +166,14 @@ function hostKey(hostname: string): string {
 
 function loadBalancerTargets({ status }: Ingress | Service, { prefersIp }: GatewayConfig): readonly HostnameTarget[] {
   return (status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip }): readonly HostnameTarget[] =>
-    hostname && !(prefersIp && ip) ? [{ kind: 'hostname', value: hostname, ip }] : targets('address', [ip]),
+    hostname && !(prefersIp && ip) ? [{ kind: 'hostname', value: hostname, ip }] : toTargets('address', [ip]),
   )
 }
 
-function targets(kind: HostnameTarget['kind'], values: readonly (string | undefined)[]): readonly HostnameTarget[] {
+function toTargets(kind: HostnameTarget['kind'], values: readonly (string | undefined)[]): readonly HostnameTarget[] {
   return values.flatMap((value) => (value ? [{ kind, value }] : []))
 }
 
-function admits(classes: readonly string[], name = ''): boolean {
+function matchesClass(classes: readonly string[], name = ''): boolean {
   return classes.length === 0 || classes.includes(name)
 }

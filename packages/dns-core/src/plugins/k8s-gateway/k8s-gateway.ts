@@ -56,13 +56,13 @@ interface ServedZone {
   readonly zone: Name
 }
 
-type Lookup = ServedZone & ResolveContext
+type GatewayQuery = ServedZone & ResolveContext
 
 /** The TTL of SOA and NS records and of the name servers' addresses, regardless of the `ttl` setting. */
 const apexTtlSeconds = 60
 const addressTypes: readonly number[] = [rrType.A, rrType.AAAA]
 
-function answerInZone(lookup: Lookup): Eventually<Outcome> {
+function answerInZone(lookup: GatewayQuery): Eventually<Outcome> {
   const { config, zone, query } = lookup
   const name = foldName(query.name)
   const [primary] = config.nameServers
@@ -92,11 +92,11 @@ function answerInZone(lookup: Lookup): Eventually<Outcome> {
  */
 function targetsOf({ sources, zone }: ServedZone, name: Name): readonly HostnameTarget[] {
   const zoneLabels = labelsOf(zone)
-  const all = labelsOf(name)
-  const labels = all.slice(0, all.length - zoneLabels.length)
+  const nameLabels = labelsOf(name)
+  const labels = nameLabels.slice(0, nameLabels.length - zoneLabels.length)
   // COMPAT: a wildcard matches exactly one label, and `*.ZONE` also matches the zone itself.
-  for (const left of [labels, ['*', ...labels.slice(1)]]) {
-    const hostnames = [[...left, ...zoneLabels].join('.'), left.join('.')]
+  for (const relativeName of [labels, ['*', ...labels.slice(1)]]) {
+    const hostnames = [[...relativeName, ...zoneLabels].join('.'), relativeName.join('.')]
     for (const source of sources) {
       const targets = hostnames.flatMap((hostname) => source(hostname))
       if (targets.length > 0) return targets
@@ -105,7 +105,7 @@ function targetsOf({ sources, zone }: ServedZone, name: Name): readonly Hostname
   return []
 }
 
-function answerAddresses(lookup: Lookup, targets: readonly HostnameTarget[]): Eventually<Outcome> {
+function answerAddresses(lookup: GatewayQuery, targets: readonly HostnameTarget[]): Eventually<Outcome> {
   const { config, query } = lookup
   return whenReady(resolveTargets(lookup, targets), ({ addresses, alias }) =>
     alias === undefined
@@ -114,18 +114,20 @@ function answerAddresses(lookup: Lookup, targets: readonly HostnameTarget[]): Ev
   )
 }
 
-function nameServers(lookup: Lookup): Eventually<Outcome> {
+function nameServers(lookup: GatewayQuery): Eventually<Outcome> {
   const { config, zone, query } = lookup
-  const answer = config.nameServers.map((left) =>
-    dns.nameRecord(query.name, rrType.NS, apexTtlSeconds, joinName(left, zone)),
+  const answer = config.nameServers.map((relativeName) =>
+    dns.nameRecord(query.name, rrType.NS, apexTtlSeconds, joinName(relativeName, zone)),
   )
-  const glue = config.nameServers.flatMap((left) =>
-    addressTypes.map((type) => nameServerAddresses(lookup, left, withQuestion(query, joinName(left, zone), type))),
+  const glue = config.nameServers.flatMap((relativeName) =>
+    addressTypes.map((type) =>
+      nameServerAddresses(lookup, relativeName, withQuestion(query, joinName(relativeName, zone), type)),
+    ),
   )
   return whenReady(allReady(glue), (records) => dns.reply({ answer, additional: records.flat() }))
 }
 
-function nameServerAddresses(lookup: Lookup, hostname: string, query: Query): Eventually<readonly DnsRecord[]> {
+function nameServerAddresses(lookup: GatewayQuery, hostname: string, query: Query): Eventually<readonly DnsRecord[]> {
   const targets = lookup.sources.flatMap((source) => source(hostname))
   return whenReady(resolveTargets({ ...lookup, query }, targets), ({ addresses }) =>
     addressRecords(query, apexTtlSeconds, addresses),
@@ -144,16 +146,16 @@ function valuesOf(targets: readonly HostnameTarget[], kind: HostnameTarget['kind
   return [...new Set(targets.filter((target) => target.kind === kind).map(({ value }) => value))]
 }
 
-function recordsOrDenial(lookup: Lookup, answer: readonly DnsRecord[]): Outcome {
+function recordsOrDenial(lookup: GatewayQuery, answer: readonly DnsRecord[]): Outcome {
   return answer.length > 0 ? dns.reply({ answer }) : denial(lookup)
 }
 
 /** Returns a negative response with the zone's SOA: NODATA by default, or NXDOMAIN. */
-function denial(lookup: Lookup, code: number = rcode.NOERROR): Outcome {
+function denial(lookup: GatewayQuery, code: number = rcode.NOERROR): Outcome {
   return dns.reply({ rcode: code, authority: [soaRecord(lookup)] })
 }
 
-function soaRecord({ config, zone }: Lookup): DnsRecord {
+function soaRecord({ config, zone }: GatewayQuery): DnsRecord {
   const mname = joinName(config.nameServers[0], zone)
   const times = { refreshSeconds: 7200, retrySeconds: 1800, expireSeconds: 86_400, minimumSeconds: apexTtlSeconds }
   // The serial is a constant, because the zone cannot be transferred.

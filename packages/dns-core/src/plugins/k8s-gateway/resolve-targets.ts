@@ -37,10 +37,10 @@ export function resolveTargets(
   resolving: ResolveContext,
   targets: readonly HostnameTarget[],
 ): Eventually<ResolvedTargets> {
-  const given = targets.filter(({ kind }) => kind === 'address').map(({ value }) => value)
-  const named = targets.filter(({ kind, value }) => kind === 'hostname' && isValidName(value))
+  const literalAddresses = targets.filter(({ kind }) => kind === 'address').map(({ value }) => value)
+  const hostnameTargets = targets.filter(({ kind, value }) => kind === 'hostname' && isValidName(value))
   // The distinct hostnames, each with the IP address of its status entry as a fallback.
-  const hostnames = [...new Map(named.map(({ value, ip }) => [foldName(absoluteName(value)), ip]))].slice(
+  const hostnames = [...new Map(hostnameTargets.map(({ value, ip }) => [foldName(absoluteName(value)), ip]))].slice(
     0,
     maxHostnames,
   )
@@ -48,8 +48,8 @@ export function resolveTargets(
     whenReady(resolveHostname(resolving, name), (found) => found ?? (ip ? [ip] : undefined)),
   )
   return whenReady(allReady(lookups), (results) => {
-    const addresses = [...given, ...results.flatMap((found) => found ?? [])]
-    if (given.length > 0 || results.some((found) => found !== undefined)) return { addresses }
+    const addresses = [...literalAddresses, ...results.flatMap((found) => found ?? [])]
+    if (literalAddresses.length > 0 || results.some((found) => found !== undefined)) return { addresses }
     // Nothing resolved, so offer a CNAME. A name in the plugin's own zones would only lead the client back here.
     const [alias] = hostnames.find(([name]) => resolving.ownTargets(name) === undefined) ?? []
     return { addresses, ...(alias && { alias }) }
@@ -71,17 +71,17 @@ function resolveHostname(resolving: ResolveContext, name: Name): Eventually<read
   if (isUnder('localhost.', name)) return ['127.0.0.1', '::1']
   if ((resolving.query.aliasSteps ?? 0) >= maxAliasSteps) return undefined
   const query = followingAlias(resolving.query, name)
-  const own = ownTargets(name)
+  const targetsInZone = ownTargets(name)
   const queryLaterPlugins = (): Eventually<Reply | undefined> =>
     whenReady(context.next(query), (outcome) => (outcome.kind === 'reply' ? outcome.reply : undefined))
   // The plugin's zone hides the same names in public DNS. In two cases the later plugins, such as `forward`, are
   // therefore queried directly: if the hostname's target is the hostname itself, which would loop, and if the hostname
   // is in the zone but no object has it.
-  const isOwnTarget = own?.some(({ value }) => foldName(absoluteName(value)) === name)
-  const replied = whenReady(isOwnTarget ? undefined : context.lookup(query), (reply) =>
-    isOwnTarget || (own?.length === 0 && reply?.rcode === rcode.NXDOMAIN) ? queryLaterPlugins() : reply,
+  const isOwnTarget = targetsInZone?.some(({ value }) => foldName(absoluteName(value)) === name)
+  const pendingReply = whenReady(isOwnTarget ? undefined : context.lookup(query), (reply) =>
+    isOwnTarget || (targetsInZone?.length === 0 && reply?.rcode === rcode.NXDOMAIN) ? queryLaterPlugins() : reply,
   )
-  return whenReady(replied, (reply): Eventually<readonly string[] | undefined> => {
+  return whenReady(pendingReply, (reply): Eventually<readonly string[] | undefined> => {
     if (reply?.rcode === rcode.NOERROR)
       return reply.answer.flatMap(({ data }) => (data.kind === 'address' ? [data.address] : []))
     return resolveHost?.(name).then((addresses) => (addresses.length > 0 ? addresses : undefined))

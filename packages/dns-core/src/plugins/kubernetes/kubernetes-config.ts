@@ -28,10 +28,10 @@ export interface KubernetesConfig {
   readonly hasEndpoints: boolean
 }
 
-const many = Number.POSITIVE_INFINITY
+const unlimited = Number.POSITIVE_INFINITY
 
 export const kubernetesProperties: { readonly [name: string]: PropertySpec } = {
-  endpoint: { min: 1, max: many, syntax: 'URL', summary: 'URL of the API server when no kubeconfig is given.' },
+  endpoint: { min: 1, max: unlimited, syntax: 'URL', summary: 'URL of the API server when no kubeconfig is given.' },
   tls: { min: 3, max: 3, syntax: 'CERT KEY CACERT', summary: 'Client certificate for `endpoint`.' },
   kubeconfig: {
     min: 1,
@@ -42,14 +42,14 @@ export const kubernetesProperties: { readonly [name: string]: PropertySpec } = {
   apiserver_qps: { min: 1, max: 1, syntax: 'N', summary: 'Requests per second to the API server.' },
   apiserver_burst: { min: 1, max: 1, syntax: 'N', summary: 'Burst of requests to the API server.' },
   apiserver_max_inflight: { min: 1, max: 1, syntax: 'N', summary: 'Maximum concurrent requests to the API server.' },
-  namespaces: { min: 1, max: many, syntax: 'NS...', summary: 'Exposes only these namespaces.' },
+  namespaces: { min: 1, max: unlimited, syntax: 'NS...', summary: 'Exposes only these namespaces.' },
   namespace_labels: {
     min: 1,
-    max: many,
+    max: unlimited,
     syntax: 'EXPR',
     summary: 'Exposes only namespaces that match this label selector.',
   },
-  labels: { min: 1, max: many, syntax: 'EXPR', summary: 'Exposes only objects that match this label selector.' },
+  labels: { min: 1, max: unlimited, syntax: 'EXPR', summary: 'Exposes only objects that match this label selector.' },
   pods: {
     min: 1,
     max: 1,
@@ -64,14 +64,19 @@ export const kubernetesProperties: { readonly [name: string]: PropertySpec } = {
     syntax: '',
     summary: 'Does not watch EndpointSlices; endpoint and headless names return NXDOMAIN.',
   },
-  fallthrough: { min: 0, max: many, syntax: '[ZONES...]', summary: 'Names that do not exist go to the next plugin.' },
+  fallthrough: {
+    min: 0,
+    max: unlimited,
+    syntax: '[ZONES...]',
+    summary: 'Names that do not exist go to the next plugin.',
+  },
   ignore: {
     min: 0,
-    max: many,
+    max: unlimited,
     syntax: 'empty_service',
     summary: 'Returns NXDOMAIN for Services without ready endpoints.',
   },
-  multicluster: { min: 0, max: many, syntax: 'ZONES...', summary: 'Zones that serve ServiceImports.' },
+  multicluster: { min: 0, max: unlimited, syntax: 'ZONES...', summary: 'Zones that serve ServiceImports.' },
   zonal: { min: 0, max: 0, syntax: '', summary: 'Names for endpoints of one topology zone.' },
   startup_timeout: {
     min: 1,
@@ -129,17 +134,18 @@ function watchedKinds(settings: {
   readonly isMulticluster: boolean
 }): WatchRequest['kinds'] {
   const scope = (labelSelector: string, fieldSelector = ''): WatchScope => ({ labelSelector, fieldSelector })
-  const running = 'status.phase!=Succeeded,status.phase!=Failed,status.phase!=Unknown'
+  const activePodSelector = 'status.phase!=Succeeded,status.phase!=Failed,status.phase!=Unknown'
   // A label name without a value selects the slices that have that label.
-  const imported = settings.labels === '' ? importedServiceLabel : `${settings.labels},${importedServiceLabel}`
+  const importedSliceSelector =
+    settings.labels === '' ? importedServiceLabel : `${settings.labels},${importedServiceLabel}`
   return {
     Service: scope(settings.labels),
     Namespace: scope(settings.namespaceLabels),
     ...(settings.hasEndpoints ? { EndpointSlice: scope(settings.labels) } : {}),
-    ...(settings.podMode === 'verified' ? { Pod: scope(settings.labels, running) } : {}),
+    ...(settings.podMode === 'verified' ? { Pod: scope(settings.labels, activePodSelector) } : {}),
     // COMPAT: ServiceImports are filtered by applying the `namespace_labels` selector to their own labels.
     ...(settings.isMulticluster
-      ? { ServiceImport: scope(settings.namespaceLabels), ImportedSlice: scope(imported) }
+      ? { ServiceImport: scope(settings.namespaceLabels), ImportedSlice: scope(importedSliceSelector) }
       : {}),
   }
 }
@@ -192,9 +198,9 @@ function ignoresEmpty(input: ConfigureInput, lines: readonly Directive[]): boole
 function startupTimeout(input: ConfigureInput, line: Directive | undefined): number {
   const text = line?.args[0]?.text
   if (text === undefined) return 5000
-  const read = parseDurationOrError(text)
-  if (typeof read === 'string') input.failPlain(`failed to parse startup_timeout: ${text}, ${read}`)
-  return typeof read === 'string' ? 5000 : read
+  const parsed = parseDurationOrError(text)
+  if (typeof parsed === 'string') input.failPlain(`failed to parse startup_timeout: ${text}, ${parsed}`)
+  return typeof parsed === 'string' ? 5000 : parsed
 }
 
 function selectorOf(input: ConfigureInput, line: Directive | undefined, name: string): string {
@@ -226,13 +232,13 @@ function accessOf(input: ConfigureInput, lines: (name: string) => Directive[]): 
     ...(file === undefined ? {} : { kubeconfig: context === undefined ? { file } : { file, context } }),
     ...(endpoint === undefined ? {} : { endpoint }),
     ...(cert === undefined || key === undefined || ca === undefined ? {} : { tls: { cert, key, ca } }),
-    qps: positiveNumber(input, lines('apiserver_qps').pop(), 'apiserver_qps'),
-    burst: positiveInteger(input, lines('apiserver_burst').pop(), 'apiserver_burst'),
-    maxInflight: positiveInteger(input, lines('apiserver_max_inflight').pop(), 'apiserver_max_inflight'),
+    qps: nonNegativeNumber(input, lines('apiserver_qps').pop(), 'apiserver_qps'),
+    burst: nonNegativeInteger(input, lines('apiserver_burst').pop(), 'apiserver_burst'),
+    maxInflight: nonNegativeInteger(input, lines('apiserver_max_inflight').pop(), 'apiserver_max_inflight'),
   }
 }
 
-function positiveInteger(input: ConfigureInput, line: Directive | undefined, name: string): number {
+function nonNegativeInteger(input: ConfigureInput, line: Directive | undefined, name: string): number {
   if (line === undefined) return 0
   const text = line.args[0]?.text ?? ''
   const value = parseIntegerOrError(text, 'Atoi')
@@ -241,7 +247,7 @@ function positiveInteger(input: ConfigureInput, line: Directive | undefined, nam
   return Number(value)
 }
 
-function positiveNumber(input: ConfigureInput, line: Directive | undefined, name: string): number {
+function nonNegativeNumber(input: ConfigureInput, line: Directive | undefined, name: string): number {
   const token = line?.args[0]
   if (line === undefined || token === undefined) return 0
   const value = Number(token.text)

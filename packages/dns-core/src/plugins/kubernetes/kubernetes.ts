@@ -39,10 +39,10 @@ export function isKubernetes(plugin: Plugin): plugin is KubernetesPlugin {
 
 function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlugin {
   const { options } = config
-  const watch = ports.sharedIndex?.(config.watch, options.hasZonalNames) ?? ownIndex(config, ports)
+  const watch = ports.sharedIndex?.(config.watch, options.hasZonalNames) ?? createUnsharedIndex(config, ports)
   const { index } = watch
   const localAddresses = ports.localAddresses()
-  const search = searchDomains(ports.readFile('/etc/resolv.conf') ?? '')
+  const hostSearchDomains = searchDomains(ports.readFile('/etc/resolv.conf') ?? '')
   return {
     index,
     config,
@@ -66,7 +66,7 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
       if (zone === undefined || options.podMode !== 'verified') return []
       for (const pod of index.podsByAddress(query.client.address)) {
         const inCluster = [joinName(`${pod.namespace}.svc`, zone), joinName('svc', zone), zone]
-        return [...inCluster, ...search, '']
+        return [...inCluster, ...hostSearchDomains, '']
       }
       return []
     },
@@ -86,14 +86,17 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
   }
 }
 
-function ownIndex({ options, watch: request }: KubernetesConfig, ports: Ports): { index: ZoneIndex; close(): void } {
+function createUnsharedIndex(
+  { options, watch: request }: KubernetesConfig,
+  ports: Ports,
+): { index: ZoneIndex; close(): void } {
   const index = createZoneIndex({ keepsZones: options.hasZonalNames })
   const watch = ports.watchCluster(request, index)
   return { index, close: () => watch.close() }
 }
 
 function outcomeOf(result: LookupResult, zoneLookup: ZoneLookup, config: KubernetesConfig, query: Query): Outcome {
-  const soa = (): Outcome & { kind: 'reply' } => ({
+  const negativeOutcome = (): Outcome & { kind: 'reply' } => ({
     kind: 'reply',
     reply: authoritativeReply(
       [],
@@ -105,19 +108,19 @@ function outcomeOf(result: LookupResult, zoneLookup: ZoneLookup, config: Kuberne
     case 'records':
       return replied({ ...authoritativeReply(result.answer, result.additional), truncated: result.truncated })
     case 'nodata':
-      return soa()
+      return negativeOutcome()
     case 'nxdomain': {
       if (fallsThrough(config.fallthrough, query.name)) return next
       // Until the initial lists have arrived, a name may exist without being in the index yet.
       const code = zoneLookup.index.hasSynced() ? rcode.NXDOMAIN : rcode.SERVFAIL
-      return replied({ ...soa().reply, rcode: code })
+      return replied({ ...negativeOutcome().reply, rcode: code })
     }
     case 'refused':
       return failed(rcode.REFUSED)
   }
 }
 
-/** Returns the domains of the last `search` line of a resolv.conf, as absolute names. */
+/** Returns the domains of the last `hostSearchDomains` line of a resolv.conf, as absolute names. */
 function searchDomains(resolvConf: string): Name[] {
   const lines = resolvConf.split('\n').map((line) => line.trim().split(/\s+/))
   const last = lines.filter(([keyword]) => keyword === 'search').pop() ?? []

@@ -53,8 +53,8 @@ export function createWeights({ path, reloadMs }: WeightedSource, ports: Ports):
     if (!file.beginLoad(ports)) return undefined
     const text = file.read(ports, path)
     if (text === undefined) {
-      const again = `Will try again in ${reloadMs / 1000}s`
-      ports.log('warning', `plugin/loadbalance: Failed to open weight file:weight file open error. ${again}`)
+      const retryNote = `Will try again in ${reloadMs / 1000}s`
+      ports.log('warning', `plugin/loadbalance: Failed to open weight file:weight file open error. ${retryNote}`)
       return undefined
     }
     const parsed = parseWeights(text)
@@ -114,10 +114,10 @@ function arrangeByWeight(
   if (weights === undefined || addresses.length < 2) return records
   const weightOf = ({ data }: DnsRecord): number =>
     (data.kind === 'address' ? weights.get(data.address) : undefined) ?? defaultWeight
-  let left = Math.floor(random() * addresses.reduce((sum, record) => sum + weightOf(record), 0))
+  let remainingWeight = Math.floor(random() * addresses.reduce((sum, record) => sum + weightOf(record), 0))
   const chosen = addresses.find((record) => {
-    left -= weightOf(record)
-    return left < 0
+    remainingWeight -= weightOf(record)
+    return remainingWeight < 0
   })
   if (chosen === undefined) return records
   const ordered = [chosen, ...addresses.filter((record) => record !== chosen)]

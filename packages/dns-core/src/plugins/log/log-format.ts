@@ -76,7 +76,7 @@ const fields = {
   size: ({ queryBytes }) => queryBytes,
   rcode: ({ reply }) => (reply === undefined ? '-' : rcodeText(reply.rcode)),
   rsize: ({ replyBytes }) => replyBytes,
-  duration: ({ durationMs }) => (durationMs === 0 ? '0s' : `${trimmed(durationMs / 1000)}s`),
+  duration: ({ durationMs }) => (durationMs === 0 ? '0s' : `${formatSeconds(durationMs / 1000)}s`),
   '>id': ({ query }) => query.id,
   '>opcode': ({ query }) => query.opcode,
   '>do': ({ query }) => query.edns?.dnssecOk ?? false,
@@ -105,6 +105,6 @@ function bracketed(address: string): string {
   return address.includes(':') ? `[${address}]` : address
 }
 
-function trimmed(seconds: number): string {
+function formatSeconds(seconds: number): string {
   return seconds.toFixed(9).replace(/\.?0+$/, '')
 }

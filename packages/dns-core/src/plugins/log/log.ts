@@ -62,7 +62,7 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
         authority: emptyReply.authority,
         additional: emptyReply.additional,
       }
-      return repeatLogger(rule, header, wholeLength(query, reply) - nameBytes(query.name), ports)
+      return repeatLogger(rule, header, untruncatedLength(query, reply) - nameBytes(query.name), ports)
     },
     metadata(_query, labels) {
       // Placeholders, which `writeLine` replaces once the reply is known.
@@ -150,7 +150,7 @@ function writeLine(
     queryBytes: loggedBytes(query, rewrittenQuery, outcome),
     // Truncation happens after this plugin, so the log shows the TC flag but the untruncated size.
     reply: last && { ...last, truncated: truncateReply(query, last).truncated },
-    replyBytes: replies.reduce((sum, reply) => sum + wholeLength(query, reply), 0),
+    replyBytes: replies.reduce((sum, reply) => sum + untruncatedLength(query, reply), 0),
     durationMs: ports.nowMs() - startMs,
     metadata: context.metadata,
   }
@@ -177,20 +177,20 @@ function repliesOf(outcome: Outcome): readonly Reply[] {
  */
 function loggedBytes(query: Query, rewrittenQuery: Query, outcome: Outcome): number {
   // The bytes of the query apart from its header, question and OPT record.
-  const others = query.sizeBytes - questionBytes(query)
+  const otherRecordBytes = query.sizeBytes - questionBytes(query)
   const { edns } = rewrittenQuery
   if (edns === undefined || outcome.kind === 'fail' || outcome.kind === 'drop')
-    return others + questionBytes(rewrittenQuery)
+    return otherRecordBytes + questionBytes(rewrittenQuery)
   const reply = outcome.kind === 'reply' ? outcome.reply : undefined
   const options = reply?.ednsOptions === undefined ? (reply?.repeatedOptions ?? []) : edns.options
-  return others + questionBytes({ name: rewrittenQuery.name, edns: { ...edns, options } })
+  return otherRecordBytes + questionBytes({ name: rewrittenQuery.name, edns: { ...edns, options } })
 }
 
 /** Returns the size of a reply without compression, truncation or the OPT record that the server adds. */
-function wholeLength(query: Query, reply: Reply): number {
-  const { edns: _edns, ...plain } = query
-  const { repeatedOptions: _options, ...own } = reply
-  return encodeReply({ ...plain, transport: 'tcp' }, own).length
+function untruncatedLength(query: Query, reply: Reply): number {
+  const { edns: _edns, ...queryWithoutEdns } = query
+  const { repeatedOptions: _options, ...replyWithoutEcho } = reply
+  return encodeReply({ ...queryWithoutEdns, transport: 'tcp' }, replyWithoutEcho).length
 }
 
 const classes = {
@@ -209,12 +209,12 @@ function replyType(query: Query, reply: Reply | undefined): keyof typeof classes
   if (query.opcode === opcode.NOTIFY || query.type === rrType.AXFR || query.type === rrType.IXFR) return 'META'
   const hasAnswer = hasAnswers(reply)
   // A wire-format reply without answers always consists of one SOA record.
-  const has = (type: number): boolean =>
+  const authorityHas = (type: number): boolean =>
     reply.encoded === undefined ? reply.authority.some((record) => record.type === type) : type === rrType.SOA
   switch (reply.rcode) {
     case rcode.NOERROR:
       if (hasAnswer) return 'NOERROR'
-      return has(rrType.SOA) ? 'NODATA' : has(rrType.NS) ? 'DELEGATION' : 'NOERROR'
+      return authorityHas(rrType.SOA) ? 'NODATA' : authorityHas(rrType.NS) ? 'DELEGATION' : 'NOERROR'
     case rcode.NXDOMAIN:
       return hasAnswer ? 'OTHERERROR' : 'NXDOMAIN'
     case rcode.SERVFAIL:

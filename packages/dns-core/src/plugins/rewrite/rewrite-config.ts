@@ -78,7 +78,8 @@ function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
   const rename = hasMetadata ? metadataRenamer(from, to) : renamer(kind as MatchKind, from, to)
   // Names in the reply are renamed back for every `exact` rule, and for other rules with `answer auto`. A suffix rule
   // swaps the suffix back in all names. The other kinds map the rewritten name to the original one.
-  const suffixes = kind === 'suffix' && answers.isAuto ? suffixUndo(absoluteLowerCase(to), absoluteLowerCase(from)) : []
+  const suffixUndoRules =
+    kind === 'suffix' && answers.isAuto ? suffixUndo(absoluteLowerCase(to), absoluteLowerCase(from)) : []
   const isAuto = kind === 'exact' || (answers.isAuto && kind !== 'suffix')
   return {
     mode,
@@ -88,7 +89,7 @@ function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
       const name = foldName(query.name)
       const renamed = rename(name, (label) => metadata.get(label)?.() ?? '')
       if (renamed === undefined) return undefined
-      const automatic = isAuto ? remapUndo(renamed, name) : suffixes
+      const automatic = isAuto ? remapUndo(renamed, name) : suffixUndoRules
       return { query: { ...query, name: renamed }, replyRules: [...automatic, ...answers.rules] }
     },
   }
@@ -123,7 +124,7 @@ function renamer(kind: MatchKind, from: string, to: string): (name: Name) => Nam
       const pattern = patternOf(from, to)
       return (name) => {
         const match = pattern.exec(name)
-        return match ? fillGroups(normalized(target), match) : undefined
+        return match ? fillGroups(withFinalDot(target), match) : undefined
       }
     }
   }
@@ -136,7 +137,7 @@ function renamer(kind: MatchKind, from: string, to: string): (name: Name) => Nam
 function metadataRenamer(from: string, to: string): (name: Name, meta: (label: string) => string) => Name | undefined {
   const pattern = patternOf(from, '')
   // `split` puts literal text at even indexes, and placeholders at odd ones.
-  const parts = normalized(to).split(/(\{[^}]*\}?)/)
+  const parts = withFinalDot(to).split(/(\{[^}]*\}?)/)
   for (const [i, part] of parts.entries()) {
     if (i % 2 === 0) {
       if (part.includes('}')) throw new RuleError('unmatched closing brace in metadata name replacement')
@@ -193,7 +194,7 @@ function answerRules(kind: string, tokens: readonly string[]): { isAuto: boolean
     const pattern = patternOf(from, to, `${type} answer rule for ${kind} rule: `)
     const rewrite = (name: Name): Name => {
       const match = pattern.exec(name)
-      return match ? fillGroups(normalized(foldName(to)), match) : name
+      return match ? fillGroups(withFinalDot(foldName(to)), match) : name
     }
     rules.push({ kind: type === 'name' ? 'owner' : 'value', rewrite })
   }
@@ -323,13 +324,13 @@ function cnameRenamer(kind: MatchKind, from: string, to: string): (target: Name)
 }
 
 /** Compiles the pattern `from`, and checks that the replacement `to` does not use more groups than it has. */
-function patternOf(from: string, to: string, where = ''): GoRegexp {
+function patternOf(from: string, to: string, messagePrefix = ''): GoRegexp {
   const pattern = compileGoRegexp(from)
-  if ('error' in pattern) throw new RuleError(`${where}invalid regex matching pattern: ${from}`)
-  const used = new Set([...to.matchAll(/\{([0-9]{1,2}|100)\}/g)].map(([whole]) => whole)).size
-  if (used > pattern.groupCount) {
+  if ('error' in pattern) throw new RuleError(`${messagePrefix}invalid regex matching pattern: ${from}`)
+  const referencedGroups = new Set([...to.matchAll(/\{([0-9]{1,2}|100)\}/g)].map(([whole]) => whole)).size
+  if (referencedGroups > pattern.groupCount) {
     throw new RuleError(
-      `${where}the rewrite regex pattern (${to}) uses more subexpressions than its corresponding matching regex pattern (${from})`,
+      `${messagePrefix}the rewrite regex pattern (${to}) uses more subexpressions than its corresponding matching regex pattern (${from})`,
     )
   }
   return pattern
@@ -341,6 +342,6 @@ function absoluteLowerCase(text: string): string {
 }
 
 /** Ensures a final dot. COMPAT: a replacement is always made absolute (plugin.Name.Normalize). */
-function normalized(text: string): string {
+function withFinalDot(text: string): string {
   return text.endsWith('.') ? text : `${text}.`
 }

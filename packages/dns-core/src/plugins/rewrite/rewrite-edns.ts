@@ -44,22 +44,24 @@ export function ednsRule(
     ...(isLocal ? { repeats: code } : {}),
     apply(query, metadata) {
       const options = query.edns?.options ?? []
-      const before = options.find((option) => option.code === code)
+      const existing = options.find((option) => option.code === code)
       const others = options.filter((option) => option.code !== code)
       if (action === 'unset') return { query: withOptions(query, others), replyRules: [] }
-      const made = data(query, metadata)
-      if (made === undefined) return undefined
+      const optionData = data(query, metadata)
+      if (optionData === undefined) return undefined
       // COMPAT: `replace` adds an OPT record to the query even if there is no option to replace.
-      if (action === 'replace' && before === undefined) {
+      if (action === 'replace' && existing === undefined) {
         // `isIgnored` means that the rule does not count as a match, so later rules still run.
         return { query: withOptions(query, options), replyRules: [], isIgnored: true }
       }
-      if (action === 'append' && before !== undefined && !mayRepeat) return undefined
-      const option = { code, data: made }
-      const isReplaced = before !== undefined && action !== 'append'
-      const all = isReplaced ? options.map((one) => (one === before ? option : one)) : [...options, option]
+      if (action === 'append' && existing !== undefined && !mayRepeat) return undefined
+      const option = { code, data: optionData }
+      const isReplaced = existing !== undefined && action !== 'append'
+      const all = isReplaced
+        ? options.map((candidate) => (candidate === existing ? option : candidate))
+        : [...options, option]
       // With `revert`, the reply gets the client's original option back, or none if the rule added it.
-      const undo = reverts ? { undoneOption: { code, before: isReplaced ? before : undefined } } : {}
+      const undo = reverts ? { undoneOption: { code, before: isReplaced ? existing : undefined } } : {}
       return { query: withOptions(query, all), replyRules: [], ...undo }
     },
   }
@@ -72,15 +74,15 @@ export function isLabel(text: string): boolean {
 }
 
 function unsetRule(type: string, optionArgs: readonly string[], fail: (text: string) => Error): EdnsRule {
-  const nothing = { data: () => undefined, mayRepeat: false }
+  const noData = { data: () => undefined, mayRepeat: false }
   switch (type) {
     case 'local':
       if (optionArgs.length !== 1) throw fail('local unset action requires exactly two arguments')
-      return { ...nothing, code: codeOf(optionArgs[0] ?? '', fail), isLocal: true }
+      return { ...noData, code: codeOf(optionArgs[0] ?? '', fail), isLocal: true }
     case 'nsid':
     case 'subnet':
       if (optionArgs.length !== 0) throw fail(`${type} unset action requires exactly one argument`)
-      return { ...nothing, code: type === 'nsid' ? nsidCode : subnetCode, isLocal: false }
+      return { ...noData, code: type === 'nsid' ? nsidCode : subnetCode, isLocal: false }
     default:
       throw fail(`invalid rule type ${JSON.stringify(type)}`)
   }
@@ -135,9 +137,9 @@ function subnetData(address: string, bits4: number, bits6: number): Uint8Array {
   const isIpv6 = address.includes(':')
   const bits = isIpv6 ? bits6 : bits4
   const bytes = addressBytes(address).slice(0, Math.ceil(bits / 8))
-  const rest = bits % 8
+  const partialBits = bits % 8
   const last = bytes.length - 1
-  if (rest > 0) bytes[last] = (bytes[last] ?? 0) & (0xff << (8 - rest))
+  if (partialBits > 0) bytes[last] = (bytes[last] ?? 0) & (0xff << (8 - partialBits))
   return Uint8Array.from([0, isIpv6 ? 2 : 1, bits, 0, ...bytes])
 }
 
@@ -154,10 +156,10 @@ const variables: { readonly [name: string]: (query: Query) => Uint8Array } = {
 /** Parses the data of a `local` option: hex (`0x…`), a variable or metadata label in braces, or literal text. */
 function localData(text: string, fail: (text: string) => Error): OptionData {
   if (text.startsWith('0x')) {
-    const wrong = /[^0-9a-fA-F]/.exec(text.slice(2))?.[0]
-    if (wrong !== undefined) {
-      const code = (wrong.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
-      throw fail(`encoding/hex: invalid byte: U+${code} '${wrong}'`)
+    const invalidDigit = /[^0-9a-fA-F]/.exec(text.slice(2))?.[0]
+    if (invalidDigit !== undefined) {
+      const code = (invalidDigit.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
+      throw fail(`encoding/hex: invalid byte: U+${code} '${invalidDigit}'`)
     }
     if (text.length % 2 === 1) throw fail('encoding/hex: odd length hex string')
     const bytes = Uint8Array.from(text.slice(2).match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))

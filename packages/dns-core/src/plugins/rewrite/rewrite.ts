@@ -35,9 +35,9 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
 
 function handleQuery(rules: readonly RewriteRule[], query: Query, context: Context): Eventually<Outcome> {
   const replyRules: ReplyRule[] = []
-  const undone: NonNullable<RuleEffect['undoneOption']>[] = []
+  const optionsToRevert: NonNullable<RuleEffect['undoneOption']>[] = []
   let rewrittenQuery = query
-  let isDone = false
+  let hasStopped = false
   for (const rule of rules) {
     const effect = rule.apply(rewrittenQuery, context.metadata)
     if (effect === undefined) continue
@@ -46,9 +46,9 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     }
     rewrittenQuery = effect.query
     replyRules.push(...effect.replyRules)
-    if (effect.undoneOption !== undefined) undone.unshift(effect.undoneOption)
-    isDone = rule.mode === 'stop' && effect.isIgnored !== true
-    if (isDone) break
+    if (effect.undoneOption !== undefined) optionsToRevert.unshift(effect.undoneOption)
+    hasStopped = rule.mode === 'stop' && effect.isIgnored !== true
+    if (hasStopped) break
   }
   if (rewrittenQuery !== query) {
     rewrittenQuery = {
@@ -57,22 +57,22 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     }
     context.answeredBy.rewritten = rewrittenQuery
   }
-  const repeated = repeatedOptions(rules, query, rewrittenQuery, undone)
+  const echoedOptions = repeatedOptions(rules, query, rewrittenQuery, optionsToRevert)
   // Whether the reply has to be edited. As in CoreDNS, this includes every query that a `stop` rule matched.
-  const isReverting = replyRules.length > 0 || undone.length > 0 || isDone
-  if (!isReverting && repeated === undefined) return context.next(rewrittenQuery)
+  const isReverting = replyRules.length > 0 || optionsToRevert.length > 0 || hasStopped
+  if (!isReverting && echoedOptions === undefined) return context.next(rewrittenQuery)
   return whenReady(context.next(rewrittenQuery), (outcome) => {
     if (outcome.kind === 'drop' || outcome.kind === 'next') return outcome
     if (outcome.kind === 'stream') {
       return { kind: 'stream', replies: outcome.replies.map((reply) => revertReply(reply, replyRules)) }
     }
     if (outcome.kind === 'fail' && !isReverting) {
-      return repeated === undefined ? outcome : { ...outcome, repeatedOptions: repeated }
+      return echoedOptions === undefined ? outcome : { ...outcome, repeatedOptions: echoedOptions }
     }
     // Convert a failure to a reply, so that `rcode` rules apply to it.
-    const reply = outcome.kind === 'reply' ? outcome.reply : failureOf(outcome, rewrittenQuery, repeated, context)
-    return whenReady(rewriteTargets(reply, replyRules, rewrittenQuery, context), (whole) =>
-      replied(withOptions(revertReply(whole, replyRules), repeated, query, rewrittenQuery)),
+    const reply = outcome.kind === 'reply' ? outcome.reply : failureOf(outcome, rewrittenQuery, echoedOptions, context)
+    return whenReady(rewriteTargets(reply, replyRules, rewrittenQuery, context), (resolvedReply) =>
+      replied(withOptions(revertReply(resolvedReply, replyRules), echoedOptions, query, rewrittenQuery)),
     )
   })
 }
@@ -86,15 +86,15 @@ function repeatedOptions(
   rules: readonly RewriteRule[],
   query: Query,
   { edns }: Query,
-  undone: readonly NonNullable<RuleEffect['undoneOption']>[],
+  optionsToRevert: readonly NonNullable<RuleEffect['undoneOption']>[],
 ): readonly EdnsOption[] | undefined {
   if (edns === undefined || edns === query.edns) return undefined
-  const left = undone.reduce<readonly EdnsOption[]>((options, { code, before }) => {
+  const revertedOptions = optionsToRevert.reduce<readonly EdnsOption[]>((options, { code, before }) => {
     const at = options.findIndex((option) => option.code === code)
     return options.flatMap((option, i) => (i === at ? (before === undefined ? [] : [before]) : [option]))
   }, edns.options)
   // `rule.repeats` is the code of the option that a rule wants echoed.
-  return left.filter(({ code }) => rules.some((rule) => rule.repeats === code))
+  return revertedOptions.filter(({ code }) => rules.some((rule) => rule.repeats === code))
 }
 
 /**
@@ -105,10 +105,10 @@ function withOptions(
   reply: Reply,
   options: readonly EdnsOption[] | undefined,
   query: Query,
-  { edns: made }: Query,
+  { edns: rewrittenEdns }: Query,
 ): Reply {
   if (options === undefined) return reply
-  const size = query.edns === undefined && made !== undefined ? { udpSize: made.udpSize } : {}
+  const size = query.edns === undefined && rewrittenEdns !== undefined ? { udpSize: rewrittenEdns.udpSize } : {}
   return { ...reply, repeatedOptions: options, ...size }
 }
 
@@ -119,14 +119,14 @@ function withOptions(
 function failureOf(
   outcome: Outcome & { readonly kind: 'fail' },
   rewrittenQuery: Query,
-  repeated: readonly EdnsOption[] | undefined,
+  echoedOptions: readonly EdnsOption[] | undefined,
   context: Context,
 ): Reply {
   const reply = failureReply(outcome)
   if (outcome.error !== undefined) context.answeredBy.error = outcome.error
   const { edns } = rewrittenQuery
   if (edns === undefined) return reply
-  const options = repeated ?? []
+  const options = echoedOptions ?? []
   context.answeredBy.rewritten = { ...rewrittenQuery, edns: { ...edns, options } }
   return { ...reply, ednsOptions: options, saysDnssecOk: edns.dnssecOk, ednsSize: edns.udpSize }
 }
@@ -142,11 +142,11 @@ function rewriteTargets(reply: Reply, rules: readonly ReplyRule[], query: Query,
       const target = record.type === rrType.CNAME ? rule.rewrite(targetOf(record) ?? '') : undefined
       if (target === undefined || target === foldName(targetOf(record) ?? '')) continue
       if (hasTooManyAliases(query)) return reply
-      return whenReady(context.lookup(followingAlias(query, target)), (found) => {
-        if (found === undefined) return reply
+      return whenReady(context.lookup(followingAlias(query, target)), (targetReply) => {
+        if (targetReply === undefined) return reply
         const kept = reply.answer.slice(0, index).filter((r) => r.type === rrType.CNAME)
         const alias = nameRecord(record.name, rrType.CNAME, record.ttlSeconds, target)
-        return { ...reply, answer: [...kept, alias, ...found.answer], truncated: found.truncated }
+        return { ...reply, answer: [...kept, alias, ...targetReply.answer], truncated: targetReply.truncated }
       })
     }
   }

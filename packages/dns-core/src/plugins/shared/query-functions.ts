@@ -40,20 +40,20 @@ export const queryFunctionNames: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Parses and type-checks an expression. `others` declares further names that it may use, besides the query functions.
+ * Parses and type-checks an expression. `extraNames` declares further names that it may use, besides the query functions.
  */
 export function compileExpression(
   text: string,
-  others: NameTypes = new Map(),
+  extraNames: NameTypes = new Map(),
 ): { readonly expression: Expression; readonly type: ValueType } | { readonly error: string } {
   const parsed = parseExpression(text)
   if ('error' in parsed) return parsed
-  const unknown = unknownName(parsed.expression, (name) => queryFunctionNames.has(name) || others.has(name))
-  if (unknown === undefined) {
-    const typed = typeOfExpression(parsed.expression, others)
+  const undefinedName = unknownName(parsed.expression, (name) => queryFunctionNames.has(name) || extraNames.has(name))
+  if (undefinedName === undefined) {
+    const typed = typeOfExpression(parsed.expression, extraNames)
     return 'error' in typed ? typed : { ...parsed, type: typed.type }
   }
-  return { error: `unknown name ${unknown} (1:${text.search(new RegExp(`\\b${unknown}\\b`)) + 1})` }
+  return { error: `unknown name ${undefinedName} (1:${text.search(new RegExp(`\\b${undefinedName}\\b`)) + 1})` }
 }
 
 /** Reports whether an expression evaluates to `true`. A runtime error counts as false. */

@@ -41,9 +41,9 @@ export function fallsThrough(zones: readonly Name[], name: Name): boolean {
 /** Parses an optional integer argument. An invalid one is reported with Go's error message. */
 export function integerArgument(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
-  const read = parseIntegerOrError(token.text, 'Atoi')
-  if (typeof read === 'number') return read
-  input.fail(read, token)
+  const parsed = parseIntegerOrError(token.text, 'Atoi')
+  if (typeof parsed === 'number') return parsed
+  input.fail(parsed, token)
   return undefined
 }
 
@@ -55,18 +55,18 @@ export function goSyntaxError(parser: string, text: string): string {
 /** Parses an optional duration argument into milliseconds. An invalid one is reported with Go's error message. */
 export function durationArgument(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
-  const read = parseDurationOrError(token.text)
-  if (typeof read === 'number') return read
-  input.fail(read, token)
+  const parsed = parseDurationOrError(token.text)
+  if (typeof parsed === 'number') return parsed
+  input.fail(parsed, token)
   return undefined
 }
 
 /** Like `durationArgument`, but reports errors without a file position. COMPAT: some CoreDNS plugins omit it. */
 export function plainDuration(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
-  const read = parseDurationOrError(token.text)
-  if (typeof read === 'number') return read
-  input.failPlain(read)
+  const parsed = parseDurationOrError(token.text)
+  if (typeof parsed === 'number') return parsed
+  input.failPlain(parsed)
   return undefined
 }
 
@@ -80,9 +80,9 @@ export function plainInteger(
   parser: 'Atoi' | 'ParseInt' | 'ParseUint' = 'Atoi',
 ): number | undefined {
   if (token === undefined) return undefined
-  const read = parseIntegerOrError(token.text, parser)
-  if (typeof read === 'number') return read
-  input.failPlain(read)
+  const parsed = parseIntegerOrError(token.text, parser)
+  if (typeof parsed === 'number') return parsed
+  input.failPlain(parsed)
   return undefined
 }
 

@@ -49,39 +49,39 @@ interface TemplateRule {
   readonly conditions: TemplateConditions
 }
 
-const many = Number.POSITIVE_INFINITY
+const unlimited = Number.POSITIVE_INFINITY
 
 export const template: PluginDefinition<readonly TemplateRule[]> = definePlugin({
   name: 'template',
   summary: 'Builds responses from Go templates.',
   syntax: 'CLASS TYPE [ZONES...]',
-  args: { min: 1, max: many },
+  args: { min: 1, max: unlimited },
   properties: {
     var: {
       min: 2,
-      max: many,
+      max: unlimited,
       syntax: 'NAME EXPRESSION',
       summary: 'A value for later expressions and, as `.Var.NAME`, for templates.',
     },
-    expr: { min: 1, max: many, syntax: 'EXPRESSION', summary: 'Must be true, else the name does not match.' },
+    expr: { min: 1, max: unlimited, syntax: 'EXPRESSION', summary: 'Must be true, else the name does not match.' },
     match: {
       min: 1,
-      max: many,
+      max: unlimited,
       syntax: 'REGEX...',
       summary: 'Regular expressions for the query name; by default all names match.',
     },
-    answer: { min: 1, max: many, syntax: 'TEMPLATE...', summary: 'Records of the answer section.' },
-    additional: { min: 1, max: many, syntax: 'TEMPLATE...', summary: 'Records of the additional section.' },
-    authority: { min: 1, max: many, syntax: 'TEMPLATE...', summary: 'Records of the authority section.' },
+    answer: { min: 1, max: unlimited, syntax: 'TEMPLATE...', summary: 'Records of the answer section.' },
+    additional: { min: 1, max: unlimited, syntax: 'TEMPLATE...', summary: 'Records of the additional section.' },
+    authority: { min: 1, max: unlimited, syntax: 'TEMPLATE...', summary: 'Records of the authority section.' },
     rcode: { min: 1, max: 1, syntax: 'CODE', summary: 'Response code, default NOERROR.' },
     ederror: { min: 1, max: 2, syntax: 'CODE [TEXT]', summary: 'Extended DNS error.' },
     fallthrough: {
       min: 0,
-      max: many,
+      max: unlimited,
       syntax: '[ZONES...]',
       summary: 'Passes names that do not match to the next plugin.',
     },
-    upstream: { min: 0, max: many, syntax: '', summary: 'Accepted and ignored.' },
+    upstream: { min: 0, max: unlimited, syntax: '', summary: 'Accepted and ignored.' },
   },
   checksItself: true,
   configure: (input) => input.directives.map((directive) => configureRule(input, directive)),
@@ -112,7 +112,7 @@ function configureRule(input: ConfigureInput, directive: Directive): TemplateRul
   const code = texts('rcode').pop()
   const rcodeValue = code === undefined ? rcode.NOERROR : parseRcodeMnemonic(code.text)
   if (rcodeValue === undefined && code !== undefined) input.fail(`unknown rcode ${code.text}`, code)
-  const edns = lines('ederror').pop()
+  const ederrorLine = lines('ederror').pop()
   return {
     class: classValue ?? rrClass.IN,
     type: typeValue ?? rrType.ANY,
@@ -122,7 +122,7 @@ function configureRule(input: ConfigureInput, directive: Directive): TemplateRul
     additional: texts('additional').map((token) => sectionTemplate(input, token, 'additional')),
     authority: texts('authority').map((token) => sectionTemplate(input, token, 'authority')),
     rcode: rcodeValue ?? rcode.NOERROR,
-    ...(edns === undefined ? {} : { extendedError: extendedErrorOf(input, edns) }),
+    ...(ederrorLine === undefined ? {} : { extendedError: extendedErrorOf(input, ederrorLine) }),
     fallthrough: lines('fallthrough').flatMap((line) => fallthroughZones(input, line)),
     conditions: conditionsOf(input, directive.block ?? []),
   }
@@ -138,9 +138,9 @@ function checkLine(input: ConfigureInput, { name, args, end }: Directive): void 
 
 function extendedErrorOf(input: ConfigureInput, { args, end }: Directive): { code: number; text: string } {
   const [code, text] = args
-  const read = parseIntegerOrError(code?.text ?? '', 'ParseUint', 16)
-  if (typeof read === 'string') input.fail(`error parsing extended DNS error code ${code?.text}, ${read}`, end)
-  return { code: Number(read), text: text?.text ?? '' }
+  const parsed = parseIntegerOrError(code?.text ?? '', 'ParseUint', 16)
+  if (typeof parsed === 'string') input.fail(`error parsing extended DNS error code ${code?.text}, ${parsed}`, end)
+  return { code: Number(parsed), text: text?.text ?? '' }
 }
 
 function patternOf(input: ConfigureInput, token: DirectiveToken): Pattern {
@@ -201,8 +201,8 @@ function answerFromRules(
 }
 
 function hasClassAndType(rule: TemplateRule, query: Query): boolean {
-  const isClass = rule.class === rrClass.ANY || query.class === rrClass.ANY || rule.class === query.class
-  return isClass && (rule.type === rrType.ANY || query.type === rrType.ANY || rule.type === query.type)
+  const matchesClass = rule.class === rrClass.ANY || query.class === rrClass.ANY || rule.class === query.class
+  return matchesClass && (rule.type === rrType.ANY || query.type === rrType.ANY || rule.type === query.type)
 }
 
 /** Reports whether a rule passes a query on based on its name, type and class alone, and so for every client. */
@@ -302,7 +302,7 @@ function makeReply(
     authority: records(authority),
     ...(rule.extendedError && extendedError(rule.extendedError.code, rule.extendedError.text)),
   }
-  return whenReady(completeAliases(records(answer), query, context), (whole) => replied({ ...reply, ...whole }))
+  return whenReady(completeAliases(records(answer), query, context), (completed) => replied({ ...reply, ...completed }))
 }
 
 type Rendered = { readonly records: readonly DnsRecord[] } | { readonly error: string }

@@ -37,12 +37,12 @@ export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
   const origin = originOf(port)
   const { header, module } = transport(facts.protocol)
   const comment = isLargeCluster ? none : [commentOf(facts.id)]
-  const before = [header, ...comment]
-  const plain: readonly Match[] = [...before, module]
+  const leadingMatches = [header, ...comment]
+  const plain: readonly Match[] = [...leadingMatches, module]
   const names = port.chainsOf(endpoints.reachable)
   return endpoints.reachable.map((endpoint, i) => {
     const name = names[i] as string
-    const matches = facts.affinitySeconds === undefined ? plain : [...before, affinitySet(name), module]
+    const matches = facts.affinitySeconds === undefined ? plain : [...leadingMatches, affinitySet(name), module]
     return {
       name,
       rules: [
@@ -68,15 +68,15 @@ function dispatch(
     target: { kind: 'jump', chain } as const,
     comment: context.isLargeCluster ? none : [commentOf(`${facts.id} -> ${endpoints[i]?.text}`)],
   }))
-  const spread = rows.map(({ target, comment }, i): Rule => {
+  const randomChoiceRules = rows.map(({ target, comment }, i): Rule => {
     const share = shareOf(rows.length - i)
     return { matches: comment.length === 0 ? share : [...comment, ...share], target, origin }
   })
-  if (affinitySeconds === undefined) return spread
-  const sticky = rows.map(({ target, comment }): Rule => {
+  if (affinitySeconds === undefined) return randomChoiceRules
+  const affinityRules = rows.map(({ target, comment }): Rule => {
     return { matches: [...comment, affinityCheck(target.chain, affinitySeconds)], target, origin }
   })
-  return [...sticky, ...spread]
+  return [...affinityRules, ...randomChoiceRules]
 }
 
 // Matches are immutable, so all Services share these precomputed ones.

@@ -12,18 +12,18 @@ export const loadBalancerSection: PortSection = (port) => {
   // `vips` are the load balancer IPs that the node must handle (`ipMode: VIP`).
   if (!endpoints.hasEndpoints || facts.vips.length === 0) return []
   const { header, module } = transport(facts.protocol, facts.port)
-  const isGuarded = facts.sourceRanges.length > 0
+  const hasSourceRanges = facts.sourceRanges.length > 0
   return facts.vips.flatMap((ip) => [
     ...inChain(
       'nat',
       chainNames.services,
       rule(
         [toAddress(ip), header, commentOf(`${facts.id} loadbalancer IP`), module],
-        { kind: 'jump', chain: isGuarded ? firewallChain(hash) : externalChain(hash) },
+        { kind: 'jump', chain: hasSourceRanges ? firewallChain(hash) : externalChain(hash) },
         originOf(port),
       ),
     ),
-    ...(isGuarded
+    ...(hasSourceRanges
       ? inChain(
           'filter',
           chainNames.proxyFirewall,

@@ -22,9 +22,9 @@ export const nodePortSection: PortSection = (port, { options }) => {
   const target = { kind: 'jump', chain: externalChain(hash) } as const
   const name = commentOf(facts.id)
   // With nfacct, an extra rule comes first that counts the connections to loopback, for a metric.
-  const counts = options.localhostNodePorts && options.family === 4 && options.nfacct
+  const countsLocalhost = options.localhostNodePorts && options.family === 4 && options.nfacct
   return [
-    ...(counts
+    ...(countsLocalhost
       ? inChain(
           'nat',
           chainNames.nodePorts,

@@ -25,12 +25,12 @@ export const internalMasqueradeSection: OwnSection = (port, { options }) => {
   const { facts, endpoints, hash } = port
   // `detector` recognizes traffic from Pods. Without it, only `masqueradeAll` causes masquerading.
   if (!endpoints.hasInternal || (!options.masqueradeAll && options.detector === undefined)) return []
-  const { header, module } = transport(facts.protocol, facts.port)
+  const { header: withComment, module } = transport(facts.protocol, facts.port)
   const notLocal =
     options.masqueradeAll || options.detector === undefined ? undefined : notLocalTrafficMatch(options.detector)
   return ownChain(facts.isInternalLocal ? localChain(hash) : clusterChain(hash), [
     rule(
-      [notLocal, toAddress(facts.clusterIp), header, commentOf(`${facts.id} cluster IP`), module],
+      [notLocal, toAddress(facts.clusterIp), withComment, commentOf(`${facts.id} cluster IP`), module],
       toMarkMasq,
       originOf(port),
     ),
@@ -42,13 +42,13 @@ export const externalPolicySection: OwnSection = (port, context) => {
   const { facts, endpoints, hash } = port
   if (!endpoints.hasEndpoints || !isExternallyAccessible(facts)) return []
   const origin = originOf(port)
-  const before: readonly Rule[] = facts.isExternalLocal
+  const leadingRules: readonly Rule[] = facts.isExternalLocal
     ? shortCircuits(facts.id, clusterChain(hash), context).map((r) => ({ ...r, origin }))
     : [rule([commentOf(`masquerade traffic for ${facts.id} external destinations`)], toMarkMasq, origin)]
   const target = facts.isExternalLocal ? localChain(hash) : clusterChain(hash)
   // If the Local policy finds no endpoint on this node, the packet is not translated, and a filter rule drops it.
   const last = endpoints.hasExternal ? [rule([], { kind: 'jump', chain: target }, origin)] : []
-  return ownChain(externalChain(hash), [...before, ...last])
+  return ownChain(externalChain(hash), [...leadingRules, ...last])
 }
 
 // Under the Local policy, traffic from Pods and from the node itself may still use every endpoint, as if it had gone
@@ -59,7 +59,12 @@ function shortCircuits(id: string, cluster: string, { options }: SectionContext)
   const podTraffic =
     options.detector === undefined
       ? []
-      : [rule(header(localTrafficMatch(options.detector), `pod traffic for ${id} external destinations`), toCluster)]
+      : [
+          rule(
+            withComment(localTrafficMatch(options.detector), `pod traffic for ${id} external destinations`),
+            toCluster,
+          ),
+        ]
   return [
     ...podTraffic,
     rule([commentOf(`masquerade LOCAL traffic for ${id} external destinations`), fromLocal], toMarkMasq),
@@ -67,6 +72,6 @@ function shortCircuits(id: string, cluster: string, { options }: SectionContext)
   ]
 }
 
-function header(match: Match, comment: string): readonly Match[] {
+function withComment(match: Match, comment: string): readonly Match[] {
   return [match, commentOf(comment)]
 }

@@ -50,14 +50,14 @@ export function ruleDenials(
   entry: RulesEntry,
   gains: readonly (MatchChange & Pick<RouteAttachment, 'route'>)[],
 ): DenialIndex {
-  const denied = new Set(
+  const deniedMatchKeys = new Set(
     gains.map(({ route: { ref }, rule, match }) =>
       // This is the same key that `isDenied` builds from a match's `source` and path.
       [ref.kind, ref.namespace, ref.name, rule.index, pathOf(match)].join(),
     ),
   )
   const isDenied = ({ source, exact, prefix, pattern }: MatchEntry): boolean =>
-    denied.has([...source, exact ?? prefix ?? pattern].join())
+    deniedMatchKeys.has([...source, exact ?? prefix ?? pattern].join())
   const routes = entry.routes.map((match) => {
     // Keep only the fields that decide whether a request matches. `next` links matches that have the same path.
     const { next, suffix, method, headers, query } = match

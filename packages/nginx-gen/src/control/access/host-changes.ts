@@ -35,30 +35,34 @@ export function hostChanges(
 ): readonly (AccessChange | undefined)[] {
   const findRunning = createLocationFinder(running?.locations ?? [])
   return wanted.locations.map((location) => {
-    const old = findRunning(location.route)
+    const previous = findRunning(location.route)
     // A path that nginx already denies is safe until the reload.
-    if (old?.denied !== undefined || running?.clientAuth?.kind === 'denied') return undefined
-    const has = annotationsOfIngress(location.route.ingress)
-    const before = running && old ? locationAccess(old, running, settings.running) : openAccess
+    if (previous?.denied !== undefined || running?.clientAuth?.kind === 'denied') return undefined
+    const hasAnnotation = annotationsOfIngress(location.route.ingress)
+    const before = running && previous ? locationAccess(previous, running, settings.running) : openAccess
     const access = locationAccess(location, wanted, settings.running)
     // A location that denies all requests has no parsed checks, so infer them from the names of its annotations.
-    const after = location.denied === undefined ? access : withUnusableChecks(access, has)
-    const isSameIngress = old !== undefined && deepEqual(old.route.ingress, location.route.ingress)
+    const after = location.denied === undefined ? access : withUnusableChecks(access, hasAnnotation)
+    const isSameIngress = previous !== undefined && deepEqual(previous.route.ingress, location.route.ingress)
     // Ignore changes that the location only inherits from the main ConfigMap.
-    return compareAccess(before, withoutInheritedChanges(before, after, has, settings, isSameIngress))
+    return compareAccess(before, withoutInheritedChanges(before, after, hasAnnotation, settings, isSameIngress))
   })
 }
 
 /**
  * Reports whether the new version of an Ingress adds a kind of check that rejects clients which the old version admits.
  */
-export function gainsProtection(old: ReadIngress, now: ReadIngress, { settings, options }: ReadContext): boolean {
+export function gainsProtection(
+  previous: ReadIngress,
+  current: ReadIngress,
+  { settings, options }: ReadContext,
+): boolean {
   const accessOf = ({ features, denied, ingress }: ReadIngress): PathAccess => {
     const host = { clientAuth: featureOf(features, clientCertificates), snippet: featureOf(features, snippets).server }
     const access = readAccess(features, '/', settings, host)
     return denied === undefined ? access : withUnusableChecks(access, annotationsOf(ingress, options.annotationsPrefix))
   }
-  return !now.isCanary && isGain(compareAccess(accessOf(old), accessOf(now)))
+  return !current.isCanary && isGain(compareAccess(accessOf(previous), accessOf(current)))
 }
 
 /**

@@ -24,7 +24,7 @@ export interface SettingsPair {
 export type HasAnnotation = (...names: readonly string[]) => boolean
 
 /** For each kind of check: the annotations that add it, and the ConfigMap key that applies if none of them is set. */
-const sources: readonly (readonly [CheckKind, readonly string[], (keyof Settings)?])[] = [
+const checkSources: readonly (readonly [CheckKind, readonly string[], (keyof Settings)?])[] = [
   ['allowlist', ['allowlist-source-range', 'whitelist-source-range'], 'whitelist-source-range'],
   ['denylist', ['denylist-source-range'], 'denylist-source-range'],
   ['external', ['auth-url'], 'global-auth-url'],
@@ -71,9 +71,9 @@ export function annotationsOf({ metadata }: Ingress, prefix: string): HasAnnotat
  * Adds a placeholder for each check that the annotations request. This is for a path that denies every request because
  * an annotation is invalid: it has no parsed values, so only the annotation names show which checks were intended.
  */
-export function withUnusableChecks(access: PathAccess, has: HasAnnotation): PathAccess {
-  const named = sources.filter(([, names]) => has(...names)).map(([kind]) => [kind, 'unusable'])
-  return { ...access, checks: { ...access.checks, ...Object.fromEntries(named) }, satisfiesAny: false }
+export function withUnusableChecks(access: PathAccess, hasAnnotation: HasAnnotation): PathAccess {
+  const placeholders = checkSources.filter(([, names]) => hasAnnotation(...names)).map(([kind]) => [kind, 'unusable'])
+  return { ...access, checks: { ...access.checks, ...Object.fromEntries(placeholders) }, satisfiesAny: false }
 }
 
 /**
@@ -86,12 +86,12 @@ export function withUnusableChecks(access: PathAccess, has: HasAnnotation): Path
 export function withoutInheritedChanges(
   before: PathAccess,
   after: PathAccess,
-  has: HasAnnotation,
+  hasAnnotation: HasAnnotation,
   { running, wanted }: SettingsPair,
   isSameObject: boolean,
 ): PathAccess {
-  const inherited = sources.flatMap(([kind, names, key]) => {
-    if (key === undefined || has(...names)) return []
+  const inherited = checkSources.flatMap(([kind, names, key]) => {
+    if (key === undefined || hasAnnotation(...names)) return []
     const isSwitchedOn = isSameObject && before.checks[kind] === undefined && deepEqual(running[key], wanted[key])
     return isSwitchedOn ? [] : kind
   })

@@ -52,8 +52,8 @@ export function routeChanges(
             ? targetAccess(running, { ...old, target: oldTarget }, settings.running)
             : openAccess
         const after = targetAccess(wanted, { rule, match, target }, settings.running)
-        const has = annotationsOfTarget(wanted, target)
-        return compareAccess(before, withoutInheritedChanges(before, after, has, settings, old !== undefined))
+        const hasAnnotation = annotationsOfTarget(wanted, target)
+        return compareAccess(before, withoutInheritedChanges(before, after, hasAnnotation, settings, old !== undefined))
       })
       // Report one change for the match. Added protection on any of its targets takes priority.
       const change = changes.find(isGain) ?? changes.find((one) => one !== undefined)
@@ -113,8 +113,9 @@ function targetAccess(
  */
 function annotationsOfTarget({ route, features, policy }: RouteAttachment, target: RuleTarget): HasAnnotation {
   const { extensions, externalAuth: filter } = target.filters
-  const given = [features[extensionKey(route.ref.namespace, extensions)], policy?.features]
+  const featureSets = [features[extensionKey(route.ref.namespace, extensions)], policy?.features]
   // An ExtensionRef filter that cannot be read may have been an access check, so it counts as `auth-url` too.
   const hasAuth = filter !== undefined || (target.failure !== undefined && extensions.length > 0)
-  return (...names) => (hasAuth && names.includes('auth-url')) || given.some((one) => one && isGiven(one, ...names))
+  return (...names) =>
+    (hasAuth && names.includes('auth-url')) || featureSets.some((one) => one && isGiven(one, ...names))
 }

@@ -73,33 +73,39 @@ export function admitAmong(
 ): Admission {
   const options = { ...defaultExtendedOptions, ...definedOptions(given) }
   if (ingress.metadata?.deletionTimestamp !== undefined) return allowed([])
-  const finding = inspect(ingress, options)
-  if (finding !== undefined) return rejection(`${finding.path}: ${finding.message}`)
+  const unsafeValue = inspect(ingress, options)
+  if (unsafeValue !== undefined) return rejection(`${unsafeValue.path}: ${unsafeValue.message}`)
   const isWatched = watchedNamespace(snapshot, options)(ingress.metadata?.namespace ?? 'default')
   if (!isWatched || !ownClass(snapshot, options)(ingress)) return allowed([])
   const settings = settingsOf(snapshot, options)
-  for (const check of ownChecks) {
+  for (const check of standaloneChecks) {
     const message = check({ ingress, options, settings })
     if (message !== undefined) return rejection(message)
   }
-  const foreign = options.hostOwnership
+  const ownershipMessage = options.hostOwnership
     ? ownershipError(ingressClaimant(ingress, options.annotationsPrefix))
     : undefined
-  if (foreign !== undefined) return rejection(foreign)
+  if (ownershipMessage !== undefined) return rejection(ownershipMessage)
   // COMPAT: the Ingress is checked as the newest one, whatever its age (CheckIngress appends it to the list).
-  const candidate = withIngress(snapshot, {
+  const withNewIngress = withIngress(snapshot, {
     ...ingress,
     metadata: { ...ingress.metadata, creationTimestamp: newestTimestamp },
   })
-  const { value: model, problems, refused: skipped } = translateCluster(candidate, { ...options, hostOwnership: false })
-  const own = problems.filter(({ object }) => isRefTo(object, ingress))
+  const {
+    value: model,
+    problems,
+    refused: skipped,
+  } = translateCluster(withNewIngress, { ...options, hostOwnership: false })
+  const ownProblems = problems.filter(({ object }) => isRefTo(object, ingress))
   // An error about a missing object, such as a Secret, does not reject the Ingress.
-  const firstError = own.find((problem) => problem.severity === 'error' && problem.code !== 'NGX_ANNOTATION_REFERENCE')
+  const firstError = ownProblems.find(
+    (problem) => problem.severity === 'error' && problem.code !== 'NGX_ANNOTATION_REFERENCE',
+  )
   // COMPAT: an error that only denies requests, such as an allow list that does not parse, is admitted. Its locations
   // answer 503 (see Extract in ingress-nginx).
   const isSkipped = skipped.some((object) => isRefTo(object, ingress))
   if (isSkipped && firstError !== undefined) return rejection(messageOf(firstError))
-  const overlap = findOverlap(model, candidate, ingress, options)
+  const overlap = findOverlap(model, withNewIngress, ingress, options)
   if (overlap !== undefined) return rejection(overlap)
   // Render only the hosts of this Ingress, and check their directives against nginx's syntax rules.
   const servers = model.servers.filter(({ locations }) =>
@@ -107,12 +113,12 @@ export function admitAmong(
   )
   const tree = renderConfig({ ...model, servers })
   const configBytes = printConfig(tree).length
-  const broken = checkConfig(tree).find(({ object }) => isRefTo(object, ingress))
-  if (broken !== undefined) return { ...rejection(messageOf(broken)), configBytes }
+  const configError = checkConfig(tree).find(({ object }) => isRefTo(object, ingress))
+  if (configError !== undefined) return { ...rejection(messageOf(configError)), configBytes }
   const pathWarning = settings['strict-validate-path-type'] ? undefined : strictPathError(ingress)
   // The Ingress is allowed, so its remaining problems become warnings.
   const warnings = [
-    ...own.map(messageOf),
+    ...ownProblems.map(messageOf),
     ...(pathWarning === undefined ? [] : [pathWarning]),
     ...regexWarnings(model, ingress),
   ]
@@ -121,7 +127,7 @@ export function admitAmong(
 
 const newestTimestamp = '9999-12-31T23:59:59Z'
 
-interface Checked {
+interface CheckInput {
   readonly ingress: Ingress
   readonly options: ControllerOptions
   readonly settings: Settings
@@ -130,7 +136,7 @@ interface Checked {
 const standardPrefix = 'nginx.ingress.kubernetes.io'
 
 // The checks that need no other Ingress, in order. Each returns a rejection message, or `undefined` if it passes.
-const ownChecks: readonly ((checked: Checked) => string | undefined)[] = [
+const standaloneChecks: readonly ((checked: CheckInput) => string | undefined)[] = [
   ({ ingress, options }) =>
     options.disableCatchAll && ingress.spec?.defaultBackend !== undefined
       ? 'This deployment is trying to create a catch-all ingress while DisableCatchAll flag is set to true. Remove spec.defaultBackend'
@@ -177,13 +183,13 @@ export function strictPathError(ingress: Ingress): string | undefined {
  */
 function findOverlap(
   model: Model,
-  candidate: ClusterSnapshot,
+  withNewIngress: ClusterSnapshot,
   ingress: Ingress,
   options: ControllerOptions,
 ): string | undefined {
   const canaryValue = canaryAnnotationOf(ingress, options)
   if (canaryValue === 'no') return undefined
-  const servedBy = canaryValue === 'yes' ? canariesAt(candidate, ingress, options) : ownersIn(model)
+  const servedBy = canaryValue === 'yes' ? canariesAt(withNewIngress, ingress, options) : ownersIn(model)
   for (const { host, path } of pathsOf(ingress)) {
     const others = servedBy.get(hostPathKey(host, path)) ?? []
     // A canary conflicts with another canary. Any other Ingress conflicts only with one that has no `canary`
@@ -192,7 +198,7 @@ function findOverlap(
       (one) =>
         objectKey(one.namespace, one.name) !== keyOf(ingress) &&
         (canaryValue === 'yes' ||
-          canaryAnnotationOf(candidate.ingresses.get(one.name, one.namespace), options) === 'absent'),
+          canaryAnnotationOf(withNewIngress.ingresses.get(one.name, one.namespace), options) === 'absent'),
     )
     if (other !== undefined)
       return `host "${host}" and path "${path}" is already defined in ingress ${objectKey(other.namespace, other.name)}`
@@ -224,9 +230,9 @@ function ownersIn(model: Model): Owners {
  * Lists the other canary Ingresses by host and path. A second canary for a path is an overlap, because only the first
  * is ever used.
  */
-function canariesAt(candidate: ClusterSnapshot, ingress: Ingress, options: ControllerOptions): Owners {
+function canariesAt(withNewIngress: ClusterSnapshot, ingress: Ingress, options: ControllerOptions): Owners {
   const owners = new Map<string, ObjectRef[]>()
-  for (const other of selectIngresses(candidate, options).value) {
+  for (const other of selectIngresses(withNewIngress, options).value) {
     if (keyOf(other) === keyOf(ingress) || canaryAnnotationOf(other, options) !== 'yes') continue
     for (const { host, path } of pathsOf(other)) owners.set(hostPathKey(host, path), [refOf(other, 'Ingress')])
   }

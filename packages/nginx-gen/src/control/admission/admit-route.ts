@@ -21,22 +21,22 @@ export function admitRoute(
   ownershipError: (claimant: Claimant) => string | undefined = () => undefined,
 ): Admission {
   const none = collectionOf<never>([])
-  const only = (kind: string): GatewaySnapshot['httpRoutes'] & object =>
+  const routeIfOfKind = (kind: string): GatewaySnapshot['httpRoutes'] & object =>
     route.kind === kind && !route.metadata?.deletionTimestamp ? collectionOf([route]) : none
   // Translate the cluster with this as its only route, and without Ingresses.
-  const alone: GatewaySnapshot = {
+  const routeSnapshot: GatewaySnapshot = {
     ...snapshot,
     ingresses: none,
     endpointSlices: none,
-    httpRoutes: only('HTTPRoute'),
-    grpcRoutes: only('GRPCRoute'),
+    httpRoutes: routeIfOfKind('HTTPRoute'),
+    grpcRoutes: routeIfOfKind('GRPCRoute'),
     ...{ tlsRoutes: none, tcpRoutes: none, udpRoutes: none },
   }
-  const { problems } = translateCluster(alone, options)
+  const { problems } = translateCluster(routeSnapshot, options)
   const message =
     problems.find(({ object, reason }) => object.kind === route.kind && reason === 'TooLarge')?.message ??
     (options.hostOwnership
-      ? claimantsOf(alone, options)
+      ? claimantsOf(routeSnapshot, options)
           .filter(({ ref }) => ref.kind === route.kind)
           .map(ownershipError)
           .find(Boolean)

@@ -13,23 +13,25 @@ import type { Server } from '../../read/model/server.ts'
 
 /** Returns the warnings about the paths of one Ingress, without duplicates. */
 export function regexWarnings(model: Model, ingress: Ingress): readonly string[] {
-  const key = keyOf(ingress)
-  const warnings = model.servers.flatMap((server) => (server.usesRegex ? warningsOf(server, key) : []))
+  const ingressKey = keyOf(ingress)
+  const warnings = model.servers.flatMap((server) => (server.usesRegex ? warningsOf(server, ingressKey) : []))
   return [...new Set(warnings)]
 }
 
-function warningsOf({ host, locations }: Server, key: string): readonly string[] {
+function warningsOf({ host, locations }: Server, ingressKey: string): readonly string[] {
   const rules = locations.filter(({ isDefaultBackend }) => !isDefaultBackend)
-  const own = rules.filter((location) => ownerOf(location) === key)
-  const others = new Set(rules.map(ownerOf).filter((owner) => owner !== key))
-  const changesOthers = others.size > 0 && own.some(isRegexLocation)
+  const ownLocations = rules.filter((location) => ownerOf(location) === ingressKey)
+  const otherIngresses = new Set(rules.map(ownerOf).filter((owner) => owner !== ingressKey))
+  const changesOthers = otherIngresses.size > 0 && ownLocations.some(isRegexLocation)
   return [
     ...(changesOthers
       ? [
-          `host ${host}: rewrite-target or use-regex makes regexes of all its paths, also those of ${[...others].join(', ')}`,
+          `host ${host}: rewrite-target or use-regex makes regexes of all its paths, also those of ${[...otherIngresses].join(', ')}`,
         ]
       : []),
-    ...own.filter((location) => !isRegexLocation(location)).map((location) => plainPathWarning(host, location)),
+    ...ownLocations
+      .filter((location) => !isRegexLocation(location))
+      .map((location) => plainPathWarning(host, location)),
   ]
 }
 

@@ -33,7 +33,7 @@ const contexts: { readonly [key: string]: readonly string[] } = {
 }
 
 /** Variables of the generated locations that snippets may read. */
-const generated = /^(?:authheader\d+|auth_cookie|ssl_redirect|cors)$/
+const generatedVariables = /^(?:authheader\d+|auth_cookie|ssl_redirect|cors)$/
 
 /**
  * Returns a problem for each snippet that nginx is expected to reject, and for each annotation that uses an undefined
@@ -45,7 +45,7 @@ export function predictSnippetFaults(
 ): readonly Problem[] {
   const { settings, options } = model
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
-  const render = renderModelOf(model, defaultConfigPaths, undefined, false)
+  const renderModel = renderModelOf(model, defaultConfigPaths, undefined, false)
   const problems: Problem[] = []
   const served = accepted.flatMap((ref) => snapshot.ingresses.get(ref.name, ref.namespace) ?? [])
   const report = (object: ObjectRef, path: string, message: string | undefined, effect: string): void => {
@@ -61,12 +61,12 @@ export function predictSnippetFaults(
   }
   // Check each kind of snippet, first in the ConfigMap and then in each Ingress.
   for (const [key, context] of Object.entries(contexts)) {
-    const global = settings[key as keyof Settings]
-    if (typeof global === 'string')
+    const globalSnippet = settings[key as keyof Settings]
+    if (typeof globalSnippet === 'string')
       report(
         { kind: 'ConfigMap', namespace, name },
         `data["${key}"]`,
-        snippetError(global, context, served, model),
+        snippetError(globalSnippet, context, served, model),
         'the value is not applied',
       )
     const annotation = `${options.annotationsPrefix}/${key}`
@@ -78,9 +78,11 @@ export function predictSnippetFaults(
       const hosts = (ingress?.spec?.rules ?? []).map(hostOf)
       const servers = model.servers
         .filter(({ host }) => hosts.includes(host))
-        .map((server) => renderServer(server, render).server)
-      const own = new Set(nestedDirectives(snippetDirectives(text)).map(identityOf))
-      const conflict = nestedDirectives(plainTree(servers)).flatMap((parent) => conflictsIn(parent, own))[0]
+        .map((server) => renderServer(server, renderModel).server)
+      const snippetIdentities = new Set(nestedDirectives(snippetDirectives(text)).map(identityOf))
+      const conflict = nestedDirectives(plainTree(servers)).flatMap((parent) =>
+        conflictsIn(parent, snippetIdentities),
+      )[0]
       report(
         ref,
         `metadata.annotations["${annotation}"]`,
@@ -129,7 +131,7 @@ function variableError(
   model: Pick<Model, 'settings' | 'options'>,
 ): string | undefined {
   const names = (text.match(/\$(?:\{\w+\}|\w+)/g) ?? []).join(' ')
-  const unknown = unknownVariable(names, (one) => generated.test(one) || isDefinedVariable(one, model, served))
+  const unknown = unknownVariable(names, (one) => generatedVariables.test(one) || isDefinedVariable(one, model, served))
   return unknown && `no snippet defines the variable ${unknown}`
 }
 
@@ -151,7 +153,7 @@ function snippetError(
   if (problem !== undefined) return problem.message
   for (const { name, args } of nestedDirectives(plainTree(value))) {
     // Skip the arguments in which `$` may be part of a regex rather than a variable.
-    const read =
+    const expandedArgs =
       name === 'rewrite'
         ? args.slice(1)
         : name === 'if'
@@ -159,7 +161,7 @@ function snippetError(
           : /^(?:location|modsecurity_rules)$/.test(name)
             ? []
             : args
-    const unknown = variableError(read.join(' '), served, { settings, options })
+    const unknown = variableError(expandedArgs.join(' '), served, { settings, options })
     if (unknown !== undefined) return unknown
     const zone =
       name === 'limit_req'
@@ -184,14 +186,14 @@ const oncePerBlock =
   /^(?:location [=/]|(?:proxy_pass|auth_request|auth_basic|satisfy|expires|(?!set)\w+_by_lua|\w+_(?:timeout|size))$)/
 
 /**
- * Returns an error for each directive of a snippet (`own`) that is duplicated in `parent`, or is a location that cannot
+ * Returns an error for each directive of a snippet (`snippetIdentities`) that is duplicated in `parent`, or is a location that cannot
  * be nested in it.
  */
-function conflictsIn(parent: PlainNode, own: ReadonlySet<string>): readonly string[] {
+function conflictsIn(parent: PlainNode, snippetIdentities: ReadonlySet<string>): readonly string[] {
   const seen = new Set<string>()
   return (parent.children ?? []).flatMap((node) => {
     const identity = identityOf(node)
-    if (!own.has(identity)) return []
+    if (!snippetIdentities.has(identity)) return []
     if (seen.has(identity) && (oncePerBlock.test(identity) || directiveRule(node.name)?.isFlag))
       return [`${identity} appears twice in one block`]
     seen.add(identity)

@@ -21,17 +21,20 @@ export function planClassFinalizers(
   isLastReplicaStopping: boolean,
 ): readonly GatewayClass[] {
   if (gatewayClasses === undefined || gateways === undefined) return []
-  const used = new Set(Array.from(isLastReplicaStopping ? [] : gateways, ({ spec }) => spec?.gatewayClassName))
+  const usedClassNames = new Set(
+    Array.from(isLastReplicaStopping ? [] : gateways, ({ spec }) => spec?.gatewayClassName),
+  )
   return [...gatewayClasses].flatMap((gatewayClass) => {
     const { metadata = {}, spec } = gatewayClass
     const { name, finalizers = [], deletionTimestamp } = metadata
-    const has = finalizers.includes(finalizer)
+    const hasFinalizer = finalizers.includes(finalizer)
     // Skip the classes of other controllers, and those whose finalizer already reflects whether they are in use.
-    if (spec?.controllerName !== options.gateway?.controllerName || has === used.has(name)) return []
+    if (spec?.controllerName !== options.gateway?.controllerName || hasFinalizer === usedClassNames.has(name)) return []
     // A GatewayClass that is being deleted cannot get a new finalizer. A controller that watches one namespace keeps
     // the finalizer of a live class, because a controller in another namespace may have added it.
-    if (has ? options.watchNamespace && !deletionTimestamp && !isLastReplicaStopping : deletionTimestamp) return []
-    const changed = has ? finalizers.filter((one) => one !== finalizer) : [...finalizers, finalizer]
+    if (hasFinalizer ? options.watchNamespace && !deletionTimestamp && !isLastReplicaStopping : deletionTimestamp)
+      return []
+    const changed = hasFinalizer ? finalizers.filter((one) => one !== finalizer) : [...finalizers, finalizer]
     return { ...gatewayClass, metadata: { ...metadata, finalizers: changed } }
   })
 }

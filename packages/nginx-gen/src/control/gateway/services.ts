@@ -82,9 +82,11 @@ export interface ExposedPort {
  */
 export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayModel): readonly ExposedPort[] {
   const passthroughPorts = new Map(
-    // `own` has the local ports of a Gateway with its own address: its HTTPS port, and the passthrough port in front of
+    // `ownPorts` has the local ports of a Gateway with its own address: its HTTPS port, and the passthrough port in front of
     // it.
-    passthrough.flatMap(({ own }) => (own === undefined ? [] : [[own.httpsPort, own.localPort]])),
+    passthrough.flatMap(({ own: ownPorts }) =>
+      ownPorts === undefined ? [] : [[ownPorts.httpsPort, ownPorts.localPort]],
+    ),
   )
   const exposed = ports.map((one) => ({
     ...one,
@@ -114,7 +116,7 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
       ? []
       : serviceOf(object, ports, options)
   })
-  const isDue = (service: Service): boolean => {
+  const needsApply = (service: Service): boolean => {
     const found = snapshot.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
     return (
       found === undefined ||
@@ -140,7 +142,7 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
     .flatMap(({ object }) => lastGoodEntry(snapshot, options, object))
   return [
     ...planPorts(gateways, existing, model, portsConfigMapOf(snapshot, options), Object.fromEntries(lastGood)),
-    ...wanted.filter(isDue).map((object): InfrastructureWrite => ({ verb: 'apply', object })),
+    ...wanted.filter(needsApply).map((object): InfrastructureWrite => ({ verb: 'apply', object })),
     ...existing
       .filter(isObsolete)
       .map((service): InfrastructureWrite => ({ verb: 'delete', object: { ...service, kind: 'Service' } })),
@@ -183,13 +185,13 @@ function planPorts(
     ...Object.entries(options).flatMap(([name, value]) => (name.endsWith('Port') ? [value] : [])),
   ])
   // The key `allocated` stores the position at which the round-robin search continues.
-  let count = Math.abs(Number.parseInt(record?.data?.['allocated'] ?? '', 10)) || 0
+  let cursor = Math.abs(Number.parseInt(record?.data?.['allocated'] ?? '', 10)) || 0
   const allocate = (): number | undefined => {
     for (let step = 0; step < size; step++) {
-      const port = first + ((count + step) % size)
+      const port = first + ((cursor + step) % size)
       if (taken.has(port)) continue
       taken.add(port)
-      count += step + 1
+      cursor += step + 1
       return port
     }
     return undefined
@@ -198,7 +200,7 @@ function planPorts(
   const data = {
     ...Object.fromEntries(entries.filter(([port]) => port !== undefined)),
     ...lastGood,
-    allocated: String(count),
+    allocated: String(cursor),
   }
   if (record === undefined ? entries.length === 0 : deepEqual(record.data, data)) return []
   const [namespace = '', name = ''] = (options.gateway?.portsConfigMap ?? '').split('/')
@@ -230,11 +232,11 @@ function serviceOf(
     ipFamilies,
     sourceRanges,
   } = parameters
-  const chosen = [parameters.externalTrafficPolicy, ipFamilyPolicy, ipFamilies, sourceRanges]
+  const serviceParameters = [parameters.externalTrafficPolicy, ipFamilyPolicy, ipFamilies, sourceRanges]
   const { name = '', namespace = '', uid = '' } = metadata ?? {}
   // Never set `externalIPs`: a Gateway's owner could use them to capture traffic to any address (CVE-2020-8554).
   const loadBalancerIP = serviceType === 'LoadBalancer' ? spec?.addresses?.find(({ value }) => value)?.value : undefined
-  const names = {
+  const gatewayLabels = {
     [`${gatewayGroup}/gateway-name`]: name,
     [`${gatewayGroup}/gateway-class-name`]: spec?.gatewayClassName ?? '',
   }
@@ -246,14 +248,20 @@ function serviceOf(
       name: gatewayServiceName(name),
       labels: {
         ...spec?.infrastructure?.labels,
-        ...Object.fromEntries(Object.entries(names).filter(([, value]) => isLabelValue(value))),
+        ...Object.fromEntries(Object.entries(gatewayLabels).filter(([, value]) => isLabelValue(value))),
       },
       annotations: {
         ...spec?.infrastructure?.annotations,
         [controllerAnnotation]: controllerName,
         // The hash covers the inputs that `comparedFields` does not compare directly.
         [hashAnnotation]: hashText(
-          JSON.stringify([uid, names, spec?.infrastructure, loadBalancerIP, ...(chosen.some(Boolean) ? chosen : [])]),
+          JSON.stringify([
+            uid,
+            gatewayLabels,
+            spec?.infrastructure,
+            loadBalancerIP,
+            ...(serviceParameters.some(Boolean) ? serviceParameters : []),
+          ]),
         ),
       },
       ownerReferences: [{ apiVersion: `${gatewayGroup}/v1`, kind: 'Gateway', name, uid, controller: true }],

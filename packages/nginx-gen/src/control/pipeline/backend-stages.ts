@@ -29,13 +29,13 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
     outputs.putProblems(problems)
     outputs.putDiagnostics([...diagnoseConfigMaps(context), ...diagnoseStreams(exposed, problems)])
   })
-  // One cell for each backend. Several Ingresses and routes may define the same backend, and `wins` picks one
+  // One cell for each backend. Several Ingresses and routes may define the same backend, and `takesPrecedence` picks one
   // definition.
   const backendStage = graph.stage('backends', (name) => {
     const definitions = outputs.backendDefinitions.peek(name)
     if (definitions.length === 0) return
     const { context, slicesOf, resolve, model } = settings()
-    const definition = definitions.reduce((best, one) => (wins(one, best) ? one : best))
+    const definition = definitions.reduce((best, one) => (takesPrecedence(one, best) ? one : best))
     const backend = definition.hasEndpoints ? definition.backend : withEndpoints(definition.backend, context, slicesOf)
     outputs.backends.put(name, backend)
     outputs.putDiagnostics(diagnoseEndpoints(backend, definition.origin?.key, context, resolve))
@@ -56,10 +56,10 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
  * balancing. The newest Ingress that uses the backend as `spec.defaultBackend` wins; if there is none, the oldest
  * Ingress wins.
  */
-function wins({ origin: one }: BackendDefinition, { origin: other }: BackendDefinition): boolean {
+function takesPrecedence({ origin: one }: BackendDefinition, { origin: second }: BackendDefinition): boolean {
   // Only definitions from Ingresses have an origin and compete.
-  if (one === undefined || other === undefined) return false
-  if (one.isFromDefaultBackend !== other.isFromDefaultBackend) return one.isFromDefaultBackend
-  const isOlder = compareAges(one, other) < 0
+  if (one === undefined || second === undefined) return false
+  if (one.isFromDefaultBackend !== second.isFromDefaultBackend) return one.isFromDefaultBackend
+  const isOlder = compareAges(one, second) < 0
   return one.isFromDefaultBackend ? !isOlder : isOlder
 }

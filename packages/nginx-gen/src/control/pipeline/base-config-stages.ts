@@ -65,7 +65,7 @@ export function addBaseConfigStages(
   const baseConfigs = graph.table<WantedBaseConfig>({ hasJournal: true })
   const staticRenderer = createRenderer()
 
-  const join = (hosts: TranslatedHosts, gateways: GatewayModel | undefined, hasBackends: boolean): Model => ({
+  const assembleModel = (hosts: TranslatedHosts, gateways: GatewayModel | undefined, hasBackends: boolean): Model => ({
     ...modelOf(settings(), hosts),
     backends: hasBackends ? outputs.backends.values().toSorted((a, b) => compareText(a.name, b.name)) : [],
     ...(gateways && { gateway: { ...gateways, passthrough: gateway.passthrough.get('') ?? [] } }),
@@ -96,17 +96,21 @@ export function addBaseConfigStages(
     // Endpoints normally reach nginx through shared memory. They belong in this model only without Lua, or for an
     // extension's `transform`.
     const hasBackends = form === 'without-lua' || extension?.transform !== undefined
-    const joined = join(
+    const assembled = assembleModel(
       ingress.hosts('frame'),
       // Without a routing table (`isWhole`), Gateway API routes are rendered into nginx.conf too.
       ingress.layout.get('')?.isWhole ? withAllRoutes(gateways) : gateways,
       hasBackends,
     )
-    const model = { ...withStreams(joined, !usesStreamNginx()), tableNames: outputs.tableNames.values() }
+    const model = { ...withStreams(assembled, !usesStreamNginx()), tableNames: outputs.tableNames.values() }
     const certificate = defaultCertificateFile(model, options.fallbackCertificate)
     const { filesDir } = options
-    const own = { filesDir, sharedDicts: options.sharedDicts(), defaultCertificate: `${filesDir}/${certificate.name}` }
-    const paths = { ...defaultConfigPaths, ...options.paths, ...own, ...putScript(model) }
+    const controllerPaths = {
+      filesDir,
+      sharedDicts: options.sharedDicts(),
+      defaultCertificate: `${filesDir}/${certificate.name}`,
+    }
+    const paths = { ...defaultConfigPaths, ...options.paths, ...controllerPaths, ...putScript(model) }
     outputs.putResources(model)
     outputs.files.put(certificate.name, certificate)
     const baseConfig = hasRoutingTable(form)
@@ -136,7 +140,10 @@ export function addBaseConfigStages(
     frameStage: baseConfigStage,
     frames: baseConfigs,
     model: () => {
-      const model = withStreams(join(ingress.hosts('all'), withAllRoutes(gateway.gateways.get('')), true), true)
+      const model = withStreams(
+        assembleModel(ingress.hosts('all'), withAllRoutes(gateway.gateways.get('')), true),
+        true,
+      )
       const certificates = outputs.certificates.values().toSorted((a, b) => compareText(a.id, b.id))
       return { ...model, tls: { ...model.tls, certificates } }
     },

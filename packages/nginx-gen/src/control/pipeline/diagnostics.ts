@@ -118,11 +118,14 @@ function noReadyEndpoint(service: ObjectRef, port: string | number, fallback: st
 }
 
 /**
- * Returns a warning for each port of the TCP and UDP ConfigMaps that has no endpoint, unless `known` already has a
+ * Returns a warning for each port of the TCP and UDP ConfigMaps that has no endpoint, unless `reportedProblems` already has a
  * problem for that port.
  */
-export function diagnoseStreams(streams: readonly StreamService[], known: readonly Problem[]): readonly Problem[] {
-  const explained = new Set(known.map(({ path }) => path))
+export function diagnoseStreams(
+  streams: readonly StreamService[],
+  reportedProblems: readonly Problem[],
+): readonly Problem[] {
+  const explained = new Set(reportedProblems.map(({ path }) => path))
   return streams
     .filter(({ port, endpoints }) => endpoints.length === 0 && !explained.has(`data["${port}"]`))
     .map(({ service, servicePort, protocol, port }) =>
@@ -143,12 +146,12 @@ export function diagnoseStreamRoutes({ hosts }: Pick<GatewayStream, 'hosts'>): r
 
 /** Returns a warning for each ConfigMap that a flag names but the controller cannot see. */
 export function diagnoseConfigMaps({ snapshot, options }: Context): readonly Problem[] {
-  const named = [
+  const configMapFlags = [
     ['--configmap', options.configMap, 'the default settings are used'],
     ['--tcp-services-configmap', options.tcpServices, 'no TCP port is exposed'],
     ['--udp-services-configmap', options.udpServices, 'no UDP port is exposed'],
   ] as const
-  return named.flatMap(([flag, reference = '', fallback]) => {
+  return configMapFlags.flatMap(([flag, reference = '', fallback]) => {
     const [namespace = '', name = ''] = reference.split('/')
     if (name === '' || snapshot.configMaps.get(name, namespace) !== undefined) return []
     const object = { kind: 'ConfigMap', namespace, name }

@@ -45,7 +45,7 @@ export function addEntryStages({ graph, outputs, settings }: StageParts): (serve
 
   return ({ route, listeners, features }) => {
     const { render, splitTarget: split } = settings().routingOf(settings().model)
-    const gateway = { features, denied: deniedOf(settings()) }
+    const gateway = { features, denied: denialReasonOf(settings()) }
     const common = { gateway, settings: render.model.settings, headers: render.headers, split }
     // Listeners with equal TLS and policy settings share one rendering of the route.
     for (const group of groupBy(listeners, renderingKey).values()) {
@@ -72,7 +72,7 @@ export function entryKeysOf({ hostnames }: ResolvedRoute, { socket, hostname }: 
  * Returns why every route must answer 503 (an access restriction in the main ConfigMap cannot be applied), or
  * `undefined`. It reads an empty Ingress, which has only what it inherits from the ConfigMap.
  */
-const deniedOf = oncePerObject(({ reader }: PipelineSettings) => reader({}).denied)
+const denialReasonOf = oncePerObject(({ reader }: PipelineSettings) => reader({}).denied)
 
 function renderingKey({ clientPairFile, clientValidation, policy }: ServedListener): string {
   return `${clientPairFile} ${clientValidation?.caFile} ${policy?.source}`

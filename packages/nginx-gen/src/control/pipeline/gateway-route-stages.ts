@@ -31,7 +31,7 @@ import { objectOf } from '../graph/inputs.ts'
 import { addEntryStages, entryKeysOf } from './gateway-entry-stages.ts'
 import { addStatusStage } from './gateway-status-stage.ts'
 import type { GatewayStageParts, ServedListener, ServedRoute } from './gateway-tables.ts'
-import { listingOf } from './ingress-stages.ts'
+import { needsListingTestOf } from './ingress-stages.ts'
 
 /** A route with the listeners that it attaches to and the ExtensionRef filters that it uses. */
 interface RouteWithListeners extends AttachedRoute {
@@ -122,7 +122,7 @@ function serveRoute(
   if (layout?.isWhole !== false) return
   consumers.putEntries(served)
   for (const { hostname, isShared } of listeners)
-    if (isShared) outputs.putTableNames(namesOfRoute(route.hostnames, hostname), listingOf(layout))
+    if (isShared) outputs.putTableNames(namesOfRoute(route.hostnames, hostname), needsListingTestOf(layout))
 }
 
 /** Removes the host names that other namespaces own, but keeps the ACME challenges that the route may answer there. */
@@ -132,8 +132,8 @@ function withAllowedHosts(
   listeners: readonly ServedListener[],
 ): RestrictedRoute {
   const rejected = outputs.rejectedClaims.get(printRef(route.ref)) ?? []
-  const own = withForeignHosts(routeWithout(route, rejected), (namespace) => outputs.foreignHosts.get(namespace))
-  return withChallenges(own, {
+  const restricted = withForeignHosts(routeWithout(route, rejected), (namespace) => outputs.foreignHosts.get(namespace))
+  return withChallenges(restricted, {
     hosts: outputs.hosts,
     isAttached: (attachment) => tables.crossNamespaceAttachments.get(attachment) !== undefined,
     listeners: () => listeners.filter(({ socket }) => socket === 'http').map(({ hostname }) => hostname),
@@ -165,7 +165,7 @@ function putClosedHosts(parts: GatewayStageParts, route: RestrictedRoute, { id, 
   const layout = socket === undefined ? undefined : parts.layout.get('')
   if (socket === undefined || layout?.isWhole !== false) return
   parts.outputs.putRoutes(closedEntries(route, { socket, hostname }), [])
-  parts.outputs.putTableNames(namesOfRoute(route.hostnames, hostname), listingOf(layout))
+  parts.outputs.putTableNames(namesOfRoute(route.hostnames, hostname), needsListingTestOf(layout))
 }
 
 /** Publishes the backends, files, filter values and hostnames of a route, and its access checks on each listener. */

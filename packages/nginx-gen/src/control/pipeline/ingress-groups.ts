@@ -84,7 +84,7 @@ export class IngressGroups {
       changed.add(group)
     }
     for (const key of changes.keys()) dissolve(key)
-    for (const [key, reading] of changes) this.#replace(key, reading)
+    for (const [key, parsed] of changes) this.#replace(key, parsed)
     // `dissolve` adds keys during this loop, and a Set iterates over those too.
     for (const key of ungrouped) {
       ungrouped.delete(key)
@@ -100,10 +100,10 @@ export class IngressGroups {
   #collect(group: string, dissolve: (key: string) => void): void {
     const members = new Set([group])
     const hosts = new Set<string>()
-    const unlinked = new Set<string>()
-    const linked = new Set<string>()
+    const unfollowedBackends = new Set<string>()
+    const followedBackends = new Set<string>()
     let changesBackends = false
-    const take = (keys: readonly string[] = []): void => {
+    const absorb = (keys: readonly string[] = []): void => {
       for (const key of keys) {
         dissolve(key)
         members.add(key)
@@ -112,32 +112,32 @@ export class IngressGroups {
     // `members` grows during this loop, until no shared host or backend is left to follow.
     for (const key of members) {
       const one = this.#readings.get(key) as ReadIngress
-      for (const host of this.hostsOf(one)) if (!hosts.has(host) && hosts.add(host)) take(this.#hosts.get(host))
-      const own = backendsOf(one).flatMap(([name]) => (linked.has(name) ? [] : name))
-      for (const name of own) unlinked.add(name)
+      for (const host of this.hostsOf(one)) if (!hosts.has(host) && hosts.add(host)) absorb(this.#hosts.get(host))
+      const newBackends = backendsOf(one).flatMap(([name]) => (followedBackends.has(name) ? [] : name))
+      for (const name of newBackends) unfollowedBackends.add(name)
       changesBackends ||= changesItsBackends(one)
       // Once a member modifies its backends, the backends of all earlier members must be followed too.
-      for (const name of changesBackends ? unlinked : own) {
+      for (const name of changesBackends ? unfollowedBackends : newBackends) {
         const byService = this.#backends.get(name) ?? new Map<string, string[]>()
         // Sharing a backend links nothing if no group modifies it and only one Service has its name.
         if (!changesBackends && byService.size < 2 && !this.#changedBy.has(name)) continue
-        unlinked.delete(name)
-        linked.add(name)
-        for (const keys of byService.values()) take(keys)
+        unfollowedBackends.delete(name)
+        followedBackends.add(name)
+        for (const keys of byService.values()) absorb(keys)
       }
     }
     for (const key of members) this.#groupOf.set(key, group)
-    for (const name of changesBackends ? linked : []) this.#changedBy.set(name, group)
+    for (const name of changesBackends ? followedBackends : []) this.#changedBy.set(name, group)
     this.#members.set(group, [...members])
   }
 
-  #replace(key: string, reading: ReadIngress | undefined): void {
+  #replace(key: string, parsed: ReadIngress | undefined): void {
     const before = this.#readings.get(key)
     if (before !== undefined) this.#index(before, (lists, name) => removeKey(lists, name, key))
     this.#readings.delete(key)
-    if (reading === undefined) return
-    this.#readings.set(key, reading)
-    this.#index(reading, (lists, name) => lists.get(name)?.push(key) ?? lists.set(name, [key]))
+    if (parsed === undefined) return
+    this.#readings.set(key, parsed)
+    this.#index(parsed, (lists, name) => lists.get(name)?.push(key) ?? lists.set(name, [key]))
   }
 
   /**

@@ -39,7 +39,7 @@ export interface HostLayout {
  * Returns a test for whether a name must be listed in the router's `server_name`, so that no wildcard or regex server
  * block captures it.
  */
-export const listingOf: (layout: HostLayout) => (name: NamePattern) => boolean = oncePerObject(
+export const needsListingTestOf: (layout: HostLayout) => (name: NamePattern) => boolean = oncePerObject(
   ({ patterns }: HostLayout) => createNeedsListing(patterns),
 )
 
@@ -68,7 +68,7 @@ export interface IngressStages {
  * A placeholder for the default backend. The real one has its own cell, so that a change to it does not recompute every
  * group.
  */
-const fallback: Backend = {
+const placeholderBackend: Backend = {
   ...{ name: defaultBackendName, service: undefined, port: '', endpoints: [], alternatives: [] },
   ...{ balancing: { kind: 'round-robin' }, affinity: undefined, canary: undefined },
 }
@@ -128,11 +128,12 @@ export function addIngressStages(parts: StageParts): IngressStages {
       group.servers.map(({ server }) => server),
       group.redirects.map(({ redirect }) => redirect),
     )
-    outputs.putTableNames(names, listingOf(current))
+    outputs.putTableNames(names, needsListingTestOf(current))
   })
 
   // Translating no Ingresses yields only the built-in catch-all server.
-  const builtInHosts = (): TranslatedHosts => translateHosts([], settings(), { fallback, slicesOf: () => [] }, [])
+  const builtInHosts = (): TranslatedHosts =>
+    translateHosts([], settings(), { fallback: placeholderBackend, slicesOf: () => [] }, [])
   const hosts = (which: 'all' | 'frame'): TranslatedHosts => {
     const all = (which === 'all' ? translated : inBaseConfig).values()
     const servers = all.flatMap((group) => group.servers)
@@ -177,7 +178,7 @@ function translateGroup(
   const { backends, ingresses, redirects, ...all } = translateHosts(
     members.toSorted(byAge),
     base,
-    { fallback, slicesOf },
+    { fallback: placeholderBackend, slicesOf },
     problems,
   )
   // Every translation yields a catch-all server. Keep it only in the group that has an Ingress without a host.

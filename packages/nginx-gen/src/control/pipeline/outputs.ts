@@ -120,7 +120,7 @@ export class Outputs {
 
   constructor(graph: Graph) {
     const journaled = <V>(): PipelineTable<V> => graph.table<V>({ hasJournal: true })
-    const ofKind = (kind: keyof DynamicData): PipelineTable<string> =>
+    const dataTableOf = (kind: keyof DynamicData): PipelineTable<string> =>
       graph.table({
         hasJournal: true,
         onChange: (key, before, after) => {
@@ -128,10 +128,10 @@ export class Outputs {
         },
       })
     this.data = {
-      backends: ofKind('backends'),
-      servers: ofKind('servers'),
-      certificates: ofKind('certificates'),
-      routes: ofKind('routes'),
+      backends: dataTableOf('backends'),
+      servers: dataTableOf('servers'),
+      certificates: dataTableOf('certificates'),
+      routes: dataTableOf('routes'),
     }
     this.classes = graph.table()
     this.files = journaled()

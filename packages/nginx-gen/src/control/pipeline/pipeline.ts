@@ -184,8 +184,8 @@ export class Pipeline {
         .list('ingress')
         .find((entry) => entry.key === key && isSameIngress(entry.ingress, wanted))
       const rejected = [...(before?.rejected ?? []), { version, reading }]
-      const good = version === 'wanted' ? quarantine.lastGoodOf(wanted, this.settings.context) : undefined
-      const isSame = good !== undefined && isSameIngress(good, wanted)
+      const lastGoodVersion = version === 'wanted' ? quarantine.lastGoodOf(wanted, this.settings.context) : undefined
+      const isSame = lastGoodVersion !== undefined && isSameIngress(lastGoodVersion, wanted)
       // nginx accepted this very version before, so a change elsewhere has broken it. The last good version would fail
       // too.
       if (isSame) rejected.push({ version: 'last-good', reading })
@@ -193,7 +193,8 @@ export class Pipeline {
         .neighboursOf(reading)
         .flatMap((other) => translated.get(other)?.wanted ?? [])
       const { reader, context } = this.settings
-      const servesLastGood = good !== undefined && !isSame && !gainsProtection(reader(good, true), reading, context)
+      const servesLastGood =
+        lastGoodVersion !== undefined && !isSame && !gainsProtection(reader(lastGoodVersion, true), reading, context)
       return [
         {
           kind: 'ingress',
@@ -300,19 +301,23 @@ export class Pipeline {
     const report = (problem: Problem): void => this.outputs.putProblems([problem])
     const secrets = withLastGoodPairs(recorded.snapshot.secrets, quarantine.lastGood.pairs, options, report)
     const inputs = { ...recorded, snapshot: { ...recorded.snapshot, secrets } }
-    const reference = options.configMap as Parameters<typeof mainConfigMap>[1]
-    quarantine.noteSettings(mainConfigMap(inputs.snapshot, reference)?.data)
+    const configMapKey = options.configMap as Parameters<typeof mainConfigMap>[1]
+    quarantine.noteSettings(mainConfigMap(inputs.snapshot, configMapKey)?.data)
     const rejected = new Map(quarantine.list('setting').map(({ key, value }) => [key, value]))
-    const good = quarantine.lastGood.settings
+    const lastGoodVersion = quarantine.lastGood.settings
     // Remove the values that nginx has rejected, and replace unparsable access restrictions with their last good
     // values.
-    const usable = withLastGoodSettings(withoutLeftOut(inputs.snapshot, reference, rejected, good), reference, good)
-    const texts = mainConfigMap(usable.value, reference)?.data ?? {}
-    const base = translateBase(inputs.snapshot, options, texts)
+    const usable = withLastGoodSettings(
+      withoutLeftOut(inputs.snapshot, configMapKey, rejected, lastGoodVersion),
+      configMapKey,
+      lastGoodVersion,
+    )
+    const settingTexts = mainConfigMap(usable.value, configMapKey)?.data ?? {}
+    const base = translateBase(inputs.snapshot, options, settingTexts)
     const { model } = base
     const classes = [...inputs.snapshot.ingressClasses].map((one) => [keyOf(one), (one as { spec?: unknown }).spec])
     this.outputs.putProblems([...usable.problems, ...base.settingProblems, ...base.referenceProblems])
-    const signature = [texts, model.global, model.tls, classes]
+    const signature = [settingTexts, model.global, model.tls, classes]
     if (deepEqual(signature, this.#signature)) return
     const { filesDir } = this.options
     const defaultCertificate = `${filesDir}/${defaultCertificateFile(model, '').name}`
@@ -324,10 +329,10 @@ export class Pipeline {
       ...inputs,
       context: {
         ...base.context,
-        rejectionOf: (content) => quarantine.reasonOf(content, texts),
+        rejectionOf: (content) => quarantine.reasonOf(content, settingTexts),
         renewalErrorOf: (secret) => renewalErrorOf(secret, recorded.snapshot.secrets, options),
       },
-      texts,
+      texts: settingTexts,
       extension,
       isSelected: createSelector(inputs.snapshot, options),
       // An extension that transforms the whole tree expects a server block for each host, so it disables the routing

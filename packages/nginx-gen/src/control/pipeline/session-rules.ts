@@ -38,14 +38,14 @@ export function createSessionRules(
     serverNamed: (name) => {
       const group = ingress.hostsAround(ingress.groups.firstOnHost(name) ?? '')
       const server = (group && serversOfGroup(group).get(name)) ?? serversOfBaseConfig(baseModel).get(name)
-      return server && forSessions(server)
+      return server && toSessionServer(server)
     },
     serversAliasing: (host) =>
       patternAliases(baseModel).flatMap(({ pattern, server }) => {
         // A regex that JavaScript cannot compile may still match in nginx, so its server is returned as uncertain.
         // `slice(1)` drops the `~`.
         const isCertain = pattern.match !== 'regex' || compilePattern(pattern.name.slice(1), true) !== undefined
-        return !isCertain || matchesHost(pattern, host) ? { server: forSessions(server), isCertain } : []
+        return !isCertain || matchesHost(pattern, host) ? { server: toSessionServer(server), isCertain } : []
       }),
     canaryOf: (backend) => {
       // `alternatives` names the canaries of a backend, of which only the first is used.
@@ -68,7 +68,7 @@ export function createSessionRules(
   }
 }
 
-const forSessions = oncePerObject(
+const toSessionServer = oncePerObject(
   (server: Server): SessionServer => ({
     locations: server.locations,
     clientAuth: server.clientAuth,

@@ -38,7 +38,7 @@ export function addStreamStage(
   options: { readonly paths: Partial<ConfigPaths>; readonly streamNginx?: StreamNginxOptions | undefined },
 ): { readonly stage: PipelineStage; readonly wanted: PipelineTable<WantedStreams> } {
   const wanted = graph.table<WantedStreams>()
-  let last: { readonly text: string; readonly streams: readonly GatewayStream[] } | undefined
+  let lastRendered: { readonly text: string; readonly streams: readonly GatewayStream[] } | undefined
   const stage = graph.stage('stream-nginx', () => {
     const { streamNginx } = options
     if (streamNginx === undefined) return
@@ -59,17 +59,17 @@ export function addStreamStage(
     // Keep the old text if the only changes are removed listeners or backends. A reload would end every UDP session,
     // and a port without a stream table closes its connections anyway.
     if (
-      last === undefined ||
+      lastRendered === undefined ||
       !hasStreams ||
       script === undefined ||
-      textOf(withRemoved(model, last.streams)) !== last.text
+      textOf(withRemovedStreamsRestored(model, lastRendered.streams)) !== lastRendered.text
     )
-      last = { text: textOf(streams), streams }
+      lastRendered = { text: textOf(streams), streams }
     // Keep the tables of the running configuration too: a replaced backend receives connections until the HTTP nginx
     // reloads.
     const headless = [model, runningModel() ?? model].flatMap(headlessBackends)
     wanted.put('', {
-      text: last.text,
+      text: lastRendered.text,
       hasStreams,
       hasPassthrough: headless.length > 0,
       tables: new Map(
@@ -88,7 +88,7 @@ function withGatewayStreams(model: Model, streams: readonly GatewayStream[]): Mo
 /**
  * Returns the Gateways' streams as if no listener had been removed since `before`, and none had lost its last backend.
  */
-function withRemoved({ gateway }: Model, before: readonly GatewayStream[]): readonly GatewayStream[] {
+function withRemovedStreamsRestored({ gateway }: Model, before: readonly GatewayStream[]): readonly GatewayStream[] {
   const all = new Map(before.map((one) => [one.localPort, one]))
   // Drop an old stream if the HTTP nginx now uses its local port.
   for (const port of [...(gateway?.ports ?? []), ...(gateway?.passthrough ?? []).map(({ own }) => own)])

@@ -35,12 +35,12 @@ export interface VersionStages {
 /** Adds the stages `ingresses`, `ownership`, `block-budget` and `allowed-ingresses` to the graph. */
 export function addVersionStages(parts: StageParts): VersionStages {
   const { graph, outputs, settings } = parts
-  const versions = graph.table<ChosenIngress>({ onChange: (key) => allowed.dirty.add(key) })
+  const versions = graph.table<ChosenIngress>({ onChange: (key) => allowedStage.dirty.add(key) })
   // A claimant is an object together with the host names that it wants to use.
   const claimants = graph.table<Claimant>({ isEqual: deepEqual })
   // The Ingresses that need a server block, by namespace. Each namespace may have only a limited number of server
   // blocks.
-  const wantingBlocks = graph.table<ReadIngress>({ onChange: (namespace) => budget.dirty.add(namespace) })
+  const wantingBlocks = graph.table<ReadIngress>({ onChange: (namespace) => budgetStage.dirty.add(namespace) })
   const overBudget: PipelineTable<true> = graph.table()
   const allClaimants = (): readonly Claimant[] => [...claimants.values(), ...outputs.gatewayClaimants.values()]
 
@@ -69,11 +69,11 @@ export function addVersionStages(parts: StageParts): VersionStages {
     const write = options.hostOwnership ? planOwnerRecord(owners, snapshot, options) : undefined
     if (write !== undefined) outputs.ownerRecord.put('', write)
   })
-  const budget = graph.stage('block-budget', (namespace) => {
+  const budgetStage = graph.stage('block-budget', (namespace) => {
     for (const { ingress } of overBlockBudget(wantingBlocks.peek(namespace), blockLimit(settings().context.options)))
       overBudget.put(keyOf(ingress), true)
   })
-  const allowed = graph.stage('allowed-ingresses', (key) => {
+  const allowedStage = graph.stage('allowed-ingresses', (key) => {
     const [chosen] = versions.peek(key)
     if (chosen === undefined) return
     const { wanted, version } = chosen
@@ -103,28 +103,29 @@ function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chos
   const quarantined = quarantine.ofIngress(key, wanted, (entry) => hasSameInputs(entry, settings))
   const problems: Problem[] = []
   if (wanted === undefined) return {}
-  const own = isSelected(wanted, problems) ? reader(wanted) : undefined
+  const currentReading = isSelected(wanted, problems) ? reader(wanted) : undefined
   // An Ingress that is not selected and has no problem belongs to another class.
-  if (own === undefined && problems.length === 0) {
+  if (currentReading === undefined && problems.length === 0) {
     outputs.putDiagnostics(diagnoseClass(wanted, context))
     return {}
   }
-  outputs.putProblems([...problems, ...(own?.problems ?? [])])
-  const isWaiting = own?.isRefused === false && awaitsCertificate(wanted, parts)
+  outputs.putProblems([...problems, ...(currentReading?.problems ?? [])])
+  const isWaitingForSecret = currentReading?.isRefused === false && awaitsCertificate(wanted, parts)
   const read = (ingress: Ingress | undefined): ReadIngress | undefined => ingress && reader(ingress, true)
   const readings: { readonly [V in IngressVersion]: () => ReadIngress | undefined } = {
-    wanted: () => (isWaiting ? undefined : own),
+    wanted: () => (isWaitingForSecret ? undefined : currentReading),
     'last-good': () => {
-      const good = problems.every(keepsLastGood) ? quarantine.lastGoodOf(wanted, context) : undefined
-      const reading = good && isSelected(good, []) ? read(good) : undefined
+      const lastGood = problems.every(keepsLastGood) ? quarantine.lastGoodOf(wanted, context) : undefined
+      const reading = lastGood && isSelected(lastGood, []) ? read(lastGood) : undefined
       // Do not fall back to a version that lacks an access check which the quarantined version adds.
-      const lacksProtection = quarantined && reading && own && gainsProtection(reading, own, context)
+      const lacksProtection =
+        quarantined && reading && currentReading && gainsProtection(reading, currentReading, context)
       return lacksProtection ? undefined : reading
     },
-    denial: () => (isWaiting ? undefined : read(denialOf(wanted, context))),
+    denial: () => (isWaitingForSecret ? undefined : read(denialOf(wanted, context))),
     // The last resort: a denial in which each regex is shortened to its literal prefix, in case nginx cannot compile
     // it.
-    'prefix-denial': () => (isWaiting ? undefined : read(denialOf(wanted, context, 'prefixes'))),
+    'prefix-denial': () => (isWaitingForSecret ? undefined : read(denialOf(wanted, context, 'prefixes'))),
   }
   for (const version of ['wanted', 'last-good', 'denial', 'prefix-denial'] as const) {
     const reading = quarantined?.rejected.some((one) => one.version === version) ? undefined : readings[version]()

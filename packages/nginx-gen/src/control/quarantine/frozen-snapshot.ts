@@ -10,17 +10,17 @@ import { collectionOf } from './collection-of.ts'
  */
 export function frozenSnapshot({ secrets, ...others }: ClusterSnapshot): ClusterSnapshot {
   const frozen = Object.entries(others).map(([kind, objects]) => [kind, collectionOf<KubeObject>(objects)])
-  return { ...(Object.fromEntries(frozen) as typeof others), secrets: remembered(secrets) }
+  return { ...(Object.fromEntries(frozen) as typeof others), secrets: withCachedLookups(secrets) }
 }
 
-function remembered<T extends KubeObject>(collection: ObjectCollection<T>): ObjectCollection<T> {
-  const answers = new Map<string, T | undefined>()
+function withCachedLookups<T extends KubeObject>(collection: ObjectCollection<T>): ObjectCollection<T> {
+  const cache = new Map<string, T | undefined>()
   return {
     size: collection.size,
     get: (name, namespace) => {
       const key = objectKey(namespace, name)
-      if (!answers.has(key)) answers.set(key, collection.get(name, namespace))
-      return answers.get(key)
+      if (!cache.has(key)) cache.set(key, collection.get(name, namespace))
+      return cache.get(key)
     },
     [Symbol.iterator]: () => collection[Symbol.iterator](),
   }

@@ -32,10 +32,10 @@ export async function isolateInvalid<R extends Rejection>(
   const invalid = new Map<Ingress, R>()
   let validCount = 0
   let failedCount = 0
-  const risky = suspects.filter((one) => snippetsOf(one).length > 0)
+  const withSnippets = suspects.filter((one) => snippetsOf(one).length > 0)
   // Ingresses without snippets rarely fail, so they all go into one batch.
   const batches = [suspects.filter((one) => snippetsOf(one).length === 0)]
-  for (let at = 0; at < risky.length; at += batchSize) batches.push(risky.slice(at, at + batchSize))
+  for (let at = 0; at < withSnippets.length; at += batchSize) batches.push(withSnippets.slice(at, at + batchSize))
   const examine = async (next: readonly Ingress[]): Promise<void> => {
     const batch = next.filter((one) => !invalid.has(one))
     const rejection = batch.length === 0 ? undefined : await test(batch)
@@ -43,26 +43,26 @@ export async function isolateInvalid<R extends Rejection>(
       validCount += batch.length
       return
     }
-    const named = batch.length === 1 ? batch : batch.filter((one) => errorRefersTo(one, rejection))
-    const certain = risky.filter((one) => hasSameError(one, rejection))
+    const mentioned = batch.length === 1 ? batch : batch.filter((one) => errorRefersTo(one, rejection))
+    const certainlyInvalid = withSnippets.filter((one) => hasSameError(one, rejection))
     // For a duplicate, nginx reports the second occurrence, which may belong to a valid Ingress.
     if (
       batch.length === 1 ||
-      (named.length === 1 &&
-        containsStatement(named[0] ?? {}, rejection) &&
+      (mentioned.length === 1 &&
+        containsStatement(mentioned[0] ?? {}, rejection) &&
         !/duplicate|already/.test(rejection.message))
     )
-      certain.push(...named)
-    for (const one of certain) invalid.set(one, rejection)
+      certainlyInvalid.push(...mentioned)
+    for (const one of certainlyInvalid) invalid.set(one, rejection)
     // If most Ingresses turn out to be invalid, testing each one alone is cheaper than bisecting.
     if (++failedCount > 2 + validCount && batch.length > 1 && batch.length <= batchSize)
       batches.push(...batch.map((one) => [one]))
     // Otherwise retest the batch without the invalid Ingresses, or test those that the error mentions alone, or bisect.
     else if (batch.some((one) => invalid.has(one))) batches.push(batch)
-    else if (named.length > 0)
+    else if (mentioned.length > 0)
       batches.push(
-        batch.filter((one) => !named.includes(one)),
-        ...named.map((one) => [one]),
+        batch.filter((one) => !mentioned.includes(one)),
+        ...mentioned.map((one) => [one]),
       )
     else batches.push(batch.slice(0, batch.length >> 1), batch.slice(batch.length >> 1))
   }

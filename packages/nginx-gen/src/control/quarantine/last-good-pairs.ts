@@ -11,11 +11,11 @@ import { readPair } from '../../read/translate/tls.ts'
 /**
  * Wraps the Secrets so that `get` substitutes the last good pair for an unusable one, and reports a warning.
  *
- * @param good - the last version of each Secret that had a usable pair; `get` keeps it up to date
+ * @param lastGood - the last version of each Secret that had a usable pair; `get` keeps it up to date
  */
 export function withLastGoodPairs(
   secrets: ObjectCollection<Secret>,
-  good: Map<string, Secret>,
+  lastGood: Map<string, Secret>,
   options: ControllerOptions,
   report: (problem: Problem) => void,
 ): ObjectCollection<Secret> {
@@ -26,24 +26,24 @@ export function withLastGoodPairs(
   const get: ObjectCollection<Secret>['get'] = (name, namespace) => {
     const [secret, key] = [secrets.get(name, namespace), objectKey(namespace, name)]
     if (secret === undefined || pairOf(secret.data) === undefined) {
-      good.delete(key)
+      lastGood.delete(key)
       return secret
     }
-    const error = readPair(secret, options)
-    if (typeof error !== 'string') {
-      good.set(key, secret)
+    const pairOrError = readPair(secret, options)
+    if (typeof pairOrError !== 'string') {
+      lastGood.set(key, secret)
       return secret
     }
-    const last = good.get(key)
+    const lastGoodSecret = lastGood.get(key)
     // A Secret that was deleted and recreated does not inherit the old pair.
-    if (last === undefined || last.metadata?.uid !== secret.metadata?.uid) {
-      good.delete(key)
+    if (lastGoodSecret === undefined || lastGoodSecret.metadata?.uid !== secret.metadata?.uid) {
+      lastGood.delete(key)
       return secret
     }
     const fallback = 'its last good certificate and key are used'
     const object = refOf(secret, 'Secret')
-    report({ code: 'NGX_CERTIFICATE', severity: 'warning', object, path: 'data', message: error, fallback })
-    return withPairOf(secret)(last)
+    report({ code: 'NGX_CERTIFICATE', severity: 'warning', object, path: 'data', message: pairOrError, fallback })
+    return withPairOf(secret)(lastGoodSecret)
   }
   return {
     get,
@@ -64,8 +64,8 @@ export function renewalErrorOf(
   options: ControllerOptions,
 ): string | undefined {
   const secret = latest.get(served.metadata?.name ?? '', served.metadata?.namespace)
-  const error = secret === undefined || secret === served ? undefined : readPair(secret, options)
-  return typeof error === 'string' ? error : undefined
+  const pairOrError = secret === undefined || secret === served ? undefined : readPair(secret, options)
+  return typeof pairOrError === 'string' ? pairOrError : undefined
 }
 
 function pairOf(data: Secret['data']): Secret['data'] {

@@ -154,9 +154,9 @@ export class Quarantine {
    * `undefined` if there is none, or if one of those snippets restricts access.
    */
   lastGoodOf(current: Ingress, { settings, options }: ReadContext): Ingress | undefined {
-    const good = this.lastGood.ingresses.get(keyOf(current))
-    if (good === undefined || good.metadata?.uid !== current.metadata?.uid) return undefined
-    const annotations = Object.entries(good.metadata?.annotations ?? {})
+    const lastGoodVersion = this.lastGood.ingresses.get(keyOf(current))
+    if (lastGoodVersion === undefined || lastGoodVersion.metadata?.uid !== current.metadata?.uid) return undefined
+    const annotations = Object.entries(lastGoodVersion.metadata?.annotations ?? {})
     const forbidden = annotations.filter(
       ([name, text]) =>
         name.startsWith(`${options.annotationsPrefix}/`) &&
@@ -165,11 +165,11 @@ export class Quarantine {
         (settings['annotations-risk-level'] !== 'Critical' ||
           settings['annotation-value-word-blocklist'].some((word) => text.includes(word))),
     )
-    if (forbidden.length === 0) return good
+    if (forbidden.length === 0) return lastGoodVersion
     if (forbidden.some(([name, text]) => /\/(?:auth|modsecurity)-snippet$/.test(name) || restrictsAccess.test(text)))
       return undefined
     const kept = Object.fromEntries(annotations.filter((one) => !forbidden.includes(one)))
-    return { ...good, metadata: { ...good.metadata, annotations: kept } }
+    return { ...lastGoodVersion, metadata: { ...lastGoodVersion.metadata, annotations: kept } }
   }
 
   #notify(entry: Quarantined): void {

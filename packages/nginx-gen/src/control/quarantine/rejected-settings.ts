@@ -65,9 +65,14 @@ export function withLastGoodSettings(
     const last = good[key]
     if (!setting?.protective || !last || text === rejectedValue) return text
     if (parseSetting(setting, text) !== undefined || parseSetting(setting, last) === undefined) return text
-    const found = parseSettings({ [key]: text }, refOf(mainConfigMap(snapshot, reference) ?? {}, 'ConfigMap')).problems
+    const existing = parseSettings(
+      { [key]: text },
+      refOf(mainConfigMap(snapshot, reference) ?? {}, 'ConfigMap'),
+    ).problems
     problems.push(
-      ...found.map((problem): Problem => ({ ...problem, severity: 'error', fallback: 'the last good value is used' })),
+      ...existing.map(
+        (problem): Problem => ({ ...problem, severity: 'error', fallback: 'the last good value is used' }),
+      ),
     )
     return last
   })
@@ -87,7 +92,7 @@ export function withoutSettings(
 }
 
 const listenerKeys = /^(?:ssl-|http2-|use-(?:proxy-protocol|http2)$|bind-address$|disable-ipv6$|reuse-port$)/
-const guardKeys =
+const protectionKeys =
   /^(?:global-auth-|hsts|limit-|hide-headers$|force-ssl-redirect$|enable-real-ip$|use-forwarded-headers$)/
 
 /**
@@ -95,7 +100,7 @@ const guardKeys =
  * protection.
  */
 export function isVitalSetting(key: string): boolean {
-  return settingOf(key)?.protective === true || listenerKeys.test(key) || guardKeys.test(key)
+  return settingOf(key)?.protective === true || listenerKeys.test(key) || protectionKeys.test(key)
 }
 
 /**
@@ -133,14 +138,14 @@ function mapSettings(
   reference: ObjectKey | undefined,
   replace: (key: string, value: string) => string | undefined,
 ): ClusterSnapshot {
-  const found = mainConfigMap(snapshot, reference)
+  const existing = mainConfigMap(snapshot, reference)
   const data: Record<string, string> = {}
-  for (const [key, value] of Object.entries(found?.data ?? {})) {
+  for (const [key, value] of Object.entries(existing?.data ?? {})) {
     const next = replace(key, value)
     if (next !== undefined) data[key] = next
   }
-  if (found === undefined || deepEqual(data, found.data ?? {})) return snapshot
-  const changed: ConfigMap = { ...found, data }
+  if (existing === undefined || deepEqual(data, existing.data ?? {})) return snapshot
+  const changed: ConfigMap = { ...existing, data }
   const { configMaps } = snapshot
   return {
     ...snapshot,
@@ -148,7 +153,7 @@ function mapSettings(
       size: configMaps.size,
       get: (name, namespace) => (objectKey(namespace, name) === reference ? changed : configMaps.get(name, namespace)),
       *[Symbol.iterator]() {
-        for (const one of configMaps) yield one === found ? changed : one
+        for (const one of configMaps) yield one === existing ? changed : one
       },
     },
   }

@@ -40,35 +40,35 @@ export async function findGuilty<T, R>(
   }
   const guilty: Guilty<T, R>[] = []
   let kept = items
-  let last: R | undefined = refusal
-  while (guilty.length < limit && last !== undefined) {
-    const found = await endOfFailingPrefix(kept, last, test)
+  let lastError: R | undefined = refusal
+  while (guilty.length < limit && lastError !== undefined) {
+    const found = await lastOfFailingPrefix(kept, lastError, test)
     if (found === undefined) break
     guilty.push(found)
     kept = kept.filter((item) => item !== found.item)
-    last = await test(kept)
+    lastError = await test(kept)
   }
-  return { guilty, isResolved: last === undefined, testCount }
+  return { guilty, isResolved: lastError === undefined, testCount }
 }
 
 // Returns the last item of the shortest failing prefix, or `undefined` if even the empty list fails.
-async function endOfFailingPrefix<T, R>(
+async function lastOfFailingPrefix<T, R>(
   items: readonly T[],
   refusal: R,
   refusalOf: (kept: readonly T[]) => Promise<R | undefined>,
 ): Promise<Guilty<T, R> | undefined> {
   if (items.length === 0 || (await refusalOf([])) !== undefined) return undefined
-  let accepted = 0
+  let passingLength = 0
   let failingLength = items.length
-  let last = refusal
-  while (failingLength - accepted > 1) {
-    const middle = (accepted + failingLength) >> 1
-    const answer = await refusalOf(items.slice(0, middle))
-    if (answer === undefined) accepted = middle
+  let lastError = refusal
+  while (failingLength - passingLength > 1) {
+    const middle = (passingLength + failingLength) >> 1
+    const error = await refusalOf(items.slice(0, middle))
+    if (error === undefined) passingLength = middle
     else {
       failingLength = middle
-      last = answer
+      lastError = error
     }
   }
-  return { item: items[failingLength - 1] as T, refusal: last }
+  return { item: items[failingLength - 1] as T, refusal: lastError }
 }

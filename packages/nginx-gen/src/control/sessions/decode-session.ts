@@ -14,16 +14,16 @@ export function fieldsOf(value: unknown): Fields {
 
 /** Decodes one session. Returns `undefined` if it is in no format that a known release writes. */
 export function decodeSession(value: unknown): Session | undefined {
-  // `heir` is the Ingress or route that has taken over the session, if any. The other fields are what the worker
+  // `newOwner` is the Ingress or route that has taken over the session, if any. The other fields are what the worker
   // learned after it wrote `text`.
-  const { text, heir, ...notes } = fieldsOf(value)
+  const { text, heir: newOwner, ...notes } = fieldsOf(value)
   if (typeof text !== 'string') return undefined
   const fields = text.split('\t')
   // A request begins with `@`, except in the format of release 0.3.0.
   const session = text.startsWith('@')
     ? decodeRequest(fields, notes)
     : (decodeStream(fields) ?? decodeLegacyRequest(fields, notes))
-  return session && typeof heir === 'string' ? { ...session, owner: parseOrigin(heir).owner } : session
+  return session && typeof newOwner === 'string' ? { ...session, owner: parseOrigin(newOwner).owner } : session
 }
 
 function decodeStream([socket = '', protocol, client = '', name = '', origin]: readonly string[]): Session | undefined {
@@ -35,8 +35,10 @@ function decodeRequest(
   fields: readonly string[],
   { client, login: passedAuth, backend, headers }: Fields,
 ): Session | undefined {
-  const [appliedField = '', earlyClient = '', subject, socket = '', protocol, host = '', method = '', ...more] = fields
-  const [verified, filterAuthMethod = '', namespace = '', name = '', service = '', ruleBackend = '', ...paths] = more
+  const [appliedField = '', earlyClient = '', subject, socket = '', protocol, host = '', method = '', ...laterFields] =
+    fields
+  const [verified, filterAuthMethod = '', namespace = '', name = '', service = '', ruleBackend = '', ...paths] =
+    laterFields
   // The rule's path, the query and the URI may contain tabs themselves, so split them at the `?` before the query.
   const [, rulePath = '', args = '', uri] = /^(.*?)\t\?(.*?)\t(.*)$/s.exec(paths.join('\t')) ?? []
   if ((protocol !== 'http' && protocol !== 'https') || uri === undefined) return undefined
@@ -60,8 +62,8 @@ function decodeRequest(
 
 /** Decodes a request in the format of release 0.3.0, whose workers may still be running after an upgrade. */
 function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Session | undefined {
-  const [socket = '', protocol, client = '', host = '', method = '', namespace = '', name = '', ...more] = fields
-  const [backend = '', authKinds = '', verified, target, ...path] = more
+  const [socket = '', protocol, client = '', host = '', method = '', namespace = '', name = '', ...laterFields] = fields
+  const [backend = '', authKinds = '', verified, target, ...path] = laterFields
   if ((protocol !== 'http' && protocol !== 'https') || target === undefined) return undefined
   const { uri = '', args = '' } = normalizeTarget(target) ?? {}
   return {

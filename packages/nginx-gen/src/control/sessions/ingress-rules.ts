@@ -25,7 +25,7 @@ export function findIngressRules(
   rules: SessionRules,
 ): Record<'named' | 'aliased' | 'hostless', readonly MatchingRule[]> {
   const { host } = session
-  const ofHost = (server: SessionServer | undefined): readonly MatchingRule[] => {
+  const rulesOfServer = (server: SessionServer | undefined): readonly MatchingRule[] => {
     if (server === undefined) return []
     // nginx answers 404 if no path of the host matches (`deadEnd`). A host with only ACME challenge paths instead
     // leaves other paths to Gateway API routes.
@@ -34,14 +34,14 @@ export function findIngressRules(
   // The host itself, then its wildcard.
   const names = [host, host.replace(/^[\w-]+\./, '*.')].filter((name) => name !== catchAllHost)
   const aliased = rules.serversAliasing(host).map(({ server, isCertain }) => {
-    const found = ofHost(server)
-    return isCertain ? found : found.map((one) => ({ ...one, isCertain }))
+    const matched = rulesOfServer(server)
+    return isCertain ? matched : matched.map((one) => ({ ...one, isCertain }))
   })
   const catchAll = rules.serverNamed(catchAllHost)
   return {
-    named: names.flatMap((name) => ofHost(rules.serverNamed(name))),
+    named: names.flatMap((name) => rulesOfServer(rules.serverNamed(name))),
     // If several aliases match, prefer the one that leads to the session's own Ingress, since nginx chose that one.
-    aliased: aliased.find((found) => found.some(({ owner }) => isOwner(session, owner))) ?? aliased.flat(),
+    aliased: aliased.find((matched) => matched.some(({ owner }) => isOwner(session, owner))) ?? aliased.flat(),
     hostless: catchAll === undefined ? [] : rulesOf(catchAll, session, rules),
   }
 }
@@ -51,7 +51,7 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
   const locations = server.locations.filter(
     ({ route }) => route.backend !== defaultBackendName || session.backend === defaultBackendName,
   )
-  const withPath = locations.filter(({ route }) => route.rulePath === session.rulePath)
+  const withSameRulePath = locations.filter(({ route }) => route.rulePath === session.rulePath)
   const candidateOf = (location: Location, isCertain: boolean): MatchingRule => ({
     owner: location.route.ingress,
     isCertain,
@@ -60,18 +60,20 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
   })
   // A worker of release 0.3.0 reports the path that the client sent, which no longer matches the rule after an internal
   // redirect.
-  const mayBeRedirected = session.applied === undefined && !withPath.some(({ route }) => matchesPath(route, session))
-  if (mayBeRedirected && withPath.length > 0) return withPath.map((location) => candidateOf(location, true))
-  const found: MatchingRule[] = []
+  const mayBeRedirected =
+    session.applied === undefined && !withSameRulePath.some(({ route }) => matchesPath(route, session))
+  if (mayBeRedirected && withSameRulePath.length > 0)
+    return withSameRulePath.map((location) => candidateOf(location, true))
+  const matched: MatchingRule[] = []
   for (const location of locations) {
     const matches = matchesPath(location.route, session)
     // nginx prefers an exact match to all others.
-    if (matches && location.route.match === 'exact') found.unshift(candidateOf(location, true))
-    else if (matches) found.push(candidateOf(location, true))
+    if (matches && location.route.match === 'exact') matched.unshift(candidateOf(location, true))
+    else if (matches) matched.push(candidateOf(location, true))
     // A regex that cannot be evaluated here counts as a possible match only if the session's own path is gone.
-    else if (matches === undefined && withPath.length === 0) found.push(candidateOf(location, false))
+    else if (matches === undefined && withSameRulePath.length === 0) matched.push(candidateOf(location, false))
   }
-  return found
+  return matched
 }
 
 /**

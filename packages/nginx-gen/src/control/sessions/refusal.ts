@@ -24,15 +24,15 @@ export interface Refusal {
  * Returns `undefined` if the rule admits the client.
  */
 export function checkAdmission(
-  admission: AccessRequirements,
+  requirements: AccessRequirements,
   session: RequestSession,
   object: ObjectRef | undefined,
 ): Refusal | undefined {
-  const address = checkChangedRanges(admission, session)
-  const passed = admission.logins.filter((authMethod) => session.logins.includes(authMethod))
-  if (admission.satisfiesAny && (address === 'allowed' || passed.length > 0)) return undefined
-  if (address === 'denied') return { cause: 'address', object }
-  return passed.length < admission.logins.length ? { cause: 'login', object } : undefined
+  const addressResult = checkChangedRanges(requirements, session)
+  const passed = requirements.logins.filter((authMethod) => session.logins.includes(authMethod))
+  if (requirements.satisfiesAny && (addressResult === 'allowed' || passed.length > 0)) return undefined
+  if (addressResult === 'denied') return { cause: 'address', object }
+  return passed.length < requirements.logins.length ? { cause: 'login', object } : undefined
 }
 
 /**
@@ -40,22 +40,24 @@ export function checkAdmission(
  * that its worker applied.
  */
 function checkChangedRanges(
-  admission: AccessRequirements,
+  requirements: AccessRequirements,
   { client, logins, applied = [] }: RequestSession,
 ): ReturnType<typeof checkAddress> {
   // With `satisfy any`, the client may have been admitted by its credentials, without passing the lists.
   const hasAuthenticated = logins.some((authMethod) => authMethod !== 'certificate')
-  const hasPassed = !applied.includes('any') || (admission.satisfiesAny && !hasAuthenticated)
-  const changed = (list: RangeList): readonly string[] =>
+  const hasPassedLists = !applied.includes('any') || (requirements.satisfiesAny && !hasAuthenticated)
+  const rangesIfChanged = (list: RangeList): readonly string[] =>
     // `applied` has a token for each list that the worker applied. An unknown client address is not checked at all.
-    client === '' || (hasPassed && applied.includes(rangesToken(list, admission[list]))) ? [] : admission[list]
-  const address = checkAddress(
-    { allowed: changed('allowed'), denied: changed('denied'), blocked: changed('blocked') },
+    client === '' || (hasPassedLists && applied.includes(rangesToken(list, requirements[list])))
+      ? []
+      : requirements[list]
+  const addressResult = checkAddress(
+    { allowed: rangesIfChanged('allowed'), denied: rangesIfChanged('denied'), blocked: rangesIfChanged('blocked') },
     client,
   )
   // `unlisted` means that no checked list decided. If the rule has an allow list, that list was skipped, so the client
   // counts as allowed.
-  return address === 'unlisted' && admission.allowed.length > 0 ? 'allowed' : address
+  return addressResult === 'unlisted' && requirements.allowed.length > 0 ? 'allowed' : addressResult
 }
 
 /** Describes a denied session for logs and Events, with its client and host. */

@@ -82,12 +82,14 @@ function candidateOf(
   rules: SessionRules,
 ): MatchingRule {
   const { targets } = ruleOnPort.rule
-  const same = targets.filter((target) => leadsToService(target, session))
+  const sameServiceTargets = targets.filter((target) => leadsToService(target, session))
   const check = (): Refusal | undefined => {
-    const refusals = (same.length > 0 ? same : targets).map((target) => checkTarget(ruleOnPort, target, session, rules))
+    const refusals = (sameServiceTargets.length > 0 ? sameServiceTargets : targets).map((target) =>
+      checkTarget(ruleOnPort, target, session, rules),
+    )
     return refusals.includes(undefined) ? undefined : refusals[0]
   }
-  return { owner: ruleOnPort.route, isCertain, hasSameService: same.length > 0, check }
+  return { owner: ruleOnPort.route, isCertain, hasSameService: sameServiceTargets.length > 0, check }
 }
 
 function leadsToService({ backend }: RuleTarget, session: RequestSession): boolean {
@@ -110,18 +112,19 @@ function checkTarget(
   const settings = rules.settings()
   const key = extensionKey(route.namespace, target.filters.extensions)
   // The parsed settings of a rule without ExtensionRef filters (the empty key), and those of this target.
-  const [plain, own] = [rules.features(''), rules.features(key)]
-  if (plain === undefined || own === undefined || rules.deniesRoutes()) return { cause: 'denied', object: route }
-  const context = { features: { '': plain, [key]: own }, policy: port.policy, settings }
+  const [defaultFeatures, ruleFeatures] = [rules.features(''), rules.features(key)]
+  if (defaultFeatures === undefined || ruleFeatures === undefined || rules.deniesRoutes())
+    return { cause: 'denied', object: route }
+  const context = { features: { '': defaultFeatures, [key]: ruleFeatures }, policy: port.policy, settings }
   const served = serveTarget(context, route.namespace, rule, target)
   // A target that fails only because its Service was deleted does not end sessions, just as a Service without endpoints
   // does not.
   if (served.target.failure !== undefined && rules.hasService(printOrigin(route, session.services)))
     return { cause: 'denied', object: route }
-  const admission = readAccessRequirements(served.features, path, settings)
+  const requirements = readAccessRequirements(served.features, path, settings)
   const hasFilter = target.filters.externalAuth !== undefined
   return checkAdmission(
-    hasFilter ? { ...admission, logins: [...admission.logins, 'external'] } : admission,
+    hasFilter ? { ...requirements, logins: [...requirements.logins, 'external'] } : requirements,
     session,
     route,
   )

@@ -43,20 +43,20 @@ export class RuleReads<Reader> {
 
   /** Returns the rules of the last `follow`, wrapped so that every lookup is recorded for this reader. */
   rulesFor(reader: Reader): SessionRules {
-    const own = this.#byReader.get(reader) ?? new Set()
-    this.#byReader.set(reader, own)
-    const noting =
+    const readsOfReader = this.#byReader.get(reader) ?? new Set()
+    this.#byReader.set(reader, readsOfReader)
+    const recordingLookup =
       (rules: SessionRules, lookup: keyof SessionRules) =>
       (key = ''): unknown => {
         const name = `${lookup} ${key}`
         const read = this.#reads.get(name) ?? { lookup, key, value: rules[lookup](key), readers: new Set() }
         this.#reads.set(name, read)
         read.readers.add(reader)
-        own.add(read)
+        readsOfReader.add(read)
         return read.value
       }
     // Reading a property of the proxy returns the recording version of the lookup with that name.
-    return new Proxy(this.#rules as SessionRules, { get: noting })
+    return new Proxy(this.#rules as SessionRules, { get: recordingLookup })
   }
 
   forget(reader: Reader): void {

@@ -81,19 +81,24 @@ export class WorkerAnswers {
   }
 
   /** Answers one query. It decides on at least one session, and continues while `hasTime` returns true. */
-  answer(query: WorkerQuery, orders: WorkerInstructions, rules: SessionRules, hasTime: () => boolean): AnsweredQuery {
+  answer(
+    query: WorkerQuery,
+    instructions: WorkerInstructions,
+    rules: SessionRules,
+    hasTime: () => boolean,
+  ): AnsweredQuery {
     const worker = this.#catchUp(query, rules)
     // A worker of release 0.3.0 submits all its sessions in every query, and needs all decisions at once.
     const isLegacyWorker = query.sequence === undefined
     const refusals: (string | false)[] = []
     const notes: WorkerAnswer['notes'][number][] = []
-    const begun: Refusal[] = []
+    const newDenials: Refusal[] = []
     for (const submitted of query.sessions) {
       const { site, refusal, reason, heir } = this.#reauthorize(submitted, worker)
       refusals.push(reason ?? false)
       notes.push({ site, cause: refusal?.cause, heir })
       if (isLegacyWorker) continue
-      if (refusal !== undefined && !submitted.wasRefused) begun.push(refusal)
+      if (refusal !== undefined && !submitted.wasRefused) newDenials.push(refusal)
       if (!hasTime()) break
     }
     const settings = rules.settings()
@@ -103,11 +108,11 @@ export class WorkerAnswers {
       notes,
       changed: worker.lastChanged,
       graceSeconds: graceMs(settings) / 1000,
-      stop: orders.stop,
-      endsShared: orders.endsShared || timeoutMs > 0,
+      stop: instructions.stop,
+      endsShared: instructions.endsShared || timeoutMs > 0,
       ...(timeoutMs > 0 && { timeoutSeconds: timeoutMs / 1000 }),
     }
-    return { answer, begun, stuck: query.stuck.flatMap((one) => whyStuck(one, rules) ?? []) }
+    return { answer, begun: newDenials, stuck: query.stuck.flatMap((one) => whyStuck(one, rules) ?? []) }
   }
 
   /** Drops the state that is kept for a worker. */
@@ -117,26 +122,26 @@ export class WorkerAnswers {
   }
 
   // Updates a worker's state for a new query, and works out which changed sites the response must list.
-  #catchUp({ pid, sequence, left }: WorkerQuery, rules: SessionRules): Worker {
+  #catchUp({ pid, sequence, left: closedSites }: WorkerQuery, rules: SessionRules): Worker {
     for (const { name, worker } of this.#reads.follow(rules)) {
       worker.sites.delete(name)
       worker.changed.push(name)
     }
     // The step is below 1 for an unknown worker, or for a new process with the same pid. Its state then starts empty,
     // and the response lists `undefined`, which means all sites.
-    const step = (sequence ?? 0) - (this.#workers.get(pid)?.sequence ?? Number.POSITIVE_INFINITY)
-    if (step < 1) this.forget(pid)
+    const sequenceStep = (sequence ?? 0) - (this.#workers.get(pid)?.sequence ?? Number.POSITIVE_INFINITY)
+    if (sequenceStep < 1) this.forget(pid)
     const worker: Worker = this.#workers.get(pid) ?? { sequence: undefined, sites: new Map(), changed: [] }
     this.#workers.set(pid, worker)
-    for (const site of left.flatMap((name) => worker.sites.get(name) ?? [])) {
+    for (const site of closedSites.flatMap((name) => worker.sites.get(name) ?? [])) {
       this.#reads.forget(site)
       worker.sites.delete(site.name)
     }
     // After a gap in the sequence, repeat the sites of the lost response, so that a busy controller need not check all
     // sessions again.
-    const missed = step === 1 ? [] : worker.lastChanged
-    const fresh = worker.changed.splice(0)
-    worker.lastChanged = missed && [...new Set([...missed, ...fresh])]
+    const missedSites = sequenceStep === 1 ? [] : worker.lastChanged
+    const newlyChanged = worker.changed.splice(0)
+    worker.lastChanged = missedSites && [...new Set([...missedSites, ...newlyChanged])]
     worker.sequence = sequence
     return worker
   }

@@ -54,16 +54,18 @@ export function planGatewayStatuses(
     options: { gateway: options },
   } = model
   if (gateway === undefined || options === undefined) return []
-  const obstacle = whyNoGateways(model) ?? '--routes=static, or an extension with transform, turns off dynamic routing'
-  const denied = gateway.denied === undefined ? undefined : { reason: 'Invalid', message: gateway.denied }
+  const whyNotServed =
+    whyNoGateways(model) ?? '--routes=static, or an extension with transform, turns off dynamic routing'
+  const denialError = gateway.denied === undefined ? undefined : { reason: 'Invalid', message: gateway.denied }
   // Returns a Gateway's addresses and, in `fault`, why it is not Programmed. `undefined` means that this is not known
   // yet.
   const progressOf = (resolved: ResolvedGateway): GatewayProgress | undefined => {
     const isShared = sharesAddress(options, resolved.object)
-    const found = isShared ? sharedAddresses : ownAddresses(resolved, snapshot, options)
-    if (found === undefined) return undefined
-    if (typeof found === 'string') return { addresses: [], fault: { reason: 'AddressNotAssigned', message: found } }
-    const addresses = found.flatMap(({ ip, hostname }) =>
+    const addressesOrError = isShared ? sharedAddresses : ownAddresses(resolved, snapshot, options)
+    if (addressesOrError === undefined) return undefined
+    if (typeof addressesOrError === 'string')
+      return { addresses: [], fault: { reason: 'AddressNotAssigned', message: addressesOrError } }
+    const addresses = addressesOrError.flatMap(({ ip, hostname }) =>
       ip ? { type: 'IPAddress', value: ip } : hostname ? { type: 'Hostname', value: hostname } : [],
     )
     // Gateways need the routing table. A configuration without settings classes (the named locations that routes share)
@@ -71,18 +73,21 @@ export function planGatewayStatuses(
     if (running.classes.length === 0 && gateway.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
       return {
         addresses,
-        fault: { reason: 'Invalid', message: `no Gateway is served: ${obstacle}` },
+        fault: { reason: 'Invalid', message: `no Gateway is served: ${whyNotServed}` },
       }
     return {
       addresses,
-      fault: denied ?? addressError(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
+      fault:
+        denialError ?? addressError(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
       notices: isShared && !options.shared?.length ? [sharedNotice] : lastGoodNotice(resolved, gateway),
     }
   }
   // If an Ingress without a host is served by a server block, it takes every request for an unlisted host, so routes
   // without hostnames get none.
-  const isCaught = !running.routed.has(catchAllHost) && hasCatchAllIngress(model)
-  const resolution = isCaught ? withShadowedHosts(gateway.resolution, gateway.ports, model, true) : gateway.resolution
+  const hasCatchAllBlock = !running.routed.has(catchAllHost) && hasCatchAllIngress(model)
+  const resolution = hasCatchAllBlock
+    ? withShadowedHosts(gateway.resolution, gateway.ports, model, true)
+    : gateway.resolution
   return gatewayStatusUpdates(resolution, snapshot, {
     controllerName: options.controllerName,
     now,
@@ -139,7 +144,7 @@ function pendingPorts(
 ): Fault | undefined {
   if (sharesAddress(options, resolved.object)) return undefined
   const exposed = serviceOf(resolved, snapshot)?.spec?.ports ?? []
-  const open = exposedPorts(model).filter(
+  const openPorts = exposedPorts(model).filter(
     ({ gateway, localPort }) =>
       printRef(gateway) === printRef(resolved.ref) && exposed.some(({ targetPort }) => targetPort === localPort),
   )
@@ -153,9 +158,9 @@ function pendingPorts(
   }
   // One Service port covers two sockets: the TLS passthrough port and the HTTPS port behind it.
   const passthroughPorts = (model.passthrough ?? []).filter(({ own }) =>
-    open.some(({ localPort }) => localPort === own?.localPort),
+    openPorts.some(({ localPort }) => localPort === own?.localPort),
   )
-  return open.length + passthroughPorts.length === listenersBySocket(resolved).size
+  return openPorts.length + passthroughPorts.length === listenersBySocket(resolved).size
     ? hasEndpoints
       ? undefined
       : noEndpoints
@@ -167,16 +172,17 @@ function pendingPorts(
 
 /** Lists the Gateway API conformance features that the controller supports with these options and settings. */
 function supportedGatewayFeatures({ options, settings }: Model): readonly string[] {
-  const named = (prefix: string, names: string): readonly string[] => names.split(/\s+/).map((name) => prefix + name)
+  const withPrefix = (prefix: string, names: string): readonly string[] =>
+    names.split(/\s+/).map((name) => prefix + name)
   const serviceType = options.gateway?.serviceType
   return [
-    ...named('', 'Gateway HTTPRoute ReferenceGrant ListenerSet BackendTLSPolicy'),
-    ...named(
+    ...withPrefix('', 'Gateway HTTPRoute ReferenceGrant ListenerSet BackendTLSPolicy'),
+    ...withPrefix(
       'Gateway',
       `AddressEmpty HTTPListenerIsolation HTTPSListenerDetectMisdirectedRequests
       RouteHostnameIntersectionPrecedence BackendClientCertificate`,
     ),
-    ...named(
+    ...withPrefix(
       'HTTPRoute',
       `MethodMatching QueryParamMatching ResponseHeaderModification BackendRequestHeaderModification
       PortRedirect SchemeRedirect PathRedirect 303RedirectStatusCode 307RedirectStatusCode 308RedirectStatusCode
@@ -186,11 +192,11 @@ function supportedGatewayFeatures({ options, settings }: Model): readonly string
     ),
     // These features need HTTP/1.1 and HTTP/2 on the same cleartext port.
     ...(settings['use-http2'] && hasHttp2Directive(options)
-      ? named('', 'GRPCRoute GRPCRouteNamedRouteRule GRPCRouteRequestHeaderModifier HTTPRouteBackendProtocolH2C')
+      ? withPrefix('', 'GRPCRoute GRPCRouteNamedRouteRule GRPCRouteRequestHeaderModifier HTTPRouteBackendProtocolH2C')
       : []),
     ...(serviceType === undefined
       ? []
-      : named(
+      : withPrefix(
           'Gateway',
           'Port8080 Infrastructure FrontendClientCertificateValidation FrontendClientCertificateValidationInsecureFallback',
         )),

@@ -52,12 +52,12 @@ function serviceAddresses({ spec, status }: Service): readonly LoadBalancerIngre
     case 'ExternalName':
       return spec.externalName === undefined ? [] : [{ hostname: spec.externalName }]
     case 'LoadBalancer': {
-      const balanced = (status?.loadBalancer?.ingress ?? []).map(({ ip, hostname }) => ({
+      const loadBalancerAddresses = (status?.loadBalancer?.ingress ?? []).map(({ ip, hostname }) => ({
         ...(ip ? { ip } : {}),
         ...(hostname ? { hostname } : {}),
       }))
-      const known = new Set(balanced.map((one) => one.ip))
-      return [...balanced, ...external.filter(({ ip }) => !known.has(ip))]
+      const known = new Set(loadBalancerAddresses.map((one) => one.ip))
+      return [...loadBalancerAddresses, ...external.filter(({ ip }) => !known.has(ip))]
     }
     case 'NodePort':
       return external.length > 0 ? external : clusterAddress(spec.clusterIP)

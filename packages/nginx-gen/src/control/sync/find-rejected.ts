@@ -122,26 +122,26 @@ class Search {
       // Test the settings without any Gateway contents, because an invalid one would fail every test.
       return contents.length > 0 ? contents : this.#findSetting(suspects, rejection)
     }
-    const fresh = this.#all.filter((one) => !this.#served.has(one))
-    const [only] = fresh.length === 1 ? fresh : []
-    const invalid = await (only === undefined ? this.#findInvalid(fresh) : this.#testAlone(only))
+    const newIngresses = this.#all.filter((one) => !this.#served.has(one))
+    const [only] = newIngresses.length === 1 ? newIngresses : []
+    const invalid = await (only === undefined ? this.#findInvalid(newIngresses) : this.#testAlone(only))
     if (invalid.length > 0) return invalid
     // No new Ingress is invalid by itself. If the running configuration now fails too, the machine may be at fault, so
     // nothing is quarantined until that has lasted too long.
-    const outage = await this.#running?.test()
-    if (outage !== undefined) {
+    const runningError = await this.#running?.test()
+    if (runningError !== undefined) {
       if (this.#running?.isOverdue()) {
         const blocking = await this.#findInvalid([...this.#served])
         if (blocking.length > 0) return blocking
         // The object that breaks the running configuration may have been deleted since, so test the current Ingresses
         // together.
-        const conflicts = fresh.length > 0 ? await this.#findConflicts([...this.#served, ...fresh]) : []
+        const conflicts = newIngresses.length > 0 ? await this.#findConflicts([...this.#served, ...newIngresses]) : []
         if (conflicts.length > 0) return conflicts
       }
-      throw new Error(`nginx rejects the running configuration too: ${outage.message}`)
+      throw new Error(`nginx rejects the running configuration too: ${runningError.message}`)
     }
-    const broken = await this.#findInvalid([...this.#served], this.#running?.test)
-    return broken.length > 0 ? broken : this.#findConflicts([...this.#served, ...fresh])
+    const invalidServed = await this.#findInvalid([...this.#served], this.#running?.test)
+    return invalidServed.length > 0 ? invalidServed : this.#findConflicts([...this.#served, ...newIngresses])
   }
 
   #test(part: ClusterSubset): Promise<Rejection | undefined> {
@@ -157,14 +157,14 @@ class Search {
    */
   async #findAmong<T>(
     items: readonly T[],
-    partOf: (kept: readonly T[]) => ClusterSubset,
+    subsetOf: (kept: readonly T[]) => ClusterSubset,
     isServed: (item: T) => boolean,
   ) {
-    const test = (kept: readonly T[]): Promise<Rejection | undefined> => this.#test(partOf(kept))
+    const test = (kept: readonly T[]): Promise<Rejection | undefined> => this.#test(subsetOf(kept))
     const rejection = items.length === 0 ? undefined : await test(items)
-    const { guilty = [] } = rejection === undefined ? {} : await findGuilty(items, rejection, test)
-    const suspects = guilty.map(({ item, refusal: { message } }) => {
-      const before = items.slice(0, items.indexOf(item)).filter((one) => !guilty.some((other) => other.item === one))
+    const { guilty: culprits = [] } = rejection === undefined ? {} : await findGuilty(items, rejection, test)
+    const suspects = culprits.map(({ item, refusal: { message } }) => {
+      const before = items.slice(0, items.indexOf(item)).filter((one) => !culprits.some((other) => other.item === one))
       const [without, including] = [() => test(before), () => test([...before, item])]
       return { item, message, before, without, including, isServed: isServed(item) }
     })
@@ -172,31 +172,35 @@ class Search {
   }
 
   async #findContents(all: readonly string[]): Promise<readonly RetestableEntry[]> {
-    const partOf = (kept: readonly string[]): ClusterSubset => ({
+    const subsetOf = (kept: readonly string[]): ClusterSubset => ({
       ingresses: [],
       without: all.filter((key) => !kept.includes(key)),
     })
-    const found = await this.#findAmong(all, partOf, (key) => this.#running?.contents.includes(key) === true)
+    const found = await this.#findAmong(all, subsetOf, (key) => this.#running?.contents.includes(key) === true)
     return found.map(({ item, message, before }) => ({
       kind: 'content',
       key: item,
       settings: this.#settings.used,
       reason: `nginx rejects it: ${message}`,
-      retest: retestOf(this.#testConfig, this.#renderer.render(partOf([...before, item]))),
+      retest: retestOf(this.#testConfig, this.#renderer.render(subsetOf([...before, item]))),
     }))
   }
 
   async #findSetting(contents: readonly string[], rejection: Rejection): Promise<readonly RetestableEntry[]> {
-    const { used, written, good } = this.#settings
+    const { used, written, good: lastGoodTexts } = this.#settings
     const { quarantine } = this.#pipeline
-    const partOf = (settings: SettingTexts): ClusterSubset => ({ ingresses: this.#sample, without: contents, settings })
-    const test = (settings: SettingTexts): Promise<Rejection | undefined> => this.#test(partOf(settings))
+    const subsetOf = (settings: SettingTexts): ClusterSubset => ({
+      ingresses: this.#sample,
+      without: contents,
+      settings,
+    })
+    const test = (settings: SettingTexts): Promise<Rejection | undefined> => this.#test(subsetOf(settings))
     const all = keysByDependency(used)
     // First search all keys, starting from the defaults. If that finds a key that must be kept, search the changed
     // keys, starting from the last good settings.
     for (const [base, keys] of [
       [{}, all],
-      [good, all.filter((key) => used[key] !== good[key])],
+      [lastGoodTexts, all.filter((key) => used[key] !== lastGoodTexts[key])],
     ] as const) {
       const withKeys = (kept: readonly string[]): SettingTexts => ({
         ...base,
@@ -205,22 +209,25 @@ class Search {
       const [found] = (await findGuilty(keys, rejection, (kept) => test(withKeys(kept)), 1)).guilty
       if (found === undefined) break
       const key = found.item
-      const isRepeated = quarantine.list('setting').some((entry) => entry.key === key)
+      const isAlreadyQuarantined = quarantine.list('setting').some((entry) => entry.key === key)
       // Keep a key that is already quarantined and has no last good value left to discard. Also keep an unchanged key
       // that configures a listener or a protection.
-      if (isRepeated ? !good[key] : written[key] === good[key] && isVitalSetting(key)) continue
+      if (isAlreadyQuarantined ? !lastGoodTexts[key] : written[key] === lastGoodTexts[key] && isVitalSetting(key))
+        continue
       const before = withKeys(keys.slice(0, keys.indexOf(key)))
       const withValue = (value = ''): SettingTexts => ({ ...before, [key]: value })
       // If the last good value fails too, the new value is not the cause, so apply the stricter confirmation for served
       // settings.
-      const isServed = used[key] === good[key] || (key in good && (await test(withValue(good[key]))) !== undefined)
+      const isServed =
+        used[key] === lastGoodTexts[key] ||
+        (key in lastGoodTexts && (await test(withValue(lastGoodTexts[key]))) !== undefined)
       const suspect = { without: () => test(before), including: () => test(withValue(used[key])), isServed }
       // After a long outage, a key that is safe to drop is confirmed even though the running configuration fails too.
       const control = this.#running?.isOverdue() && isExpendableSetting(key) ? undefined : this.#running?.test
       if ((await confirmSuspects([suspect], control)).length === 0) continue
       // The key was already quarantined, so nginx has now rejected its last good value. Discard that value.
-      if (isRepeated) quarantine.lastGood.settings = { ...good, [key]: '' }
-      const retest = retestOf(this.#testConfig, this.#renderer.render(partOf(withValue(used[key]))))
+      if (isAlreadyQuarantined) quarantine.lastGood.settings = { ...lastGoodTexts, [key]: '' }
+      const retest = retestOf(this.#testConfig, this.#renderer.render(subsetOf(withValue(used[key]))))
       return [{ kind: 'setting', key, value: written[key] ?? '', reason: found.refusal.message, retest }]
     }
     throw new Error(`nginx rejects the configuration: ${rejection.message}`)
@@ -249,12 +256,12 @@ class Search {
     const found = await isolateInvalid(ingresses, test, this.#parallel)
     const without: ConfigCheck = () => this.#test({ ingresses: this.#sample })
     const suspects = [...groupBy(found, ([, rejection]) => rejection)].flatMap(([{ message }, entries]) => {
-      const alike = entries.map(([ingress]) => ingress)
-      const isServed = alike.some((one) => this.#served.has(one))
-      const isShared = !isServed && alike.length > maxConfirmationsPerError
-      return (isShared ? alike.slice(0, 1) : alike).map((ingress) => {
+      const withSameError = entries.map(([ingress]) => ingress)
+      const isServed = withSameError.some((one) => this.#served.has(one))
+      const confirmsOnlyOne = !isServed && withSameError.length > maxConfirmationsPerError
+      return (confirmsOnlyOne ? withSameError.slice(0, 1) : withSameError).map((ingress) => {
         const including: ConfigCheck = async () => failedAlone.get(ingress) ?? test([ingress])
-        return { ingress, blamed: isShared ? alike : [ingress], message, without, including, isServed }
+        return { ingress, blamed: confirmsOnlyOne ? withSameError : [ingress], message, without, including, isServed }
       })
     })
     const confirmed = await confirmSuspects(suspects, running, this.#parallel)

@@ -46,8 +46,8 @@ export function pendingAccess({ servers, attachments }: Outputs): AccessUpdate {
 export function pushedAccess({ servers, attachments, data }: Outputs, running: WantedBaseConfig): AccessUpdate {
   // `P<n> ` marks a part of a large entry. An entry counts as unpushed while any of its parts is.
   const unpushed = new Set(data.routes.changes().map(([key]) => key.replace(/^P\d+ /, '')))
-  const isRouted = (host: string, now: Server | undefined): boolean =>
-    !blocksOf(running).has(host) && (now === undefined || data.routes.peek(host).length > 0)
+  const isRouted = (host: string, current: Server | undefined): boolean =>
+    !hostsWithBlocks(running).has(host) && (current === undefined || data.routes.peek(host).length > 0)
   // Client certificate validation is part of nginx.conf, so a change to it needs a reload.
   const hasSameValidation = ({ socket, clientValidation }: RouteAttachment): boolean =>
     deepEqual(
@@ -55,16 +55,16 @@ export function pushedAccess({ servers, attachments, data }: Outputs, running: W
       clientValidation,
     )
   return {
-    servers: servers.changes().filter(([host, now]) => !unpushed.has(host) && isRouted(host, now)),
-    attachments: attachments.changes().filter(([key, now]) => {
-      const { entryKey = '' } = now ?? attachments.committed(key) ?? {}
-      return !unpushed.has(entryKey) && (now === undefined || hasSameValidation(now))
+    servers: servers.changes().filter(([host, current]) => !unpushed.has(host) && isRouted(host, current)),
+    attachments: attachments.changes().filter(([key, current]) => {
+      const { entryKey = '' } = current ?? attachments.committed(key) ?? {}
+      return !unpushed.has(entryKey) && (current === undefined || hasSameValidation(current))
     }),
   }
 }
 
 /** Returns the lower-case hosts that have their own server block, and so change only with a reload. */
-const blocksOf = oncePerObject(
+const hostsWithBlocks = oncePerObject(
   ({ model, routed }: WantedBaseConfig): ReadonlySet<string> =>
     new Set(model.servers.flatMap(({ host }) => (routed.has(host) ? [] : host.toLowerCase()))),
 )
@@ -85,12 +85,12 @@ export function findPendingAccess(
 ): { readonly objects: readonly PendingObject[]; readonly denied: DeniedPaths | undefined } {
   const settings = { running: running.model.settings, wanted: pipeline.settings.model.settings }
   const objects = new Map<string, PendingObject>()
-  const note: NoteChange = (object, change) => {
+  const recordChange: NoteChange = (object, change) => {
     if (object === undefined || change === undefined) return
     const key = printRef(object)
     objects.set(key, { object, hasGained: isGain(change) || objects.get(key)?.hasGained === true })
   }
-  const [hosts, rules] = [deniedHosts(pipeline, settings, note), deniedRules(pipeline, settings, note)]
+  const [hosts, rules] = [deniedHosts(pipeline, settings, recordChange), deniedRules(pipeline, settings, recordChange)]
   const denied = { hosts: Object.fromEntries(hosts), rules: Object.fromEntries(rules) }
   return { objects: [...objects.values()], denied: hosts.length + rules.length > 0 ? denied : undefined }
 }
@@ -98,7 +98,11 @@ export function findPendingAccess(
 type NoteChange = (object: ObjectRef | undefined, change: AccessChange | undefined) => void
 type Indexes = readonly (readonly [string, DenialIndex])[]
 
-function deniedHosts({ outputs, settings: { context } }: Pipeline, settings: SettingsPair, note: NoteChange): Indexes {
+function deniedHosts(
+  { outputs, settings: { context } }: Pipeline,
+  settings: SettingsPair,
+  recordChange: NoteChange,
+): Indexes {
   const annotationsOfIngress = (ref: ObjectRef | undefined): HasAnnotation => {
     const ingress = ref && outputs.translated.get(objectKey(ref.namespace, ref.name))?.wanted
     return annotationsOf(ingress ?? {}, context.options.annotationsPrefix)
@@ -109,7 +113,7 @@ function deniedHosts({ outputs, settings: { context } }: Pipeline, settings: Set
     // Find the server that receives the host's requests now: its own, a wildcard, or the catch-all.
     const running = runningServer(host) ?? runningServer(host.replace(/^[^.]+/, '*')) ?? runningServer(catchAllHost)
     const changes = hostChanges(running, server, settings, annotationsOfIngress)
-    for (const [at, { route }] of server.locations.entries()) note(route.ingress, changes[at])
+    for (const [at, { route }] of server.locations.entries()) recordChange(route.ingress, changes[at])
     if (!changes.some(isGain)) return []
     const index = hostDenials(server, changes)
     const aliases = server.aliases.flatMap(aliasPatterns).filter(({ match }) => match === 'exact')
@@ -117,12 +121,14 @@ function deniedHosts({ outputs, settings: { context } }: Pipeline, settings: Set
   })
 }
 
-function deniedRules({ outputs }: Pipeline, settings: SettingsPair, note: NoteChange): Indexes {
-  const gains = outputs.attachments.changes().flatMap(([key, now]) => {
-    if (now === undefined) return []
-    const changes = routeChanges(outputs.attachments.committed(key), now, settings)
-    for (const { change } of changes) note(now.route.ref, change)
-    return changes.flatMap((one) => (isGain(one.change) ? { ...one, route: now.route, entryKey: now.entryKey } : []))
+function deniedRules({ outputs }: Pipeline, settings: SettingsPair, recordChange: NoteChange): Indexes {
+  const gains = outputs.attachments.changes().flatMap(([key, current]) => {
+    if (current === undefined) return []
+    const changes = routeChanges(outputs.attachments.committed(key), current, settings)
+    for (const { change } of changes) recordChange(current.route.ref, change)
+    return changes.flatMap((one) =>
+      isGain(one.change) ? { ...one, route: current.route, entryKey: current.entryKey } : [],
+    )
   })
   const table = asRouteTable(outputs.data.routes)
   return [...groupBy(gains, ({ entryKey }) => entryKey)]

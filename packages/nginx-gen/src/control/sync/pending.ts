@@ -19,14 +19,14 @@ import type { Accepted } from './sync-port.ts'
  */
 function byKind<T>(
   { data }: Outputs,
-  of: (table: PipelineTable<string>) => Iterable<readonly [string, T]>,
+  entriesOf: (table: PipelineTable<string>) => Iterable<readonly [string, T]>,
 ): { [K in keyof DynamicData]: Record<string, T> } {
   const [backends = {}, servers = {}, certificates = {}, routes = {}] = [
     data.backends,
     data.servers,
     data.certificates,
     data.routes,
-  ].map((table) => Object.fromEntries(of(table)))
+  ].map((table) => Object.fromEntries(entriesOf(table)))
   return { backends, servers, certificates, routes }
 }
 
@@ -47,9 +47,9 @@ export function pendingChange(outputs: Outputs): DataChange {
  */
 export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet<string>): DataChange {
   const reassigned = reassignedBackends(outputs).map((name) => JSON.stringify(backendLabel(name)))
-  const awaited = [...reassigned, ...added(outputs.files).map(([name]) => name)]
+  const unavailableNames = [...reassigned, ...added(outputs.files).map(([name]) => name)]
   const isReady = (text: string): boolean =>
-    classesIn(text).every((name) => classes.has(name)) && !awaited.some((name) => text.includes(name))
+    classesIn(text).every((name) => classes.has(name)) && !unavailableNames.some((name) => text.includes(name))
   // Remove an entry early only if its host is really gone. Entries are also removed when a host moves to a server
   // block, or when the parts of a large entry are replaced.
   const isGone = (key: string): boolean =>
@@ -100,12 +100,12 @@ export function reasonsToReload(
     .slice(0, 10)
   if (baseConfig.id === before.id)
     return hosts.length > 0 ? hosts : [{ kind: 'other', text: 'settings of routes are new' }]
-  const blocksOf = ({ model, routed }: WantedBaseConfig): typeof model => ({
+  const withOnlyServerBlocks = ({ model, routed }: WantedBaseConfig): typeof model => ({
     ...model,
     servers: model.servers.filter(({ host }) => !routed.has(host)),
   })
   // The log shows at most ten hosts, which leaves room for one other cause.
-  return [...hosts, ...reloadCauses(blocksOf(before), blocksOf(baseConfig))].slice(0, 11)
+  return [...hosts, ...reloadCauses(withOnlyServerBlocks(before), withOnlyServerBlocks(baseConfig))].slice(0, 11)
 }
 
 /** Returns the hosts whose certificate changes with the pending data, each with its new certificate. */

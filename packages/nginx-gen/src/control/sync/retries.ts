@@ -55,7 +55,7 @@ export class Retries {
    */
   enforce(quarantine: Quarantine, entry: Quarantined, retest: ConfigCheck): void {
     const replaced = quarantine.current(entry)
-    const good = entry.kind === 'ingress' ? quarantine.lastGood.ingresses.get(entry.key) : undefined
+    const lastGoodVersion = entry.kind === 'ingress' ? quarantine.lastGood.ingresses.get(entry.key) : undefined
     const isOrReplacesEntry = (one: Quarantined | undefined): boolean =>
       one !== undefined && (one === entry || isOrReplacesEntry(this.#replaced.get(one)))
     this.#replaced.set(entry, replaced)
@@ -65,7 +65,7 @@ export class Retries {
       end: () => {
         if (replaced === undefined) return quarantine.release(entry)
         // A fallback may have replaced the last good version in the meantime, so restore the one from before.
-        if (good !== undefined) quarantine.lastGood.ingresses.set(entry.key, good)
+        if (lastGoodVersion !== undefined) quarantine.lastGood.ingresses.set(entry.key, lastGoodVersion)
         quarantine.add(replaced)
       },
     })
@@ -122,13 +122,13 @@ export function retestOfIngress(
 ): ConfigCheck {
   const { translated } = pipeline.outputs
   const { ingress } = confirmed
-  let { rivals, candidate } = confirmed
+  let { rivals: conflicting, candidate } = confirmed
   const render = (ingresses: readonly Ingress[]): CandidateConfig => new SubsetRenderer(pipeline).render({ ingresses })
   return async () => {
-    const now = rivals.flatMap((one) => translated.get(keyOf(one))?.reading.ingress ?? [])
-    const part = [...now, ingress]
-    if (!rivals.every((one, at) => isSameIngress(one, now[at] ?? {}))) candidate = render(part)
-    rivals = now
+    const currentConflicting = conflicting.flatMap((one) => translated.get(keyOf(one))?.reading.ingress ?? [])
+    const part = [...currentConflicting, ingress]
+    if (!conflicting.every((one, at) => isSameIngress(one, currentConflicting[at] ?? {}))) candidate = render(part)
+    conflicting = currentConflicting
     const others = translated.entries().flatMap(([key, { reading }]) => (key === keyOf(ingress) ? [] : reading.ingress))
     return withVariablesOf(others, (ingresses) => test(ingresses === part ? candidate : render(ingresses)))(part)
   }

@@ -63,7 +63,12 @@ export class SubsetRenderer {
     return this.#pipeline.quarantine.usedContents()
   }
 
-  render({ ingresses, settings = this.#inUse, without = [], hasGoodExtension }: ClusterSubset): CandidateConfig {
+  render({
+    ingresses,
+    settings = this.#inUse,
+    without: excludedContents = [],
+    hasGoodExtension,
+  }: ClusterSubset): CandidateConfig {
     const pipeline = this.#pipeline
     const { quarantine, outputs } = pipeline
     const before = this.#ingresses
@@ -79,8 +84,8 @@ export class SubsetRenderer {
     if (settings !== this.#settings || extension !== pipeline.extension) pipeline.configure({}, { extension })
     this.#settings = settings
     for (const key of this.#without) quarantine.releaseContent(key)
-    for (const key of without) quarantine.add({ kind: 'content', key, reason: 'under test' })
-    this.#without = without
+    for (const key of excludedContents) quarantine.add({ kind: 'content', key, reason: 'under test' })
+    this.#without = excludedContents
     pipeline.update()
     return { text: pipeline.frame.textWith(outputs.classes.values()), files: outputs.files.values() }
   }

@@ -137,10 +137,16 @@ const reloadBackoffMs = 10_000
 const slowPhases: ReadonlySet<SyncPhase> = new Set(['testing', 'isolating', 'reloading'])
 const endsOfSlowPhases: ReadonlySet<string> = new Set(['tested', 'rejected', 'quarantined', 'reloaded', 'failed'])
 
-/** Returns the state before the first change. Pass `found` if an nginx is already running. */
-export function initialSyncState(found?: { readonly loaded: LoadedConfig | undefined }): NginxSyncState {
+/** Returns the state before the first change. Pass `runningNginx` if an nginx is already running. */
+export function initialSyncState(runningNginx?: { readonly loaded: LoadedConfig | undefined }): NginxSyncState {
   return {
-    ...{ phase: 'idle', isDirty: false, wanted: undefined, loaded: found?.loaded, isForeign: found !== undefined },
+    ...{
+      phase: 'idle',
+      isDirty: false,
+      wanted: undefined,
+      loaded: runningNginx?.loaded,
+      isForeign: runningNginx !== undefined,
+    },
     ...{ hasStarted: false, nextPush: 'all', nextRenderMs: 0, nextReloadMs: 0, failures: 0 },
     ...{ hasUnpushed: false, sidePush: undefined },
   }
@@ -152,8 +158,8 @@ export function syncStep(state: NginxSyncState, event: NginxSyncEvent, context: 
     return { state: { ...state, sidePush: { waiting: event } }, commands: [] }
   const step = applyEvent(state, event, context)
   const { phase, hasUnpushed, sidePush, loaded, isForeign, failures } = step.state
-  const isHeldUp = slowPhases.has(phase) || (phase === 'waiting' && failures > 0)
-  if (!isHeldUp || !hasUnpushed || sidePush || loaded === undefined || isForeign) return step
+  const isBlocked = slowPhases.has(phase) || (phase === 'waiting' && failures > 0)
+  if (!isBlocked || !hasUnpushed || sidePush || loaded === undefined || isForeign) return step
   return {
     state: { ...step.state, hasUnpushed: false, sidePush: {} },
     commands: [...step.commands, { kind: 'push-meanwhile', loaded }],
@@ -210,7 +216,7 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
       const nextRenderMs =
         // Back off exponentially, starting at one second.
         nowMs + Math.min(500 * 2 ** failures, slowPhases.has(state.phase) ? reloadBackoffMs : maxBackoffMs)
-      const loaded = state.phase === 'reloading' ? eitherConfig(state) : state.loaded
+      const loaded = state.phase === 'reloading' ? configAfterFailedReload(state) : state.loaded
       const hasUnpushed = state.hasUnpushed || event.hasUnpushed === true
       const next = { ...state, isDirty: true, nextPush: 'all', nextRenderMs, failures, loaded, hasUnpushed } as const
       return finishSync(next, nowMs, { kind: 'report-failure', error: event.error, failures })
@@ -222,7 +228,7 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
  * Describes nginx after a failed reload, which may still have taken effect. Its base configuration is then unknown, and
  * only the settings classes in both configurations are safe to use.
  */
-function eitherConfig({ loaded, wanted }: NginxSyncState): LoadedConfig | undefined {
+function configAfterFailedReload({ loaded, wanted }: NginxSyncState): LoadedConfig | undefined {
   return loaded && { frame: '', classes: new Set(wanted?.classes.filter((name) => loaded.classes.has(name))) }
 }
 
@@ -244,10 +250,10 @@ function resume(state: NginxSyncState, nowMs: number): SyncStep {
     : enter(state, 'waiting', { kind: 'wake', atMs: state.nextRenderMs })
 }
 
-/** Ends the current sync after the commands `first`, and starts the next one if something has changed. */
-function finishSync(state: NginxSyncState, nowMs: number, ...first: readonly NginxSyncCommand[]): SyncStep {
+/** Ends the current sync after the commands `firstCommands`, and starts the next one if something has changed. */
+function finishSync(state: NginxSyncState, nowMs: number, ...firstCommands: readonly NginxSyncCommand[]): SyncStep {
   const next = resume({ ...state, phase: 'idle' }, nowMs)
-  return { state: next.state, commands: [...first, ...next.commands] }
+  return { state: next.state, commands: [...firstCommands, ...next.commands] }
 }
 
 /** Chooses the next phase that brings nginx closer to the wanted configuration. */
@@ -256,10 +262,10 @@ function proceed(state: NginxSyncState, context: SyncContext): SyncStep {
   if (wanted === undefined) return finishSync(state, context.nowMs)
   if (!state.hasStarted && wanted.unreadSecrets > 0) return finishSync(state, context.nowMs, { kind: 'report-unread' })
   if (loaded === undefined) return reloadWhenAllowed(state, context)
-  const fits = loaded.frame === wanted.frame && wanted.classes.every((name) => loaded.classes.has(name))
-  if (isForeign) return fits ? enter(state, 'adopting', { kind: 'adopt' }) : reloadWhenAllowed(state, context)
+  const needsNoReload = loaded.frame === wanted.frame && wanted.classes.every((name) => loaded.classes.has(name))
+  if (isForeign) return needsNoReload ? enter(state, 'adopting', { kind: 'adopt' }) : reloadWhenAllowed(state, context)
   if (wanted.hasNewPatterns) return enter(state, 'auditing', { kind: 'audit' })
-  if (!fits) return enter(state, 'pushing-early', { kind: 'push-early', loaded })
+  if (!needsNoReload) return enter(state, 'pushing-early', { kind: 'push-early', loaded })
   return enter({ ...state, nextPush: 'changes' }, 'pushing', { kind: 'push', scope: state.nextPush })
 }
 

@@ -191,12 +191,12 @@ export class Synchronizer {
     // Yield first, so that changes which are dispatched together become one update.
     await undefined
     // Looking up a Secret fetches it, and its content may refer to another Secret, so repeat up to three times.
-    for (let rounds = 0, isDue = true; isDue; rounds++) {
+    for (let rounds = 0, needsUpdate = true; needsUpdate; rounds++) {
       beforeUpdate?.()
       this.#update()
       const names = externalNames.changes().length > 0 ? externalNames.entries().map(([name]) => name) : undefined
       externalNames.commit()
-      isDue = (await this.#port.settle(names, this.#state.hasStarted)) && rounds < 3
+      needsUpdate = (await this.#port.settle(names, this.#state.hasStarted)) && rounds < 3
     }
     if (added(patterns).length > 0) return true
     patterns.commit()
@@ -222,10 +222,10 @@ export class Synchronizer {
   #giveUpExtension(message: string, retest?: ConfigCheck): boolean {
     const [pipeline, extension] = [this.#pipeline, this.#newExtension()]
     if (extension === undefined) return false
-    const good = pipeline.quarantine.lastGood.extension
-    pipeline.configure({}, { extension: good })
+    const lastGoodExtension = pipeline.quarantine.lastGood.extension
+    pipeline.configure({}, { extension: lastGoodExtension })
     this.#rejectedExtension = extension
-    const isInForce = (): boolean => pipeline.extension === good && this.#rejectedExtension === extension
+    const isInForce = (): boolean => pipeline.extension === lastGoodExtension && this.#rejectedExtension === extension
     if (retest) this.#retries.add(retest, { isInForce, end: () => pipeline.configure({}, { extension }) })
     this.#port.report({ kind: 'extension-rejected', file: extension.file, message })
     return true
@@ -298,8 +298,8 @@ export class Synchronizer {
     const next = this.#next
     const certificates = newCertificates(this.#pipeline)
     const data = next?.data ?? wholeData(outputs)
-    const { routes: _, ...rest } = data
-    await this.#port.pushAll(scope === 'all' ? data : rest)
+    const { routes: _, ...withoutRoutes } = data
+    await this.#port.pushAll(scope === 'all' ? data : withoutRoutes)
     // Push the routes that the reload did not load, because they changed after its configuration was rendered.
     const routes = scope === 'all' ? {} : (next?.laterRoutes ?? pendingChange(outputs).routes)
     if (Object.keys(routes).length > 0)
@@ -338,10 +338,10 @@ export class Synchronizer {
   /** Writes the files that are new, such as a password file that a pushed route refers to. */
   async #writeNewFiles(): Promise<readonly NamedFile[]> {
     const { files } = this.#pipeline.outputs
-    const fresh = added(files).map(([, file]) => file)
-    await this.#port.writeFiles(fresh)
+    const newFiles = added(files).map(([, file]) => file)
+    await this.#port.writeFiles(newFiles)
     files.commit()
-    return fresh
+    return newFiles
   }
 
   /** Pushes, during a slow phase, the changes that both the running and the next configuration can serve. */

@@ -10,7 +10,7 @@ import { listenAddresses } from './listeners.ts'
  * The connections that the TCP/UDP nginx uses regardless of its ports: three listening sockets, the channel to the
  * master process, the resolver and a timer.
  */
-const ownConnections = 6
+const fixedConnections = 6
 
 /**
  * Returns the value of `worker_connections`.
@@ -19,8 +19,8 @@ const ownConnections = 6
  * open-file limit minus 1,024 (nginx.go generateTemplate).
  */
 export function connectionsOf({ settings, options }: Model): number {
-  const wanted = settings['max-worker-connections']
-  if (wanted !== 0 || options.openFiles === undefined) return wanted
+  const configured = settings['max-worker-connections']
+  if (configured !== 0 || options.openFiles === undefined) return configured
   const files = settings['max-worker-open-files'] || Math.max(options.openFiles - 1024, 1024)
   return Math.floor((files * 3) / 4)
 }
@@ -32,7 +32,7 @@ export function connectionsOf({ settings, options }: Model): number {
  */
 export function streamConnectionsOf(model: Model): number {
   const ports = model.stream.length + (model.gateway?.streams?.length ?? 0)
-  const reserved = ports * listenAddresses(model).length + ownConnections
+  const reserved = ports * listenAddresses(model).length + fixedConnections
   return (connectionsOf(model) || defaultConnections) + 2 * reserved
 }
 

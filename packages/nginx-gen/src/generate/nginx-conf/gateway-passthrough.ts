@@ -26,8 +26,8 @@ import { mapKey } from './variables.ts'
 export const firstHopKeepalive = 'so_keepalive=10m:1m:5'
 
 /** Returns the address of the Unix socket on which the second hop of this Gateway port listens. */
-export function secondHop(one: GatewayPassthrough, streamDir: string): Argument {
-  return literal(`unix:${streamDir}/${idOf(one)}.sock`)
+export function secondHop(gatewayPort: GatewayPassthrough, streamDir: string): Argument {
+  return literal(`unix:${streamDir}/${idOf(gatewayPort)}.sock`)
 }
 
 function idOf({ gateway, port }: GatewayPassthrough): string {
@@ -45,37 +45,39 @@ export function renderGatewayPassthrough(
   paths: ConfigPaths,
   recordsSessions: boolean,
 ): readonly ConfigNode[] {
-  return (model.gateway?.passthrough ?? []).flatMap((one) => [
-    ...renderFirstHop(one, model, paths.streamDir, recordsSessions),
-    ...renderSecondHop(one, model, paths),
+  return (model.gateway?.passthrough ?? []).flatMap((gatewayPort) => [
+    ...renderFirstHop(gatewayPort, model, paths.streamDir, recordsSessions),
+    ...renderSecondHop(gatewayPort, model, paths),
   ])
 }
 
 function renderFirstHop(
-  one: GatewayPassthrough,
+  gatewayPort: GatewayPassthrough,
   model: Model,
   streamDir: string,
   recordsSessions: boolean,
 ): readonly ConfigNode[] {
-  const { own, hosts, parameters } = one
-  // `own` has the Gateway's own nginx ports. It is absent if the Gateway shares the address of the Ingresses.
-  if (own === undefined) return []
+  const { own: ownPorts, hosts, parameters } = gatewayPort
+  // `ownPorts` has the Gateway's own nginx ports. It is absent if the Gateway shares the address of the Ingresses.
+  if (ownPorts === undefined) return []
   const { settings, options } = model
   // Connections that are not passed through go to the Gateway's HTTPS server, which terminates TLS.
-  const terminate = literal(`${behindPassthrough}:${own.httpsPort}`)
-  const variable = `$first_hop_${idOf(one)}`
+  const httpsServer = literal(`${behindPassthrough}:${ownPorts.httpsPort}`)
+  const variable = `$first_hop_${idOf(gatewayPort)}`
   const targets = new Map([
-    ...['*', ...own.httpsHostnames].map((name): [string, Argument] => [name, terminate]),
-    ...hosts.map(({ hostname }): [string, Argument] => [hostname, secondHop(one, streamDir)]),
+    ...['*', ...ownPorts.httpsHostnames].map((name): [string, Argument] => [name, httpsServer]),
+    ...hosts.map(({ hostname }): [string, Argument] => [hostname, secondHop(gatewayPort, streamDir)]),
   ])
   const isProxied = parameters.usesProxyProtocol ?? settings['use-proxy-protocol']
   const trusted = isProxied ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
   const listen = [...(isProxied ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
   const clients = gatewaySource({ parameters, isBehindPassthrough: true }, model)
-  const source = renderHopSource(clients, own.localPort, { variable, terminating: terminate.text })
-  const noted = renderRecordedTarget(variable, terminate.text, recordsSessions)
+  const source = renderHopSource(clients, ownPorts.localPort, { variable, terminating: httpsServer.text })
+  const recorded = renderRecordedTarget(variable, httpsServer.text, recordsSessions)
   const server = [
-    ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, own.localPort), ...listen)),
+    ...listenAddresses(model).map((address) =>
+      directive('listen', listenArgument(address, ownPorts.localPort), ...listen),
+    ),
     ...renderHeaderTimeout(isProxied, settings),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
     directive('access_log', 'off'),
@@ -85,25 +87,25 @@ function renderFirstHop(
     directive('proxy_half_close', 'on'),
     // The real idle timeouts are set in the second hop and in the HTTPS server.
     directive('proxy_timeout', '7d'),
-    noted.pass,
+    recorded.pass,
   ]
-  return [renderNameMap(variable, targets), ...source.stream, ...noted.stream, block('server', [], server)]
+  return [renderNameMap(variable, targets), ...source.stream, ...recorded.stream, block('server', [], server)]
 }
 
-function renderSecondHop(one: GatewayPassthrough, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
+function renderSecondHop(gatewayPort: GatewayPassthrough, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
   const { settings, options, gateway } = model
   // A hostname without targets closes its connections, so `*` rejects unknown names. While `gateway.denied` is set (an
   // access restriction in the ConfigMap cannot be applied), all names are rejected.
-  const hosts = [{ hostname: '*', targets: [] }, ...(gateway?.denied === undefined ? one.hosts : [])]
+  const hosts = [{ hostname: '*', targets: [] }, ...(gateway?.denied === undefined ? gatewayPort.hosts : [])]
   const choices = hosts.map(({ hostname, targets }) => ({
     hostname,
     ...renderChoice(targets, options, (target) => headlessHop(target, model, paths)),
   }))
-  const variable = `$second_hop_${idOf(one)}`
+  const variable = `$second_hop_${idOf(gatewayPort)}`
   const server = [
-    directive('listen', secondHop(one, paths.streamDir), 'proxy_protocol'),
+    directive('listen', secondHop(gatewayPort, paths.streamDir), 'proxy_protocol'),
     directive('set_real_ip_from', 'unix:'),
-    ...renderSourceRanges(one, model),
+    ...renderSourceRanges(gatewayPort, model),
     directive('ssl_preread', 'on'),
     directive('proxy_half_close', 'on'),
     connectTimeout,

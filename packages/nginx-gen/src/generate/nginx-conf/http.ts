@@ -48,9 +48,9 @@ export interface Router extends RenderedServer {
 /** Renders the complete `http` block. `router` is given only with dynamic routing. */
 export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
   const { model, paths } = render
-  const listed = router?.listing?.names ?? []
+  const listedNames = router?.listing?.names ?? []
   // nginx takes the first regex `server_name` that matches, so the order of the servers matters (see server-order.ts).
-  const { early, late } = orderServers(model.servers, listed)
+  const { early, late } = orderServers(model.servers, listedNames)
   const servers = [
     ...early.map((server) => renderServer(server, render)),
     ...(router?.listing === undefined ? [] : [{ server: router.listing.server, http: [] }]),
@@ -66,7 +66,7 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
       ...renderSettingsOf('http', model.settings),
       ...renderCompression(model.settings, model.options.modules),
       ...renderModsecurity(model.settings, model.options),
-      ...renderHash(model, listed),
+      ...renderHash(model, listedNames),
       ...renderTls(render),
       ...render.defaults,
       ...(model.settings['relative-redirects'] ? [directive('absolute_redirect', 'off')] : []),
@@ -122,23 +122,23 @@ function renderTransport({ paths, model }: RenderModel): ConfigNode[] {
 }
 
 /** Renders hash table sizes that are large enough for the server names in this configuration. */
-function renderHash({ settings, servers, wwwRedirects }: Model, listed: readonly NamePattern[]): ConfigNode[] {
+function renderHash({ settings, servers, wwwRedirects }: Model, listedNames: readonly NamePattern[]): ConfigNode[] {
   const names = [
-    ...listed.map(({ name }) => name),
+    ...listedNames.map(({ name }) => name),
     ...servers.flatMap(({ host, aliases }) => [host, ...aliases]),
     ...wwwRedirects.map(({ from }) => from),
   ]
-  const longest = names.reduce((most, { length }) => Math.max(most, length), 0)
+  const longest = names.reduce((maxLength, { length }) => Math.max(maxLength, length), 0)
   // A bucket must hold a name and three pointers, and its size is a power of two. With many names, several collide in
   // one bucket. Without room for them, nginx would try every table size and then log a warning.
   // 26 bytes cover the three 8-byte pointers and the 2-byte length of the name.
-  const room = names.length > 500 ? 8 * (longest + 26) : longest + 26
-  const computed = 2 ** Math.ceil(Math.log2(Math.max(room, 64)))
+  const bucketBytes = names.length > 500 ? 8 * (longest + 26) : longest + 26
+  const computed = 2 ** Math.ceil(Math.log2(Math.max(bucketBytes, 64)))
   const bucket = settings['server-name-hash-bucket-size'] || computed
-  const wanted = 2 ** Math.ceil(Math.log2(Math.max(names.length, 1) * 2))
+  const neededSize = 2 ** Math.ceil(Math.log2(Math.max(names.length, 1) * 2))
   return [
     directive('types_hash_max_size', 2048),
-    directive('server_names_hash_max_size', Math.max(settings['server-name-hash-max-size'], wanted)),
+    directive('server_names_hash_max_size', Math.max(settings['server-name-hash-max-size'], neededSize)),
     directive('server_names_hash_bucket_size', bucket),
   ]
 }

@@ -27,12 +27,17 @@ export function inheritedFrom(nodes: readonly ConfigNode[]): Inherited {
 
 /** Removes the directives that a block would inherit unchanged from its outer block. */
 export function withoutInherited(nodes: readonly ConfigNode[], outer: Inherited): readonly ConfigNode[] {
-  const own = new Map<string, Directive[]>()
+  const byName = new Map<string, Directive[]>()
   for (const node of nodes) {
-    if (node.kind === 'directive' && outer.has(node.name)) own.set(node.name, [...(own.get(node.name) ?? []), node])
+    if (node.kind === 'directive' && outer.has(node.name))
+      byName.set(node.name, [...(byName.get(node.name) ?? []), node])
   }
-  const equal = new Set([...own].filter(([name, list]) => textOf(list) === outer.get(name)).map(([name]) => name))
-  return equal.size === 0 ? nodes : nodes.filter((node) => node.kind !== 'directive' || !equal.has(node.name))
+  const inheritedNames = new Set(
+    [...byName].filter(([name, list]) => textOf(list) === outer.get(name)).map(([name]) => name),
+  )
+  return inheritedNames.size === 0
+    ? nodes
+    : nodes.filter((node) => node.kind !== 'directive' || !inheritedNames.has(node.name))
 }
 
 function textOf(list: readonly Directive[]): string {

@@ -72,20 +72,20 @@ export function renderLocation(location: Location, server: Server, render: Rende
 export function locationSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
   // `denied` is the reason why the location must fail closed, such as a missing auth Secret.
   if (location.denied !== undefined) return deniedSettings(location, server, render)
-  let known = render.rendered.get(location.features)
-  if (known === undefined) {
-    known = new Map()
-    render.rendered.set(location.features, known)
+  let cache = render.rendered.get(location.features)
+  if (cache === undefined) {
+    cache = new Map()
+    render.rendered.set(location.features, cache)
   }
   const key = settingsKeyOf(location, server, render)
-  let found = known.get(key)
-  if (found === undefined) {
-    found = renderSettingsPart(location, server, render)
+  let cached = cache.get(key)
+  if (cached === undefined) {
+    cached = renderSettingsPart(location, server, render)
     // Bounds the cache: some keys contain a path, and a features object can outlive its paths.
-    if (known.size >= 256) known.clear()
-    known.set(key, found)
+    if (cache.size >= 256) cache.clear()
+    cache.set(key, cached)
   }
-  return found
+  return cached
 }
 
 /**
@@ -138,25 +138,25 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
  */
 function settingsKeyOf({ route, features }: Location, server: Server, { model }: RenderModel): SettingsKey {
   const { settings, options } = model
-  const isNotSecured = startsWithOne(route.path, settings['no-tls-redirect-locations'])
-  const isOpen = startsWithOne(route.path, settings['no-auth-locations'])
+  const skipsTlsRedirect = startsWithAny(route.path, settings['no-tls-redirect-locations'])
+  const skipsAuth = startsWithAny(route.path, settings['no-auth-locations'])
   // A substitute is the Service of the `default-backend` annotation, used in place of a backend without endpoints.
   const isSubstitute = route.backend.startsWith(substitutePrefix)
   const backend = route.backend === defaultBackendName ? 1 : isSubstitute ? 2 : 0
-  const flags = (isNotSecured ? 1 : 0) + (isOpen ? 2 : 0) + (route.ingress === undefined ? 4 : 0) + 8 * backend
+  const flags = (skipsTlsRedirect ? 1 : 0) + (skipsAuth ? 2 : 0) + (route.ingress === undefined ? 4 : 0) + 8 * backend
   const hasTarget = featureOf(features, rewrite).target !== undefined
   // Without Lua, directives name the backend, and an extension's families may read anything. The key must then include
   // the host, path and backend.
-  const isAny = !hasLua(options) || options.extraFamilies.length > 0
+  const dependsOnRoute = !hasLua(options) || options.extraFamilies.length > 0
   const isPlainServer = (server.clientAuth ?? server.proxyTls ?? server.snippet) === undefined
-  if (!hasTarget && isPlainServer && !isAny) return flags
+  if (!hasTarget && isPlainServer && !dependsOnRoute) return flags
   const rewritten = hasTarget ? `${route.match} ${route.path} ${route.rulePath}` : ''
   const auth = isPlainServer ? '' : JSON.stringify([server.clientAuth, server.proxyTls, server.snippet])
-  const whole = isAny ? `${server.host} ${route.match} ${route.path} ${route.backend}` : ''
-  return `${flags}|${rewritten}|${auth}|${whole}`
+  const routeKey = dependsOnRoute ? `${server.host} ${route.match} ${route.path} ${route.backend}` : ''
+  return `${flags}|${rewritten}|${auth}|${routeKey}`
 }
 
-function startsWithOne(path: string, prefixes: readonly string[]): boolean {
+function startsWithAny(path: string, prefixes: readonly string[]): boolean {
   for (const prefix of prefixes) if (path.startsWith(prefix)) return true
   return false
 }
@@ -264,7 +264,7 @@ function renderSettings(outputs: readonly Placed[], context: RenderContext, rend
   if (snippet !== '') bySlot.get('snippet')?.push(snippetNode(snippet))
   // Without Lua, these directives must precede the rewrite, because none runs after `rewrite … break`. Lua always runs
   // last, wherever it is placed.
-  bySlot.get(hasLua(context.options) ? 'rewrite' : 'return')?.push(...renderDecisions(context, render))
+  bySlot.get(hasLua(context.options) ? 'rewrite' : 'return')?.push(...renderRequestLogic(context, render))
   return slots.flatMap((slot) => bySlot.get(slot) ?? [])
 }
 
@@ -272,7 +272,7 @@ function renderSettings(outputs: readonly Placed[], context: RenderContext, rend
  * Renders the per-request logic, such as the HTTPS redirect and the 503 for a backend without endpoints. It is a Lua
  * call if Lua is available, and plain directives otherwise.
  */
-function renderDecisions(context: RenderContext, { model, backends }: RenderModel): readonly ConfigNode[] {
+function renderRequestLogic(context: RenderContext, { model, backends }: RenderModel): readonly ConfigNode[] {
   if (hasLua(model.options)) return [luaRewrite(countsConnections(context))]
   const { location, server } = context
   const redirect = featureOf(location.features, sslRedirect)

@@ -19,7 +19,7 @@ import { renderChoice, renderNamedTarget } from './stream-target.ts'
 import { mapKey, wildcardPattern } from './variables.ts'
 
 /** A host whose TLS connections are passed through to `target`, the `address:port` of its backend. */
-interface PassedHost {
+interface PassthroughHost {
   readonly host: string
   readonly target: string
   /** The directives with which the host's second hop connects to the backend. */
@@ -39,12 +39,12 @@ export function renderPassthrough(
 ): readonly ConfigNode[] {
   const { options, settings, servers } = model
   // The HTTPS server, which terminates TLS for all names that are not passed through.
-  const terminate = word(`127.0.0.1:${options.passthroughProxyPort}`)
+  const httpsServer = word(`127.0.0.1:${options.passthroughProxyPort}`)
   // The socket is named after its target, so that after a reload the old workers still reach the same backend through
   // it.
   const socketOf = (target: string): Argument => literal(`unix:${streamDir}/${hashText(target).slice(0, 16)}.sock`)
   const hosts = servers.flatMap(
-    ({ host, passthrough, passthroughBackend: backend, locations }): readonly PassedHost[] => {
+    ({ host, passthrough, passthroughBackend: backend, locations }): readonly PassthroughHost[] => {
       if (passthrough === undefined) return []
       const target = joinHostPort(passthrough.address, passthrough.port)
       // `passthroughBackend` is set only for a headless Service, whose endpoints nginx must balance itself.
@@ -68,28 +68,29 @@ export function renderPassthrough(
     model,
     hosts.map(({ host }) => host),
   ))
-    if (!entries.has(name)) entries.set(name, terminate)
+    if (!entries.has(name)) entries.set(name, httpsServer)
   // Adds the TLSRoutes of Gateways that have no ports of their own, and therefore share this first hop.
-  for (const one of model.gateway?.passthrough ?? [])
-    if (one.own === undefined) for (const { hostname } of one.hosts) entries.set(hostname, secondHop(one, streamDir))
+  for (const gatewayPort of model.gateway?.passthrough ?? [])
+    if (gatewayPort.own === undefined)
+      for (const { hostname } of gatewayPort.hosts) entries.set(hostname, secondHop(gatewayPort, streamDir))
   const isProxied = settings['use-proxy-protocol']
   // ingress-nginx has no idle timeout here, and nginx's default of ten minutes would close idle WebSockets.
   const timeout = directive('proxy_timeout', '7d')
   const halfClose = directive('proxy_half_close', 'on')
   const source = renderHopSource(sharedSource(model), options.httpsPort, {
     variable: '$passthrough_target',
-    terminating: terminate.text,
+    terminating: httpsServer.text,
   })
-  const noted = renderRecordedTarget('$passthrough_target', terminate.text, recordsSessions)
+  const recorded = renderRecordedTarget('$passthrough_target', httpsServer.text, recordsSessions)
   return [
     ...source.stream,
-    ...noted.stream,
+    ...recorded.stream,
     ...hosts.flatMap(({ nodes }) => nodes),
     block(
       'map',
       ['$ssl_preread_server_name', '$passthrough_target'],
       [
-        directive('default', terminate),
+        directive('default', httpsServer),
         ...[...entries].map(([host, target]) =>
           directive(host.startsWith('*.') ? wildcardPattern(host).text.replace('~', '~*') : mapKey(host), target),
         ),
@@ -118,7 +119,7 @@ export function renderPassthrough(
         ...source.server,
         halfClose,
         timeout,
-        noted.pass,
+        recorded.pass,
       ],
     ),
     // The second hops: one server for each distinct target.

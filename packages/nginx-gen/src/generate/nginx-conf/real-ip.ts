@@ -93,7 +93,7 @@ export function renderPeerTrust(source: ClientSource, variable: string): ConfigN
  */
 export function renderSenderTrust(source: ClientSource, variable: string, isPeerTrusted: string): ConfigNode {
   // Avoids `$remote_addr`: it is not final before the second try, and nginx would cache the value read here.
-  if (usesBoth(source)) {
+  if (usesProtocolAndHeader(source)) {
     const entries = [directive('default', 0), directive('1:1', 1)]
     return block('map', [interpolated(`${isPeerTrusted}:$proxy_protocol_addr_trusted`), variable], entries)
   }
@@ -107,8 +107,8 @@ function renderMembership(address: string, variable: string, ranges: readonly st
 
 /** Reports whether `isHiddenByHop` is true for any port. */
 export function hasHidingHop(model: Model): boolean {
-  const own = (model.gateway?.ports ?? []).map((port) => gatewaySource(port, model))
-  return [sharedSource(model), ...own].some(isHiddenByHop)
+  const gatewaySources = (model.gateway?.ports ?? []).map((port) => gatewaySource(port, model))
+  return [sharedSource(model), ...gatewaySources].some(isHiddenByHop)
 }
 
 /** Renders the realip directives of the first try, for the `http` block or a server. */
@@ -116,7 +116,7 @@ export function renderFirstTry(source: ClientSource): readonly ConfigNode[] {
   const { trusted, header, isBehindHop } = source
   if (isHiddenByHop(source)) return renderTry(header, [...trusted.flatMap(withoutUntrustedHop), hop.trusted])
   // Trusts no address yet: until nginx overwrites the internal header, it contains whatever the client sent.
-  if (usesBoth(source)) return renderTry(header, [])
+  if (usesProtocolAndHeader(source)) return renderTry(header, [])
   return trusted.length > 0 || isBehindHop ? renderTry(header, proxiesOf(source)) : []
 }
 
@@ -125,7 +125,7 @@ export function renderFirstTry(source: ClientSource): readonly ConfigNode[] {
  */
 export function renderSecondTry(source: ClientSource): readonly ConfigNode[] {
   if (isHiddenByHop(source)) return renderTry(undefined, [hop.both])
-  return usesBoth(source) ? renderTry(source.header, proxiesOf(source)) : []
+  return usesProtocolAndHeader(source) ? renderTry(source.header, proxiesOf(source)) : []
 }
 
 /** Renders the realip directives and variables of the `http` block. */
@@ -133,7 +133,7 @@ export function renderRealIp(model: Model): readonly ConfigNode[] {
   const source = sharedSource(model)
   return [
     ...renderFirstTry(source),
-    ...(usesBoth(source) ? renderBoth(model.settings) : []),
+    ...(usesProtocolAndHeader(source) ? renderInternalHeader(model.settings) : []),
     ...(hasHidingHop(model) ? renderAddressVariables() : []),
   ]
 }
@@ -161,7 +161,7 @@ export function renderHopSource(
 }
 
 /** Reports whether the port takes the client's address from both the PROXY protocol and a forwarding header. */
-function usesBoth({ header, usesProxyProtocol }: ClientSource): boolean {
+function usesProtocolAndHeader({ header, usesProxyProtocol }: ClientSource): boolean {
   return usesProxyProtocol && header !== undefined
 }
 
@@ -219,7 +219,7 @@ function renderAddressVariables(): readonly ConfigNode[] {
  * Fills the internal header for a port that uses both the PROXY protocol and forwarded headers. The header gets the
  * PROXY protocol's source address, preceded by the request's forwarded-for header if that address is trusted.
  */
-function renderBoth(settings: Model['settings']): readonly ConfigNode[] {
+function renderInternalHeader(settings: Model['settings']): readonly ConfigNode[] {
   const internal = settings['forwarded-for-proxy-protocol-header']
   const chain = interpolated(`${headerVariable(settings['forwarded-for-header'])}, $proxy_protocol_addr`)
   return [

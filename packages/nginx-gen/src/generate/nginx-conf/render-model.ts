@@ -162,9 +162,9 @@ function unchangedServers(
 }
 
 function hasSameGlobalInputs(before: RenderModel, model: Model, paths: ConfigPaths): boolean {
-  const globalInputs = (one: Model, where: ConfigPaths): unknown => [
+  const globalInputs = (one: Model, configPaths: ConfigPaths): unknown => [
     // The dictionary sizes change with the amount of data, but no server or location depends on them.
-    { ...where, sharedDicts: undefined },
+    { ...configPaths, sharedDicts: undefined },
     one.options,
     one.settings,
     one.global,

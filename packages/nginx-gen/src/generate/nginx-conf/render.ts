@@ -55,11 +55,11 @@ export function createRenderer(): Renderer {
 
 /**
  * Renders the whole of nginx.conf. With dynamic routing, `router` is the server for the hosts in the routing table, and
- * `own` contains only the hosts that keep a server block.
+ * `withBlocksOnly` contains only the hosts that keep a server block.
  */
-export function renderTree(render: RenderModel, router?: Router, own: RenderModel = render): ConfigTree {
+export function renderTree(render: RenderModel, router?: Router, withBlocksOnly: RenderModel = render): ConfigTree {
   // Some proxy setups need realip directives in every location, to determine the client's address (see real-ip.ts).
-  const http = withSecondTry([renderHttp(own, router)], sharedSource(render.model))
+  const http = withSecondTry([renderHttp(withBlocksOnly, router)], sharedSource(render.model))
   return [...renderMain(render), ...http, ...renderStream(render)]
 }
 
@@ -87,8 +87,8 @@ function renderMain({ model, paths }: RenderModel): ConfigNode[] {
 export function renderProcess(model: Model, paths: ConfigPaths, snippet: string): ConfigNode[] {
   const { settings, options } = model
   // With `auto`, nginx counts all CPUs of the machine, although a container may be limited to a few of them.
-  const isCounted = settings['worker-processes'] === 'auto' && options.cpus !== undefined
-  const mainSettings = isCounted ? { ...settings, 'worker-processes': String(options.cpus) } : settings
+  const usesCpuLimit = settings['worker-processes'] === 'auto' && options.cpus !== undefined
+  const mainSettings = usesCpuLimit ? { ...settings, 'worker-processes': String(options.cpus) } : settings
   return [
     directive('pid', literal(paths.pidFile)),
     ...(paths.user === undefined ? [] : [directive('user', literal(paths.user))]),

@@ -12,14 +12,14 @@ export interface RequestHeader {
 
 /** Returns the headers that every backend receives, including those of the `proxy-set-headers` ConfigMap. */
 export function commonRequestHeaders({ settings, global }: Model): readonly RequestHeader[] {
-  const chain = settings['use-forwarded-headers'] && settings['compute-full-forwarded-for']
+  const appendsForwardedFor = settings['use-forwarded-headers'] && settings['compute-full-forwarded-for']
   const common: (readonly [string, string])[] = [
     ['Host', '$best_http_host'],
     ['Upgrade', '$http_upgrade'],
     ['Connection', '$connection_upgrade'],
     ['X-Request-ID', '$req_id'],
     ['X-Real-IP', '$remote_addr'],
-    ['X-Forwarded-For', chain ? '$full_x_forwarded_for' : '$remote_addr'],
+    ['X-Forwarded-For', appendsForwardedFor ? '$full_x_forwarded_for' : '$remote_addr'],
     ['X-Forwarded-Host', '$best_http_host'],
     ['X-Forwarded-Port', '$pass_port'],
     ['X-Forwarded-Proto', '$pass_access_scheme'],
@@ -31,9 +31,9 @@ export function commonRequestHeaders({ settings, global }: Model): readonly Requ
     // Clears the header because of httpoxy (CVE-2016-5385): CGI programs would take it as their proxy setting.
     ['Proxy', ''],
   ]
-  const own = common.map(([name, value]) => ({ name, value: value === '' ? literal('') : word(value) }))
+  const builtIn = common.map(([name, value]) => ({ name, value: value === '' ? literal('') : word(value) }))
   return withHeaders(
-    own,
+    builtIn,
     global.requestHeaders.map(([name, value]) => ({ name, value: interpolated(value) })),
   )
 }

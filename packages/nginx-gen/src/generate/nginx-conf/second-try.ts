@@ -17,23 +17,26 @@ import { type ClientSource, isHiddenByHop, renderSecondTry } from './real-ip.ts'
  * which is the client's address in every phase.
  */
 export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource): readonly ConfigNode[] {
-  const added = renderSecondTry(source)
-  if (added.length === 0) return nodes
-  const isHidden = isHiddenByHop(source)
-  const complete = (node: ConfigNode): readonly ConfigNode[] => {
+  const realIpDirectives = renderSecondTry(source)
+  if (realIpDirectives.length === 0) return nodes
+  const isAddressHidden = isHiddenByHop(source)
+  const rewriteNode = (node: ConfigNode): readonly ConfigNode[] => {
     // A snippet is raw text. It is parsed only if it may contain something to change, and kept if it does not parse.
     if (node.kind === 'raw' && /\b(?:location|geo|remote_addr)\b/.test(node.text)) {
       const { value, problems } = parseConfig(node.text)
-      return problems.length === 0 ? value.flatMap(complete) : [node]
+      return problems.length === 0 ? value.flatMap(rewriteNode) : [node]
     }
-    if (node.kind !== 'block') return [isHidden ? replaceTexts(node, renamed) : node]
+    if (node.kind !== 'block') return [isAddressHidden ? replaceTexts(node, replaceRemoteAddr) : node]
     // The blocks that define the `$kubewire_*` variables must keep reading the real `$remote_addr`.
     if (isOwnVariable(node.args.at(-1))) return [node]
-    if (!isHidden && node.children.some((child) => child.kind === 'raw' && sets(child, 'real_ip_header'))) {
+    if (
+      !isAddressHidden &&
+      node.children.some((child) => child.kind === 'raw' && hasDirective(child, 'real_ip_header'))
+    ) {
       // A snippet here sets its own `real_ip_header`. It relies on the ConfigMap's trusted proxies unless it lists its
       // own.
-      const hasProxies = node.children.some((child) => sets(child, 'set_real_ip_from'))
-      const proxies = hasProxies ? [] : added.filter((one) => sets(one, 'set_real_ip_from'))
+      const hasProxies = node.children.some((child) => hasDirective(child, 'set_real_ip_from'))
+      const proxies = hasProxies ? [] : realIpDirectives.filter((one) => hasDirective(one, 'set_real_ip_from'))
       return [{ ...node, children: [...node.children, ...proxies] }]
     }
     // A `geo` block with one argument implicitly tests the connection's address. That source is made explicit, so that
@@ -41,22 +44,23 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
     const isByConnection = node.name === 'geo' && node.args.length === 1 && node.children.length > 1
     const args = [...(isByConnection ? [word('$remote_addr')] : []), ...node.args]
     // nginx rejects a location that has these directives twice.
-    const isAdded =
-      node.name === 'location' && !node.children.some((child) => sets(child, 'real_ip_header', 'real_ip_recursive'))
+    const needsDirectives =
+      node.name === 'location' &&
+      !node.children.some((child) => hasDirective(child, 'real_ip_header', 'real_ip_recursive'))
     return [
       {
         ...node,
-        args: isHidden ? args.map((arg) => (arg.kind === 'list' ? arg : renamed(arg))) : node.args,
+        args: isAddressHidden ? args.map((arg) => (arg.kind === 'list' ? arg : replaceRemoteAddr(arg))) : node.args,
         children: [
           ...node.children.flatMap((child) =>
-            child.kind === 'block' && child.name === 'server' ? withSecondTryOnce(child, source) : complete(child),
+            child.kind === 'block' && child.name === 'server' ? withSecondTryOnce(child, source) : rewriteNode(child),
           ),
-          ...(isAdded ? added : []),
+          ...(needsDirectives ? realIpDirectives : []),
         ],
       },
     ]
   }
-  return nodes.flatMap(complete)
+  return nodes.flatMap(rewriteNode)
 }
 
 /** Cached, so that an unchanged server remains the same object and is not printed again. */
@@ -67,12 +71,12 @@ function isOwnVariable(argument: Argument | undefined): boolean {
 }
 
 /** Reports whether a node is one of the named directives, or a snippet that contains one. */
-function sets(node: ConfigNode, ...names: readonly string[]): boolean {
+function hasDirective(node: ConfigNode, ...names: readonly string[]): boolean {
   const directives = node.kind === 'raw' ? snippetDirectives(node.text) : [node]
   return directives.some((one) => 'name' in one && names.includes(one.name))
 }
 
-function renamed(argument: TextArgument): TextArgument {
+function replaceRemoteAddr(argument: TextArgument): TextArgument {
   const text = argument.text.replaceAll(/\$(\{?)remote_addr\b/g, '$$$1kubewire_remote_addr')
   return argument.kind === 'literal' || text === argument.text ? argument : { ...argument, text }
 }

@@ -28,14 +28,18 @@ export function orderServers(servers: readonly Server[], listed: readonly NamePa
   const names = aliased.length === 0 ? [] : [...listed, ...servers.map(({ host }) => hostPattern(host))]
   // The wildcard hosts of Ingress rules match one label, and those of Gateway API routes match all subdomains.
   const wildcards = names.filter(({ match }) => match === 'one-label' || match === 'subdomains')
-  const mayTake = (alias: NamePattern): boolean => wildcards.some((wildcard) => mayOverlap(alias, wildcard))
-  if (!aliased.flatMap(patternAliases).some(mayTake)) return { early: servers, late: [] }
+  const overlapsWildcardHost = (alias: NamePattern): boolean =>
+    wildcards.some((wildcard) => mayOverlap(alias, wildcard))
+  if (!aliased.flatMap(patternAliases).some(overlapsWildcardHost)) return { early: servers, late: [] }
   const hasWildcardHost = ({ host }: Server): boolean => hostPattern(host).match === 'one-label'
   const exactAliases = (server: Server): readonly string[] =>
     server.aliases.filter((alias) => patternsOf(alias).length === 0)
   // Late servers are sorted by their longest wildcard alias, because nginx would prefer the longest wildcard.
   const longest = (server: Server): number =>
-    patternAliases(server).reduce((most, { match, name }) => Math.max(most, match === 'regex' ? 0 : name.length), 0)
+    patternAliases(server).reduce(
+      (maxLength, { match, name }) => Math.max(maxLength, match === 'regex' ? 0 : name.length),
+      0,
+    )
   // A server with a wildcard host must stay in the early group, so its wildcard and regex aliases move to a second
   // server block.
   return {
@@ -49,7 +53,7 @@ export function orderServers(servers: readonly Server[], listed: readonly NamePa
         ...server,
         aliases: [
           ...(hasWildcardHost(server) ? [] : exactAliases(server)),
-          ...patternAliases(server).map((alias) => (mayTake(alias) ? patternRegex(alias) : alias.name)),
+          ...patternAliases(server).map((alias) => (overlapsWildcardHost(alias) ? patternRegex(alias) : alias.name)),
         ],
       })),
   }

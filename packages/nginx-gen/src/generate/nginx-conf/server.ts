@@ -25,8 +25,8 @@ import { wildcardPattern } from './variables.ts'
 
 /** Renders one server of the model. The result is cached in `render` until the options or settings change. */
 export function renderServer(server: Server, render: RenderModel): RenderedServer {
-  const known = render.servers.get(server)
-  if (known !== undefined) return known
+  const cached = render.servers.get(server)
+  if (cached !== undefined) return cached
   const rendered = renderServerUncached(server, render)
   render.servers.set(server, rendered)
   return rendered
@@ -47,7 +47,7 @@ function renderServerUncached(server: Server, render: RenderModel): RenderedServ
     ...(server.snippet === undefined ? [] : [snippetNode(server.snippet)]),
     ...unique([...locations.flatMap((one) => one.server), ...globalErrorPages(render)]),
     ...locations.map((one) => one.location),
-    ...(server.host === catchAllHost ? renderWellKnown(render) : []),
+    ...(server.host === catchAllHost ? renderBuiltInLocations(render) : []),
     // COMPAT: the ConfigMap's snippet comes last, so nginx tries the regex locations of Ingresses before the snippet's.
     ...(model.settings['server-snippet'] === '' ? [] : [snippetNode(model.settings['server-snippet'])]),
   ]
@@ -142,7 +142,7 @@ function globalErrorPages({ model }: RenderModel): ConfigNode[] {
  * Renders the health check and `/nginx_status` locations of the catch-all server, for clients that request them on the
  * HTTP port.
  */
-function renderWellKnown(render: RenderModel): ConfigNode[] {
+function renderBuiltInLocations(render: RenderModel): ConfigNode[] {
   const { settings, options } = render.model
   const allowed = [
     ...settings['nginx-status-ipv4-whitelist'],

@@ -58,17 +58,18 @@ export function renderSessionDeclarations({ options }: Model): readonly ConfigNo
 export function renderSessionRecord(context: RenderContext): readonly Placed[] {
   const { location, server, settings, options } = context
   if (!watchesSessions(options)) return []
-  const admission = readAccessRequirements(location.features, location.route.path, settings, server.snippet)
+  const requirements = readAccessRequirements(location.features, location.route.path, settings, server.snippet)
   const isAddressLate = mayChangeAddress(context)
   const fields = [
-    `@${listApplied(admission, context).join(' ')}`,
+    `@${listRuleTokens(requirements, context).join(' ')}`,
     isAddressLate ? '' : '$remote_addr',
     server.clientAuth?.kind === 'verify' ? '$ssl_client_s_dn' : '',
     '$kubewire_request',
   ]
   const record = at('variables', directive('set', '$kubewire_session', interpolated(fields.join('\t'))))
   // Under `satisfy any`, only one check has to pass, so the record must also say which one did.
-  if (admission.satisfiesAny && admission.logins.length > 0) return [record, ...renderUsedAuthMethod(admission)]
+  if (requirements.satisfiesAny && requirements.logins.length > 0)
+    return [record, ...renderUsedAuthMethod(requirements)]
   // If the address is not final yet, it is omitted above. A value in `$kubewire_login` tells Lua to read it later.
   return isAddressLate ? [record, at('variables', directive('set', '$kubewire_login', 'none'))] : [record]
 }
@@ -94,13 +95,16 @@ function mayChangeAddress(context: RenderContext): boolean {
  * nginx.conf, so every change of the ranges would cause a reload. Those ranges need no token, because no snippet
  * affects them and Lua interprets them as the controller does.
  */
-function listApplied(admission: AccessRequirements, context: RenderContext): readonly string[] {
+function listRuleTokens(requirements: AccessRequirements, context: RenderContext): readonly string[] {
   const { clientAuth } = context.server
-  const areData = sourceRanges.routeData?.(featureOf(context.location.features, sourceRanges), context) !== undefined
-  const lists: readonly RangeList[] = areData ? ['blocked'] : ['allowed', 'denied', 'blocked']
-  const tokens = lists.filter((list) => admission[list].length > 0).map((list) => rangesToken(list, admission[list]))
-  tokens.push(...admission.logins)
-  if (admission.satisfiesAny) tokens.push('any')
+  const areRangesInTable =
+    sourceRanges.routeData?.(featureOf(context.location.features, sourceRanges), context) !== undefined
+  const lists: readonly RangeList[] = areRangesInTable ? ['blocked'] : ['allowed', 'denied', 'blocked']
+  const tokens = lists
+    .filter((list) => requirements[list].length > 0)
+    .map((list) => rangesToken(list, requirements[list]))
+  tokens.push(...requirements.logins)
+  if (requirements.satisfiesAny) tokens.push('any')
   if (clientAuth?.kind !== 'verify') return tokens
   if (clientAuth.verifyClient === 'on') tokens.push('certificate')
   if (clientAuth.matchCn !== undefined) tokens.push(subjectToken(clientAuth.matchCn))
@@ -112,12 +116,12 @@ function listApplied(admission: AccessRequirements, context: RenderContext): rea
  * password, then the external auth service. `$kubewire_login` contains that method, or the name of a variable that
  * contains it. lua/kubewire/requests.lua reads it.
  */
-function renderUsedAuthMethod(admission: AccessRequirements): readonly Placed[] {
-  const [first = '', second] = admission.logins
-  const byAddress = `kubewire_login_${hashText(JSON.stringify(admission)).slice(0, 16)}`
-  const hasList = admission.allowed.length > 0
+function renderUsedAuthMethod(requirements: AccessRequirements): readonly Placed[] {
+  const [first = '', second] = requirements.logins
+  const byAddress = `kubewire_login_${hashText(JSON.stringify(requirements)).slice(0, 16)}`
+  const hasList = requirements.allowed.length > 0
   const placed = [at('variables', directive('set', '$kubewire_login', hasList ? byAddress : first))]
-  if (hasList) placed.push(inHttp(renderAuthMethodByAddress(`$${byAddress}`, admission, first)))
+  if (hasList) placed.push(inHttp(renderAuthMethodByAddress(`$${byAddress}`, requirements, first)))
   if (second !== undefined) placed.push(at('auth', directive('auth_request_set', '$kubewire_login', second)))
   return placed
 }
@@ -137,12 +141,12 @@ function renderAuthMethodByAddress(
   { allowed, denied, blocked }: AccessRequirements,
   authMethod: string,
 ): ConfigNode {
-  const barred = [...parseRanges(blocked), ...parseRanges(denied)]
-  const isBarred = ({ family, first, last }: Cidr): boolean =>
-    barred.some((outer) => outer.family === family && outer.first <= first && last <= outer.last)
+  const deniedRanges = [...parseRanges(blocked), ...parseRanges(denied)]
+  const isDenied = ({ family, first, last }: Cidr): boolean =>
+    deniedRanges.some((outer) => outer.family === family && outer.first <= first && last <= outer.last)
   const byRange = new Map<string, string>()
-  for (const cidr of parseRanges(allowed)) if (!isBarred(cidr)) byRange.set(cidr.text, '')
-  for (const cidr of barred) byRange.set(cidr.text, authMethod)
+  for (const cidr of parseRanges(allowed)) if (!isDenied(cidr)) byRange.set(cidr.text, '')
+  for (const cidr of deniedRanges) byRange.set(cidr.text, authMethod)
   const entries = [...byRange].map(([range, text]) => directive(range, literal(text)))
   return block('geo', ['$remote_addr', variable], [directive('default', literal(authMethod)), ...entries])
 }
@@ -151,7 +155,7 @@ function renderAuthMethodByAddress(
  * Returns the SNI names that each HTTPS port passes through. Each name maps to its Ingress or route and its Services,
  * as formatted by `printOrigin`.
  */
-function passedNames({ servers, gateway, options }: Model): ReadonlyMap<number, ReadonlyMap<string, string>> {
+function passthroughNames({ servers, gateway, options }: Model): ReadonlyMap<number, ReadonlyMap<string, string>> {
   const byPort = new Map<number, Map<string, string>>()
   const add = (port: number, name: string, origin: string): void =>
     void byPort.set(port, (byPort.get(port) ?? new Map()).set(name, origin))
@@ -161,23 +165,23 @@ function passedNames({ servers, gateway, options }: Model): ReadonlyMap<number, 
     if (passthrough !== undefined && root?.ingress !== undefined)
       add(options.httpsPort, host, printOrigin(root.ingress, [serviceOf(root)]))
   }
-  for (const { own, hosts } of gateway?.passthrough ?? [])
+  for (const { own: ownPorts, hosts } of gateway?.passthrough ?? [])
     for (const { hostname, route, targets } of hosts) {
       // Lists all Services, because the first hop does not know which one the second hop will choose.
       const services = targets.flatMap(({ backend }) => backend?.service ?? [])
-      if (route !== undefined) add(own?.localPort ?? options.httpsPort, hostname, printOrigin(route, services))
+      if (route !== undefined) add(ownPorts?.localPort ?? options.httpsPort, hostname, printOrigin(route, services))
     }
   return byPort
 }
 
 /** Reports whether the HTTP nginx has SSL passthrough sessions that the njs script must record. */
 export function recordsPassthrough(model: Model): boolean {
-  return watchesSessions(model.options) && passedNames(model).size > 0
+  return watchesSessions(model.options) && passthroughNames(model).size > 0
 }
 
 /** Renders the variables with which the njs script records SSL passthrough sessions, for the `stream` block. */
 export function renderPassthroughRecording(model: Model): readonly ConfigNode[] {
-  const byPort = passedNames(model)
+  const byPort = passthroughNames(model)
   const byName = [...byPort].map(([port, names]) => {
     const entries = [...names]
       .sort(([a], [b]) => compareText(a, b))

@@ -58,9 +58,9 @@ export function renderStaticRedirect(
 export function renderStaticUnavailable(name: string, backends: Backends): readonly ConfigNode[] {
   const backend = backends.get(name)
   if (backend !== undefined && staticEndpoints(backend).length > 0) return []
-  const answer = [directive('return', 503)]
-  if (canaryOf(name, backends) === undefined) return answer
-  return [block('if', [upstreamArgument(name, backends), '=', literal(name)], answer)]
+  const unavailable = [directive('return', 503)]
+  if (canaryOf(name, backends) === undefined) return unavailable
+  return [block('if', [upstreamArgument(name, backends), '=', literal(name)], unavailable)]
 }
 
 /**
@@ -81,9 +81,9 @@ export function renderStaticChoices(backends: Backends): readonly ConfigNode[] {
  * the weight: each map uses the result of the next rule as its default.
  */
 function renderChoice(main: Backend, backends: Backends): readonly ConfigNode[] {
-  const found = canaryOf(main.name, backends)
-  if (found === undefined) return []
-  const { alternative, policy } = found
+  const canaryBackend = canaryOf(main.name, backends)
+  if (canaryBackend === undefined) return []
+  const { alternative, policy } = canaryBackend
   const id = idOf(main.name)
   const names: Choice = { id, main: literal(main.name), alternative: literal(alternative) }
   const byWeight = renderWeight(policy, names)

@@ -47,8 +47,8 @@ export const scriptName = (script: string): string => `${hashText(script)}.js`
 const maxAutomaticWorkers = 4
 
 /** Renders the complete nginx.conf of the TCP/UDP nginx. */
-export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamNginxOptions): ConfigTree {
-  const { directory, script } = own
+export function renderStreamNginx(model: Model, paths: ConfigPaths, environment: StreamNginxOptions): ConfigTree {
+  const { directory, script } = environment
   const tables = `${directory}/tables`
   const hasNjs = script !== undefined
   const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, maxAutomaticWorkers) }
@@ -69,7 +69,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
     .filter(({ name }) => name !== 'server' && name !== 'upstream')
   // Without the script, the hostnames of TLS listeners are keys of `map` blocks, whose hash tables must be large
   // enough.
-  const names = (model.gateway?.streams ?? []).flatMap(({ protocol, hosts }) =>
+  const hostnameCount = (model.gateway?.streams ?? []).flatMap(({ protocol, hosts }) =>
     protocol === 'TLS' ? hosts : [],
   ).length
   return [
@@ -86,7 +86,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
         ...(hasNjs
           ? renderScript({ file: `${tables}/${scriptName(script)}`, tables }, options.streamPort, options)
           : []),
-        ...(hasNjs || names === 0 ? [] : renderMapSizes(names)),
+        ...(hasNjs || hostnameCount === 0 ? [] : renderMapSizes(hostnameCount)),
         ...renderStreamServers(model, paths, { isStreamOnly: true, isScripted: hasNjs }),
         ...defaults.map(({ text }) => raw(text)),
       ],

@@ -29,7 +29,7 @@ export function headlessBackends({ servers, gateway }: Model): readonly StreamBa
  * Renders the `stream` directives that load the script, and a small DNS server on loopback that the script implements.
  *
  * nginx fails over to another endpoint only if a DNS name resolves to several addresses. So the script picks a name
- * that encodes a group of endpoints, and this server decodes it (see `withSpares` in stream-tables.ts).
+ * that encodes a group of endpoints, and this server decodes it (see `withFailoverTargets` in stream-tables.ts).
  *
  * @param dnsPort - the UDP port of the DNS server; each of the two nginx processes needs its own
  */

@@ -35,7 +35,7 @@ interface Share {
 
 /** The exclusive upper bound of the random number that the script draws for each session. */
 const draws = 1e9
-/** The number of IPv6 addresses that fit into one DNS name (see `withSpares`). */
+/** The number of IPv6 addresses that fit into one DNS name (see `withFailoverTargets`). */
 const groupSize = 6
 /**
  * The maximum number of endpoints that each get their own DNS name. With more names, the queries caused by a burst of
@@ -64,7 +64,9 @@ export function renderStreamTables(
     if (endpoints.length === 0) return ''
     tables.set(
       name,
-      printRows(isUdp ? endpoints.map(({ address, port }) => joinHostPort(address, port)) : withSpares(endpoints)),
+      printRows(
+        isUdp ? endpoints.map(({ address, port }) => joinHostPort(address, port)) : withFailoverTargets(endpoints),
+      ),
     )
     return name
   }
@@ -109,9 +111,9 @@ function rangeRows(action: 'allow' | 'deny', ranges: readonly string[]): readonl
   const spans = ranges.map((range) => {
     const [address = '', length] = range.split('/')
     const [family, bits] = address.includes(':') ? [6, 128] : [4, 32]
-    const [value, hosts] = [BigInt(`0x${hexOf(address)}`), (1n << BigInt(bits - Number(length ?? bits))) - 1n]
+    const [value, hostMask] = [BigInt(`0x${hexOf(address)}`), (1n << BigInt(bits - Number(length ?? bits))) - 1n]
     const keyOf = (end: bigint): string => `${action}${family}-${end.toString(16).padStart(bits / 4, '0')}`
-    return { first: keyOf(value & ~hosts), last: keyOf(value | hosts) }
+    return { first: keyOf(value & ~hostMask), last: keyOf(value | hostMask) }
   })
   // The end of the last range that was kept. The keys have a fixed width, so they can be compared as text.
   let covered = ''
@@ -147,7 +149,7 @@ function rowsOf(hostname: string, shares: readonly Share[]): string[] {
  * nginx tries another address only if a DNS name resolved to several. Each target is therefore a name that encodes the
  * addresses of a group of endpoints, and the script's DNS server decodes it.
  */
-function withSpares(endpoints: readonly BackendEndpoint[]): readonly string[] {
+function withFailoverTargets(endpoints: readonly BackendEndpoint[]): readonly string[] {
   return [...groupBy(endpoints, ({ port }) => port)].flatMap(([port, all]) => {
     const groups = Math.ceil(all.length / groupSize)
     const members = groupBy([...all.entries()], ([at]) => at % groups)

@@ -109,6 +109,6 @@ function targetOf({ backend }: StreamTarget, options: ControllerOptions): PassTa
  * and namespace, so that the controller can reject forbidden addresses (see read/destinations/query-name.ts).
  */
 function addressOf({ address, port }: BackendEndpoint, namespace: string, { host }: ControllerOptions): string {
-  const isChecked = host?.hasResolver === true && parseIp(address) === undefined
-  return joinHostPort(isChecked ? destinationName(address, port, 'endpoint', namespace) : address, port)
+  const isResolvedByController = host?.hasResolver === true && parseIp(address) === undefined
+  return joinHostPort(isResolvedByController ? destinationName(address, port, 'endpoint', namespace) : address, port)
 }

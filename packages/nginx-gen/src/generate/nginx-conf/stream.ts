@@ -25,11 +25,11 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
   const { options } = model
   const snippets = streamSnippetsOf(model)
   const streams = model.gateway?.streams ?? []
-  const named = [...streams, ...(model.gateway?.passthrough ?? [])]
-  const names =
-    named.flatMap(({ hosts }) => hosts).length + model.servers.filter(({ passthrough }) => passthrough).length
-  const hasMaps = options.sslPassthrough || named.some(({ protocol }) => protocol === 'TLS')
-  const hasPorts = model.stream.length + named.length > 0 || options.sslPassthrough
+  const gatewayPorts = [...streams, ...(model.gateway?.passthrough ?? [])]
+  const hostnameCount =
+    gatewayPorts.flatMap(({ hosts }) => hosts).length + model.servers.filter(({ passthrough }) => passthrough).length
+  const hasMaps = options.sslPassthrough || gatewayPorts.some(({ protocol }) => protocol === 'TLS')
+  const hasPorts = model.stream.length + gatewayPorts.length > 0 || options.sslPassthrough
   if (!hasPorts && snippets.length === 0 && !hasLogToTest(model)) return []
   const recordsSessions = paths.streamScript !== undefined && recordsPassthrough(model)
   return [
@@ -39,7 +39,7 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
       [
         ...renderStreamSettings(model, paths),
         ...renderStreamRealIp(model),
-        ...(hasMaps ? renderMapSizes(names) : []),
+        ...(hasMaps ? renderMapSizes(hostnameCount) : []),
         ...unique([
           ...renderStreamServers(model, paths, { isStreamOnly: false, isScripted: false }),
           ...(paths.streamScript === undefined
@@ -66,8 +66,8 @@ export function renderStreamSettings(model: Model, paths: ConfigPaths): readonly
 }
 
 /** Renders map hash sizes that are large enough for the given number of host names. */
-export function renderMapSizes(names: number): readonly ConfigNode[] {
-  return [directive('map_hash_bucket_size', 512), directive('map_hash_max_size', Math.max(2048, 4 * names))]
+export function renderMapSizes(hostnameCount: number): readonly ConfigNode[] {
+  return [directive('map_hash_bucket_size', 512), directive('map_hash_max_size', Math.max(2048, 4 * hostnameCount))]
 }
 
 /**
@@ -77,12 +77,12 @@ export function renderStreamServers(model: Model, paths: ConfigPaths, mode: Stre
   const streams = model.gateway?.streams ?? []
   if (model.stream.length + streams.length === 0) return []
   // No `upstream` blocks are needed if the njs script picks the endpoints.
-  const listed = mode.isScripted
+  const withUpstreams = mode.isScripted
     ? []
     : model.stream.filter((service) => !isResolvedPerConnection(service, model, paths))
   return [
     ...renderSessionZones(),
-    ...listed.map((service) => renderUpstream(upstreamName(service), service.endpoints)),
+    ...withUpstreams.map((service) => renderUpstream(upstreamName(service), service.endpoints)),
     ...unique([
       ...model.stream.map((service) => renderService(service, model, paths, mode)),
       ...streams.flatMap((stream) => renderGatewayStream(stream, model, mode)),

@@ -27,20 +27,20 @@ export function renderTlsContext(server: Server, { model, paths }: Rendering): r
   if (!isDefault && !ownsTlsContext(server, model)) return []
   // Without Lua, nginx reads the host's certificate from a file. With Lua, the default certificate is a placeholder
   // that the hook replaces.
-  const hasFile = !hasLua(model.options) && hasOwnPair(server)
+  const hasFile = !hasLua(model.options) && hasOwnCertificate(server)
   const file = literal(hasFile ? `${paths.filesDir}/pair-${server.certificate}.pem` : paths.defaultCertificate)
   const pair = [directive('ssl_certificate', file), directive('ssl_certificate_key', file)]
   if (!hasLua(model.options)) return pair
   // The ClientHello hook runs before nginx selects a server, so it covers all names. A server with its own context
   // chooses the certificate again in its own hook.
-  const isByHello = isDefault && !needsEveryContext(model)
-  return [...pair, isByHello ? luaClientHello() : luaCertificate(model.settings['enable-ocsp'])]
+  const usesClientHello = isDefault && !needsEveryContext(model)
+  return [...pair, usesClientHello ? luaClientHello() : luaCertificate(model.settings['enable-ocsp'])]
 }
 
 /** Renders the certificate of a www redirect server. Returns nothing if the default server's context is enough. */
 export function renderRedirectContext(host: string, { model, paths }: Rendering): readonly ConfigNode[] {
   const certificate = model.tls.hosts[host]
-  const hasFile = !hasLua(model.options) && hasOwnPair({ certificate })
+  const hasFile = !hasLua(model.options) && hasOwnCertificate({ certificate })
   if (!hasFile && !needsEveryContext(model)) return []
   const file = literal(hasFile ? `${paths.filesDir}/pair-${certificate}.pem` : paths.defaultCertificate)
   const pair = [directive('ssl_certificate', file), directive('ssl_certificate_key', file)]
@@ -57,8 +57,8 @@ function hasTlsSettings(server: Server, { options }: Model): boolean {
     server.clientAuth?.kind === 'verify' ||
     server.ciphers !== undefined ||
     server.prefersServerCiphers !== undefined ||
-    (server.snippet !== undefined && namesTls.test(server.snippet)) ||
-    (!hasLua(options) && hasOwnPair(server))
+    (server.snippet !== undefined && tlsDirective.test(server.snippet)) ||
+    (!hasLua(options) && hasOwnCertificate(server))
   )
 }
 
@@ -71,7 +71,7 @@ export const hasTenantDefaultContext: (model: Model) => boolean = oncePerObject(
 )
 
 /** Matches a snippet that contains any `ssl_*` directive or variable. */
-const namesTls = /\bssl_/
+const tlsDirective = /\bssl_/
 
 /** Reports whether every server needs its own TLS context, instead of sharing that of the default server. */
 function needsEveryContext(model: Model): boolean {
@@ -83,9 +83,9 @@ function needsEveryContext(model: Model): boolean {
   // The ClientHello hook is too early for OCSP stapling, and later hooks are looked up in the server that matches the
   // name.
   if (settings['enable-ocsp'] && hasLua(options)) return true
-  return namesTls.test(settings['server-snippet']) || /\bssl_certificate/.test(settings['http-snippet'])
+  return tlsDirective.test(settings['server-snippet']) || /\bssl_certificate/.test(settings['http-snippet'])
 }
 
-function hasOwnPair({ certificate }: Pick<Server, 'certificate'>): boolean {
+function hasOwnCertificate({ certificate }: Pick<Server, 'certificate'>): boolean {
   return certificate !== undefined && certificate !== 'default'
 }

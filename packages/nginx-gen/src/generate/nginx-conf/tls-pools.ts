@@ -43,17 +43,17 @@ export function withTlsPool(
   )
   const ofServer = server.proxyTls === undefined ? [] : renderServerProxyTls(server.proxyTls, filePath)
   // All `proxy_ssl_*` or `grpc_ssl_*` directives that apply. Locations may share a pool only if these are equal.
-  const identity = [...outer, ...plainTree([...ofServer, ...body])].filter(({ name }) => name.startsWith(prefix))
-  if (identity.length === 0) return { body, http: [] }
+  const tlsDirectives = [...outer, ...plainTree([...ofServer, ...body])].filter(({ name }) => name.startsWith(prefix))
+  if (tlsDirectives.length === 0) return { body, http: [] }
   // Returns the body with `upstream` as its target, and with those `defaults` that no existing directive sets.
   const passTo = (upstream: string, defaults: readonly Directive[]): readonly ConfigNode[] => [
     ...body.map((node) => (node === pass ? directive(pass.name, `${scheme}://${upstream}`) : node)),
-    ...defaults.filter((node) => !identity.some(({ name }) => name === node.name)),
+    ...defaults.filter((node) => !tlsDirectives.some(({ name }) => name === node.name)),
   ]
-  const text = JSON.stringify([scheme, identity])
+  const text = JSON.stringify([scheme, tlsDirectives])
   // If the TLS settings contain a variable, they can differ between requests, so connections must not be reused.
-  const isVariable = text.includes('$')
-  const withoutReuse = renderWithoutReuse(model.options, isVariable)
+  const hasVariable = text.includes('$')
+  const withoutReuse = renderWithoutReuse(model.options, hasVariable)
   // Without Lua, each backend and canary gets a second upstream, `tls~NAME`, which never reuses connections.
   if (!hasLua(model.options)) {
     const names = [location.route.backend, ...(backends.get(location.route.backend)?.alternatives ?? [])]
@@ -67,7 +67,7 @@ export function withTlsPool(
         .map((backend) => renderBackend({ ...backend, name: `tls~${backend.name}` }, withoutReuse)),
     }
   }
-  const keepalive = isVariable ? withoutReuse : renderKeepalive(model)
+  const keepalive = hasVariable ? withoutReuse : renderKeepalive(model)
   const name = `upstream_balancer_${hashText(text + JSON.stringify(keepalive))}`
   return {
     // nginx's default for the TLS server name is the name of the upstream, so the name of the shared one is restored.
@@ -81,7 +81,7 @@ export function withTlsPool(
  * ones need it. So if the version is unknown and the TLS settings contain a variable, `keepalive_requests 1` is used,
  * which all versions accept.
  */
-function renderWithoutReuse(options: ControllerOptions, isVariable: boolean): readonly ConfigNode[] {
-  if (isVariable && options.nginxVersion === undefined) return [directive('keepalive_requests', 1)]
+function renderWithoutReuse(options: ControllerOptions, hasVariable: boolean): readonly ConfigNode[] {
+  if (hasVariable && options.nginxVersion === undefined) return [directive('keepalive_requests', 1)]
   return renderNoKeepalive(options)
 }

@@ -50,14 +50,14 @@ export function renderVariables(model: Model): readonly ConfigNode[] {
  * the PROXY protocol.
  */
 function renderOrigin({ settings, options }: Model): readonly ConfigNode[] {
-  const trusts = settings['use-forwarded-headers']
-  const proxied = settings['use-proxy-protocol']
-  const port = proxied ? '$proxy_protocol_server_port' : '$server_port'
+  const trustsForwarded = settings['use-forwarded-headers']
+  const usesProxyProtocol = settings['use-proxy-protocol']
+  const port = usesProxyProtocol ? '$proxy_protocol_server_port' : '$server_port'
   const host = '$requested_host'
   return [
     map('$http_host', host, ['default', '$http_host'], ['', '$host']),
-    ...renderScheme(trusts, proxied),
-    trusts
+    ...renderScheme(trustsForwarded, usesProxyProtocol),
+    trustsForwarded
       ? map('$http_x_forwarded_port', '$pass_server_port', ['default', '$http_x_forwarded_port'], ['', port])
       : map(port, '$pass_server_port', ['default', port]),
     // Backends are told port 443 for HTTPS, regardless of the port on which nginx listens inside the Pod.
@@ -67,7 +67,7 @@ function renderOrigin({ settings, options }: Model): readonly ConfigNode[] {
       ['default', '$pass_server_port'],
       [String(options.sslPassthrough ? options.passthroughProxyPort : options.httpsPort), '443'],
     ),
-    trusts
+    trustsForwarded
       ? block(
           'map',
           ['$http_x_forwarded_host', '$best_http_host'],
@@ -83,14 +83,14 @@ function renderOrigin({ settings, options }: Model): readonly ConfigNode[] {
  * COMPAT: destination port 443 in a PROXY header means HTTPS, regardless of X-Forwarded-Proto (lua_ingress.lua,
  * rewrite).
  */
-function renderScheme(trusts: boolean, proxied: boolean): readonly ConfigNode[] {
+function renderScheme(trustsForwarded: boolean, usesProxyProtocol: boolean): readonly ConfigNode[] {
   const name = '$pass_access_scheme'
   const header = '$http_x_forwarded_proto'
   const forwarded = (target: string): ConfigNode => map(header, target, ['default', header], ['', '$scheme'])
-  if (!proxied) return [trusts ? forwarded(name) : map('$scheme', name, ['default', '$scheme'])]
-  const reportedScheme = trusts ? '$forwarded_scheme' : '$scheme'
+  if (!usesProxyProtocol) return [trustsForwarded ? forwarded(name) : map('$scheme', name, ['default', '$scheme'])]
+  const reportedScheme = trustsForwarded ? '$forwarded_scheme' : '$scheme'
   const byPort = map('$proxy_protocol_server_port', name, ['default', reportedScheme], ['443', 'https'])
-  return trusts ? [forwarded(reportedScheme), byPort] : [byPort]
+  return trustsForwarded ? [forwarded(reportedScheme), byPort] : [byPort]
 }
 
 /**

@@ -72,10 +72,10 @@ function authOf(
   const { requestHeaders: changes = [], rewrite } = before ?? {}
   // A route must not be able to choose the client address that its Gateway's source ranges check. A change to one of
   // these headers, and every later change, is therefore applied after the access checks.
-  const ofAddress = [settings['forwarded-for-header'], settings['forwarded-for-proxy-protocol-header']].map(
+  const addressVariables = [settings['forwarded-for-header'], settings['forwarded-for-proxy-protocol-header']].map(
     headerVariable,
   )
-  const firstUnsafe = changes.findIndex(({ name }) => ofAddress.includes(`$${valueVariable(name, managed)}`))
+  const firstUnsafe = changes.findIndex(({ name }) => addressVariables.includes(`$${valueVariable(name, managed)}`))
   return {
     sent: requestHeaders.filter(isUsualAuthHeader).map((name) => [sentVariable(name), valueVariable(name, managed)]),
     changesBefore: firstUnsafe === -1 ? changes.length : firstUnsafe,

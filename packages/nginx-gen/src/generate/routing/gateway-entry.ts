@@ -223,7 +223,7 @@ export function printRulesEntry(
   const index = { ...indexPaths(paths), routes: [], isBySegment: true, isCaseSensitive: true }
   // The controller finds the settings classes (shared named locations) that an entry needs by searching its text for
   // `"class"` fields, in `classesIn`.
-  const needs = classes.map((one) => ({ class: one }))
+  const needs = classes.map((item) => ({ class: item }))
   const head = JSON.stringify({ name, needs, parts, ...withoutEmptyPaths(index), routes: undefined })
   return `${head.slice(0, -1)},"routes":[${routes.join()}]}`
 }
@@ -264,12 +264,12 @@ export function parseRulesEntry(entryKey: string, table: RouteTable): RulesEntry
   const { parts = 0, ...head } = { ...emptyParts, ...read<PrintedEntry>(entryKey) }
   const [exact, prefix, routes] = [{ ...head.exact }, { ...head.prefix }, head.routes.map(complete)]
   for (let part = 1; part <= parts; part++) {
-    const one = { ...emptyParts, ...read<PrintedEntry>(partKey(entryKey, part)) }
+    const item = { ...emptyParts, ...read<PrintedEntry>(partKey(entryKey, part)) }
     // Each part counts its routes from 0, so its indexes are shifted when the parts are merged.
     const offset = routes.length
-    for (const [path, at] of Object.entries(one.exact)) exact[path] = offset + at
-    for (const [path, at] of Object.entries(one.prefix)) prefix[path] = offset + at
-    for (const match of one.routes)
+    for (const [path, at] of Object.entries(item.exact)) exact[path] = offset + at
+    for (const [path, at] of Object.entries(item.prefix)) prefix[path] = offset + at
+    for (const match of item.routes)
       routes.push(complete(match.next === undefined ? match : { ...match, next: offset + match.next }))
   }
   return { ...head, exact, prefix, routes }

@@ -13,44 +13,44 @@ import type { ActionEntry } from './gateway-entry.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** The kinds of header that a server accepts in addition to what the ConfigMap allows. */
-type Admitted = readonly [underscores: boolean, longLines: boolean]
+type AcceptedHeaders = readonly [underscores: boolean, longLines: boolean]
 
 /**
  * Returns the additional kinds of header that a Gateway's own ports accept. A kind is false if the ConfigMap already
  * configures it. Underscores also stay disabled if a snippet may read a header before the router runs, or may change
  * one.
  */
-export function admittedHeaders({ settings }: Model): Admitted {
+export function acceptedHeaders({ settings }: Model): AcceptedHeaders {
   const snippet = settings['server-snippet']
-  const isUnguarded =
+  const snippetUsesHeaders =
     /\$http_|location|_lua|underscores_in|error_page/.test(snippet) ||
     /input_headers|req\.\w+_header/.test([settings['http-snippet'], snippet, settings['location-snippet']].join())
   return [
-    !settings['enable-underscores-in-headers'] && !isUnguarded,
+    !settings['enable-underscores-in-headers'] && !snippetUsesHeaders,
     // `4 8k` is the default, so the administrator has not chosen a limit.
     settings['large-client-header-buffers'] === '4 8k' && !snippet.includes('client_header_buffer'),
   ]
 }
 
 /**
- * Like `admittedHeaders`, for the address shared with Ingresses. A kind is accepted there only if all other servers on
+ * Like `acceptedHeaders`, for the address shared with Ingresses. A kind is accepted there only if all other servers on
  * that address can restore the default.
  */
-function admittedOnShared(model: Model): Admitted {
+function acceptedOnSharedAddress(model: Model): AcceptedHeaders {
   const { settings, options } = model
   // Gateways use this address if they get no Services of their own, or if `--shared-gateways` names some.
   const isShared = options.gateway?.serviceType === undefined || (options.gateway.shared?.length ?? 0) > 0
   // A server in the `http-snippet` could listen on this address, and would not get the hook that restores the defaults.
-  const isOpen = isShared && !/\blisten\b|server_rewrite_by_lua/.test(settings['http-snippet'])
-  const [underscores, longLines] = admittedHeaders(model)
+  const canRestoreDefaults = isShared && !/\blisten\b|server_rewrite_by_lua/.test(settings['http-snippet'])
+  const [underscores, longLines] = acceptedHeaders(model)
   return [
-    isOpen && underscores && settings['ignore-invalid-headers'],
-    isOpen && longLines && settings['client-header-buffer-size'] === '1k',
+    canRestoreDefaults && underscores && settings['ignore-invalid-headers'],
+    canRestoreDefaults && longLines && settings['client-header-buffer-size'] === '1k',
   ]
 }
 
 /** Renders the directives that make a server accept these kinds of header. */
-export function renderAdmitted([underscores, longLines]: Admitted): readonly ConfigNode[] {
+export function renderAcceptedHeaders([underscores, longLines]: AcceptedHeaders): readonly ConfigNode[] {
   return [
     ...(underscores ? [directive('underscores_in_headers', 'on')] : []),
     ...(longLines ? [directive('large_client_header_buffers', 4, '32k')] : []),
@@ -64,8 +64,11 @@ export function renderSharedRouter(model: Model): {
   readonly head: readonly ConfigNode[]
   readonly router: ConfigNode
 } {
-  const admitted = admittedOnShared(model)
-  return { head: renderAdmitted(admitted), router: lua('rewrite_by_lua_block', `kubewire.route_shared(${admitted})`) }
+  const accepted = acceptedOnSharedAddress(model)
+  return {
+    head: renderAcceptedHeaders(accepted),
+    router: lua('rewrite_by_lua_block', `kubewire.route_shared(${accepted})`),
+  }
 }
 
 /**
@@ -73,14 +76,20 @@ export function renderSharedRouter(model: Model): {
  * precede `Host` are parsed with the settings of the default server, or of the server selected by SNI.
  */
 export function withDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree {
-  const [underscores, longLines] = admittedOnShared(model)
+  const [underscores, longLines] = acceptedOnSharedAddress(model)
   const restore = (node: ConfigNode): ConfigNode => {
     if (node.kind !== 'block') return node
     if (node.name === 'http') return { ...node, children: node.children.map(restore) }
-    const own = node.children.map((one) => (one.kind === 'raw' ? one.text : 'name' in one ? one.name : '')).join(' ')
-    if (node.name !== 'server' || !/\bserver_name\b/.test(own) || own.includes('server_rewrite_by_lua')) return node
+    const serverText = node.children
+      .map((one) => (one.kind === 'raw' ? one.text : 'name' in one ? one.name : ''))
+      .join(' ')
+    if (node.name !== 'server' || !/\bserver_name\b/.test(serverText) || serverText.includes('server_rewrite_by_lua'))
+      return node
     // A setting is restored only if the server does not configure it itself.
-    const args = [underscores && !/underscores_in|ignore_invalid/.test(own), longLines && !/header_buffer/.test(own)]
+    const args = [
+      underscores && !/underscores_in|ignore_invalid/.test(serverText),
+      longLines && !/header_buffer/.test(serverText),
+    ]
     const hook = lua('server_rewrite_by_lua_block', `kubewire.restore_defaults(${args})`)
     return args.includes(true) ? { ...node, children: [...node.children, hook] } : node
   }

@@ -78,21 +78,21 @@ export function matchEntries(
 ): GatewayMatch | undefined {
   const names = coveringHostnames(request.host)
   // The ACME pseudo-socket has its own rules, but uses the listeners of `http`.
-  const listening = socket === challengeSocket ? 'http' : socket
-  const listener = names.find((name) => hasEntry(listenerKey(listening, name)))
+  const listenerSocket = socket === challengeSocket ? 'http' : socket
+  const listener = names.find((name) => hasEntry(listenerKey(listenerSocket, name)))
   if (listener === undefined) return undefined
   const entries = names.flatMap((name) => rulesEntry(rulesKey(socket, listener, name)) ?? [])
   // A host of a rejected Gateway must not fall through to rules that name no host, in either the listener or the route.
   const isNamed = entries.some(({ name }) => name !== anyHostname || listener !== anyHostname)
-  const isClosed = !isNamed && names.some((name) => hasEntry(closedKey(socket, name)))
-  if (isClosed) return undefined
+  const isRejectedHost = !isNamed && names.some((name) => hasEntry(closedKey(socket, name)))
+  if (isRejectedHost) return undefined
   const { uri } = request
   let isUncertain = entries.some(({ patterns }) => patterns.some(({ pattern }) => cannotEvaluate(pattern, uri)))
-  const isSatisfied = ({ value, pattern }: ValueEntry, found: string | undefined): boolean => {
-    if (found === undefined) return false
-    if (pattern === undefined) return found === value
-    isUncertain ||= cannotEvaluate(pattern, found)
-    return compilePattern(pattern, false)?.test(found) ?? false
+  const isSatisfied = ({ value, pattern }: ValueEntry, actual: string | undefined): boolean => {
+    if (actual === undefined) return false
+    if (pattern === undefined) return actual === value
+    isUncertain ||= cannotEvaluate(pattern, actual)
+    return compilePattern(pattern, false)?.test(actual) ?? false
   }
   const parameters = new URLSearchParams(request.args)
   const matches = entries

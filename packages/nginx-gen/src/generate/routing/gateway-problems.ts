@@ -38,9 +38,9 @@ import { conflictOf } from './target-features.ts'
  */
 export function gatewayFaults(model: Model): readonly ObjectFault[] {
   if (model.gateway === undefined) return []
-  const { resolution, denied } = model.gateway
-  // `denied` is a message, set if an access restriction in the ConfigMap cannot be applied.
-  const message = whyNoGateways(model) ?? denied
+  const { resolution, denied: deniedReason } = model.gateway
+  // `deniedReason` is a message, set if an access restriction in the ConfigMap cannot be applied.
+  const message = whyNoGateways(model) ?? deniedReason
   const unserved = resolution.gateways.flatMap(({ ref }): readonly ObjectFault[] =>
     message === undefined
       ? []
@@ -155,7 +155,7 @@ export function withShadowedHost(
   hosts: IngressHosts,
   hasCatchAll = false,
 ): ResolvedRoute {
-  const notices = new Map<string, Condition>()
+  const conflicts = new Map<string, Condition>()
   // Each hostname overwrites the notice of its parent, so the reverse order makes the message name the first
   // conflict.
   for (const { ref, hostname } of listeners)
@@ -164,7 +164,7 @@ export function withShadowedHost(
       // An ACME solver route may answer challenges on the host of an Ingress, so that is not a conflict.
       if (owner === undefined || route.challenges?.some((one) => one.host === host)) continue
       const message = `${owner.ingress} serves ${host === anyHostname ? 'all other hosts' : host} on the same address`
-      notices.set(printRef(ref), {
+      conflicts.set(printRef(ref), {
         type: shadowedCondition,
         status: 'True',
         reason: 'HostnameConflict',
@@ -172,12 +172,12 @@ export function withShadowedHost(
         message,
       })
     }
-  if (notices.size === 0) return route
+  if (conflicts.size === 0) return route
   const parents = route.parents.map((parent) => {
-    const notice = notices.get(parentKey(route.ref, parent.parentRef))
-    return notice === undefined || isTrue(parent.conditions, shadowedCondition)
+    const conflict = conflicts.get(parentKey(route.ref, parent.parentRef))
+    return conflict === undefined || isTrue(parent.conditions, shadowedCondition)
       ? parent
-      : { ...parent, conditions: [...parent.conditions, notice] }
+      : { ...parent, conditions: [...parent.conditions, conflict] }
   })
   return { ...route, parents }
 }
@@ -191,14 +191,14 @@ export function withShadowedHosts(
 ): GatewayResolution {
   // Collects the listeners on the address shared with Ingresses: TLS passthrough listeners, and those of ports without
   // a `localPort`.
-  const passing = resolution.gateways
+  const tlsListeners = resolution.gateways
     .filter(({ object }) => model.options.gateway && sharesAddress(model.options.gateway, object))
     .flatMap(({ listeners }) => listeners.filter(({ object }) => object.protocol === 'TLS'))
-  const uses = [
+  const attachments = [
     ...ports.flatMap(({ localPort, listeners }) => (localPort === undefined ? listeners : [])),
-    ...passing,
+    ...tlsListeners,
   ].flatMap((listener) => listener.routes.map(({ ref }) => ({ ref, listener })))
-  const byRoute = groupBy(uses, ({ ref }) => printRef(ref))
+  const byRoute = groupBy(attachments, ({ ref }) => printRef(ref))
   const routes = resolution.routes.map((route) =>
     withShadowedHost(
       route,
@@ -250,10 +250,10 @@ export function withAllConflicts(
   features: GatewayModel['features'],
   settings: Settings,
 ): GatewayResolution {
-  const uses = ports.flatMap(({ listeners, policy }) =>
+  const attachments = ports.flatMap(({ listeners, policy }) =>
     listeners.flatMap(({ ref, routes }) => routes.map((route) => ({ route, ref, policy }))),
   )
-  const byRoute = groupBy(uses, ({ route }) => printRef(route.ref))
+  const byRoute = groupBy(attachments, ({ route }) => printRef(route.ref))
   const routes = resolution.routes.map((route) =>
     withConflicts(route, byRoute.get(printRef(route.ref)) ?? [], features, settings),
   )

@@ -102,12 +102,12 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
   const isGuarded = hasAccessRules(route, context.gateway.features)
   const matches = rules.flatMap((rule) => {
     const served = rule.targets.map((target) => serveTarget(targetContext, ref.namespace, rule, target))
-    const ofTargets = actionsOf(ref, rule, served, context)
-    for (const { key, text } of ofTargets) if (key !== undefined) shared.set(key, text)
+    const actions = actionsOf(ref, rule, served, context)
+    for (const { key, text } of actions) if (key !== undefined) shared.set(key, text)
     return rule.matches.map((match) => {
       const conditions = conditionsOf(match)
       const targets = served.map((target, at) => {
-        const { action, key } = ofTargets[at] as StoredAction
+        const { action, key } = actions[at] as StoredAction
         const entryFor = (change: Partial<TargetTransport>): RouteEntry & { readonly reserved: string } => {
           const { route: entry, settingsClass, data } = splitTarget(ref, rule, match, target, action, context, change)
           classes.add(settingsClass)
@@ -118,7 +118,7 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
             entry.set.findIndex((name, i) => i % 2 === 0 && name === 'location_path'),
             2,
           )
-          return { ...entry, set, reserved: reservedOf(settingsClass, ofTargets[at] as StoredAction) }
+          return { ...entry, set, reserved: reservedOf(settingsClass, actions[at] as StoredAction) }
         }
         const { backend, weight } = target.target
         return {
@@ -167,20 +167,22 @@ function actionsOf(
   context: RulesContext,
 ): readonly StoredAction[] {
   const all: StoredAction[] = []
-  for (const one of served) {
-    const { target } = one
-    const same = served.findIndex(
+  for (const servedTarget of served) {
+    const { target } = servedTarget
+    const sameActionIndex = served.findIndex(
       ({ target: { filters, failure, backend } }) =>
         filters === target.filters && failure === target.failure && backend?.isHttp2 === target.backend?.isHttp2,
     )
     const create = (): StoredAction => {
       // If an access restriction in the ConfigMap cannot be applied (`denied`), every route fails closed.
       const action =
-        context.gateway.denied === undefined ? actionOf(rule, one, ref.kind === 'GRPCRoute', context) : { status: 503 }
+        context.gateway.denied === undefined
+          ? actionOf(rule, servedTarget, ref.kind === 'GRPCRoute', context)
+          : { status: 503 }
       const text = JSON.stringify(action ?? null)
       return { action, text, key: action && sharedKey(text) }
     }
-    all.push(all[same] ?? create())
+    all.push(all[sameActionIndex] ?? create())
   }
   return all
 }

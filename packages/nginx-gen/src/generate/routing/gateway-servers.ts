@@ -21,7 +21,7 @@ import type { RenderModel } from '../nginx-conf/render-model.ts'
 import { defaultServer } from '../nginx-conf/render-model.ts'
 import { withSecondTry } from '../nginx-conf/second-try.ts'
 import { renderForwardedOrigin, renderSharedOrigin } from './forwarded-origin.ts'
-import { admittedHeaders, renderAdmitted, renderSharedRouter } from './gateway-headers.ts'
+import { acceptedHeaders, renderAcceptedHeaders, renderSharedRouter } from './gateway-headers.ts'
 import { hasClientAddress, managedVariable } from './header-variables.ts'
 import { sharedListeners } from './listed-names.ts'
 import { listingName, routerParts, routerServer } from './router-server.ts'
@@ -60,7 +60,7 @@ export function renderGatewayHttp(
     const head = [
       ...group.flatMap((port) => renderListen(port, render.model)),
       ...shared,
-      ...renderAdmitted(admittedHeaders(render.model)),
+      ...renderAcceptedHeaders(acceptedHeaders(render.model)),
       // Directives inherited from `http` are not repeated, because a server-snippet may set them too.
       ...(isInherited(source, render.model) ? [] : renderFirstTry(source)),
       lua(
@@ -72,12 +72,12 @@ export function renderGatewayHttp(
     return [...origin.http, ...withSecondTry([gatewayServer(head, classes, router, render)], source)]
   })
   // Lua keeps per-request state in these variables, and each map declares one of them.
-  const state = ['action', 'prefix', 'port', 'auth_answer', 'forwarded_scheme']
-  const variables = [...state, 'target', 'mirror_target', 'auth_target', 'auth_host', 'forwarded_port'].map((name) =>
-    block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
+  const stateNames = ['action', 'prefix', 'port', 'auth_answer', 'forwarded_scheme']
+  const variables = [...stateNames, 'target', 'mirror_target', 'auth_target', 'auth_host', 'forwarded_port'].map(
+    (name) => block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
   )
   // Lua can set only variables that some directive reads, so this unused map reads them.
-  const written = [...state.map((name) => `$gateway_${name}`), '$pass_access_scheme', '$pass_port']
+  const written = [...stateNames.map((name) => `$gateway_${name}`), '$pass_access_scheme', '$pass_port']
   const reader = block('map', [interpolated(written.join('')), '$gateway_state'], [])
   // The variables of headers with the client's address are maps, because `set` would read the address before the realip
   // module has replaced it.
@@ -113,9 +113,9 @@ export function renderSharedServers(
       return node.name === 'listen' ? isTls === (scheme === 'https') : node.name !== 'server_name'
     }
     if (names.length === 0) return []
-    const { head: admitted, router } = renderSharedRouter(render.model)
+    const { head: headerDirectives, router } = renderSharedRouter(render.model)
     return gatewayServer(
-      [directive('server_name', ...names.map(regex)), ...head.filter(isKept), ...admitted],
+      [directive('server_name', ...names.map(regex)), ...head.filter(isKept), ...headerDirectives],
       classes,
       [router],
       render,

@@ -73,8 +73,8 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
   const withVariables: RenderModel = { ...plain, headers, rendered: new WeakMap() }
   const knownTransports = oncePerObject((_: RenderedSettings) => new Map<string, RenderedSettings>())
   const buffered = oncePerObject((features: FeatureValues) => withHeaderBuffer(features, base))
-  return (route, given, transport) => {
-    const features = buffered(given)
+  return (route, routeFeatures, transport) => {
+    const features = buffered(routeFeatures)
     const location: Location = {
       route,
       field: '',
@@ -84,11 +84,11 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
     }
     const common = locationSettings(location, defaultServer, transport.hasAction ? withVariables : plain)
     const key = JSON.stringify(transport)
-    const known = knownTransports(common)
-    const settings = known.get(key) ?? withTransport(common, transport, given, base)
+    const byTransport = knownTransports(common)
+    const settings = byTransport.get(key) ?? withTransport(common, transport, routeFeatures, base)
     // Bounds the cache, which can outlive many versions of the routes.
-    if (known.size >= 256) known.clear()
-    known.set(key, settings)
+    if (byTransport.size >= 256) byTransport.clear()
+    byTransport.set(key, settings)
     return splitLocation(location, settings, defaultServer, plain, splitOnce)
   }
 }
@@ -115,7 +115,7 @@ const overHttp2 = oncePerObject(
   }),
 )
 
-const nothing: Omit<RenderedSettings, 'redirects'> = { body: [], server: [], http: [] }
+const noDirectives: Omit<RenderedSettings, 'redirects'> = { body: [], server: [], http: [] }
 
 /**
  * Adds the directives that a transport needs to the `common` settings from annotations. An added directive replaces a
@@ -129,21 +129,21 @@ function withTransport(
 ): RenderedSettings {
   const { hasAction, compression } = transport
   const { settings, options } = render.model
-  const mirrors = transport.mirrorSlots === 0 ? nothing : renderMirrors(transport.mirrorSlots, common.body, render)
+  const mirrors = transport.mirrorSlots === 0 ? noDirectives : renderMirrors(transport.mirrorSlots, common.body, render)
   const { bufferSize } = featureOf(withHeaderBuffer(features, render), proxy)
-  const auth = transport.auth === undefined ? nothing : renderAuth(transport.auth, bufferSize, render)
+  const auth = transport.auth === undefined ? noDirectives : renderAuth(transport.auth, bufferSize, render)
   const pass = renderPass(transport, features, render)
 
-  const own: ConfigNode[] = [...auth.body]
-  if (compression !== undefined) own.push(...renderOwnCompression(compression, options.modules))
-  if (hasAction) own.push(...renderHooks(features, settings))
-  own.push(...pass.body)
-  const ownNames = own.flatMap((node) => ('name' in node ? node.name : []))
+  const added: ConfigNode[] = [...auth.body]
+  if (compression !== undefined) added.push(...renderOwnCompression(compression, options.modules))
+  if (hasAction) added.push(...renderHooks(features, settings))
+  added.push(...pass.body)
+  const addedNames = added.flatMap((node) => ('name' in node ? node.name : []))
 
   const body: ConfigNode[] = []
   if (hasAction) body.push(...renderHeaderVariables(render))
   if (transport.auth !== undefined) body.push(...renderFilterAuthMethod(render.model))
-  body.push(...mirrors.body, ...withoutDirectives(common.body, ownNames), ...own)
+  body.push(...mirrors.body, ...withoutDirectives(common.body, addedNames), ...added)
   return {
     redirects: [],
     data: common.data,

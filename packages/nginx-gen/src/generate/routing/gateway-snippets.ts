@@ -85,7 +85,7 @@ export function setsBuffers(snippet: string): boolean {
  * If the snippets deny all addresses (as with `deny all`), returns the ranges that they also deny explicitly. Otherwise
  * returns `undefined`.
  */
-export function deniedBesidesAll(snippets: readonly string[]): readonly string[] | undefined {
+export function explicitlyDeniedRanges(snippets: readonly string[]): readonly string[] | undefined {
   const denied = snippets.flatMap(snippetDirectives).flatMap(({ name, args }) => (name === 'deny' ? args : []))
   const named = denied.filter((range) => !['all', '0.0.0.0/0', '::/0'].includes(range))
   return named.length < denied.length ? named : undefined

@@ -63,11 +63,11 @@ export function renderGatewayTable(
         for (const one of splitEntry(key, routes.map(rendered))) entries.set(one.key, entryOf(one))
     }
   }
-  // Passthrough hostnames get a listener entry on the HTTPS port too. `own` is absent on the shared address.
-  for (const { own, hosts, port } of gateway.passthrough ?? [])
+  // Passthrough hostnames get a listener entry on the HTTPS port too. `ownPorts` is absent on the shared address.
+  for (const { own: ownPorts, hosts, port } of gateway.passthrough ?? [])
     for (const { hostname: name } of hosts)
       entries.set(
-        listenerKey(String(own?.httpsPort ?? 'https'), name),
+        listenerKey(String(ownPorts?.httpsPort ?? 'https'), name),
         JSON.stringify({ name, port, isPassthrough: true }),
       )
   for (const { listener, socket } of idleListeners(gateway)) {
@@ -83,13 +83,16 @@ export function renderGatewayTable(
   return { entries, classes: [...classes.values()] }
 }
 
-type Listening = Pick<GatewayModel, 'resolution' | 'ports'>
+type ListenerSource = Pick<GatewayModel, 'resolution' | 'ports'>
 
 /**
  * Returns the listeners that occupy a hostname on an HTTP or HTTPS port but serve no HTTP requests there: invalid
  * listeners and TLS listeners.
  */
-function idleListeners({ resolution, ports }: Listening): readonly { listener: ResolvedListener; socket: string }[] {
+function idleListeners({
+  resolution,
+  ports,
+}: ListenerSource): readonly { listener: ResolvedListener; socket: string }[] {
   const names = new Map<string | undefined, string>(ports.map((port) => [port.socket ?? '', socketName(port)]))
   return resolution.gateways.flatMap(withWaitingListeners).flatMap((listener) => {
     // `heldSocket` is the port on which the listener reserves its hostname, even while it is invalid.
@@ -102,7 +105,7 @@ function idleListeners({ resolution, ports }: Listening): readonly { listener: R
 /**
  * Returns the invalid listeners on the address shared with Ingresses, each with the socket that its clients connect to.
  */
-export function closedListeners({ resolution }: Listening): readonly ResolvedListener[] {
+export function closedListeners({ resolution }: ListenerSource): readonly ResolvedListener[] {
   return resolution.gateways
     .flatMap(({ listeners }) => listeners)
     .flatMap((listener) => {

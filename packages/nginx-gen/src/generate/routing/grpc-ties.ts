@@ -60,11 +60,14 @@ export function withCallsFirst<T extends Contender & { readonly forCalls?: T | u
   const byPath = httpMatchesByPath(sorted)
   // Groups the winning gRPC matches by the first HTTPRoute match that they tie with. All others get the key
   // `undefined`.
-  const moved = groupBy(sorted, (one) => {
-    const tiedMatches = one.forCalls === undefined ? [] : tiedHttpMatches(one.match, byPath)
-    return tiedMatches.every((httpMatch) => yieldsTo(httpMatch, one.route)) ? tiedMatches[0] : undefined
+  const moved = groupBy(sorted, (contender) => {
+    const tiedMatches = contender.forCalls === undefined ? [] : tiedHttpMatches(contender.match, byPath)
+    return tiedMatches.every((httpMatch) => yieldsTo(httpMatch, contender.route)) ? tiedMatches[0] : undefined
   })
-  return sorted.flatMap((one) => [...(moved.get(one) ?? []).flatMap(({ forCalls }) => forCalls ?? []), one])
+  return sorted.flatMap((contender) => [
+    ...(moved.get(contender) ?? []).flatMap(({ forCalls }) => forCalls ?? []),
+    contender,
+  ])
 }
 
 /** Returns every match of a route as a `Contender`. */
@@ -99,7 +102,7 @@ export function withAllLostTies(
   features: GatewayModel['features'],
 ): GatewayResolution {
   const matchesOf = oncePerObject((route: ResolvedRoute) => contendersOf(route, features))
-  const uses = ports
+  const attachments = ports
     .flatMap(({ listeners }) => listeners)
     .flatMap(({ ref, hostname, routes }) => {
       const grpcRoutes = routes.filter((route) => route.ref.kind === 'GRPCRoute')
@@ -110,7 +113,7 @@ export function withAllLostTies(
         (byName.get(name) ?? []).flatMap(({ route }) => matchesOf(route))
       return grpcRoutes.map((route) => ({ key: printRef(route.ref), ref, hostname, contenders }))
     })
-  const byRoute = groupBy(uses, ({ key }) => key)
+  const byRoute = groupBy(attachments, ({ key }) => key)
   return {
     ...resolution,
     routes: resolution.routes.map((route) => withLostTies(route, byRoute.get(printRef(route.ref)) ?? [])),
@@ -168,5 +171,7 @@ function tiedHttpMatches<T extends Contender>(
 function excludes(a: ResolvedMatch, b: ResolvedMatch): boolean {
   const exactOf = ({ headers }: ResolvedMatch): ResolvedMatch['headers'] =>
     headers.filter(({ type }) => type !== 'RegularExpression')
-  return exactOf(a).some((one) => exactOf(b).some(({ name, value }) => name === one.name && value !== one.value))
+  return exactOf(a).some((contender) =>
+    exactOf(b).some(({ name, value }) => name === contender.name && value !== contender.value),
+  )
 }

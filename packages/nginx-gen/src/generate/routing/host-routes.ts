@@ -33,10 +33,10 @@ export function hostRoutes(
   const locations = server.locations.map((location, at) => {
     return splitLocation(location, settings[at] as RenderedSettings, server, render, splitOnce)
   })
-  const { routes, numbers } = withoutDuplicateRoutes(locations)
+  const { routes, numbers: routeIndexes } = withoutDuplicateRoutes(locations)
   const paths = server.locations.map((location, at): IndexedPath => {
     const { match, path } = location.route
-    const route = numbers[at] ?? 0
+    const route = routeIndexes[at] ?? 0
     return match === 'regex' ? patternOf(location, route) : { match, path, route }
   })
   // Set only if the host has nothing but ACME challenge paths. Gateway API routes may then serve its other paths.
@@ -73,15 +73,15 @@ export function movedHost({ to }: WwwRedirect, status: number): HostMoved {
  */
 export function withBuiltInPaths(
   entry: HostRoutes,
-  odd: readonly { readonly path: string; readonly route: RouteEntry }[],
+  builtInPaths: readonly { readonly path: string; readonly route: RouteEntry }[],
 ): HostRoutes {
-  const taken = odd.filter(({ path }) => entry.prefix[path] === undefined)
+  const added = builtInPaths.filter(({ path }) => entry.prefix[path] === undefined)
   return {
     ...entry,
-    odd: taken
+    odd: added
       .map(({ path }, at) => [path, entry.routes.length + at] as const)
       .sort(([a], [b]) => byteLength(b) - byteLength(a)),
-    routes: [...entry.routes, ...taken.map(({ route }) => route)],
+    routes: [...entry.routes, ...added.map(({ route }) => route)],
   }
 }
 
@@ -104,11 +104,11 @@ function withoutDuplicateRoutes(locations: readonly SplitLocation[]): {
   if (all.length === 1) return { routes: all, numbers: [0] }
   const known = new Map<string, number>()
   const routes: RouteEntry[] = []
-  const numbers = all.map((route) => {
+  const routeIndexes = all.map((route) => {
     const text = JSON.stringify(route)
-    const found = known.get(text) ?? routes.push(route) - 1
-    known.set(text, found)
-    return found
+    const routeIndex = known.get(text) ?? routes.push(route) - 1
+    known.set(text, routeIndex)
+    return routeIndex
   })
-  return { routes, numbers }
+  return { routes, numbers: routeIndexes }
 }

@@ -80,10 +80,12 @@ export function listedNames(
   redirectBlocks: Model['wwwRedirects'],
 ): readonly NamePattern[] {
   const needsListing = createNeedsListing(blockPatterns(blocks))
-  const isKept = createOverlapTest(
+  const isIngressHost = createOverlapTest(
     namesOfHosts(blocks, redirectBlocks).filter(({ match }) => match === 'exact' || match === 'one-label'),
   )
-  const listed = names.filter((one) => needsListing(one) && !(one.isRoute && one.match === 'exact' && isKept(one)))
+  const listed = names.filter(
+    (one) => needsListing(one) && !(one.isRoute && one.match === 'exact' && isIngressHost(one)),
+  )
   const byKey = new Map(listed.map(({ match, name }) => [`${name} ${match}`, { match, name }]))
   return [...byKey].sort(([a], [b]) => compareText(a, b)).map(([, one]) => one)
 }
@@ -96,13 +98,13 @@ export function namesUnderAliases(model: Model): readonly string[] {
   const wildcards = Object.keys(model.tls.hosts).filter((name) => name.startsWith('*.'))
   const hosts = new Set(wildcards.length === 0 ? [] : model.servers.map(({ host }) => host))
   // A wildcard that has a certificate but is not the host of a server is an alias.
-  const masks = wildcards.filter((name) => !hosts.has(name))
-  if (masks.length === 0) return []
-  const isMask = new Set(masks)
+  const wildcardAliases = wildcards.filter((name) => !hosts.has(name))
+  if (wildcardAliases.length === 0) return []
+  const wildcardAliasSet = new Set(wildcardAliases)
   return [...namesOfHosts(model.servers, model.wwwRedirects), ...otherNames(model)].flatMap(
     ({ match, name, isRoute }: TableName) => {
-      if (match === 'exact') return isMask.has(name.replace(/^[^.]+/, '*')) ? name : []
-      return isRoute ? masks.filter((mask) => coversHostname(name, mask)) : []
+      if (match === 'exact') return wildcardAliasSet.has(name.replace(/^[^.]+/, '*')) ? name : []
+      return isRoute ? wildcardAliases.filter((wildcardAlias) => coversHostname(name, wildcardAlias)) : []
     },
   )
 }

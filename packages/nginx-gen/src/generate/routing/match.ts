@@ -47,11 +47,11 @@ export function matchRoute(lookup: RouteLookup, request: RoutedRequest): RouteMa
   if (entry === undefined) return { kind: 'none' }
   // `moved` is a host that only redirects to its name with or without `www.`.
   if (entry.kind === 'moved') return redirectTo(entry.status, entry.target, request)
-  const answer = entry.redirects.find(({ path }) => path === request.uri)
-  if (answer !== undefined) return redirectTo(answer.status, answer.target, request)
-  const [found] = candidateRoutes(entry, request.uri)
-  if (found === undefined) return { kind: 'none' }
-  return { kind: 'class', class: found.route.class, set: variablesOf(entry, found, request) }
+  const pathRedirect = entry.redirects.find(({ path }) => path === request.uri)
+  if (pathRedirect !== undefined) return redirectTo(pathRedirect.status, pathRedirect.target, request)
+  const [candidate] = candidateRoutes(entry, request.uri)
+  if (candidate === undefined) return { kind: 'none' }
+  return { kind: 'class', class: candidate.route.class, set: variablesOf(entry, candidate, request) }
 }
 
 function hostOf(lookup: RouteLookup, host: string): Exclude<HostEntry, { kind: 'alias' }> | undefined {
@@ -59,8 +59,8 @@ function hostOf(lookup: RouteLookup, host: string): Exclude<HostEntry, { kind: '
   const names = label === undefined ? [host] : [host, `*${host.slice(label.length)}`]
   for (const name of [...names, catchAllHost]) {
     const entry = lookup(name)
-    const real = entry?.kind === 'alias' ? lookup(entry.of) : entry
-    if (real !== undefined && real.kind !== 'alias') return real
+    const resolved = entry?.kind === 'alias' ? lookup(entry.of) : entry
+    if (resolved !== undefined && resolved.kind !== 'alias') return resolved
   }
   return undefined
 }

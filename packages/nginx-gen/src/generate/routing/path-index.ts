@@ -72,24 +72,24 @@ export function* candidateRoutes<R extends IndexedRoute>(
 ): Generator<RouteCandidate<R>> {
   const { routes, exact, prefix } = index
   // Yields the route at an index, and then the routes that are chained to it by `next`.
-  function* from(first: number | undefined): Generator<RouteCandidate<R>> {
+  function* chainFrom(first: number | undefined): Generator<RouteCandidate<R>> {
     for (let route = routes[first ?? -1]; route !== undefined; route = routes[route.next ?? -1])
       yield { route, lacksSlash: false }
   }
-  yield* from(own(exact, uri))
+  yield* chainFrom(lookUp(exact, uri))
   const odd = index.odd.find(([path]) => uri.startsWith(path))
   // As in nginx, `/a` is redirected to a location `/a/` before regexes are tried, unless `/a` is a location itself.
-  const slashed = routes[own(prefix, `${uri}/`) ?? own(exact, `${uri}/`) ?? -1]
-  if (slashed?.slash !== undefined && odd?.[0] !== uri) yield { route: slashed, lacksSlash: true }
+  const routeWithSlash = routes[lookUp(prefix, `${uri}/`) ?? lookUp(exact, `${uri}/`) ?? -1]
+  if (routeWithSlash?.slash !== undefined && odd?.[0] !== uri) yield { route: routeWithSlash, lacksSlash: true }
   for (const { pattern, route } of index.patterns)
-    if (compilePattern(pattern, !index.isCaseSensitive)?.test(uri)) yield* from(route)
+    if (compilePattern(pattern, !index.isCaseSensitive)?.test(uri)) yield* chainFrom(route)
   const path = index.isBySegment ? `${uri}/` : uri
   // Tries only the prefixes that are at least as long as the matching `odd` prefix, which comes last.
   for (let end = path.length; end >= (odd?.[0].length ?? 1); end--)
-    if (path[end - 1] === '/') yield* from(own(prefix, path.slice(0, end)))
-  yield* from(odd?.[1])
+    if (path[end - 1] === '/') yield* chainFrom(lookUp(prefix, path.slice(0, end)))
+  yield* chainFrom(odd?.[1])
 }
 
-function own(entries: { readonly [path: string]: number }, path: string): number | undefined {
+function lookUp(entries: { readonly [path: string]: number }, path: string): number | undefined {
   return Object.hasOwn(entries, path) ? entries[path] : undefined
 }

@@ -14,7 +14,7 @@ import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { RenderedSettings } from '../nginx-conf/render-model.ts'
-import { readsCaptures, whyRealLocation, whyServerBlocks } from './snippet-safety.ts'
+import { readsCaptures, whyNoNamedLocation, whyServerBlocks } from './snippet-safety.ts'
 
 /**
  * How one host is served: from the routing table (`routed`), or by its own server block (`static`), with the reason.
@@ -44,7 +44,7 @@ export function whyStatic(server: Server, model: Model, rendered: readonly Rende
   if (server.snippet !== undefined) return 'it has a server-snippet'
   if (server.aliases.flatMap(aliasPatterns).some(({ match }) => match !== 'exact')) return 'an alias is a pattern'
   for (const { features } of server.locations) {
-    const why = whyRealLocation(featureOf(features, snippets).location)
+    const why = whyNoNamedLocation(featureOf(features, snippets).location)
     if (why !== undefined) return `its configuration-snippet ${why}`
   }
   if (server.usesRegex && server.locations.some(({ route }) => namedGroups(route.path).length > 0))

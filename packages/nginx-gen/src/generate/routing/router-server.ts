@@ -28,10 +28,10 @@ export const listingName = 'router.invalid'
 export function routerParts(render: RenderModel, name: string = catchAllHost): RouterParts {
   const { server } = renderServer({ ...defaultServer, host: name }, render)
   const children = server.kind === 'block' ? server.children : []
-  const isOwn = (node: ConfigNode): boolean => ownPath(node) !== undefined
+  const isBuiltIn = (node: ConfigNode): boolean => builtInPath(node) !== undefined
   return {
-    head: children.filter((node) => !isOwn(node)),
-    own: children.filter(isOwn).map((node) => ownLocation(node, ownPath(node) ?? '')),
+    head: children.filter((node) => !isBuiltIn(node)),
+    own: children.filter(isBuiltIn).map((node) => builtInLocation(node, builtInPath(node) ?? '')),
   }
 }
 
@@ -78,7 +78,7 @@ function renderDeclarations(): ConfigNode {
 
 // Returns the path of a built-in location of the catch-all server, such as the health check. Returns `undefined` for
 // other nodes, including named locations and those with a modifier.
-function ownPath(node: ConfigNode): string | undefined {
+function builtInPath(node: ConfigNode): string | undefined {
   if (node.kind !== 'block' || node.name !== 'location') return undefined
   const [first, second] = node.args
   const path = second === undefined && first?.kind !== 'list' ? (first?.text ?? '') : ''
@@ -86,7 +86,7 @@ function ownPath(node: ConfigNode): string | undefined {
 }
 
 /** Converts a built-in location into a settings class and a route that leads to it. */
-function ownLocation(node: ConfigNode, path: string): RouterParts['own'][number] {
+function builtInLocation(node: ConfigNode, path: string): RouterParts['own'][number] {
   const children = node.kind === 'block' ? node.children : []
   const name = `@class-${hashText(JSON.stringify([path, children]))}`
   const location = block('location', [name], children)

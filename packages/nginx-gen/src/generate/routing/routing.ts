@@ -78,9 +78,9 @@ export function routesOf(
     for (const one of classes) used.set(one.name, one)
     // Only the catch-all host has built-in paths, such as the health check.
     if (server.host !== catchAllHost) return { server, entry }
-    const { own } = routerParts(render)
-    for (const { settingsClass } of own) used.set(settingsClass.name, settingsClass)
-    return { server, entry: withBuiltInPaths(entry, own) }
+    const { own: builtInPaths } = routerParts(render)
+    for (const { settingsClass } of builtInPaths) used.set(settingsClass.name, settingsClass)
+    return { server, entry: withBuiltInPaths(entry, builtInPaths) }
   })
   const gateways = model.gateway && renderGatewayTable(model.gateway, render, splitTarget)
   for (const one of gateways?.classes ?? []) used.set(one.name, one)

@@ -64,12 +64,13 @@ export function splitSettings(settings: RenderedSettings, outer: readonly Config
   // `carrier` marks an argument that may be stored with the route. Its kind is `matched` for the regex of a `rewrite`.
   const replaceCarried = (text: TextArgument): TextArgument => {
     const { carrier } = text
-    if (carrier === undefined || staysInClass(text, carrier, keepsPatterns)) return bare(text)
+    if (carrier === undefined || staysInClass(text, carrier, keepsPatterns)) return withoutCarrier(text)
     // The router has already matched the regex, so the class needs only a pattern that always matches.
     if (carrier.kind === 'matched') return regex('^')
-    if (setsVariables && text.kind === 'interpolated') return bare(text)
+    if (setsVariables && text.kind === 'interpolated') return withoutCarrier(text)
     const { name, pattern } = carrier
-    if (!carried.some(({ variable }) => variable === name)) carried.push({ variable: name, text: bare(text), pattern })
+    if (!carried.some(({ variable }) => variable === name))
+      carried.push({ variable: name, text: withoutCarrier(text), pattern })
     return word(`$${name}`)
   }
   const body = settings.body.map((node) => replaceTexts(node, replaceCarried))
@@ -115,19 +116,19 @@ function isSettledName(name: string): boolean {
 // Reports whether some text that uses capture groups must stay in the class. If so, the regex stays there too, along
 // with all other texts that use its groups.
 function usesUnsettledPattern({ body, server }: RenderedSettings): boolean {
-  let found = false
+  let isUnsettled = false
   for (const node of [...body, ...server]) {
     replaceTexts(node, (text) => {
       const { carrier } = text
       if (carrier?.kind === 'variable' && carrier.pattern !== undefined) {
         // nginx splits the query string from a rewrite target when it reads the configuration, so a `?` cannot come
         // from a variable.
-        found ||= !isSettled(text) || text.text.includes('?')
+        isUnsettled ||= !isSettled(text) || text.text.includes('?')
       }
       return text
     })
   }
-  return found
+  return isUnsettled
 }
 
 function staysInClass(text: TextArgument, carrier: Carrier, keepsPatterns: boolean): boolean {
@@ -136,6 +137,6 @@ function staysInClass(text: TextArgument, carrier: Carrier, keepsPatterns: boole
 }
 
 /** Returns the argument without its `carrier` mark. */
-function bare({ kind, text }: TextArgument): TextArgument {
+function withoutCarrier({ kind, text }: TextArgument): TextArgument {
   return { kind, text }
 }

@@ -27,7 +27,7 @@ const httpOnly =
 const isLaterPhase = (name: string): boolean => laterPhases.some((pattern) => pattern.test(name))
 
 /** Returns the reason why a location snippet cannot run in a named location, or `undefined` if it can. */
-export function whyRealLocation(text: string | undefined): string | undefined {
+export function whyNoNamedLocation(text: string | undefined): string | undefined {
   if (text !== undefined && readsCaptures(text)) return 'reads regex capture groups'
   const unsafe = nestedDirectives(snippetDirectives(text)).find(
     ({ name }) => !isLaterPhase(name) && !rewritePhase.test(name),
@@ -45,7 +45,7 @@ export function readsCaptures(text: string): boolean {
  */
 export function whyServerBlocks({ settings, options }: Model): string | undefined {
   for (const key of ['location-snippet', 'server-snippet'] as const) {
-    const why = whyRealLocation(settings[key])
+    const why = whyNoNamedLocation(settings[key])
     if (why !== undefined) return `the ${key} of the ConfigMap ${why}`
   }
   const runsBeforeRouter = snippetDirectives(settings['server-snippet']).some(({ name }) => rewritePhase.test(name))

@@ -9,9 +9,10 @@ import { catchAllHost, type Server } from '../../read/model/server.ts'
 export function solverPaths({ host, aliases, locations, passthrough }: Server): readonly string[] | undefined {
   const isPlain = host !== catchAllHost && !host.startsWith('*') && aliases.length === 0 && passthrough === undefined
   // Ignores the `/` location that every server gets by default, unless the Ingress has its own default backend.
-  const own = locations.filter(
+  const ruleLocations = locations.filter(
     ({ isDefaultBackend, route }) => !isDefaultBackend || route.backend !== defaultBackendName,
   )
-  const isSolver = isPlain && own.length > 0 && own.every(({ route }) => challengePath.test(route.rulePath))
-  return isSolver ? [...new Set(own.map(({ route }) => route.rulePath))] : undefined
+  const isSolver =
+    isPlain && ruleLocations.length > 0 && ruleLocations.every(({ route }) => challengePath.test(route.rulePath))
+  return isSolver ? [...new Set(ruleLocations.map(({ route }) => route.rulePath))] : undefined
 }

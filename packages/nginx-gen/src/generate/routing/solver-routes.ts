@@ -15,7 +15,7 @@ import { withSecondTry } from '../nginx-conf/second-try.ts'
 import { unique } from '../nginx-conf/server.ts'
 import { wildcardPattern } from '../nginx-conf/variables.ts'
 import { type IngressHosts, ownerOf } from './gateway-problems.ts'
-import { deniedBesidesAll, setsBuffers } from './gateway-snippets.ts'
+import { explicitlyDeniedRanges, setsBuffers } from './gateway-snippets.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** The information needed to decide whether a solver route may answer for a host. */
@@ -32,10 +32,10 @@ export interface SolverContext {
  * attaches to. Hostnames that the route uses only for an ACME challenge are skipped.
  */
 export function attachmentKeys({ ref: { namespace = 'default' }, claims, parents = [] }: Claimant): readonly string[] {
-  const others = parents.filter((parent) => parent !== namespace)
+  const otherNamespaces = parents.filter((parent) => parent !== namespace)
   return claims
     .filter(({ isChallenge }) => !isChallenge)
-    .flatMap(({ name }) => others.map((parent) => attachmentKey(namespace, name, parent)))
+    .flatMap(({ name }) => otherNamespaces.map((parent) => attachmentKey(namespace, name, parent)))
 }
 
 function attachmentKey(namespace: string, name: string, parent: string): string {
@@ -59,8 +59,9 @@ export function withChallenges(
   const challenges = route.hostnames.flatMap((host) => {
     const owner = ownerOf(hosts, host)
     if (owner === undefined || host.startsWith('*') || !listeners().some((one) => coversHostname(one, host))) return []
-    const trustsSolver = (own: string): boolean =>
-      own === namespace || coveringHostnames(host).some((name) => isAttached(attachmentKey(own, name, namespace)))
+    const trustsSolver = (ingressNamespace: string): boolean =>
+      ingressNamespace === namespace ||
+      coveringHostnames(host).some((name) => isAttached(attachmentKey(ingressNamespace, name, namespace)))
     return owner.solverNamespaces.some(trustsSolver)
       ? paths.map((path) => ({ host, path, serverName: owner.name }))
       : []
@@ -151,7 +152,7 @@ function withLocations(
  * ranges stay denied.
  */
 function withoutDenyAll(location: ConfigNode, snippets: readonly string[], { settings }: Model): ConfigNode {
-  const denied = deniedBesidesAll(snippets)
+  const denied = explicitlyDeniedRanges(snippets)
   if (denied === undefined || location.kind !== 'block') return location
   // nginx applies the first matching rule, so the location's own rules stay first.
   const rules = [...settings['block-cidrs'], ...denied].map((range) => directive('deny', literal(range)))

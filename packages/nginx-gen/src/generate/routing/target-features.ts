@@ -15,7 +15,7 @@ import { type Family, featureOf } from '../../read/model/annotation.ts'
 import { extensionKey, type GatewayModel, type GatewayPolicy, isGiven } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
-import { deniedBesidesAll, snippetExcludesAuth } from './gateway-snippets.ts'
+import { explicitlyDeniedRanges, snippetExcludesAuth } from './gateway-snippets.ts'
 
 /** The inputs of a target's settings that do not come from its route. */
 export interface TargetContext extends Pick<GatewayModel, 'features'> {
@@ -49,12 +49,12 @@ export function serveTarget(
     // The key `''` has the settings of a rule without ExtensionRef filters.
     return { target: denying, features: context.features[''] as FeatureValues, isExempt: false }
   }
-  const own = ownFeatures(context, namespace, target)
-  const whole = policy === undefined ? own : underPolicy(policy)(own)
-  if (redirectsLate(target.filters, whole) && !isSolver(rule, target))
-    return { target, features: forRedirects(whole), isExempt: false }
+  const routeFeatures = ownFeatures(context, namespace, target)
+  const combinedFeatures = policy === undefined ? routeFeatures : underPolicy(policy)(routeFeatures)
+  if (redirectsLate(target.filters, combinedFeatures) && !isSolver(rule, target))
+    return { target, features: forRedirects(combinedFeatures), isExempt: false }
   // An ExternalAuth filter replaces the ConfigMap's `global-auth-url`.
-  const features = target.filters.externalAuth === undefined ? whole : withoutGlobalAuth(whole)
+  const features = target.filters.externalAuth === undefined ? combinedFeatures : withoutGlobalAuth(combinedFeatures)
   const exempt = isSolver(rule, target) ? forChallenges(context.settings)(features) : features
   return { target, features: exempt, isExempt: exempt !== features }
 }
@@ -90,23 +90,25 @@ export function conflictOf(
   target: RuleTarget,
 ): string | undefined {
   const { policy, settings } = context
-  const own = ownFeatures(context, namespace, target)
+  const routeFeatures = ownFeatures(context, namespace, target)
   const hasFilter = target.filters.externalAuth !== undefined
-  if (hasFilter && (isGiven(own, 'auth-url') || satisfiesAny(own)))
+  if (hasFilter && (isGiven(routeFeatures, 'auth-url') || satisfiesAny(routeFeatures)))
     return 'an ExternalAuth filter cannot be combined with auth-url or satisfy: any'
   if (hasFilter && snippetExcludesAuth(settings))
     return "an ExternalAuth filter cannot be combined with satisfy, auth_request or access_by_lua in a snippet of the controller's ConfigMap"
   if (policy === undefined || !isGiven(policy.features, ...accessKeys)) return undefined
   const { source, features } = policy
   const differs = (key: string, family: Family<unknown>): boolean =>
-    isGiven(features, key) && isGiven(own, key) && !deepEqual(featureOf(features, family), featureOf(own, family))
+    isGiven(features, key) &&
+    isGiven(routeFeatures, key) &&
+    !deepEqual(featureOf(features, family), featureOf(routeFeatures, family))
   if (differs('auth-url', externalAuth) || (hasFilter && isGiven(features, 'auth-url')))
     return `the Gateway has auth-url in ${source}, so a rule cannot have another external authentication`
   if (differs('auth-type', basicAuth))
     return `the Gateway has auth-type in ${source}, so a rule cannot have another basic authentication`
-  if (satisfiesAny(features) && (hasFilter || isGiven(own, ...accessKeys)))
+  if (satisfiesAny(features) && (hasFilter || isGiven(routeFeatures, ...accessKeys)))
     return `the Gateway has satisfy: any in ${source}, which would let requests pass the access rules of the route`
-  if (satisfiesAny(own) && !satisfiesAny(features))
+  if (satisfiesAny(routeFeatures) && !satisfiesAny(features))
     return `satisfy: any would let requests pass the Gateway's access rules in ${source}`
   return undefined
 }
@@ -126,19 +128,19 @@ function satisfiesAny(features: FeatureValues): boolean {
 
 /** Returns a cached function that combines a route's settings with a Gateway's policy. */
 const underPolicy = oncePerObject(({ features }: GatewayPolicy) =>
-  oncePerObject((own: FeatureValues): FeatureValues => {
+  oncePerObject((routeFeatures: FeatureValues): FeatureValues => {
     // The Gateway's authentication must ignore `no-auth-locations`. That setting matches the path of a rule, which the
     // route's author chooses and can rewrite.
     const mandatory = (key: string, family: Family<object | undefined>): FeatureValues =>
       isGiven(features, key) ? { [family.name]: { ...featureOf(features, family), isMandatory: true } } : {}
     // If the Gateway has opted out of `global-auth-url`, its routes do too, unless they configure it themselves.
     const dropsGlobalAuth =
-      featureOf(features, externalAuth) === undefined && !isGiven(own, 'auth-url', 'enable-global-auth')
+      featureOf(features, externalAuth) === undefined && !isGiven(routeFeatures, 'auth-url', 'enable-global-auth')
     return {
-      ...(dropsGlobalAuth ? withoutGlobalAuth(own) : own),
+      ...(dropsGlobalAuth ? withoutGlobalAuth(routeFeatures) : routeFeatures),
       ...mandatory('auth-url', externalAuth),
       ...mandatory('auth-type', basicAuth),
-      [sourceRanges.name]: combinedRanges(features, own),
+      [sourceRanges.name]: combinedRanges(features, routeFeatures),
     }
   }),
 )
@@ -147,15 +149,15 @@ const underPolicy = oncePerObject(({ features }: GatewayPolicy) =>
  * Combines the source ranges of a Gateway and a route. A list on either one replaces that of the controller's
  * ConfigMap. If both have a list, both apply.
  */
-function combinedRanges(gateway: FeatureValues, own: FeatureValues): SourceRanges {
-  const [outer, inner] = [featureOf(gateway, sourceRanges), featureOf(own, sourceRanges)]
+function combinedRanges(gateway: FeatureValues, routeFeatures: FeatureValues): SourceRanges {
+  const [outer, inner] = [featureOf(gateway, sourceRanges), featureOf(routeFeatures, sourceRanges)]
   const combined = (
     list: 'allowed' | 'denied',
     keys: readonly string[],
     both: typeof intersection,
   ): readonly string[] => {
     if (!isGiven(gateway, ...keys)) return inner[list]
-    return isGiven(own, ...keys) ? [...new Set(both(outer[list], inner[list]))].sort() : outer[list]
+    return isGiven(routeFeatures, ...keys) ? [...new Set(both(outer[list], inner[list]))].sort() : outer[list]
   }
   const allowed = combined('allowed', allowKeys, intersection)
   const denied = combined('denied', ['denylist-source-range'], (a, b) => [...a, ...b])
@@ -214,7 +216,7 @@ function isSolver({ matches }: ResolvedRule, { filters }: RuleTarget): boolean {
  * ConfigMap's authentication applies is left to `no-auth-locations`.
  */
 const forChallenges = oncePerObject((settings: Settings) => {
-  const ofSnippets = deniedBesidesAll([
+  const snippetDenials = explicitlyDeniedRanges([
     settings['http-snippet'],
     settings['server-snippet'],
     settings['location-snippet'],
@@ -224,12 +226,12 @@ const forChallenges = oncePerObject((settings: Settings) => {
     const mandatory = [externalAuth, basicAuth].filter(
       (family) => featureOf<{ readonly isMandatory?: boolean } | undefined>(features, family)?.isMandatory,
     )
-    if (allowed.length + mandatory.length === 0 && ofSnippets === undefined) return features
+    if (allowed.length + mandatory.length === 0 && snippetDenials === undefined) return features
     // Only an explicit allow list overrides the `deny all` of a snippet.
     const ranges =
-      ofSnippets === undefined
+      snippetDenials === undefined
         ? { allowed: [], denied }
-        : { allowed: ['0.0.0.0/0', '::/0'], denied: [...denied, ...ofSnippets] }
+        : { allowed: ['0.0.0.0/0', '::/0'], denied: [...denied, ...snippetDenials] }
     return {
       ...features,
       ...Object.fromEntries(mandatory.map(({ name }) => [name, undefined])),

@@ -73,10 +73,10 @@ export function backendTexts(
   return Object.fromEntries(
     backends.flatMap((one) => {
       // A backend without DNS names does not depend on `resolve`, so its JSON can be cached.
-      const isFixed = one.endpoints.every(({ address }) => isAddress(address))
+      const hasOnlyAddresses = one.endpoints.every(({ address }) => isAddress(address))
       const entry = [
         one.name,
-        isFixed ? fixedText(one) : JSON.stringify(backendData(resolved(one, resolve, options))),
+        hasOnlyAddresses ? fixedText(one) : JSON.stringify(backendData(resolved(one, resolve, options))),
       ] as const
       // Two Services can have the same backend name, such as `shop/eu-api` and `shop-eu/api`. Their backends then have
       // a suffix, and an `ambiguous` entry under the plain name tells Lua to add the route's namespace and Service.

@@ -36,11 +36,11 @@ export function inspectState(
     }
     case 'certs get': {
       const id = data.servers[name] ?? data.servers[name.replace(/^[^.]+/, '*')]
-      const found =
+      const certificate =
         id === defaultCertificateId ? model.tls.defaultCertificate : model.tls.certificates.find((one) => one.id === id)
-      return found === undefined
+      return certificate === undefined
         ? `No cert found for host ${name}\n`
-        : `${found.certificate.trim()}\n${found.key.trim()}\n`
+        : `${certificate.certificate.trim()}\n${certificate.key.trim()}\n`
     }
     default:
       return undefined

@@ -19,16 +19,16 @@ export function pemBlocks(pem: string, label: RegExp): Uint8Array[] {
  * rejects the whole file if one block is damaged.
  */
 export function isWholeBundle(pem: string, label: RegExp): boolean {
-  const isWhole = (der: Uint8Array): boolean => {
+  const isComplete = (der: Uint8Array): boolean => {
     try {
       return readElements(der).length > 0
     } catch {
       return false
     }
   }
-  const begun = pem.match(/^-----BEGIN (?:[A-Z0-9]+ )?(?:CERTIFICATE|CRL)-----/gm) ?? []
-  const whole = pemBlocks(pem, /^(?:[A-Z0-9]+ )?(?:CERTIFICATE|CRL)$/).filter(isWhole)
-  return pemBlocks(pem, label).length > 0 && whole.length >= Math.max(begun.length, 1)
+  const beginLines = pem.match(/^-----BEGIN (?:[A-Z0-9]+ )?(?:CERTIFICATE|CRL)-----/gm) ?? []
+  const completeBlocks = pemBlocks(pem, /^(?:[A-Z0-9]+ )?(?:CERTIFICATE|CRL)$/).filter(isComplete)
+  return pemBlocks(pem, label).length > 0 && completeBlocks.length >= Math.max(beginLines.length, 1)
 }
 
 /**

@@ -45,8 +45,8 @@ export function readOid(element: DerElement | undefined): string {
 /** Decodes an ASN.1 string: a BMPString as UTF-16, and any other type as UTF-8. */
 export function readText(element: DerElement | undefined): string {
   if (element === undefined) return ''
-  const isWide = element.tag === 0x1e
-  return new TextDecoder(isWide ? 'utf-16be' : 'utf-8').decode(element.content)
+  const isBmpString = element.tag === 0x1e
+  return new TextDecoder(isBmpString ? 'utf-16be' : 'utf-8').decode(element.content)
 }
 
 /** Decodes a UTCTime or GeneralizedTime into milliseconds since the epoch. Returns NaN for anything else. */
@@ -62,16 +62,17 @@ export function readTime(element: DerElement | undefined): number {
 
 /** Returns the offsets of the content of the element that begins at `at`. */
 function readHeader(bytes: Uint8Array, at: number): { readonly start: number; readonly end: number } {
-  const first = bytes[at + 1] ?? 0x80
+  const lengthByte = bytes[at + 1] ?? 0x80
   // If the top bit is set, the other bits count the length bytes that follow. 0x80 alone means an indefinite length,
   // which DER forbids.
-  const lengthBytes = first & 0x80 ? first & 0x7f : 0
-  let length = first & 0x7f
+  const lengthBytes = lengthByte & 0x80 ? lengthByte & 0x7f : 0
+  let length = lengthByte & 0x7f
   if (lengthBytes > 0) {
     length = 0
     for (let i = 0; i < lengthBytes; i++) length = length * 256 + (bytes[at + 2 + i] ?? 0)
   }
   const start = at + 2 + lengthBytes
-  if (first === 0x80 || lengthBytes > 4 || start + length > bytes.length) throw new RangeError('DER element is cut off')
+  if (lengthByte === 0x80 || lengthBytes > 4 || start + length > bytes.length)
+    throw new RangeError('DER element is cut off')
   return { start, end: start + length }
 }

@@ -28,7 +28,7 @@ export function checkConfig(tree: ConfigTree): readonly Problem[] {
 // nginx reads the file through a buffer of 4096 bytes, and each argument must fit into it (NGX_CONF_BUFFER).
 const maxArgumentBytes = 4096
 
-interface Parent {
+interface EnclosingBlock {
   /** The nginx context as a letter, such as `M` for main or `L` for location (see directives.ts). */
   readonly place: NginxContext
   readonly name: string
@@ -39,14 +39,14 @@ interface Parent {
   readonly origin?: Origin
 }
 
-function checkChildren(nodes: ConfigTree, parent: Parent, problems: Problem[]): void {
+function checkChildren(nodes: ConfigTree, parent: EnclosingBlock, problems: Problem[]): void {
   for (const node of nodes) {
     if (node.kind === 'directive' || node.kind === 'block') checkNode(node, parent, problems)
     else if (node.kind === 'lua') checkLua(node.name, node, parent, problems)
   }
 }
 
-function checkNode(node: Directive | Block, parent: Parent, problems: Problem[]): void {
+function checkNode(node: Directive | Block, parent: EnclosingBlock, problems: Problem[]): void {
   const report = (message: string): number => problems.push(problemAt(node, message, parent.origin))
   checkArguments(node, parent.name, report)
   // The entries of `map` and similar blocks are not directives.
@@ -62,7 +62,12 @@ function checkNode(node: Directive | Block, parent: Parent, problems: Problem[])
   }
 }
 
-function checkRule(node: Directive | Block, rule: DirectiveRule, parent: Parent, report: (m: string) => void): void {
+function checkRule(
+  node: Directive | Block,
+  rule: DirectiveRule,
+  parent: EnclosingBlock,
+  report: (m: string) => void,
+): void {
   if (!rule.contexts.includes(parent.place)) report(`directive ${node.name} is not allowed in ${parent.name || 'main'}`)
   if (rule.isBlock !== (node.kind === 'block')) {
     report(rule.isBlock ? `directive ${node.name} needs a block` : `directive ${node.name} takes no block`)
@@ -86,7 +91,7 @@ function checkArguments(node: Directive | Block, parent: string, report: (m: str
     const isPattern = node.name.startsWith('proxy_cookie_') && text.startsWith('~')
     // Report a `$` without a variable name, or a `${` that is not closed. In a cookie regex, `$` is an anchor.
     if (
-      scripted.has(node.name) &&
+      scriptedDirectives.has(node.name) &&
       !isPattern &&
       expandsVariables(argPosition) &&
       /\$(?!\{?\w)|\$\{\w*(?![\w}])/.test(text)
@@ -97,7 +102,7 @@ function checkArguments(node: Directive | Block, parent: string, report: (m: str
 }
 
 // The directives whose arguments nginx compiles as scripts, and which therefore reject a `$` without a variable name.
-const scripted: ReadonlySet<string> = new Set([
+const scriptedDirectives: ReadonlySet<string> = new Set([
   'add_header',
   'more_set_headers',
   'proxy_cookie_domain',
@@ -123,7 +128,7 @@ const upstreamServer: DirectiveRule = {
   isFlag: false,
 }
 
-function checkLua(name: string, node: ConfigNode, parent: Parent, problems: Problem[]): void {
+function checkLua(name: string, node: ConfigNode, parent: EnclosingBlock, problems: Problem[]): void {
   const rule = directiveRule(name)
   if (rule === undefined) problems.push(problemAt(node, `unknown directive ${quoteFound(name)}`, parent.origin))
   else if (!rule.contexts.includes(parent.place)) {

@@ -26,12 +26,12 @@ export interface DirectiveRule {
 
 /** Returns the syntax of a directive, or `undefined` for an unknown name. */
 export function directiveRule(name: string): DirectiveRule | undefined {
-  const found = rules.get(name)
+  const found = ruleCache.get(name)
   if (found !== undefined) return found
   const row = Object.hasOwn(directiveTable, name) ? directiveTable[name] : rareDirectives.get(name)
   if (row === undefined) return undefined
   const rule = readRow(row)
-  rules.set(name, rule)
+  ruleCache.set(name, rule)
   return rule
 }
 
@@ -42,8 +42,8 @@ export function directiveRule(name: string): DirectiveRule | undefined {
 export function expandsVariables({ directive, index, parent }: ArgumentPosition): boolean {
   // Among the key-value blocks, only `map` expands variables, and only in an entry's value.
   if (keyedBlocks.has(parent)) return parent === 'map' && directive !== 'default' ? index === 0 : parent === 'map'
-  const plain = plainArguments[directive]
-  return plain === undefined || (plain !== 'all' && !plain.includes(index))
+  const literalIndexes = plainArguments[directive]
+  return literalIndexes === undefined || (literalIndexes !== 'all' && !literalIndexes.includes(index))
 }
 
 /** Reports whether a block contains key-value entries instead of directives, as `map` and `geo` do. */
@@ -93,7 +93,7 @@ const plainArguments: { readonly [name: string]: 'all' | readonly number[] } = {
   real_ip_header: 'all',
 }
 
-const rules = new Map<string, DirectiveRule>()
+const ruleCache = new Map<string, DirectiveRule>()
 
 function readRow(row: string): DirectiveRule {
   const [contexts = '', count = '', mark = ''] = row.split(' ')

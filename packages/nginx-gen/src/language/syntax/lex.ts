@@ -39,17 +39,17 @@ export function lexStatement(text: string, offset: number): ConfigStatement {
       if (words.length > 0) return failure('unexpected "}", expected ";" before it', start, at)
       return { kind: 'close', words: [], start, next: at + 1 }
     } else {
-      const read = c === '"' || c === "'" ? lexQuoted(text, at) : lexBare(text, at)
-      if ('error' in read) return failure(read.error, at, read.next)
-      words.push(read.word)
-      at = read.next
+      const token = c === '"' || c === "'" ? lexQuoted(text, at) : lexBare(text, at)
+      if ('error' in token) return failure(token.error, at, token.next)
+      words.push(token.word)
+      at = token.next
     }
   }
 }
 
-type LexedToken = { readonly word: string; readonly next: number } | { readonly error: string; readonly next: number }
+type LexResult = { readonly word: string; readonly next: number } | { readonly error: string; readonly next: number }
 
-function lexQuoted(text: string, from: number): LexedToken {
+function lexQuoted(text: string, from: number): LexResult {
   const quote = text[from]
   for (let at = from + 1; at < text.length; at++) {
     if (text[at] === '\\') at++
@@ -65,7 +65,7 @@ function lexQuoted(text: string, from: number): LexedToken {
   return { error: 'expected the closing quote, found the end of the file', next: text.length }
 }
 
-function lexBare(text: string, from: number): LexedToken {
+function lexBare(text: string, from: number): LexResult {
   let at = from
   for (; at < text.length; at++) {
     const c = text[at] as string

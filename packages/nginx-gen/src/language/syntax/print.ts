@@ -29,55 +29,64 @@ interface LastLocationCache {
 }
 
 // Caches the text of each server block, because successive renderings share unchanged servers.
-const servers = new WeakMap<Block, { readonly parent: string; readonly indent: string; readonly text: string }>()
+const serverTextCache = new WeakMap<
+  Block,
+  { readonly parent: string; readonly indent: string; readonly text: string }
+>()
 
-function printNodes(nodes: ConfigTree, parent: string, indent: string, out: string[], last: LastLocationCache): void {
+function printNodes(
+  nodes: ConfigTree,
+  parent: string,
+  indent: string,
+  out: string[],
+  lastLocation: LastLocationCache,
+): void {
   for (const node of nodes) {
     if (node.kind !== 'block') out.push(printNode(node, parent, indent))
-    else if (node.name !== 'server') printBlock(node, parent, indent, out, last)
+    else if (node.name !== 'server') printBlock(node, parent, indent, out, lastLocation)
     else {
       if (out.length > 0) out.push('\n')
-      out.push(printServer(node, parent, indent, last))
+      out.push(printServer(node, parent, indent, lastLocation))
     }
   }
 }
 
-function printServer(node: Block, parent: string, indent: string, last: LastLocationCache): string {
-  const known = servers.get(node)
+function printServer(node: Block, parent: string, indent: string, lastLocation: LastLocationCache): string {
+  const known = serverTextCache.get(node)
   if (known !== undefined && known.parent === parent && known.indent === indent) return known.text
   const out: string[] = []
-  printBlock(node, parent, indent, out, last)
+  printBlock(node, parent, indent, out, lastLocation)
   // `join` gives one flat string. A string built by many concatenations uses much more memory in the cache.
   const text = out.join('')
-  servers.set(node, { parent, indent, text })
+  serverTextCache.set(node, { parent, indent, text })
   return text
 }
 
-function printBlock(node: Block, parent: string, indent: string, out: string[], last: LastLocationCache): void {
+function printBlock(node: Block, parent: string, indent: string, out: string[], lastLocation: LastLocationCache): void {
   const { name, children } = node
   const inside = `${indent}  `
   out.push(`${indent}${printHead(node, parent)} {\n`)
   if (name === 'location' && children.every(({ kind }) => kind !== 'block'))
-    out.push(printLocationBody(last, children, inside))
-  else printNodes(children, name, inside, out, last)
+    out.push(printLocationBody(lastLocation, children, inside))
+  else printNodes(children, name, inside, out, lastLocation)
   out.push(`${indent}}\n`)
 }
 
 /** Prints the body of a location, reusing the text of the nodes that it shares with the previous location. */
-function printLocationBody(last: LastLocationCache, nodes: ConfigTree, indent: string): string {
-  const isAlike = last.indent === indent
-  if (isAlike && last.nodes === nodes) return last.text
+function printLocationBody(lastLocation: LastLocationCache, nodes: ConfigTree, indent: string): string {
+  const hasSameIndent = lastLocation.indent === indent
+  if (hasSameIndent && lastLocation.nodes === nodes) return lastLocation.text
   let all = ''
   for (let at = 0; at < nodes.length; at++) {
     const node = nodes[at] as Exclude<ConfigNode, Block>
-    const same = isAlike && last.nodes[at] === node ? last.texts[at] : undefined
+    const same = hasSameIndent && lastLocation.nodes[at] === node ? lastLocation.texts[at] : undefined
     const text = same ?? printNode(node, 'location', indent)
-    last.texts[at] = text
+    lastLocation.texts[at] = text
     all += text
   }
-  last.nodes = nodes
-  last.indent = indent
-  last.text = all
+  lastLocation.nodes = nodes
+  lastLocation.indent = indent
+  lastLocation.text = all
   return all
 }
 

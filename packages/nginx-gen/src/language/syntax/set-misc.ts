@@ -18,7 +18,7 @@ const expressions: ReadonlyMap<string, string> = new Map([
 /** Wraps a snippet in a raw node, after rewriting its set-misc directives. */
 export function snippetNode(text: string): Raw {
   let rewritten = ''
-  let copied = 0
+  let copiedUpTo = 0
   for (let at = 0; at < text.length; ) {
     const { kind, words, start, next } = lexStatement(text, at)
     // With one argument, the directive transforms the variable in place.
@@ -28,8 +28,8 @@ export function snippetNode(text: string): Raw {
     const expression = expressions.get(name)
     if (kind !== 'simple' || expression === undefined || target === undefined || source === undefined) continue
     const args = [target, `return ${expression}`, source, ...(name === 'set_if_empty' ? [target] : [])]
-    rewritten += `${text.slice(copied, start)}set_by_lua ${args.map(quoteText).join(' ')};`
-    copied = next
+    rewritten += `${text.slice(copiedUpTo, start)}set_by_lua ${args.map(quoteText).join(' ')};`
+    copiedUpTo = next
   }
-  return raw(rewritten + text.slice(copied))
+  return raw(rewritten + text.slice(copiedUpTo))
 }

@@ -4,14 +4,14 @@ import { hasKeys } from './directives.ts'
 import { raw } from './node.ts'
 import { type PlainNode, plainTree } from './plain.ts'
 
-const parsed = new Map<string, readonly PlainNode[]>()
+const parseCache = new Map<string, readonly PlainNode[]>()
 
 /** Parses a snippet and returns its top-level directives. Results are cached. */
 export function snippetDirectives(text: string | undefined): readonly PlainNode[] {
   if (!text) return []
-  const nodes = parsed.get(text) ?? plainTree([raw(text)])
-  if (parsed.size > 10_000) parsed.clear()
-  parsed.set(text, nodes)
+  const nodes = parseCache.get(text) ?? plainTree([raw(text)])
+  if (parseCache.size > 10_000) parseCache.clear()
+  parseCache.set(text, nodes)
   return nodes
 }
 

@@ -31,7 +31,7 @@ const empty: Part = { first: 0n, mayBeEmpty: true, ways: () => singleMatch }
 /**
  * Splits a pattern into back references, escapes, character classes, group openers, quantifiers and single characters.
  */
-const token =
+const tokenPattern =
   /\\k<\w+>|\\[1-9]\d*|\\x[0-9a-f]{2}|\\u[0-9a-f]{4}|\\c[a-z]|\\.|\[(?:\\.|[^\]\\])*\]|\(\?(?:<?[=!]|<\w+>|:)|(?:[*+?]|\{\d+(?:,\d*)?\})\??|./gis
 
 /**
@@ -39,7 +39,7 @@ const token =
  * JavaScript pattern. The bound may be `Infinity`.
  */
 export function backtrackingSteps(source: string): (length: number) => number {
-  const tokens = source.match(token) ?? []
+  const tokens = source.match(tokenPattern) ?? []
   let at = 0
   // Parses tokens up to the next `)`, and returns one part for each alternative. A group opener that ends in `=` or `!`
   // is a look-around.
@@ -130,12 +130,12 @@ function choice(options: readonly Part[]): Part {
       const all = options.map((option) => ({ start: startOf(option, follow), ways: option.ways(follow) }))
       // Only alternatives that can start with the same character are tried one after another.
       const overlapping = all.map(({ start }) => all.filter((other) => (other.start & start) !== 0n))
-      return (length) => Math.max(1, ...sums(overlapping, all, length))
+      return (length) => Math.max(1, ...groupTotals(overlapping, all, length))
     },
   }
 }
 
-function sums(
+function groupTotals(
   groups: readonly (readonly { ways: MatchCount }[])[],
   all: readonly { ways: MatchCount }[],
   length: number,

@@ -17,8 +17,8 @@ export function compiles(pattern: string): boolean {
   try {
     new RegExp(plain)
     // Counts the capture groups. The empty alternative matches first, so the pattern itself never runs.
-    const groups = new RegExp(`|${plain}`).exec('')?.length ?? 1
-    return backReferences(plain).every((number) => number < groups)
+    const groupCount = new RegExp(`|${plain}`).exec('')?.length ?? 1
+    return backReferences(plain).every((number) => number < groupCount)
   } catch {
     return false
   }

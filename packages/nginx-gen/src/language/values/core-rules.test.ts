@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { imageModsecurity } from '../../read/flags/image-modules.ts'
 import { simulateRequest } from '../../simulate/run.ts'
 import { shop } from '../../testing/shop.ts'
-import { whyUnread } from './core-rules.ts'
+import { whyVariablesIgnored } from './core-rules.ts'
 
 const setting = (name: string) => `SecAction "id:900000,phase:1,pass,nolog,setvar:${name}=2"`
 
@@ -16,7 +16,7 @@ it.each([
   [setting('tx.restricted_headers_basic'), '4.22.0', undefined],
   [setting('tx.paranoia_level'), undefined, undefined],
 ])('checks whether %s has an effect under core rule set %s', (rules, version, name) => {
-  expect(whyUnread(rules, version)).toEqual(name && expect.stringContaining(name))
+  expect(whyVariablesIgnored(rules, version)).toEqual(name && expect.stringContaining(name))
 })
 
 it.each([

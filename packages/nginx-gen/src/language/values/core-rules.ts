@@ -35,17 +35,17 @@ export const missingCoreRules = 'the OWASP core rule set is not installed (modse
  * Returns a message if the rules use variables that only the other major CRS version reads, and that therefore have no
  * effect. Otherwise returns `undefined`.
  */
-export function whyUnread(rules: string, version: string | undefined): string | undefined {
+export function whyVariablesIgnored(rules: string, version: string | undefined): string | undefined {
   if (version === undefined) return undefined
-  const [other, variable] = version.startsWith('3.')
+  const [otherVersion, variable] = version.startsWith('3.')
     ? ([4, version4Variable] as const)
     : ([3, version3Variable] as const)
   const names = new Set(withoutComments(rules).toLowerCase().match(variable))
   if (names.size === 0) return undefined
-  return `only core rule set ${other} reads ${[...names].join(', ')}, and version ${version} is installed`
+  return `only core rule set ${otherVersion} reads ${[...names].join(', ')}, and version ${version} is installed`
 }
 
-/** The `fallback` text for the problem that `whyUnread` describes. */
+/** The `fallback` text for the problem that `whyVariablesIgnored` describes. */
 export const unreadFallback = 'those settings have no effect; the other rules apply'
 
 /**

@@ -6,7 +6,7 @@
  * string if no prefix is certain.
  */
 export function literalStart(pattern: string): string {
-  if (hasTopLevelChoice(pattern) || pattern.includes('(?') || pattern.includes('\\Q')) return ''
+  if (hasTopLevelAlternation(pattern) || pattern.includes('(?') || pattern.includes('\\Q')) return ''
   const [plain = ''] = /^[A-Za-z0-9/_~!@%&=:;,'"<>#-]*/.exec(pattern) ?? []
   const next = pattern[plain.length] ?? ''
   // A quantifier such as `?` makes the last literal character optional.
@@ -19,8 +19,8 @@ export function literalStart(pattern: string): string {
  * no suffix is certain.
  */
 export function literalEnd(pattern: string): string {
-  // Inline options, comments, verbs, quoting and unusual character classes could hide a `|` from `hasTopLevelChoice`.
-  if (hasTopLevelChoice(pattern) || /\(\?(?!:|P?<\w)|\(\*|\\[Qc]|\[\^?\]|\[[:.=]\w/.test(pattern)) return ''
+  // Inline options, comments, verbs, quoting and unusual character classes could hide a `|` from `hasTopLevelAlternation`.
+  if (hasTopLevelAlternation(pattern) || /\(\?(?!:|P?<\w)|\(\*|\\[Qc]|\[\^?\]|\[[:.=]\w/.test(pattern)) return ''
   // Take the literal characters before the final `$`. Only the last 256 characters are searched, to bound the work.
   const [, backslash, plain = ''] = /(\\(?![.-])|)((?:[\w-]|\\[.-])*)\$$/.exec(pattern.slice(-256)) ?? []
   // After a backslash, or if the pattern was truncated, the first label may be the rest of an escape sequence.
@@ -28,14 +28,14 @@ export function literalEnd(pattern: string): string {
   return whole.replaceAll('\\', '').toLowerCase()
 }
 
-function hasTopLevelChoice(pattern: string): boolean {
+function hasTopLevelAlternation(pattern: string): boolean {
   let depth = 0
-  let isClass = false
+  let isInClass = false
   for (let at = 0; at < pattern.length; at++) {
     const char = pattern[at]
     if (char === '\\') at++
-    else if (isClass) isClass = char !== ']'
-    else if (char === '[') isClass = true
+    else if (isInClass) isInClass = char !== ']'
+    else if (char === '[') isInClass = true
     else if (char === '(') depth++
     else if (char === ')') depth--
     else if (char === '|' && depth <= 0) return true

@@ -14,7 +14,7 @@ export interface NativePattern {
 
 const cache = new Map<string, NativePattern>()
 const maxCached = 2000
-const unknown: NativePattern = { regex: undefined, steps: () => Infinity }
+const unsupported: NativePattern = { regex: undefined, steps: () => Infinity }
 
 /** Compiles and caches a PCRE pattern. `ignoresCase` corresponds to nginx's `~*`. */
 export function nativePattern(pattern: string, ignoresCase: boolean): NativePattern {
@@ -28,19 +28,19 @@ export function nativePattern(pattern: string, ignoresCase: boolean): NativePatt
 function compile(pattern: string, ignoresCase: boolean): NativePattern {
   // If the whole pattern ignores case and never turns that off, `(?i)` changes nothing. Remove it, because JavaScript
   // has no inline flags.
-  const isRedundant = ignoresCase && !pattern.includes('(?-')
-  const rewritten = pcreSource(isRedundant ? pattern.replaceAll('(?i)', '').replaceAll('(?i:', '(?:') : pattern)
-  if (rewritten === undefined) return unknown
+  const canDropInlineFlag = ignoresCase && !pattern.includes('(?-')
+  const rewritten = pcreSource(canDropInlineFlag ? pattern.replaceAll('(?i)', '').replaceAll('(?i:', '(?:') : pattern)
+  if (rewritten === undefined) return unsupported
   try {
     const regex = new RegExp(rewritten.source, [...new Set(rewritten.flags + (ignoresCase ? 'i' : ''))].join(''))
     const bound = backtrackingSteps(rewritten.source)
-    const known = new Map<number, number>()
+    const stepsByLength = new Map<number, number>()
     const steps = (length: number): number => {
-      if (!known.has(length)) known.set(length, bound(length))
-      return known.get(length) as number
+      if (!stepsByLength.has(length)) stepsByLength.set(length, bound(length))
+      return stepsByLength.get(length) as number
     }
     return { regex: rewritten.isExact ? regex : undefined, steps }
   } catch {
-    return unknown
+    return unsupported
   }
 }

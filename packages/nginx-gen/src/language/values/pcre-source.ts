@@ -41,7 +41,7 @@ const escapes: { readonly [text: string]: string } = {
 
 // Matches the tokens that may need rewriting: a `\Q…\E` run, an escape, a character class, the start of a special
 // group, or a possessive quantifier.
-const token =
+const tokenPattern =
   /\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]{0,40}\}|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]?|\(\?(?:[imsxJU-]+[):]|P<|>|'\w+'|#[^)]*\))|[*+?}]\+/gs
 
 /** Translates a PCRE2 pattern. Returns `undefined` for syntax that PCRE2 rejects but JavaScript would accept. */
@@ -50,7 +50,7 @@ export function pcreSource(pattern: string): PcreSource | undefined {
   let isExact = true
   let isValid = true
   // Returns a substitute with valid syntax for a feature that JavaScript lacks, and marks the result as inexact.
-  const inexact = (text: string): string => {
+  const approximate = (text: string): string => {
     isExact = false
     return text
   }
@@ -58,7 +58,7 @@ export function pcreSource(pattern: string): PcreSource | undefined {
     if (text.startsWith('\\Q')) return text.slice(2).replace(/\\E$/, '').replaceAll(/\W/g, '\\$&')
     // Reject unknown escapes, and Unicode properties other than the general categories.
     if (/^\\[FIJLMOTUYijlmquyCg]|^\\[pP]\{(?!\^?[CLMNPSZ][a-z]?\})/.test(text)) isValid = false
-    return escapes[text] ?? (/^\\(?:[pPKRXGvVE]|x\{)/.test(text) ? inexact('.') : text)
+    return escapes[text] ?? (/^\\(?:[pPKRXGvVE]|x\{)/.test(text) ? approximate('.') : text)
   }
   const rewriteClass = (text: string): string => {
     // PCRE2 rejects a POSIX class name outside a class, a collating element, and an unterminated class.
@@ -68,7 +68,7 @@ export function pcreSource(pattern: string): PcreSource | undefined {
         // PCRE2 takes a `]` at the start of a class literally, but JavaScript needs it escaped.
         .replace(/^(\[\^?)\]/, '$1\\]')
         .replaceAll(/\\.|\[:(\^?)([a-z]+):\]/gs, (part, not?: string, name?: string) => {
-          if (name === undefined) return /[pPhHvVQEea]/.test(part) ? inexact(part) : part
+          if (name === undefined) return /[pPhHvVQEea]/.test(part) ? approximate(part) : part
           const members = posixClasses.get(name)
           if (members === undefined) isValid = false
           return not === '' ? (members ?? '') : complementOf(members ?? '')
@@ -79,17 +79,17 @@ export function pcreSource(pattern: string): PcreSource | undefined {
     if (text === '(?P<') return '(?<'
     if (text[2] === "'") return `(?<${text.slice(3, -1)}>`
     if (text[2] === '#') return ''
-    if (!text.endsWith(')')) return inexact('(?:')
+    if (!text.endsWith(')')) return approximate('(?:')
     // An inline flag applies from its position onwards, but JavaScript's flags apply to the whole pattern.
-    if (!/^\(\?[ims]+\)$/.test(text) || !/^(?:[\^/]|\(\?[ims]+\))*$/.test(pattern.slice(0, at))) return inexact('')
+    if (!/^\(\?[ims]+\)$/.test(text) || !/^(?:[\^/]|\(\?[ims]+\))*$/.test(pattern.slice(0, at))) return approximate('')
     flags += text.slice(2, -1)
     return ''
   }
-  const source = pattern.replaceAll(token, (text, at: number) => {
+  const source = pattern.replaceAll(tokenPattern, (text, at: number) => {
     if (text[0] === '\\') return rewriteEscape(text)
     if (text[0] === '[') return rewriteClass(text)
     // The remaining token is a possessive quantifier, such as `*+`, which loses its `+`.
-    return text[0] === '(' ? rewriteGroup(text, at) : inexact(text.slice(0, -1))
+    return text[0] === '(' ? rewriteGroup(text, at) : approximate(text.slice(0, -1))
   })
   return isValid ? { source, flags, isExact } : undefined
 }

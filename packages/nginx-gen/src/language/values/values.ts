@@ -31,16 +31,16 @@ export interface ValueParser<T> {
  */
 export function parseValue<T>(parser: ValueParser<T>, text: string, validates: boolean): T | undefined {
   if (parser.multiline) return parser.parse(text)
-  const used = validates ? parser : (parser.unvalidated ?? parser)
+  const activeParser = validates ? parser : (parser.unvalidated ?? parser)
   const line = (
-    used.foldsLines || !validates
+    activeParser.foldsLines || !validates
       ? text
           .split(/[\t\r\n]+/)
           .map((part) => part.trim())
           .join(' ')
       : text
   ).trim()
-  return controlCharacters.test(line) ? undefined : used.parse(line)
+  return controlCharacters.test(line) ? undefined : activeParser.parse(line)
 }
 
 /**
@@ -79,8 +79,8 @@ export function argumentsOf(text: string): readonly string[] | undefined {
 export const argument: ValueParser<string> = {
   expected: 'one nginx argument',
   parse: (text) => {
-    const [first, more] = argumentsOf(text) ?? []
-    return more === undefined ? first : undefined
+    const [first, second] = argumentsOf(text) ?? []
+    return second === undefined ? first : undefined
   },
 }
 

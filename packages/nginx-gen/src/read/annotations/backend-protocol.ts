@@ -129,9 +129,10 @@ export const upstreaming: BuiltInFamily<UpstreamSettings> = {
       return { ...base, fastcgiParams: [] }
     }
     // COMPAT: the ConfigMap is read and checked even if the protocol is not FCGI (fastcgi/main.go Parse).
-    const found = context.snapshot.configMaps.get(name, namespace)
-    if (found === undefined) context.deny(fastcgiParamsConfigMap, missingObject('ConfigMap', name, { namespace, name }))
-    const entries = entriesWithCaptures(found?.data ?? {}, context)
+    const paramsConfigMap = context.snapshot.configMaps.get(name, namespace)
+    if (paramsConfigMap === undefined)
+      context.deny(fastcgiParamsConfigMap, missingObject('ConfigMap', name, { namespace, name }))
+    const entries = entriesWithCaptures(paramsConfigMap?.data ?? {}, context)
     const isGood = entries.every(([key, value]) => parameterName.test(key) && isParameter(value))
     if (!isGood)
       context.refuse(

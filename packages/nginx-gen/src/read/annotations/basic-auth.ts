@@ -109,7 +109,7 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
     }
     const name = read(authSecret)
     const layout = read(authSecretType) ?? 'auth-file'
-    const realm = withoutKeyword(read(authRealm) ?? '')
+    const realm = escapeRealmOff(read(authRealm) ?? '')
     if (name === undefined) {
       if (!context.has(authSecret)) context.deny(authSecret, 'auth-type needs auth-secret')
       return undefined
@@ -139,7 +139,7 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
  * Appends a space to the realm `off`. nginx would otherwise disable authentication, even if `off` comes from a
  * variable.
  */
-function withoutKeyword(realm: string): string {
+function escapeRealmOff(realm: string): string {
   return realm === 'off' ? 'off ' : realm
 }
 

@@ -141,7 +141,7 @@ export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
       context.deny(authTlsSecret, reason, 'the hosts of the Ingress answer 403')
       return { kind: 'denied', reason }
     }
-    const wanted = {
+    const verification = {
       verifyClient: read(authTlsVerifyClient) ?? 'on',
       depth: Math.max(read(authTlsVerifyDepth) || 1, 1),
       errorPage: withKnownVariables(authTlsErrorPage, read(authTlsErrorPage), context),
@@ -154,7 +154,7 @@ export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
       return { kind: 'denied', reason: authority.message }
     }
     const crlFile = authority.crl === undefined ? undefined : context.addFile('crl', authority.crl)
-    return { kind: 'verify', caFile: context.addFile('ca', authority.ca), crlFile, ...wanted }
+    return { kind: 'verify', caFile: context.addFile('ca', authority.ca), crlFile, ...verification }
   },
   render: (_, { server }) => {
     const auth = server.clientAuth

@@ -262,10 +262,10 @@ function renderHeaders(policy: Cors, { hasRouteData }: RenderContext): readonly 
     if (typeof value !== 'string') return directive('more_set_headers', interpolated(`${name}: $http_${value.echoes}`))
     // An unknown variable would make nginx reject the configuration, so such a value is written as literal text.
     const fixed = unknownVariable(value) === undefined ? interpolated(value) : literal(value)
-    const carrier = hasRouteData && !value.includes('$') ? routeVariables[name] : undefined
+    const variableName = hasRouteData && !value.includes('$') ? routeVariables[name] : undefined
     return directive(
       'more_set_headers',
-      list('', literal(`${name}: `), carrier ? perRoute(carrier, literal(value)) : fixed),
+      list('', literal(`${name}: `), variableName ? perRoute(variableName, literal(value)) : fixed),
     )
   })
 }

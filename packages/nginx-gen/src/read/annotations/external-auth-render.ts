@@ -216,13 +216,13 @@ function renderCache(value: ExternalAuth, context: RenderContext): readonly Conf
   if (value.cacheKey === undefined) return []
   // A URL in the routing table is not part of the hash in `$uri`, so it is added to the key. Otherwise two auth
   // services would share cached responses.
-  const carried = isUrlInRouteData(value, context) ? hashText(value.url) : ''
+  const urlHash = isUrlInRouteData(value, context) ? hashText(value.url) : ''
   return [
     directive('proxy_cache', cacheZone),
     // `$uri` is the path of this location, which contains a hash of all other settings of the subrequest.
     directive(
       'proxy_cache_key',
-      textOf('cache', `${carried}$server_name$uri\${location_path}${value.cacheKey}`, value, context),
+      textOf('cache', `${urlHash}$server_name$uri\${location_path}${value.cacheKey}`, value, context),
     ),
     ...value.cacheDurations.map((item) => directive('proxy_cache_valid', ...item.split(' ').map(literal))),
   ]
@@ -264,9 +264,9 @@ function signinUrl(signin: string, parameter: string): string {
   const query = /\?(.*)$/.exec(signin)?.[1] ?? ''
   // COMPAT: a parameter without a value counts as absent (template.go buildAuthSignURL).
   const names = query.split('&').flatMap((pair) => (/=./.test(pair) ? [pair.split('=')[0]] : []))
-  const wanted = `${parameter}=$pass_access_scheme://$http_host$escaped_request_uri`
-  if (query === '') return `${signin.replace(/\?$/, '')}?${wanted}`
-  return names.includes(parameter) ? signin : `${signin}&${wanted}`
+  const redirectParameter = `${parameter}=$pass_access_scheme://$http_host$escaped_request_uri`
+  if (query === '') return `${signin.replace(/\?$/, '')}?${redirectParameter}`
+  return names.includes(parameter) ? signin : `${signin}&${redirectParameter}`
 }
 
 /**

@@ -12,7 +12,7 @@ import {
   outdatedFallback,
   unreadFallback,
   whyOutdated,
-  whyUnread,
+  whyVariablesIgnored,
 } from '../../language/values/core-rules.ts'
 import { enforcesRules, quotedText } from '../../language/values/modsecurity-rules.ts'
 import { flag, snippet, variables } from '../../language/values/values.ts'
@@ -97,12 +97,12 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
   resolve: (read, context) => {
     const isOn = read(enableModsecurity)
     const { settings, options } = context
-    const given = read(modsecuritySnippet)
+    const snippetText = read(modsecuritySnippet)
     const usesCoreRules = read(enableOwaspCoreRules) ?? false
     // The paths of the installed rule files, or `undefined` if the nginx module is not installed.
     const files = options.modules.modsecurity
     // Without `SecRuleEngine On` ModSecurity only logs.
-    const wouldBlock = (isOn ?? settings['enable-modsecurity']) && enforcesRules(given ?? '')
+    const wouldBlock = (isOn ?? settings['enable-modsecurity']) && enforcesRules(snippetText ?? '')
     if (usesCoreRules && files !== undefined && files.coreRules === undefined) {
       if (wouldBlock) context.deny(enableOwaspCoreRules, missingCoreRules)
       else context.warn(enableOwaspCoreRules, missingCoreRules, 'its rules are not applied')
@@ -111,7 +111,7 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
       if (wouldBlock) context.deny(modsecuritySnippet, missingModuleMessages.modsecurity)
       else if (isOn) context.unavailable(enableModsecurity, 'requests are not inspected')
     }
-    if (given !== undefined && !settings['allow-snippet-annotations']) {
+    if (snippetText !== undefined && !settings['allow-snippet-annotations']) {
       context.warn(
         modsecuritySnippet,
         'snippets are disabled (allow-snippet-annotations in the ConfigMap)',
@@ -119,11 +119,12 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
       )
     }
     // `quotedText` decodes nginx's escapes, and returns null if the text has an unescaped single quote.
-    const rules = given === undefined || !settings['allow-snippet-annotations'] ? undefined : quotedText(given)
+    const rules =
+      snippetText === undefined || !settings['allow-snippet-annotations'] ? undefined : quotedText(snippetText)
     if (rules === null) context.refuse(modsecuritySnippet, 'expected rules in which each single quote is escaped')
     // Warns about settings that only another major version of the OWASP core rule set reads.
-    const unread = whyUnread(rules ?? '', files?.coreRulesVersion)
-    if (unread !== undefined) context.warn(modsecuritySnippet, unread, unreadFallback)
+    const versionMismatch = whyVariablesIgnored(rules ?? '', files?.coreRulesVersion)
+    if (versionMismatch !== undefined) context.warn(modsecuritySnippet, versionMismatch, unreadFallback)
     const outdated = whyOutdated(files?.coreRulesVersion)
     if (outdated !== undefined && (usesCoreRules || includesCoreRules(rules ?? '')))
       context.warn(usesCoreRules ? enableOwaspCoreRules : modsecuritySnippet, outdated, outdatedFallback)

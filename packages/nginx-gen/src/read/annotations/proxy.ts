@@ -304,10 +304,10 @@ function timeoutsAsData(value: ProxyAnnotations, context: RenderContext): RouteD
  * block every later reload (ngx_http_upstream.c, merge of buffers).
  */
 function rejectInvalidBuffers(value: ProxyAnnotations, context: ResolveContext): void {
-  const own = [buffersNumber, bufferSize, busyBuffersSize, maxTempFileSize].find((one) => context.has(one))
-  if (own === undefined) return
+  const bufferAnnotation = [buffersNumber, bufferSize, busyBuffersSize, maxTempFileSize].find((one) => context.has(one))
+  if (bufferAnnotation === undefined) return
   const contradiction = contradictionOf(value)
-  if (contradiction !== undefined) context.refuse(own, contradiction)
+  if (contradiction !== undefined) context.refuse(bufferAnnotation, contradiction)
 }
 
 /** Returns a message for the first of nginx's rules on buffer sizes that is violated, or `undefined`. */

@@ -145,9 +145,9 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
     // The zone name depends on the limits, because nginx.conf contains both the old and the new limits while they
     // change.
     const id = hashText(JSON.stringify([hasRouteData ? { ...value, id: '' } : value, key])).slice(0, 16)
-    const isCounted = countsConnections(context)
-    const placed = isCounted ? renderCount(value, id, settings) : []
-    const nginxLimits = { ...value, id, connections: isCounted ? 0 : value.connections }
+    const isCountedByLua = countsConnections(context)
+    const placed = isCountedByLua ? renderCount(value, id, settings) : []
+    const nginxLimits = { ...value, id, connections: isCountedByLua ? 0 : value.connections }
     const zones = renderZones(nginxLimits, key, hasRouteData)
     if (zones.length === 0) return [...placed, at('limits', ...renderLimits(nginxLimits))]
     // In a shared zone, the Ingress's id is the key prefix. `perRoute` stores it in the routing table.

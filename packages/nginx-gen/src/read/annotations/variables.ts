@@ -85,10 +85,10 @@ const prefixedVariables =
  * Returns `undefined` if there is none.
  */
 export function unknownVariable(text: string, isDefined: (name: string) => boolean = () => false): string | undefined {
-  for (const [found, braced, plain] of text.matchAll(/\$(?:\{(\w*)\}|(\w*))/g)) {
+  for (const [reference, braced, plain] of text.matchAll(/\$(?:\{(\w*)\}|(\w*))/g)) {
     const name = (braced ?? plain ?? '').toLowerCase()
     const isCapture = braced === undefined && /^[1-9]/.test(name)
-    if (!isCapture && !builtInVariables.has(name) && !prefixedVariables.test(name) && !isDefined(name)) return found
+    if (!isCapture && !builtInVariables.has(name) && !prefixedVariables.test(name) && !isDefined(name)) return reference
   }
   return undefined
 }

@@ -70,14 +70,14 @@ export function otherWwwForm(host: string): string {
  * Returns an Ingress with its claims. `served` is the version that nginx still serves, if that is an earlier one; its
  * names stay claimed too.
  */
-export function ingressClaimant(wanted: Ingress, prefix: string, served: Ingress = wanted): Claimant {
-  const claims = [...new Set([wanted, served])].flatMap((version) => {
+export function ingressClaimant(latest: Ingress, prefix: string, served: Ingress = latest): Claimant {
+  const claims = [...new Set([latest, served])].flatMap((version) => {
     const all = claimsOf(version, prefix)
     if (isSolver(version, prefix)) return all.map((claim) => ({ ...claim, isChallenge: claim.match === 'exact' }))
     // A wildcard in `spec.tls` claims nothing: it only selects the certificate for the Ingress's own hosts.
     return all.filter(({ source, match }) => source !== 'tls' || match === 'exact')
   })
-  return claimantOf(refOf(wanted, 'Ingress'), wanted, claims)
+  return claimantOf(refOf(latest, 'Ingress'), latest, claims)
 }
 
 /**

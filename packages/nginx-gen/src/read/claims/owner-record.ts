@@ -69,10 +69,10 @@ function recordOf(
 ): ConfigMap | undefined {
   const [namespace, name = ''] = (hostOwnersConfigMap ?? configMap ?? '').split('/')
   if (hostOwnersConfigMap !== undefined) return configMaps.get(name, namespace)
-  const found = [...configMaps].filter(
+  const candidates = [...configMaps].filter(
     ({ metadata }) => metadata?.namespace === namespace && metadata?.name?.endsWith('-host-owners'),
   )
-  return found.length === 1 ? found[0] : undefined
+  return candidates.length === 1 ? candidates[0] : undefined
 }
 
 /** Prints the record. If it is too large, the namespaces that use the most space lose their last lines. */
@@ -85,12 +85,13 @@ function printOwners(owners: readonly RecordedOwner[]): string {
       return { namespace, text, bytes: byteLength(text), bytesOfNamespace: 0 }
     })
   // Gives each line the running total of its namespace. Admitting lines in that order shares the space fairly.
-  for (const own of groupBy(lines, ({ namespace }) => namespace).values())
-    for (const [at, line] of own.entries()) line.bytesOfNamespace = (own[at - 1]?.bytesOfNamespace ?? 0) + line.bytes
-  let room = maxBytes
+  for (const linesOfNamespace of groupBy(lines, ({ namespace }) => namespace).values())
+    for (const [at, line] of linesOfNamespace.entries())
+      line.bytesOfNamespace = (linesOfNamespace[at - 1]?.bytesOfNamespace ?? 0) + line.bytes
+  let remainingBytes = maxBytes
   for (const line of lines.toSorted((a, b) => a.bytesOfNamespace - b.bytesOfNamespace)) {
-    room -= line.bytes
-    if (room < 0) line.text = ''
+    remainingBytes -= line.bytes
+    if (remainingBytes < 0) line.text = ''
   }
   return lines.map(({ text }) => text).join('')
 }

@@ -48,7 +48,7 @@ const maxUnusedNames = 1000
 
 /** Decides all claims under `--host-ownership`. Recorded owners take precedence, then older objects. */
 export function decideOwnership(claimants: readonly Claimant[], record: readonly RecordedOwner[] = []): Ownership {
-  return decide(inOrder(entriesByAge(claimants), record), (owner) => {
+  return decide(sortByPrecedence(entriesByAge(claimants), record), (owner) => {
     const name =
       // `unclaimed` is the catch-all pattern, which an Ingress rule or a route without a host has.
       owner.claim.match === 'unclaimed' ? 'the requests without a known host belong' : `${owner.claim.name} belongs`
@@ -101,7 +101,7 @@ function entriesByAge(claimants: readonly Claimant[]): Entry[] {
  * Sorts entries by precedence: first those that can own a name (in the order of the record, then by age), then the
  * others. A recorded owner without objects keeps its position as long as a guest uses its name.
  */
-function inOrder(entries: readonly Entry[], record: readonly RecordedOwner[]): readonly Entry[] {
+function sortByPrecedence(entries: readonly Entry[], record: readonly RecordedOwner[]): readonly Entry[] {
   const owning = entries.filter(mayOwn)
   const present = new Set(owning.map(precedenceKey))
   const recorded = record.map(absentOwner)
@@ -110,7 +110,7 @@ function inOrder(entries: readonly Entry[], record: readonly RecordedOwner[]): r
   const index = new NameIndex<Entry>()
   for (const one of absent) index.add(one)
   // Those of them whose name a guest still uses.
-  const used = new Set(
+  const usedByGuests = new Set(
     owning.flatMap(({ claim, namespace }) =>
       index.overlapping(claim).filter(({ claimant }) => includesNamespace(claimant.sharesWith, namespace)),
     ),
@@ -119,9 +119,9 @@ function inOrder(entries: readonly Entry[], record: readonly RecordedOwner[]): r
   // that are not in the record come last. The loop runs backwards so that the first line for a key wins.
   const ranks = new Map<string, number>()
   for (const [at, one] of [...recorded.entries()].reverse())
-    if (present.has(precedenceKey(one)) || used.has(one))
+    if (present.has(precedenceKey(one)) || usedByGuests.has(one))
       ranks.set(precedenceKey(one), at).set(ownedNameKey(one), at + 0.5)
-  const ranked = [...owning, ...used]
+  const ranked = [...owning, ...usedByGuests]
     .map((entry) => ({
       entry,
       rank: ranks.get(precedenceKey(entry)) ?? ranks.get(ownedNameKey(entry)) ?? record.length,
@@ -130,7 +130,7 @@ function inOrder(entries: readonly Entry[], record: readonly RecordedOwner[]): r
   return [
     ...ranked.map(({ entry }) => entry),
     ...entries.filter((one) => !mayOwn(one)),
-    ...absent.filter((one) => !used.has(one)).slice(0, maxUnusedNames),
+    ...absent.filter((one) => !usedByGuests.has(one)).slice(0, maxUnusedNames),
   ]
 }
 
@@ -207,7 +207,7 @@ class Grants {
  * Reports whether `owner` blocks an overlapping claim. A listener never blocks an Ingress, because Ingresses receive
  * their requests before any listener does.
  */
-function excludes(owner: Entry, entry: Entry, grants: Grants): boolean {
+function blocksClaim(owner: Entry, entry: Entry, grants: Grants): boolean {
   const isOfIngress = ({ claim }: Entry): boolean => claim.source !== 'route' && claim.source !== 'listener'
   const { source, match, isChallenge } = entry.claim
   if (grants.admits(owner, entry.namespace)) return false
@@ -236,15 +236,15 @@ function decide(
   const index = new NameIndex<Entry>()
   const owners = new Map<string, Entry>()
   const rejected = new Map<string, RejectedClaim[]>()
-  const routed: Entry[] = []
+  const routeEntries: Entry[] = []
   for (const entry of entries) {
-    const blockingOwner = index.overlapping(entry.claim).find((owner) => excludes(owner, entry, grants))
+    const blockingOwner = index.overlapping(entry.claim).find((owner) => blocksClaim(owner, entry, grants))
     const message = blockingOwner && rejectionMessage(blockingOwner, entry.claim)
     if (message !== undefined) {
       if (!entry.isAbsent) append(rejected, printRef(entry.claimant.ref), { ...entry.claim, message })
       continue
     }
-    if (entry.claim.source === 'route') routed.push(entry)
+    if (entry.claim.source === 'route') routeEntries.push(entry)
     if (!mayOwn(entry) || owners.has(ownedNameKey(entry))) continue
     owners.set(ownedNameKey(entry), entry)
     index.add(entry)
@@ -253,13 +253,13 @@ function decide(
   // share the host with its namespace or attach to a Gateway there.
   const isHostless = ({ claim }: Entry): boolean => claim.match === 'unclaimed'
   const named = [
-    ...new Set(routed.filter((one) => !isHostless(one)).flatMap((one) => owners.get(ownedNameKey(one)) ?? [])),
+    ...new Set(routeEntries.filter((one) => !isHostless(one)).flatMap((one) => owners.get(ownedNameKey(one)) ?? [])),
   ]
   const foreignTo = (namespace: string): readonly string[] =>
     named
       .filter((one) => !grants.admits(one, namespace) && !grants.isAttachedTo(one, namespace))
       .map(({ claim }) => claim.name)
-  const hostless = new Set(routed.filter(isHostless).map(({ namespace }) => namespace))
+  const hostless = new Set(routeEntries.filter(isHostless).map(({ namespace }) => namespace))
   return {
     rejected,
     owners: Array.from(owners.values(), (one) => ({

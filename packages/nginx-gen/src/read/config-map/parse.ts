@@ -17,7 +17,7 @@ import {
   outdatedFallback,
   unreadFallback,
   whyOutdated,
-  whyUnread,
+  whyVariablesIgnored,
 } from '../../language/values/core-rules.ts'
 import { enforcesRules } from '../../language/values/modsecurity-rules.ts'
 import { flag, parseValue } from '../../language/values/values.ts'
@@ -61,10 +61,10 @@ export function parseSettings(
     const value = parseSetting(setting, String(text))
     if (value === undefined) {
       // The value that replaces the invalid one, such as the valid items of a list.
-      const rest = setting.invalid?.(String(text))
-      const isEmpty = rest === undefined || (Array.isArray(rest) && rest.length === 0)
+      const replacement = setting.invalid?.(String(text))
+      const isEmpty = replacement === undefined || (Array.isArray(replacement) && replacement.length === 0)
       const isDenied = isEmpty && setting.protective === true && isInUse(key, data)
-      const used = rest === undefined ? `the default ${quoteFound(setting.fallback)}` : quoteFound(rest)
+      const used = replacement === undefined ? `the default ${quoteFound(setting.fallback)}` : quoteFound(replacement)
       problems.push({
         code: 'NGX_SETTING_VALUE' satisfies NginxProblemCode,
         severity: isDenied ? 'error' : 'warning',
@@ -77,7 +77,7 @@ export function parseSettings(
         fallback: isDenied ? deniedFallback : `${used} is used`,
         effect: isDenied ? 'denies' : 'ignored',
       })
-      if (rest !== undefined) values[key] = rest
+      if (replacement !== undefined) values[key] = replacement
       continue
     }
     values[key] = value
@@ -96,11 +96,14 @@ export function parseSettings(
     problems.push(wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback, effect: 'denies' } : problem)
   }
   // Warns about settings that only another major version of the OWASP core rule set reads.
-  const unread = whyUnread(String(values['modsecurity-snippet']), modules.modsecurity?.coreRulesVersion)
-  if (unread !== undefined)
+  const versionMismatch = whyVariablesIgnored(
+    String(values['modsecurity-snippet']),
+    modules.modsecurity?.coreRulesVersion,
+  )
+  if (versionMismatch !== undefined)
     problems.push({
       ...unavailable(object, 'modsecurity-snippet', 'modsecurity'),
-      message: unread,
+      message: versionMismatch,
       fallback: unreadFallback,
     })
   const outdated = whyOutdated(modules.modsecurity?.coreRulesVersion)
@@ -153,13 +156,13 @@ export function parseSetting(setting: Setting<unknown>, text: string): unknown {
 }
 
 function unknown(object: ObjectRef, key: string): Problem {
-  const meant = nearestWord(key, Object.keys(settings))
+  const suggestion = nearestWord(key, Object.keys(settings))
   return {
     code: 'NGX_SETTING_UNKNOWN' satisfies NginxProblemCode,
     severity: 'warning',
     object,
     path: `data["${key}"]`,
-    message: `expected a key of ingress-nginx, got ${quoteFound(key)}${meant === undefined ? '' : `, did you mean ${meant}?`}`,
+    message: `expected a key of ingress-nginx, got ${quoteFound(key)}${suggestion === undefined ? '' : `, did you mean ${suggestion}?`}`,
     fallback: 'the key is ignored',
   }
 }

@@ -35,10 +35,10 @@ export function collectBackends(
   const drafts = new Map<string, BackendDraft>()
   drafts.set(defaultBackendName, { ...fallback, affinityMode: undefined, alternatives: [], isOrdinary: true })
   const owners = defaultBackendOwners(ingresses)
-  for (const one of ingresses) {
-    for (const { backend, path, name } of one.backendRefs) {
+  for (const reading of ingresses) {
+    for (const { backend, path, name } of reading.backendRefs) {
       if (name === undefined) {
-        problems.push(backendProblem(one, path, 'the backend is not a Service', 'the path is ignored'))
+        problems.push(backendProblem(reading, path, 'the backend is not a Service', 'the path is ignored'))
         continue
       }
       const owner = owners.get(name)
@@ -48,9 +48,18 @@ export function collectBackends(
         // The first reference creates the backend. Its settings come from the Ingress that names it in
         // `spec.defaultBackend`, or else from an ordinary Ingress that shares it with this canary, or else from this
         // Ingress.
-        newDraft(name, backend, owner ?? findPreview(one, name, ingresses) ?? one, context, slicesOf, field, problems)
+        newDraft(
+          name,
+          backend,
+          owner ?? findPreview(reading, name, ingresses) ?? reading,
+          context,
+          slicesOf,
+          field,
+          problems,
+        )
       drafts.set(name, draft)
-      if (one.isCanary && (owner === undefined || owner === one)) draft.canary ??= featureOf(one.features, canary)
+      if (reading.isCanary && (owner === undefined || owner === reading))
+        draft.canary ??= featureOf(reading.features, canary)
     }
   }
   addAuthBackends(ingresses, context, drafts)
@@ -58,13 +67,13 @@ export function collectBackends(
 }
 
 /**
- * If `one` is a canary, finds an ordinary Ingress that serves the same backend on another host or path, such as a
+ * If `reading` is a canary, finds an ordinary Ingress that serves the same backend on another host or path, such as a
  * preview site. That Ingress then defines the backend as if it were the older one.
  */
-function findPreview(one: ReadIngress, name: string, ingresses: readonly ReadIngress[]): ReadIngress | undefined {
-  if (!one.isCanary) return undefined
+function findPreview(reading: ReadIngress, name: string, ingresses: readonly ReadIngress[]): ReadIngress | undefined {
+  if (!reading.isCanary) return undefined
   const isElsewhere = ({ host, location }: ReadIngress['paths'][number]): boolean =>
-    location.backend === name && !one.paths.some((own) => own.host === host && own.location.path === location.path)
+    location.backend === name && !reading.paths.some((own) => own.host === host && own.location.path === location.path)
   return ingresses.find((other) => !other.isCanary && other.paths.some(isElsewhere))
 }
 
@@ -75,15 +84,15 @@ function findPreview(one: ReadIngress, name: string, ingresses: readonly ReadIng
  */
 function defaultBackendOwners(ingresses: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress> {
   const owners = new Map<string, ReadIngress>()
-  for (const one of ingresses) {
-    const first = one.backendRefs[0]
+  for (const reading of ingresses) {
+    const first = reading.backendRefs[0]
     if (first?.name === undefined || first.path !== defaultBackendField) continue
     const { name } = first
     if (
-      !one.isCanary ||
+      !reading.isCanary ||
       !ingresses.some((other) => !other.isCanary && other.backendRefs.some((it) => it.name === name))
     )
-      owners.set(name, one)
+      owners.set(name, reading)
   }
   return owners
 }
@@ -108,18 +117,18 @@ const refOfService = oncePerObject((service: Service) => refOf(service, 'Service
 function newDraft(
   name: string,
   backend: IngressBackend,
-  one: ReadIngress,
+  reading: ReadIngress,
   context: ReadContext,
   slicesOf: SlicesOf,
   path: string,
   problems: Problem[],
 ): BackendDraft {
-  const service = context.snapshot.services.get(backend.service?.name ?? '', one.namespace)
-  const balancingSettings = featureOf(one.features, balancing)
+  const service = context.snapshot.services.get(backend.service?.name ?? '', reading.namespace)
+  const balancingSettings = featureOf(reading.features, balancing)
   if (service === undefined) {
-    const missing = { kind: 'Service', namespace: one.namespace, name: backend.service?.name ?? '' }
+    const missing = { kind: 'Service', namespace: reading.namespace, name: backend.service?.name ?? '' }
     problems.push({
-      ...backendProblem(one, path, 'the Service does not exist', 'its requests are answered 503'),
+      ...backendProblem(reading, path, 'the Service does not exist', 'its requests are answered 503'),
       missing,
     })
   }
@@ -136,8 +145,8 @@ function newDraft(
     affinityMode: undefined,
     canary: undefined,
     alternatives: [],
-    isOrdinary: !one.isCanary,
-    origin: { ingress: one.ingress, isFromDefaultBackend: path === defaultBackendField },
+    isOrdinary: !reading.isCanary,
+    origin: { ingress: reading.ingress, isFromDefaultBackend: path === defaultBackendField },
   }
 }
 
@@ -158,11 +167,11 @@ function serviceEndpoints(
 ): readonly BackendEndpoint[] {
   if (service.spec?.type === 'ExternalName') {
     if (options.disableExternalName) return []
-    const found = externalPort(service, port)
-    return found === undefined ? [] : endpointsOf(service, found, 'TCP', slicesOf, options)
+    const servicePort = externalPort(service, port)
+    return servicePort === undefined ? [] : endpointsOf(service, servicePort, 'TCP', slicesOf, options)
   }
-  const found = findServicePort(service, port)
-  return found === undefined ? [] : endpointsOf(service, found, 'TCP', slicesOf, options)
+  const servicePort = findServicePort(service, port)
+  return servicePort === undefined ? [] : endpointsOf(service, servicePort, 'TCP', slicesOf, options)
 }
 
 /** Finds a port of an ExternalName Service. A numeric port works even if the Service does not list it. */
@@ -258,7 +267,7 @@ export function defaultBackend(context: ReadContext, slicesOf: SlicesOf, problem
   }
 }
 
-function backendProblem(one: ReadIngress, path: string, message: string, fallback: string): Problem {
-  const object = one.ref
+function backendProblem(reading: ReadIngress, path: string, message: string, fallback: string): Problem {
+  const object = reading.ref
   return { code: 'NGX_BACKEND', severity: 'warning', object, path, message, fallback }
 }

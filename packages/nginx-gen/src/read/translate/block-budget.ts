@@ -43,14 +43,14 @@ export function blockLimit({ maxServerBlocks = budgets.serverBlocksPerNamespace 
  * Given the Ingresses of one namespace that need server blocks, returns those that exceed `limit`. Older Ingresses have
  * priority.
  */
-export function overBlockBudget(wanting: readonly ReadIngress[], limit: number): readonly ReadIngress[] {
+export function overBlockBudget(needingBlocks: readonly ReadIngress[], limit: number): readonly ReadIngress[] {
   const hosts = new Set<string>()
-  return wanting
+  return needingBlocks
     .toSorted((a, b) => compareIngresses(a.ingress, b.ingress))
     .filter((one) => {
-      const more = new Set(one.hosts.filter((host) => !hosts.has(host)))
-      if (hosts.size + more.size > limit) return true
-      for (const host of more) hosts.add(host)
+      const newHosts = new Set(one.hosts.filter((host) => !hosts.has(host)))
+      if (hosts.size + newHosts.size > limit) return true
+      for (const host of newHosts) hosts.add(host)
       return false
     })
 }

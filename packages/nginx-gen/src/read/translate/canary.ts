@@ -23,20 +23,23 @@ export function attachCanaries(
   servers: ReadonlyMap<string, ServerDraft>,
   problems: Problem[],
 ): void {
-  if (!ingresses.some((one) => one.isCanary)) return
+  if (!ingresses.some((reading) => reading.isCanary)) return
   const attached = new Set<string>()
-  for (const one of ingresses) {
-    if (!one.isCanary) continue
-    const { spec } = one.ingress
-    const fallback = backendName(one, spec?.defaultBackend)
-    if (fallback !== undefined) attach(one, fallback, servers.get(catchAllHost)?.locations ?? [], 'spec.defaultBackend')
+  for (const reading of ingresses) {
+    if (!reading.isCanary) continue
+    const { spec } = reading.ingress
+    const fallback = backendName(reading, spec?.defaultBackend)
+    if (fallback !== undefined)
+      attach(reading, fallback, servers.get(catchAllHost)?.locations ?? [], 'spec.defaultBackend')
     for (const [i, rule] of (spec?.rules ?? []).entries()) {
       const server = servers.get(hostOf(rule))
       for (const [j, rulePath] of (rule.http?.paths ?? []).entries()) {
         const { path, pathType } = normalPath(rulePath)
-        const equal = server?.locations.filter((location) => location.path === path && location.pathType === pathType)
-        const name = backendName(one, rulePath.backend)
-        if (name !== undefined) attach(one, name, equal, `spec.rules[${i}].http.paths[${j}]`)
+        const matchingLocations = server?.locations.filter(
+          (location) => location.path === path && location.pathType === pathType,
+        )
+        const name = backendName(reading, rulePath.backend)
+        if (name !== undefined) attach(reading, name, matchingLocations, `spec.rules[${i}].http.paths[${j}]`)
       }
     }
   }
@@ -46,41 +49,46 @@ export function attachCanaries(
   }
 
   /** Attaches the backend `name` to the backends of `locations`, which is `undefined` if the host has no server. */
-  function attach(one: ReadIngress, name: string, locations: readonly LocationDraft[] | undefined, path: string): void {
+  function attach(
+    reading: ReadIngress,
+    name: string,
+    locations: readonly LocationDraft[] | undefined,
+    path: string,
+  ): void {
     const alternative = backends.get(name)
     if (alternative === undefined) {
-      problems.push(unattached(one, path, 'another path of this canary has no main Ingress'))
+      problems.push(unattached(reading, path, 'another path of this canary has no main Ingress'))
       return
     }
     const mains = new Set(locations?.map((location) => backends.get(location.backend)))
-    let found = false
+    let isAttached = false
     for (const main of mains) {
       if (main === undefined || main === alternative || !main.isOrdinary) continue
       if (main.name === defaultBackendName) continue
-      found = true
+      isAttached = true
       attached.add(name)
       if (main.alternatives.includes(name)) continue
       main.alternatives.push(name)
       // The canary inherits the main backend's affinity, so clients stay on it, unless `affinity-canary-behavior` is
       // `legacy`.
-      if (featureOf(one.features, affinity).canaryBehavior !== 'legacy') {
+      if (featureOf(reading.features, affinity).canaryBehavior !== 'legacy') {
         alternative.affinity = main.affinity
         alternative.affinityMode = main.affinityMode
       }
     }
-    if (found) return
-    problems.push(unattached(one, path))
+    if (isAttached) return
+    problems.push(unattached(reading, path))
     if (locations !== undefined && !alternative.isOrdinary) backends.delete(name)
   }
 }
 
 const noEqualPath = 'expected an ordinary Ingress with the same host, path and path type, found none'
 
-function unattached(one: ReadIngress, path: string, message: string = noEqualPath): Problem {
+function unattached(reading: ReadIngress, path: string, message: string = noEqualPath): Problem {
   return {
     code: 'NGX_CANARY',
     severity: 'warning',
-    object: refOf(one.ingress, 'Ingress'),
+    object: refOf(reading.ingress, 'Ingress'),
     path,
     message,
     fallback: 'this path of the canary has no effect',

@@ -49,15 +49,15 @@ function attach(
   const service = context.snapshot.services.get(value.service, namespace)
   const endpoints = firstPortEndpoints(service, slicesOf, context.options)
   if (!isStandby && endpoints.length === 0) return location
-  const usual = `${substitutePrefix}${namespace}-${value.service}`
-  const holder = backends.get(usual)
+  const plainName = `${substitutePrefix}${namespace}-${value.service}`
+  const existing = backends.get(plainName)
   // Different Services can give the same name, as `shop/eu-api` and `shop-eu/api` do. A name followed by `~` is one
   // that already had such a collision.
   const isTaken =
-    holder === undefined
-      ? [...backends.keys()].some((key) => key.startsWith(`${usual}~`))
-      : holder.service?.namespace !== namespace || holder.service.name !== value.service
-  const name = isTaken ? `${usual}_${namespace}` : usual
+    existing === undefined
+      ? [...backends.keys()].some((key) => key.startsWith(`${plainName}~`))
+      : existing.service?.namespace !== namespace || existing.service.name !== value.service
+  const name = isTaken ? `${plainName}_${namespace}` : plainName
   if (!backends.has(name)) {
     backends.set(name, {
       ...main,

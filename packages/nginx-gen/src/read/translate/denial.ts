@@ -44,15 +44,15 @@ type Form = 'whole' | 'prefixes' | 'routed'
  * compile it. `routed` does the same and omits the host-wide protection, so that no server block is needed.
  */
 export function denialOf(ingress: Ingress, context: Context, form: Form = 'whole'): Ingress | undefined {
-  const own = ownAnnotations(ingress, context)
-  if (isCanary(own) || !hasAccessRules(own, context)) return undefined
+  const prefixed = ownAnnotations(ingress, context)
+  if (isCanary(prefixed) || !hasAccessRules(prefixed, context)) return undefined
   return buildDenial(ingress, context, form, form === 'routed' ? undefined : hostGuardOf(ingress, context))
 }
 
 /** Returns a denial even if no access rules are found, for an Ingress so malformed that they cannot be ruled out. */
 export function strictDenialOf(ingress: Ingress, context: Context, guard?: HostGuard): Ingress | undefined {
-  const own = ownAnnotations(ingress, context)
-  return isCanary(own) ? undefined : buildDenial(ingress, context, 'whole', guard ?? hostGuardOf(ingress, context))
+  const prefixed = ownAnnotations(ingress, context)
+  return isCanary(prefixed) ? undefined : buildDenial(ingress, context, 'whole', guard ?? hostGuardOf(ingress, context))
 }
 
 /** Describes the responses that a denial causes, for use in messages. */
@@ -66,15 +66,15 @@ export function effectOfDenial(denial: Ingress): string {
  * Reports whether the annotations define a canary. A canary needs no denial, since the access rules of its main Ingress
  * apply.
  */
-function isCanary(own: ReadonlyMap<string, string>): boolean {
-  return flag.parse(own.get('canary')?.trim() ?? '') === true
+function isCanary(prefixed: ReadonlyMap<string, string>): boolean {
+  return flag.parse(prefixed.get('canary')?.trim() ?? '') === true
 }
 
 /** Returns the annotations that have the controller's prefix, keyed by name without that prefix. */
 function ownAnnotations({ metadata }: Ingress, { options }: Context): ReadonlyMap<string, string> {
   const prefix = `${options.annotationsPrefix}/`
-  const own = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.startsWith(prefix))
-  return new Map(own.map(([key, text]) => [key.slice(prefix.length), text]))
+  const prefixed = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.startsWith(prefix))
+  return new Map(prefixed.map(([key, text]) => [key.slice(prefix.length), text]))
 }
 
 /**
@@ -82,19 +82,20 @@ function ownAnnotations({ metadata }: Ingress, { options }: Context): ReadonlyMa
  * the host, so it must not block it now.
  */
 export function hostGuardOf(ingress: Ingress, context: Context): HostGuard | undefined {
-  const own = ownAnnotations(ingress, context)
-  if (own.has('auth-tls-secret')) return 'client-certificates'
-  const isGuard = context.settings['allow-snippet-annotations'] && restrictsAccess.test(own.get('server-snippet') ?? '')
+  const prefixed = ownAnnotations(ingress, context)
+  if (prefixed.has('auth-tls-secret')) return 'client-certificates'
+  const isGuard =
+    context.settings['allow-snippet-annotations'] && restrictsAccess.test(prefixed.get('server-snippet') ?? '')
   return isGuard ? 'server-snippet' : undefined
 }
 
 function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: HostGuard | undefined): Ingress {
   const prefix = `${context.options.annotationsPrefix}/`
-  const own = ownAnnotations(ingress, context)
+  const prefixed = ownAnnotations(ingress, context)
   // An invalid use-regex may have meant true.
-  const usesRegex = flag.parse(own.get('use-regex')?.trim() || 'false') !== false || own.has('rewrite-target')
+  const usesRegex = flag.parse(prefixed.get('use-regex')?.trim() || 'false') !== false || prefixed.has('rewrite-target')
   const isValid = (spec: NonNullable<Ingress['spec']>): boolean => inspect({ spec }, context.options) === undefined
-  const denied = ({ path = '/', pathType = 'Prefix' }: IngressPath): IngressPath => {
+  const deniedPath = ({ path = '/', pathType = 'Prefix' }: IngressPath): IngressPath => {
     // Removes group names, because each would need an nginx variable, and the host would need a server block.
     const pattern = withoutCaptureNames(path)
     const isKept = namedGroups(pattern).length === 0 && (!usesRegex || (form === 'whole' && isUsablePattern(pattern)))
@@ -102,7 +103,7 @@ function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: 
   }
   // Drops the hosts and paths that are malformed or look malicious, so that the denial itself is not rejected.
   const rules = (ingress.spec?.rules ?? [])
-    .map((rule) => ({ ...rule, http: { paths: (rule.http?.paths ?? []).map(denied) } }))
+    .map((rule) => ({ ...rule, http: { paths: (rule.http?.paths ?? []).map(deniedPath) } }))
     .filter(({ http: _, ...rule }) => isValid({ rules: [rule] }))
     .map((rule) => ({
       ...rule,
@@ -135,11 +136,12 @@ export function isAccessAnnotation(name: string, text: string): boolean {
   return accessAnnotations.has(name) || (name.endsWith('-snippet') && restrictsAccess.test(text))
 }
 
-function hasAccessRules(own: ReadonlyMap<string, string>, { settings }: Pick<ReadContext, 'settings'>): boolean {
-  const hasGlobalAuth = settings['global-auth-url'] !== '' && flag.parse(own.get('enable-global-auth') ?? '') !== false
+function hasAccessRules(prefixed: ReadonlyMap<string, string>, { settings }: Pick<ReadContext, 'settings'>): boolean {
+  const hasGlobalAuth =
+    settings['global-auth-url'] !== '' && flag.parse(prefixed.get('enable-global-auth') ?? '') !== false
   return (
     hasGlobalAuth ||
     settings['whitelist-source-range'].length > 0 ||
-    [...own].some(([name, text]) => isAccessAnnotation(name, text))
+    [...prefixed].some(([name, text]) => isAccessAnnotation(name, text))
   )
 }

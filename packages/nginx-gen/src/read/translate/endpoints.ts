@@ -54,7 +54,7 @@ export function endpointsOf(
 ): readonly BackendEndpoint[] {
   if (service.spec?.type === 'ExternalName') return externalEndpoint(service, port, options)
   const zone = hintedZone(service, options)
-  const found = new Map<string, BackendEndpoint>()
+  const byAddress = new Map<string, BackendEndpoint>()
   const { namespace = 'default', name = '' } = service.metadata ?? {}
   for (const slice of slicesOf(namespace, name)) {
     const ports = slicePorts(slice, port, protocol)
@@ -63,12 +63,12 @@ export function endpointsOf(
       for (const number of ports) {
         for (const address of endpoint.addresses ?? []) {
           if (whyForbidden({ address, port: number, use: 'endpoint' }, options) !== undefined) continue
-          found.set(`${address} ${number}`, { address, port: number })
+          byAddress.set(`${address} ${number}`, { address, port: number })
         }
       }
     }
   }
-  return [...found.values()]
+  return [...byAddress.values()]
 }
 
 function externalEndpoint(service: Service, port: ServicePort, options: ControllerOptions): readonly BackendEndpoint[] {

@@ -121,8 +121,8 @@ export function readAnnotations(
   values: ReadonlyMap<string, string>,
 ): Pick<RouteExtension, 'features' | 'files'> | Fault {
   const label = `ConfigMap ${namespace}/${names}`
-  const [empty] = [...values].find(([, value]) => value.trim() === '') ?? []
-  if (empty !== undefined) return invalid(`${label}: ${empty} is empty`)
+  const [emptyKey] = [...values].find(([, value]) => value.trim() === '') ?? []
+  if (emptyKey !== undefined) return invalid(`${label}: ${emptyKey} is empty`)
   const prefix = `${options.annotationsPrefix}/`
   const annotations = Object.fromEntries([...values].map(([key, value]) => [prefix + key, value]))
   // The synthetic Ingress's name identifies its rate limit zones. The colon keeps it distinct from any real Ingress.
@@ -137,8 +137,8 @@ export function readAnnotations(
       ...invalid(`${label}: ${problem.path.split(prefix)[1]?.slice(0, -2)}: ${problem.message}`),
       isMissing: problem.missing !== undefined,
     }
-  const lacking = missingAuthKey(values)
-  if (lacking !== undefined) return invalid(`${label}: authentication needs the key ${lacking}`)
+  const missingKey = missingAuthKey(values)
+  if (missingKey !== undefined) return invalid(`${label}: authentication needs the key ${missingKey}`)
   return { features: withGivenKeys(withRouteDefaults(features, values), values), files }
 }
 

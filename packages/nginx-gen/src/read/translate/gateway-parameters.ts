@@ -39,7 +39,7 @@ const keys: Readonly<Record<string, readonly [expected: string, holds: (items: r
  * The keys that a Gateway may set if its class has no `gateway-keys` and does not set the key itself. The other keys
  * affect who can reach the Gateway, or which client address it sees.
  */
-const openKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
+const defaultGatewayKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
 
 /** Returns the enabled keys that require `trusted-proxies`, if that is not set. */
 function untrustedKeys(values: Entries['values']): readonly string[] {
@@ -72,19 +72,24 @@ export function readParameters(
   if (error !== undefined && !(isUsable && gateway !== undefined && isRunning(snapshot, options, gateway))) return error
   const path = 'spec.infrastructure.parametersRef'
   const reference = gateway?.spec?.infrastructure?.parametersRef
-  const { values: own, fault: gatewayError } = readConfigMap(snapshot, reference, gateway?.metadata?.namespace, path)
+  const { values: gatewayValues, fault: gatewayError } = readConfigMap(
+    snapshot,
+    reference,
+    gateway?.metadata?.namespace,
+    path,
+  )
   if (gatewayError !== undefined) return gatewayError
-  const allowed = classValues.get('gateway-keys') ?? openKeys.filter((key) => !classValues.has(key))
+  const allowed = classValues.get('gateway-keys') ?? defaultGatewayKeys.filter((key) => !classValues.has(key))
   // A Gateway may always choose ClusterIP, because that only reduces its exposure.
-  const isNarrower = (key: string): boolean => key === 'service-type' && own.get(key)?.[0] === 'ClusterIP'
-  const forbidden = [...own.keys()].find((key) => !allowed.includes(key) && !isNarrower(key))
+  const isNarrower = (key: string): boolean => key === 'service-type' && gatewayValues.get(key)?.[0] === 'ClusterIP'
+  const forbidden = [...gatewayValues.keys()].find((key) => !allowed.includes(key) && !isNarrower(key))
   if (forbidden !== undefined) return invalid(path, `the GatewayClass does not list ${forbidden} in gateway-keys`)
-  const get = (key: string): readonly string[] | undefined => own.get(key) ?? classValues.get(key)
+  const get = (key: string): readonly string[] | undefined => gatewayValues.get(key) ?? classValues.get(key)
   const usesProxyProtocol = get('use-proxy-protocol')?.[0]
-  const untrusted = missingTrustedProxiesError(new Map([...classValues, ...own]), path)
+  const untrusted = missingTrustedProxiesError(new Map([...classValues, ...gatewayValues]), path)
   if (untrusted !== undefined) return untrusted
   const type = get('service-type')?.[0]
-  if (type !== undefined && type !== 'LoadBalancer' && own.has('load-balancer-source-ranges'))
+  if (type !== undefined && type !== 'LoadBalancer' && gatewayValues.has('load-balancer-source-ranges'))
     return invalid(path, `load-balancer-source-ranges does not apply to a ${type} Service`)
   return {
     serviceType: type,
@@ -101,8 +106,8 @@ export function readParameters(
 /** Returns the parameters of an accepted Gateway, or no parameters if they are invalid. */
 export function parametersOf(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): GatewayParameters {
   const gatewayClass = snapshot.gatewayClasses?.get(gateway.spec?.gatewayClassName ?? '')
-  const found = readParameters(snapshot, options, gatewayClass, gateway)
-  return isFault(found) ? {} : found
+  const parameters = readParameters(snapshot, options, gatewayClass, gateway)
+  return isFault(parameters) ? {} : parameters
 }
 
 /**
@@ -172,9 +177,9 @@ function readConfigMap(
     // may have `gateway-keys`.
     if (path !== 'spec.parametersRef' && isPolicyKey(key)) continue
     const items = itemsOf(String(text))
-    const isList = key === 'gateway-keys' && path === 'spec.parametersRef'
+    const isGatewayKeys = key === 'gateway-keys' && path === 'spec.parametersRef'
     const [expected, isValid] = Object.hasOwn(keys, key) ? (keys[key] ?? []) : []
-    if (isList ? items.some((item) => !Object.hasOwn(keys, item)) : isValid === undefined)
+    if (isGatewayKeys ? items.some((item) => !Object.hasOwn(keys, item)) : isValid === undefined)
       error ??= invalid(
         path,
         `${label}: ${key}: the known keys are ${Object.keys(keys).join(', ')}, and for a Gateway those of authentication, source ranges and compression`,

@@ -42,13 +42,13 @@ export function readPolicy(
     new Map(
       Object.entries(configMap?.data ?? {}).flatMap(([key, text]) => (keys.includes(key) ? [[key, String(text)]] : [])),
     )
-  const [access, compressing] = [entriesOf(accessAnnotations), entriesOf(compressionKeys)]
-  if (configMap === undefined || access.size + compressing.size === 0) return undefined
+  const [access, compressionEntries] = [entriesOf(accessAnnotations), entriesOf(compressionKeys)]
+  if (configMap === undefined || access.size + compressionEntries.size === 0) return undefined
   const source = `ConfigMap ${keyOf(configMap)}`
   const common = { reason: 'InvalidParameters', path: 'spec.infrastructure.parametersRef' }
   const rejection = rejectionOf(context, versionKey(configMap))
   if (rejection !== undefined) return { ...common, message: `${source}: ${rejection}` }
-  const compression = compressing.size === 0 ? undefined : readCompression(compressing, context.settings)
+  const compression = compressionEntries.size === 0 ? undefined : readCompression(compressionEntries, context.settings)
   if (typeof compression === 'string') return { ...common, message: `${source}: ${compression}` }
   const read = readAnnotations(context, reader, metadata?.namespace ?? '', name ?? '', access)
   if (isFault(read)) return { ...read, ...common }

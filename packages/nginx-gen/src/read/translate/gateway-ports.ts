@@ -160,7 +160,7 @@ export function gatewayPorts(
   resources: PortResources,
 ): readonly GatewayPort[] {
   const assigned = assignedSockets(gateways, snapshot, options)
-  const own = new Set(assigned.flatMap(({ socket, localPort }) => (localPort === undefined ? [] : socket)))
+  const ownSockets = new Set(assigned.flatMap(({ socket, localPort }) => (localPort === undefined ? [] : socket)))
   return assigned
     .filter(({ accepted }) => !isStreamListener(accepted[0].object))
     .map(({ gateway, socket, accepted, localPort }) => {
@@ -182,7 +182,7 @@ export function gatewayPorts(
         clientPairFile: gateway.clientCertificate && resources.pairFile(gateway.clientCertificate),
         parameters,
         policy: resources.policy(gateway.object),
-        ...(own.has(passthroughSocket(socket)) && { isBehindPassthrough: true }),
+        ...(ownSockets.has(passthroughSocket(socket)) && { isBehindPassthrough: true }),
         ...(isAssumedShared(options, gateway, parameters) && { isAssumedShared: true }),
       }
     })
@@ -213,7 +213,7 @@ function certificatesByName(
 ): Pick<GatewayPort, 'certificates' | 'moreCertificates'> {
   const hostnames = new Set(listeners.map(({ hostname }) => hostname))
   const first = new Map<string, string>()
-  const more = new Map<string, readonly string[]>()
+  const additional = new Map<string, readonly string[]>()
   for (const { hostname, certificates } of listeners) {
     const all = certificates.map(resources.certificate)
     // A name belongs to the most specific listener that covers it.
@@ -222,12 +222,12 @@ function certificatesByName(
     for (const name of new Set([hostname, ...listed])) {
       const [id, ...others] = certificatesFor(name, all)
       if (id !== undefined) first.set(name, id)
-      if (others.length > 0) more.set(name, others)
+      if (others.length > 0) additional.set(name, others)
     }
   }
   return {
     certificates: Object.fromEntries(first),
-    ...(more.size > 0 && { moreCertificates: Object.fromEntries(more) }),
+    ...(additional.size > 0 && { moreCertificates: Object.fromEntries(additional) }),
   }
 }
 

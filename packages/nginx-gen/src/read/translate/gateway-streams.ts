@@ -158,12 +158,12 @@ function routesByName(
   const rejected = gateway.listeners.filter(
     ({ conditions, heldSocket }) => heldSocket === listeners[0].socket && !isTrue(conditions, 'Accepted'),
   )
-  const held = listeners[0].object.protocol === 'TLS' ? rejected.map(({ hostname }) => hostname) : []
+  const reservedNames = listeners[0].object.protocol === 'TLS' ? rejected.map(({ hostname }) => hostname) : []
   const own = new Set([
     ...listeners.map(hostnameOf),
-    ...held.filter((name) => name !== '*' && !httpsHostnames.includes(name)),
+    ...reservedNames.filter((name) => name !== '*' && !httpsHostnames.includes(name)),
   ])
-  const found = new Map<string, ResolvedRoute | undefined>([...own].map((name) => [name, undefined]))
+  const byName = new Map<string, ResolvedRoute | undefined>([...own].map((name) => [name, undefined]))
   const all = new Set([...own, ...httpsHostnames])
   // An exact name outranks every wildcard, because a hostname has at most 253 characters.
   const specificity = (name: string): number => (name.startsWith('*') ? name.length : 1000)
@@ -174,8 +174,8 @@ function routesByName(
     )
     for (const { route, name } of candidates.sort((a, b) => specificity(b.name) - specificity(a.name)))
       for (const served of servedHostnames([name], hostname))
-        if (found.get(served) === undefined && coveringHostnames(served).find((one) => all.has(one)) === hostname)
-          found.set(served, route)
+        if (byName.get(served) === undefined && coveringHostnames(served).find((one) => all.has(one)) === hostname)
+          byName.set(served, route)
   }
-  return found
+  return byName
 }

@@ -75,14 +75,14 @@ export function readGateways(context: ReadContext, reader: IngressReader): ReadG
   const extensions: Extensions = new Map()
   const resolution = resolveGateways(snapshot, resolveOptions(context, reader, extensions))
   const shared = resolution.gateways.filter(({ object }) => sharesAddress(options, object))
-  const uses = shared.flatMap(({ ref: gateway, object, listeners }) => {
+  const attachments = shared.flatMap(({ ref: gateway, object, listeners }) => {
     const parent = { gateway, servesOthers: servesOthers(object) }
     return listeners.flatMap(({ ref, hostname, routes }) =>
       routes.map((route) => ({ route, ref, hostname, ...parent })),
     )
   })
   const claimants = Array.from(
-    groupBy(uses, ({ route }) => route),
+    groupBy(attachments, ({ route }) => route),
     ([route, listeners]) => routeClaimant(route, listeners),
   )
   return { resolution, extensions, claimants: [...claimants, ...shared.flatMap(listenerClaimants)] }
@@ -129,12 +129,12 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
     mixesTlsAndHttps: true,
     asksExternalAuth: true,
     checkParameters: (gatewayClass, gateway) => {
-      const found = readParameters(context.snapshot, gatewayOptions, gatewayClass, gateway)
-      if (isFault(found)) return found
+      const result = readParameters(context.snapshot, gatewayOptions, gatewayClass, gateway)
+      if (isFault(result)) return result
       const policy = gateway && readPolicy(context, reader, gateway)
       if (isFault(policy)) return policy
       const message = 'parameters need a Service for the Gateway; see --gateway-service-type'
-      return gateway !== undefined && sharesAddress(gatewayOptions, gateway) && Object.values(found).some(Boolean)
+      return gateway !== undefined && sharesAddress(gatewayOptions, gateway) && Object.values(result).some(Boolean)
         ? { reason: 'InvalidParameters', path: 'spec', message }
         : undefined
     },
@@ -160,8 +160,8 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
     reachedSocketOf: (gateway, listener) => reachedSocket(context.options, gatewayOptions, gateway, listener),
     checkRenewal: (secret) => context.renewalErrorOf?.(secret),
     checkCertificate: (secret) => {
-      const found = readSecret(context, secret)
-      return typeof found === 'string' ? found : rejectionOf(context, versionKey(secret))
+      const result = readSecret(context, secret)
+      return typeof result === 'string' ? result : rejectionOf(context, versionKey(secret))
     },
     checkCaBundle: (configMap) =>
       hasCertificate(configMap) ? rejectionOf(context, versionKey(configMap)) : 'ca.crt is not a valid PEM certificate',

@@ -59,8 +59,8 @@ export function createIngressReader(context: ReadContext): IngressReader {
     reading.checkSize(Math.max(byteLength(annotations), reading.isTextAlone() ? 0 : byteLength(text)))
     const features =
       byValues.get(text) ?? (changed.length === 0 ? defaults : { ...defaults, ...Object.fromEntries(changed) })
-    for (const known of [byValues, byText])
-      if (known.size > 2 * context.snapshot.ingresses.size + cacheMargin) known.clear()
+    for (const cache of [byValues, byText])
+      if (cache.size > 2 * context.snapshot.ingresses.size + cacheMargin) cache.clear()
     byValues.set(text, features)
     if (reading.isTextAlone() && !isLastGood && !hasCaptures) byText.set(annotations, features)
     return resultOf(ingress, features, reading)
@@ -68,7 +68,7 @@ export function createIngressReader(context: ReadContext): IngressReader {
   return (ingress, isLastGood = false) => {
     if (ingress === undefined) return builtIn
     const denial = denialIn(ingress)
-    return denial === undefined ? read(ingress, isLastGood) : denying(read(ingress, true), denial.hostGuard)
+    return denial === undefined ? read(ingress, isLastGood) : applyDenial(read(ingress, true), denial.hostGuard)
   }
 }
 
@@ -76,13 +76,13 @@ export function createIngressReader(context: ReadContext): IngressReader {
  * Makes all paths of a denial, the replacement for a rejected Ingress (see denial.ts), return 503. They use the default
  * backend, so the denial affects no backend that other Ingresses use.
  */
-function denying(reading: ReadIngress, hostGuard: HostGuard | undefined): ReadIngress {
+function applyDenial(reading: ReadIngress, hostGuard: HostGuard | undefined): ReadIngress {
   const denied = 'the Ingress is rejected'
-  const closing = {
+  const blockingFeatures = {
     'client-certificates': { [clientCertificates.name]: { kind: 'denied', reason: denied } },
     'server-snippet': { [snippets.name]: { ...featureOf(reading.features, snippets), server: 'return 503;' } },
   }
-  const features = hostGuard === undefined ? reading.features : { ...reading.features, ...closing[hostGuard] }
+  const features = hostGuard === undefined ? reading.features : { ...reading.features, ...blockingFeatures[hostGuard] }
   const paths = reading.paths.map(({ host, location }) => ({
     host,
     location: { ...location, backend: defaultBackendName, denied, features },

@@ -20,13 +20,13 @@ import type { ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
 
 /** All annotation families, with indexes by annotation name that include aliases. */
-interface Known {
+interface FamilyIndex {
   readonly all: readonly Family<unknown>[]
   readonly families: ReadonlyMap<string, Family<unknown>>
   readonly annotations: ReadonlyMap<string, Annotation<unknown>>
 }
 
-const knownWith = oncePerObject((extra: readonly Family<unknown>[]): Known => {
+const indexFamilies = oncePerObject((extra: readonly Family<unknown>[]): FamilyIndex => {
   const all = [...families, ...extra]
   const named = all.flatMap((family) =>
     family.annotations.flatMap((annotation) => annotation.names.map((name) => ({ name, family, annotation }))),
@@ -53,7 +53,7 @@ export class AnnotationReading {
   readonly #ingress: Ingress | undefined
   readonly #values: { readonly [name: string]: string }
   readonly #prefix: string
-  readonly #known: Known
+  readonly #known: FamilyIndex
   /** The sorted names of the Ingress's annotations that have the controller's prefix, without that prefix. */
   readonly #names: readonly string[]
   readonly #captures: ReadonlySet<string>
@@ -66,7 +66,7 @@ export class AnnotationReading {
     this.#values = ingress?.metadata?.annotations ?? {}
     this.#prefix = `${options.annotationsPrefix}/`
     this.#captures = captureNames(ingress ?? {}, options.annotationsPrefix)
-    this.#known = knownWith(options.extraFamilies)
+    this.#known = indexFamilies(options.extraFamilies)
     this.#names = Object.keys(this.#values)
       .filter((name) => name.startsWith(this.#prefix))
       .map((name) => name.slice(this.#prefix.length))

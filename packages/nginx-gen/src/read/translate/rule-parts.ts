@@ -53,7 +53,7 @@ export interface RuleParts {
 }
 
 /** Extracts the hosts, backend references and locations of an Ingress. */
-export function ruleParts({ spec }: Ingress, reading: Reading): RuleParts {
+export function ruleParts({ spec }: Ingress, reading: LocationSource): RuleParts {
   const { ref, denied, features } = reading
   const hosts: string[] = []
   const mentions: BackendReference[] = []
@@ -105,7 +105,7 @@ export interface BackendScope {
 }
 
 /** The properties of an Ingress that are copied into each of its locations. */
-interface Reading extends BackendScope {
+interface LocationSource extends BackendScope {
   readonly ref: ObjectRef
   readonly denied: string | undefined
   readonly features: FeatureValues

@@ -51,7 +51,7 @@ export function createSelector(
       options.disableCatchAll && ingress.spec?.defaultBackend !== undefined
         ? { path: 'spec.defaultBackend', message: 'catch-all Ingresses are disabled by --disable-catch-all' }
         : inspect(ingress, options)
-    if (finding !== undefined) problems.push(refused(ingress, finding.path, finding.message))
+    if (finding !== undefined) problems.push(rejectionProblem(ingress, finding.path, finding.message))
     return finding === undefined
   }
 }
@@ -207,7 +207,7 @@ function* inspectedBackend(path: string, { service }: IngressBackend): Iterable<
   yield { path: `${path}.service.port.name`, text: service?.port?.name ?? '', kind: 'name' }
 }
 
-function refused(ingress: Ingress, path: string, message: string): Problem {
+function rejectionProblem(ingress: Ingress, path: string, message: string): Problem {
   const code: NginxProblemCode = 'NGX_INGRESS_REFUSED'
   return {
     code,

@@ -22,65 +22,65 @@ export function buildServers(
   builtIn: ReadIngress,
   problems: Problem[],
 ): Map<string, ServerDraft> {
-  const ordinary = ingresses.filter((one) => !one.isCanary)
+  const ordinary = ingresses.filter((reading) => !reading.isCanary)
   const servers = new Map<string, ServerDraft>()
   servers.set(catchAllHost, newServer(catchAllHost, rootLocation(builtIn, undefined, backends), []))
-  for (const [host, own] of ingressesByHost(ordinary)) {
-    const first = own[0] as ReadIngress
+  for (const [host, hostIngresses] of ingressesByHost(ordinary)) {
+    const first = hostIngresses[0] as ReadIngress
     const fallback = backendName(first, first.ingress.spec?.defaultBackend)
     const root = servers.get(host)?.locations[0] ?? rootLocation(first, fallback, backends)
-    servers.set(host, newServer(host, root, own))
+    servers.set(host, newServer(host, root, hostIngresses))
   }
-  openCatchAll(ordinary, servers)
-  for (const one of ordinary) addRules(one, servers, backends, problems)
+  assignCatchAll(ordinary, servers)
+  for (const reading of ordinary) addRules(reading, servers, backends, problems)
   return servers
 }
 
 /** Groups Ingresses by host, oldest first. Hosts are in order of first appearance. */
 function ingressesByHost(ordinary: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress[]> {
   const byHost = new Map<string, ReadIngress[]>()
-  for (const one of ordinary) {
-    for (const host of one.hosts) {
-      const own = byHost.get(host)
-      if (own === undefined) byHost.set(host, [one])
-      else if (own.at(-1) !== one) own.push(one)
+  for (const reading of ordinary) {
+    for (const host of reading.hosts) {
+      const hostIngresses = byHost.get(host)
+      if (hostIngresses === undefined) byHost.set(host, [reading])
+      else if (hostIngresses.at(-1) !== reading) hostIngresses.push(reading)
     }
   }
   return byHost
 }
 
 /** Gives the catch-all server's `/` to the oldest Ingress that has a default backend and no rules. */
-function openCatchAll(ordinary: readonly ReadIngress[], servers: ReadonlyMap<string, ServerDraft>): void {
+function assignCatchAll(ordinary: readonly ReadIngress[], servers: ReadonlyMap<string, ServerDraft>): void {
   const catchAll = servers.get(catchAllHost)
-  for (const one of ordinary) {
-    if (one.hosts.length > 0) continue
+  for (const reading of ordinary) {
+    if (reading.hosts.length > 0) continue
     const root = catchAll?.locations[0]
-    const fallback = backendName(one, one.ingress.spec?.defaultBackend)
+    const fallback = backendName(reading, reading.ingress.spec?.defaultBackend)
     if (catchAll !== undefined && root?.isDefaultBackend && fallback !== undefined)
-      catchAll.locations[0] = catchAllOf(one, root, fallback)
+      catchAll.locations[0] = catchAllOf(reading, root, fallback)
   }
 }
 
-/** Returns the catch-all server's `/` location, served by the default backend of `one`. */
-function catchAllOf(one: ReadIngress, root: LocationDraft, backend: string): LocationDraft {
+/** Returns the catch-all server's `/` location, served by the default backend of `reading`. */
+function catchAllOf(reading: ReadIngress, root: LocationDraft, backend: string): LocationDraft {
   const { redirect, rewrite } = root.features
-  const { defaultBackend } = one.ingress.spec ?? {}
+  const { defaultBackend } = reading.ingress.spec ?? {}
   return {
     ...root,
     backend,
     isDefaultBackend: false,
-    ingress: one.ref,
+    ingress: reading.ref,
     field: 'spec.defaultBackend',
     serviceName: defaultBackend?.service?.name ?? '',
     servicePort: portText(defaultBackend),
-    denied: one.denied,
+    denied: reading.denied,
     // COMPAT: the Ingress's rewrites and redirects, including that to HTTPS, do not apply here (controller.go
     // createServers).
     features: {
-      ...one.features,
+      ...reading.features,
       redirect,
       rewrite,
-      [sslRedirect.name]: withoutSslRedirect(featureOf(one.features, sslRedirect)),
+      [sslRedirect.name]: withoutSslRedirect(featureOf(reading.features, sslRedirect)),
     },
   }
 }
@@ -90,12 +90,12 @@ function catchAllOf(one: ReadIngress, root: LocationDraft, backend: string): Loc
  * backend, or else the global default backend.
  */
 function rootLocation(
-  one: ReadIngress,
+  reading: ReadIngress,
   backend: string | undefined,
   backends: ReadonlyMap<string, BackendDraft>,
 ): LocationDraft {
   const isKnown = backend !== undefined && backends.has(backend)
-  const named = isKnown ? one.ingress.spec?.defaultBackend : undefined
+  const named = isKnown ? reading.ingress.spec?.defaultBackend : undefined
   return {
     path: '/',
     pathType: 'Prefix',
@@ -103,11 +103,11 @@ function rootLocation(
     serviceName: named?.service?.name ?? '',
     servicePort: portText(named),
     // Only the built-in settings of the catch-all server come from an Ingress without a name.
-    ingress: one.name === '' ? undefined : one.ref,
+    ingress: reading.name === '' ? undefined : reading.ref,
     field: named === undefined ? 'spec.rules' : 'spec.defaultBackend',
     isDefaultBackend: true,
-    denied: one.denied,
-    features: one.features,
+    denied: reading.denied,
+    features: reading.features,
   }
 }
 
@@ -125,9 +125,9 @@ export function wantedAliases(server: ServerDraft): {
   readonly by: ReadIngress | undefined
   readonly names: readonly string[]
 } {
-  const written = (one: ReadIngress | undefined): readonly string[] =>
-    one ? featureOf(one.features, serverAnnotations).aliases : []
-  const by = server.ingresses.find((one) => written(one).length > 0)
+  const written = (reading: ReadIngress | undefined): readonly string[] =>
+    reading ? featureOf(reading.features, serverAnnotations).aliases : []
+  const by = server.ingresses.find((reading) => written(reading).length > 0)
   const names = written(by)
     .flatMap(aliasPatterns)
     .map(({ name }) => name)
@@ -135,21 +135,21 @@ export function wantedAliases(server: ServerDraft): {
 }
 
 function addRules(
-  one: ReadIngress,
+  reading: ReadIngress,
   servers: ReadonlyMap<string, ServerDraft>,
   backends: ReadonlyMap<string, BackendDraft>,
   problems: Problem[],
 ): void {
-  const redirectsFromWww = featureOf(one.features, wwwRedirect)
-  const affinitySettings = featureOf(one.features, affinity)
+  const redirectsFromWww = featureOf(reading.features, wwwRedirect)
+  const affinitySettings = featureOf(reading.features, affinity)
   const namesOf = oncePerObject((server: ServerDraft) => [server.host, ...aliasesOf(server, servers)])
-  for (const { host, location } of one.paths) {
+  for (const { host, location } of reading.paths) {
     const server = servers.get(host) as ServerDraft
     const backend = backends.get(location.backend)
     if (backend === undefined) continue
     // An older canary Ingress created this backend, so it is reachable only as a canary.
     if (!backend.isOrdinary) {
-      problems.push(takenByCanary(one, location.field, backend.name))
+      problems.push(takenByCanary(reading, location.field, backend.name))
       continue
     }
     if (addPath(server, location, problems) && redirectsFromWww) server.redirectsFromWww = true
@@ -158,11 +158,11 @@ function addRules(
   }
 }
 
-function takenByCanary(one: ReadIngress, path: string, backend: string): Problem {
+function takenByCanary(reading: ReadIngress, path: string, backend: string): Problem {
   return {
     code: 'NGX_CANARY',
     severity: 'error',
-    object: one.ref,
+    object: reading.ref,
     path,
     message: `the backend ${backend} belongs to an older canary Ingress`,
     fallback: 'this path is ignored',

@@ -48,7 +48,7 @@ function readEntry(key: string, value: string, protocol: 'TCP' | 'UDP', context:
   const port = /^[0-9]{1,5}$/.test(key) ? Number(key) : 0
   if (port < 1 || port > 65535) return `expected a port number, got ${quoteFound(key)}`
   if (reservedPorts(context).has(port)) return 'the port is used by the controller itself'
-  const [reference = '', servicePort, accepts, sends, ...rest] = value.trim().split(':')
+  const [reference = '', servicePort, acceptField, sendField, ...rest] = value.trim().split(':')
   const match = /^([a-z0-9-]+)\/([a-z0-9.-]+)$/.exec(reference)
   if (match === null || !servicePort) {
     return `expected namespace/service:port, got ${quoteFound(value)}`
@@ -60,9 +60,9 @@ function readEntry(key: string, value: string, protocol: 'TCP' | 'UDP', context:
     port,
     service: { kind: 'Service', namespace, name },
     servicePort,
-    acceptsProxyProtocol: isProxy(accepts),
+    acceptsProxyProtocol: isProxy(acceptField),
     // COMPAT: the second `PROXY` is ignored if another field follows it (getStreamServices).
-    sendsProxyProtocol: isProxy(sends) && rest.length === 0,
+    sendsProxyProtocol: isProxy(sendField) && rest.length === 0,
     endpoints: [],
   }
 }
@@ -85,13 +85,13 @@ function withBackend(
   })
   const service = context.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) return unserved('does not exist')
-  const found = service.spec?.ports?.find(
+  const matchingPort = service.spec?.ports?.find(
     (candidate) =>
       (candidate.protocol ?? 'TCP') === protocol &&
       (/^[0-9]+$/.test(servicePort) ? candidate.port === Number(servicePort) : candidate.name === servicePort),
   )
-  if (found === undefined) return unserved(`has no ${protocol} port ${quoteFound(servicePort)}`)
-  const backend = streamBackend(service, found, protocol, slicesOf, context)
+  if (matchingPort === undefined) return unserved(`has no ${protocol} port ${quoteFound(servicePort)}`)
+  const backend = streamBackend(service, matchingPort, protocol, slicesOf, context)
   const isExternal = service.spec?.type === 'ExternalName'
   // In a running controller endpoints come and go, so only an ExternalName Service is reported for having none.
   if (backend.endpoints.length === 0 && (host === undefined || isExternal)) return unserved('has no ready endpoint')

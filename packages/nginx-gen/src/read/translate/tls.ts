@@ -46,19 +46,23 @@ export function certificateOf(
   store: CertificateStore,
   problems: Problem[],
 ): Certificate | typeof defaultCertificateId | undefined {
-  for (const one of ingresses) {
-    const tls = one.ingress.spec?.tls ?? []
+  for (const reading of ingresses) {
+    const tls = reading.ingress.spec?.tls ?? []
     if (tls.length === 0) continue
-    const secret = secretFor(host, one, store)
+    const secret = secretFor(host, reading, store)
     if (secret === undefined || secret === '') return defaultCertificateId
-    const found = store.read(one.namespace, secret)
+    const candidate = store.read(reading.namespace, secret)
     const reason =
-      typeof found === 'string' ? found : coversHost(found.facts, host) ? undefined : `it does not cover ${host}`
-    if (reason === undefined) return found as Certificate
-    const missing = { kind: 'Secret', namespace: one.namespace, name: secret }
+      typeof candidate === 'string'
+        ? candidate
+        : coversHost(candidate.facts, host)
+          ? undefined
+          : `it does not cover ${host}`
+    if (reason === undefined) return candidate as Certificate
+    const missing = { kind: 'Secret', namespace: reading.namespace, name: secret }
     problems.push({
-      ...certificateProblem(one, host, secret, reason),
-      ...(!store.has(one.namespace, secret) && { missing }),
+      ...certificateProblem(reading, host, secret, reason),
+      ...(!store.has(reading.namespace, secret) && { missing }),
     })
     return defaultCertificateId
   }
@@ -98,22 +102,22 @@ function aliasCertificate(
   certificate: Certificate | string | undefined,
   fallback: Certificate | undefined,
 ): Certificate | string | undefined {
-  const found = typeof certificate === 'string' ? fallback : certificate
-  return found !== undefined && coversHost(found.facts, alias) ? certificate : undefined
+  const candidate = typeof certificate === 'string' ? fallback : certificate
+  return candidate !== undefined && coversHost(candidate.facts, alias) ? certificate : undefined
 }
 
 /**
  * Returns the name of the Secret for `host`: that of the `tls` entry that lists it, or else the first whose certificate
  * does.
  */
-function secretFor(host: string, one: ReadIngress, store: CertificateStore): string | undefined {
-  const tls = one.ingress.spec?.tls ?? []
+function secretFor(host: string, reading: ReadIngress, store: CertificateStore): string | undefined {
+  const tls = reading.ingress.spec?.tls ?? []
   const listed = listedSecrets(tls).get(host.toLowerCase())
   if (listed !== undefined) return listed
   // COMPAT: only subject alternative names count here, not the Common Name (extractTLSSecretName).
   const covering = tls.find(({ secretName }) => {
-    const found = secretName ? store.read(one.namespace, secretName) : ''
-    return typeof found !== 'string' && listsHost(found.facts, host)
+    const candidate = secretName ? store.read(reading.namespace, secretName) : ''
+    return typeof candidate !== 'string' && listsHost(candidate.facts, host)
   })
   return covering?.secretName
 }
@@ -148,13 +152,13 @@ function readSecret(secret: Secret, matches: KeyMatcher): Certificate | string {
   return { id: hashText(`${namespace}/${name}\0${certificate}\0${key}`), secret: ref, certificate, key, facts: info }
 }
 
-function certificateProblem(one: ReadIngress, host: string, secret: string, reason: string): Problem {
+function certificateProblem(reading: ReadIngress, host: string, secret: string, reason: string): Problem {
   return {
     code: 'NGX_CERTIFICATE',
     severity: 'warning',
-    object: refOf(one.ingress, 'Ingress'),
+    object: refOf(reading.ingress, 'Ingress'),
     path: 'spec.tls',
-    message: `Secret ${one.namespace}/${secret} cannot be used for ${host}: ${reason}`,
+    message: `Secret ${reading.namespace}/${secret} cannot be used for ${host}: ${reason}`,
     fallback: 'the default certificate is served',
   }
 }
