@@ -15,7 +15,7 @@ import {
 import { type KubeObject, matchesSelector, type Problem, parseSelector } from '@kubewire/kube-model'
 import { decodeText, isManifestName } from '@kubewire/kube-model/manifest'
 import { Subject } from 'rxjs'
-import { emptyManifestDirectory, type ManifestChange, readManifestDirectory } from './manifest-folder.ts'
+import { emptyManifestDirectory, type ManifestChange, readManifestDirectory } from './manifest-directory.ts'
 import { type WatchFileOptions, watchDirectory } from './watch-file.ts'
 
 /** Options of `manifestCluster`. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { emptyManifestDirectory, readManifestDirectory } from './manifest-folder.ts'
+import { emptyManifestDirectory, readManifestDirectory } from './manifest-directory.ts'
 
 const service = (name: string, port: number): string =>
   `apiVersion: v1\nkind: Service\nmetadata: {name: ${name}, namespace: shop}\nspec: {ports: [{port: ${port}}]}\n`
