@@ -55,7 +55,7 @@ export function planWorkloads(
 }
 
 /**
- * Returns the Pods that a workload should have. A DemonSet has no `replicas` and gets one Pod, which is right for the
+ * Returns the Pods that a workload should have. A DaemonSet has no `replicas` and gets one Pod, which is right for the
  * demo's single node.
  */
 function podsOf(
