@@ -1,4 +1,5 @@
-// The `.argocd-source*.yaml` files of a directory, in which Argo CD Image Updater commits new image tags.
+// Reads a directory's `.argocd-source*.yaml` files, in which Argo CD Image Updater commits new image tags. Only
+// overrides of images are supported. start-release.ts applies them when it renders a chart.
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { InputError } from '@kubewire/analysis'
@@ -18,7 +19,7 @@ const onlyImages = v.strictObject({
   helm: v.optional(v.strictObject({ parameters: v.array(imageParameter) })),
 })
 
-/** The paths of the override files in a directory. */
+/** Returns the paths of the override files in a directory, sorted. */
 export function overrideFiles(directory: string): readonly string[] {
   return readdirSync(directory)
     .filter((name) => name.startsWith('.argocd-source'))
@@ -27,7 +28,8 @@ export function overrideFiles(directory: string): readonly string[] {
 }
 
 /**
- * The Helm parameters that the override files set, as `KEY=VALUE`. The images of a kustomization do not affect networking.
+ * Returns the Helm parameters that the override files set, as `KEY=VALUE`. Image overrides of a kustomization are
+ * ignored, because they do not affect networking.
  *
  * @throws InputError when a file sets anything other than images
  */

@@ -1,10 +1,11 @@
-// Argo CD Applications.
+// Converts an Argo CD Application into releases (the directories and charts to render, see release.ts), for
+// releases.ts.
 // Source: the Application specification reference of argoproj.io/v1alpha1.
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { type Fields, fieldsOf, isEmpty, listOf, picked, stringsOf, textOf } from './fields.ts'
 import { escapedValue, isRoot, type Owner, type Release } from './release.ts'
 
-/** One release for each source that has a path or a chart. */
+/** Returns one release for each of the Application's sources that has a path or a chart. */
 export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
   const { namespace: written, server, name } = fieldsOf(spec['destination'])
   const namespace = textOf(written)
@@ -18,7 +19,7 @@ export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
   const sources = (isEmpty(spec['sources']) ? [spec['source']] : listOf(spec['sources'])).map(fieldsOf)
   const origin = sources
     .map(({ repoURL, path, chart, targetRevision = 'HEAD' }) =>
-      // The version of a chart is among its values, or shows in what is rendered.
+      // Omit a chart's version here. A diff already sees it among the chart's values or in the rendered output.
       chart === undefined ? `${path ?? 'values'} of ${repoURL} at ${targetRevision}` : `${chart} of ${repoURL}`,
     )
     .join(' and ')
@@ -33,17 +34,18 @@ export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
     }))
 }
 
-/** Whether an Application turns a sync option on. */
+/** Reports whether an Application's `syncPolicy.syncOptions` contains `NAME=true`. */
 export function hasSyncOption(spec: Fields, name: string): boolean {
   return listOf(fieldsOf(spec['syncPolicy'])['syncOptions']).includes(`${name}=true`)
 }
 
+/** Returns why a source cannot be rendered as Argo CD would render it, or `undefined` if it can. */
 function obstacleOf(source: Fields, inline: string | undefined): string | undefined {
   const { parameters, valueFiles } = fieldsOf(source['helm'])
   if (source['plugin'] !== undefined) return 'it uses a plugin'
   if (![...decodeDocuments(inline ?? '')].every((document) => 'value' in document)) return 'its values do not parse'
   if (stringsOf(parameters).some((text) => /\$[\w{$]/.test(text))) return 'its parameters use the build environment'
-  // With `ignoreMissingValueFiles`, these would pass for files that do not exist.
+  // Reject these explicitly. With `ignoreMissingValueFiles`, they would be mistaken for missing files and skipped.
   const indirect = stringsOf(valueFiles).find((file) => /:\/\/|[*?[]|\$\{?ARGOCD_|.\$/.test(file))
   return indirect && `the values file ${indirect} is a URL or a pattern, or has a variable`
 }
@@ -82,7 +84,8 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
     helm: {
       release: textOf(helm['releaseName']) ?? name,
       namespace: textOf(helm['namespace']),
-      // `$ref/` and `/` count from the root of a repository.
+      // A path that starts with `$ref/` or `/` is relative to the repository root. Any other is relative to the
+      // source's path.
       files: listOf(helm['valueFiles'])
         .map(String)
         .map((file) =>
@@ -108,7 +111,7 @@ function kustomizeEdits(kustomize: Fields): Fields | undefined {
   return picked({ namePrefix, nameSuffix, namespace, patches, components, commonAnnotations, replicas, ...labels })
 }
 
-/** Whether a path matches a glob of `directory.include` or `exclude`, in which `*` also matches `/`. */
+/** Reports whether a path matches a glob of `directory.include` or `exclude`, in which `*` also matches `/`. */
 export function matchesGlob(glob: string, path: string): boolean {
   const [, before, choices, after] = /^(.*?)\{([^{}]*)\}(.*)$/s.exec(glob) ?? []
   if (choices !== undefined) return choices.split(',').some((choice) => matchesGlob(`${before}${choice}${after}`, path))

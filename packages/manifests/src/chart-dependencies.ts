@@ -1,4 +1,5 @@
-// Helm renders no chart whose dependencies are not in its `charts` directory, and few repositories commit them.
+// Lets a chart render without downloading its dependencies. Helm fails if a dependency is not in the chart's `charts`
+// directory, and few repositories commit them. start-release.ts therefore renders a copy without the remote ones.
 import { cpSync, readdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Skipped } from '@kubewire/analysis'
@@ -12,13 +13,13 @@ import { copyInto, type Workspace } from './workspace.ts'
 export interface Dependency {
   readonly fields: Fields
   readonly name: string
-  /** The directory of a `file://` repository. */
+  /** For a `file://` dependency that is a chart in this repository, its directory. */
   readonly path: string | undefined
 }
 
 const metadataOf = (chart: string): Fields => fieldsOf(parseOrText(readFileText(join(chart, 'Chart.yaml'))))
 
-/** The dependencies that the chart's own directory lacks. */
+/** Returns the dependencies that are not in the chart's `charts` directory. `root` is the repository root. */
 export function absentDependencies(chart: string, root: string): readonly Dependency[] {
   if (!isChart(chart)) return []
   const home = join(chart, 'charts')
@@ -39,7 +40,10 @@ export function absentDependencies(chart: string, root: string): readonly Depend
     })
 }
 
-/** A copy of the chart with the dependencies that the repository has, and without the others. */
+/**
+ * Copies the chart, adds the `absent` dependencies that are in the repository, and removes the others from Chart.yaml.
+ * Returns the copy's path.
+ */
 export function offlineChart(workspace: Workspace, chart: string, absent: readonly Dependency[]): string {
   const copy = copyInto(workspace.directory(), chart)
   for (const [at, { path }] of absent.entries())
@@ -53,7 +57,10 @@ export function offlineChart(workspace: Workspace, chart: string, absent: readon
   return copy
 }
 
-/** What a dependency is given; `undefined` if the values turn it off. */
+/**
+ * Returns digests of the values that an unrendered dependency would receive, so that a diff can detect their changes.
+ * Returns `undefined` if its `condition` disables it.
+ */
 export function dependencyValues(
   { fields, name }: Dependency,
   values: Fields,

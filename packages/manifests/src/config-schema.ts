@@ -1,10 +1,11 @@
-// The format of kubewire.yaml. It has no key that runs a command or allows a download: a pull request can edit the file.
+// The schema of kubewire.yaml, which declares a repository's environments and its lint and diff settings. No key runs a
+// command or allows a download, because an untrusted pull request can edit the file.
 import { controllerFlagNames, lintRules, optionsOfControllerFlags } from '@kubewire/analysis/internal'
 import { parseCidr } from '@kubewire/kube-model'
 import * as v from 'valibot'
 import { mapping, mappingOf, scalar, sequenceOf } from './schema.ts'
 
-/** The sections of `kubewire diff`, named as in its JSON. */
+/** The sections of the `kubewire diff` report, named as in its JSON output. */
 export const diffSections = ['exposed', 'lostProtections', 'cut', 'opened', 'changes', 'notCompared'] as const
 
 /** The severities of findings, the highest first. */
@@ -63,7 +64,7 @@ const environment = mapping(
   },
 )
 
-/** The whole file. */
+/** The schema of the whole file. */
 export const configSchema = mapping(
   {
     environments: v.pipe(
@@ -93,7 +94,7 @@ export const configSchema = mapping(
   },
 )
 
-/** Its content. */
+/** The validated content of kubewire.yaml. */
 export type Settings = v.InferOutput<typeof configSchema>
 
 /** A chart, kustomization, directory or file of an environment. */

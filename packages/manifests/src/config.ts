@@ -1,4 +1,5 @@
-// kubewire.yaml: what a repository deploys, so that nothing has to be guessed.
+// Finds and reads kubewire.yaml. The file declares a repository's environments (named sets of charts, kustomizations
+// and manifests that are deployed together), so that they need not be guessed.
 import { existsSync, lstatSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis'
@@ -8,30 +9,29 @@ import { isInside, repositoryRoot } from './kustomizations.ts'
 import { isDirectory, readFileText } from './read-file.ts'
 import { type Misfit, readYamlFile } from './schema.ts'
 
-/** The name of the file. */
 export const configName = 'kubewire.yaml'
 
-/** A kubewire.yaml and where it lies. */
+/** A parsed kubewire.yaml and its location. */
 export interface Config {
-  /** Its paths count from here. */
+  /** The file's directory, which the paths in it are relative to. */
   readonly directory: string
-  /** The absolute path of the repository. */
+  /** The absolute path of the repository root. */
   readonly root: string
   readonly settings: Settings
 }
 
-/** One of its environments. */
+/** An environment of kubewire.yaml, with its name and the file that declares it. */
 export type Environment = Settings['environments'][string] & { readonly name: string; readonly config: Config }
 
 /**
- * The configuration that a path names: the file itself, or its directory.
+ * Reads the kubewire.yaml at `path`, which is the file itself or its directory. Returns `undefined` if there is none.
  *
- * @throws InputError when it does not fit the schema, or names something outside the repository
+ * @throws InputError when the file does not match the schema, or names a path outside the repository
  */
 export function configAt(path: string): Config | undefined {
   const directory = basename(path) === configName ? dirname(path) : path
   const file = join(directory, configName)
-  // The manifests that install Kubewire may have this name.
+  // A Kubernetes manifest, such as the one that installs Kubewire, may also be called kubewire.yaml.
   if (!existsSync(file) || /^apiVersion:|^\s*\{[^{]*"apiVersion"/m.test(readFileText(file))) return undefined
   const place = { directory, root: repositoryRoot(directory) }
   const outside = (settings: Settings): readonly Misfit[] =>
@@ -41,7 +41,7 @@ export function configAt(path: string): Config | undefined {
   return { ...place, settings: readYamlFile(configSchema, file, outside) }
 }
 
-/** The configuration of a directory, or the nearest one above it in its repository. */
+/** Reads the kubewire.yaml in `start`, or the nearest one above it within the repository. */
 export function configAbove(start: string): Config | undefined {
   const root = repositoryRoot(start)
   for (let directory = start; ; directory = join(directory, '..')) {
@@ -50,7 +50,10 @@ export function configAbove(start: string): Config | undefined {
   }
 }
 
-/** The environments of a configuration, for another copy of the repository. Sources and values that it lacks are left out. */
+/**
+ * Applies a configuration's environments to another checkout at `directory`, such as an older revision. Sources and
+ * values files that do not exist there are dropped.
+ */
 export function borrowedConfig({ settings: { environments, exclude = [] } }: Config, directory: string): Config {
   const place = { directory, root: repositoryRoot(directory) }
   const isThere = (path: string): boolean => existsSync(join(directory, path)) && staysInside(place, path)
@@ -63,12 +66,16 @@ export function borrowedConfig({ settings: { environments, exclude = [] } }: Con
   return { ...place, settings: { environments: Object.fromEntries(entries), exclude } }
 }
 
-/** All environments. */
+/** Returns the environments in the order of their declaration. */
 export function environmentsOf(config: Config): readonly Environment[] {
   return Object.entries(config.settings.environments).map(([name, declared]) => ({ ...declared, name, config }))
 }
 
-/** @throws ArgumentError unless the name is that of an environment, or is empty and there is only one */
+/**
+ * Returns the environment called `name`, or the only environment if `name` is empty.
+ *
+ * @throws ArgumentError when there is no such environment, or `name` is empty and there are several
+ */
 export function chooseEnvironment(config: Config, name = ''): Environment {
   const all = environmentsOf(config)
   const found = name === '' && all.length === 1 ? all[0] : all.find((one) => one.name === name)
@@ -78,11 +85,11 @@ export function chooseEnvironment(config: Config, name = ''): Environment {
   )
 }
 
-/** Its chart, directory or file. */
+/** Returns the path of a source, whichever kind it is. */
 export const pathOfSource = ({ chart, kustomization, directory, file }: Source): string =>
   chart ?? kustomization ?? directory ?? file ?? '.'
 
-/** The sources and values files of an environment. */
+/** Returns the paths of an environment's sources and values files. */
 export function declaredPaths({ sources, config }: Environment): readonly string[] {
   return sources
     .flatMap((one) => [pathOfSource(one), ...(one.values ?? [])])
@@ -108,7 +115,10 @@ function namedPaths({
   ]
 }
 
-/** Also through links, and for a file that does not exist yet. Git's own files are no part of a repository. */
+/**
+ * Reports whether a path stays inside the repository and outside `.git`, after resolving symbolic links. For a path
+ * that does not exist yet, its nearest existing ancestor is resolved.
+ */
 function staysInside({ directory, root }: Omit<Config, 'settings'>, path: string): boolean {
   const wanted = resolve(directory, path)
   let existing = wanted

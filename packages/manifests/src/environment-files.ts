@@ -1,5 +1,6 @@
-// The files that an environment may be rendered from, found without rendering it. One too many costs time; one too few
-// would hide a change. They say what to render again, and never what was compared.
+// Finds the files that an environment of kubewire.yaml may be rendered from, without rendering it. `kubewire diff` and
+// `kubewire up` use them to decide what to render again. The result errs on the large side: an extra file only costs
+// time, but a missing one would hide a change. It therefore does not prove that a file was rendered.
 
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
@@ -15,22 +16,22 @@ import { releasesIn } from './releases.ts'
 import { type UnreadFile, unreadFiles } from './unread-files.ts'
 import { createWorkspace } from './workspace.ts'
 
-/** The files of one copy of a repository. Each is read once. */
+/** An index of the files of one checkout, which caches their content. */
 export interface FileIndex {
-  /** Absolute paths. */
+  /** Returns the absolute paths of the files that the environment may be rendered from. */
   filesOf(environment: Environment): ReadonlySet<string>
-  /** Equal for two copies only if the environment renders alike in both. */
+  /** Returns a digest of the environment's declaration and files. Two checkouts with equal digests render the same. */
   digestOf(environment: Environment): string
-  /** Of one file, by its path from the root; `undefined` if it does not exist. */
+  /** Returns the hash of a file, given its path from the repository root, or `undefined` if it does not exist. */
   hashOf(id: string): string | undefined
-  /** The YAML files that rendering did not read, given the `readPaths` of the inputs. */
+  /** Returns the YAML files that rendering did not read, given the `readPaths` of the rendered inputs. */
   unread(readPaths: readonly string[], isWanted: (id: string) => boolean): readonly UnreadFile[]
 }
 
-/** Reads nothing until it is asked. */
+/** Creates the index. Files are read on demand. */
 export function indexFiles(config: Config): FileIndex {
   const { root } = config
-  // It renders nothing, so its workspace stays empty.
+  // This kustomizer only parses kustomizations, so its workspace never needs to be closed.
   const kustomizer = createKustomizer(createWorkspace(), root, false)
   const textAt = memoized((file) => readFileSync(file, 'latin1'))
   const hashAt = memoized((file) => createHash('sha256').update(textAt(file), 'latin1').digest('hex'))
@@ -56,13 +57,15 @@ export function indexFiles(config: Config): FileIndex {
     const isYaml = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test(file)
     if (![...files].some((file) => isYaml(file) && holdsRelease.test(textAt(file)))) return files
     add(join(root, '.sourceignore'))
+    // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path is computed at
+    // deployment, any file of the repository may be used.
     for (let known = 0; known < files.size; ) {
       known = files.size
       const named = [...files].filter(isYaml).map(pathsIn)
       if (named.some(({ isComputed }) => isComputed)) return new Set([...files, ...below(root)])
       const words = [...new Set(named.flatMap(({ words }) => words))]
       const sources = words.map((word) => join(root, word)).filter((path) => isInside(path, root))
-      // Components and values files count from the source.
+      // Components and values files are relative to the release's source directory.
       const beside = sources
         .filter(isDirectory)
         .flatMap((source) => named.flatMap(({ relatives }) => relatives).map((word) => resolve(source, word)))
@@ -89,12 +92,19 @@ export function indexFiles(config: Config): FileIndex {
 
 const holdsRelease = /(?:kustomize|helm)\.toolkit\.fluxcd\.io\/v|\bkind"?: *["']?Application\b/
 
-/** The configuration of a plugin may name any file next to it. */
+/**
+ * Reports whether a kustomization uses generator or transformer plugins, whose configuration may name any file next to
+ * it.
+ */
 function hasPlugins(kustomization: Kustomization | undefined): boolean {
   return (kustomization?.fields['generators'] ?? kustomization?.fields['transformers']) !== undefined
 }
 
-/** What may be the source of a release, in the release or in a patch for it. */
+/**
+ * Finds the paths in a file that may be the source of a Flux or Argo CD release, whether in the release itself or in a
+ * patch for it. `words` are relative to the repository root, and `relatives` to a source. `isComputed` means that a
+ * path may come from a template or variable.
+ */
 function namedPaths(
   text: string,
   file: string,
@@ -123,7 +133,10 @@ function namedPaths(
   }
 }
 
-/** As `filesAt`, but through links, as helm reads a chart. */
+/**
+ * Like `filesAt`, but follows symbolic links, as helm does. `above` has the directories being visited, to stop at a
+ * cycle.
+ */
 function linkedFiles(path: string, above: readonly string[]): readonly string[] {
   if (!isDirectory(path)) return existsSync(path) && statSync(path).isFile() ? [path] : []
   const real = realpathSync(path)

@@ -1,30 +1,30 @@
-// Values of objects that no schema has checked.
+// Safe accessors for unvalidated YAML, such as kustomizations and the specs of Flux and Argo CD objects.
 
 /** An object of unknown shape. */
 export type Fields = { readonly [field: string]: unknown }
 
-/** The value if it is an object, else an empty one. */
+/** Returns the value if it is an object, and otherwise `{}`. */
 export const fieldsOf = (value: unknown): Fields =>
   typeof value === 'object' && value !== null ? (value as Fields) : {}
 
-/** The value if it is a list, else an empty one. */
+/** Returns the value if it is an array, and otherwise `[]`. */
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
 
-/** The value if it is a string that is not empty. */
+/** Returns the value if it is a non-empty string. */
 export const textOf = (value: unknown): string | undefined =>
   typeof value === 'string' && value !== '' ? value : undefined
 
-/** Whether a field says no more than its absence. */
+/** Reports whether a value is falsy, `[]` or `{}`, and so equivalent to an absent field. */
 export const isEmpty = (value: unknown): boolean =>
   !value || (typeof value === 'object' && Object.keys(value).length === 0)
 
-/** The fields that are not empty; `undefined` if there is none. */
+/** Returns the non-empty fields, or `undefined` if there are none. */
 export function picked(fields: Fields): Fields | undefined {
   const entries = Object.entries(fields).filter(([, value]) => !isEmpty(value))
   return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }
 
-/** Every string in a value, at any depth. */
+/** Returns every string in a value, at any depth. */
 export function stringsOf(value: unknown): readonly string[] {
   return typeof value === 'string' ? [value] : Object.values(fieldsOf(value)).flatMap(stringsOf)
 }

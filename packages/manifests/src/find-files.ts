@@ -1,4 +1,5 @@
-// The files behind `-f` and `-k`.
+// Collects the manifests that `-f` and `-k` name: reads files, walks directories, and renders charts and
+// kustomizations. load-files.ts decodes the result.
 
 import { type Dirent, readdirSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
@@ -19,40 +20,40 @@ import type { Tree } from './start-release.ts'
 import { fitOf, isChartTest, isReadByHelm, valueKeysOf } from './values-files.ts'
 import { createWorkspace, type Workspace } from './workspace.ts'
 
-/** Which files the command line names. */
+/** The flag values that select files. */
 export interface FileValues extends ChartValues {
   readonly filename: readonly string[]
   readonly kustomize?: readonly string[]
   readonly recursive: boolean
   readonly exclude?: readonly string[]
-  /** If absent, only the remote parts of `kustomize` are fetched, as kubectl does. */
+  /** If undefined, only the kustomizations in `kustomize` may fetch remote parts, as with kubectl. */
   readonly 'allow-downloads'?: boolean | undefined
   readonly variables?: { readonly [name: string]: string }
 }
 
-/** What only the command line needs. */
+/** Hooks that only the command line uses. */
 export interface ReadHooks {
   readonly progress?: (text: string, isSlow?: boolean) => void
-  /** The text of paths that were read already, such as standard input and pipes. */
+  /** The text of paths that the caller has already read, such as standard input and pipes. */
   readonly texts?: ReadonlyMap<string, string>
 }
 
-/** What was found. */
+/** The collected manifest texts, and what was skipped. */
 export interface FoundFiles {
   readonly files: ManifestFile[]
   readonly skipped: Skipped[]
   readonly problems: Problem[]
-  /** The Flux and Argo CD objects that were rendered or are in `skipped`, by `printRef`. */
+  /** The Flux and Argo CD objects that were rendered or are already in `skipped`, by `printRef`. */
   readonly followed: Set<string>
   readonly origins: Map<string, string>
   readonly templates: NonNullable<Input['templates']>[number][]
-  /** Whether `-R` would have read more. */
+  /** Whether a subdirectory was skipped because `-R` was not given. */
   hasSubdirectories: boolean
 }
 
 /**
- * Reads the files and renders the charts and kustomizations: those that are named, and with `recursive` those found.
- * It closes the workspace.
+ * Reads the named files, and renders the named charts and kustomizations. With `recursive`, it also renders those found
+ * in directories. Closes `workspace` before it returns.
  */
 export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Workspace = createWorkspace()): FoundFiles {
   const found: FoundFiles = {
@@ -100,7 +101,11 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
   }
 }
 
-/** @throws ArgumentError when there are settings for a chart, and none of the paths is one */
+/**
+ * Rejects Helm options that would have no effect.
+ *
+ * @throws ArgumentError when `values`, `set` or `release` is given, and none of the paths is a chart
+ */
 export function checkChartValues(
   { values = [], set = [], release = 'release-name' }: ChartValues,
   paths: readonly string[],
@@ -135,7 +140,10 @@ function readRepository(
   for (const [id, origin] of origins) found.origins.set(id, origin)
 }
 
-/** The values files in a chart that helm does not read by itself. A deployment that is not seen here may. */
+/**
+ * Returns the extra values files in a chart, such as values-prod.yaml, as skipped input. Helm does not read them by
+ * default, but a deployment that is not visible here may use them.
+ */
 export function otherValuesFiles(chart: string, root: string): readonly Skipped[] {
   const keys = valueKeysOf(chart)
   const filesIn = (directory: string): readonly string[] =>
@@ -153,7 +161,10 @@ export function otherValuesFiles(chart: string, root: string): readonly Skipped[
   })
 }
 
-/** The manifests, kustomizations and charts of a directory. */
+/**
+ * Lists the manifests, kustomizations and charts in a directory. Sources of other generators, such as Jsonnet, are
+ * added to `found.skipped`.
+ */
 export function walk(
   root: string,
   values: Pick<FileValues, 'exclude' | 'recursive'>,
@@ -162,7 +173,7 @@ export function walk(
   const tree = { directory: root, files: [] as ManifestFile[], kustomizations: [] as string[], charts: [] as string[] }
   const patterns = (values.exclude ?? []).map((pattern) => pattern.replace(/^\.\//, '/'))
   const excluded = ignore({ ignorecase: false, allowRelativePaths: true }).add(['.git', 'node_modules'])
-  // A pattern may count from the directory of -f, or repeat it.
+  // A pattern may be relative to the `-f` directory, or start with that directory's path.
   const prefix = join(root, '/')
   excluded.add(
     patterns.flatMap((pattern) => [
@@ -177,7 +188,7 @@ export function walk(
       const name = join(directory, entry.name)
       if (excluded.ignores(relative(root, name) + (entry.isDirectory() ? '/' : ''))) continue
       if (!entry.isDirectory()) {
-        // kubectl takes these endings from a directory.
+        // These are the extensions that kubectl reads from a directory.
         if (/\.(?:ya?ml|json)$/.test(name)) tree.files.push(discovered(name, root))
         else if (entry.isFile()) otherFiles.push(name)
       } else if (!values.recursive) found.hasSubdirectories = true
@@ -192,7 +203,7 @@ export function walk(
   return tree
 }
 
-/** The Flux and Argo CD objects beside a `Chart.yaml`, which helm does not read. */
+/** Returns the files next to a `Chart.yaml` that contain Flux or Argo CD objects. Helm does not read them. */
 function releaseFiles(chart: string, root: string): readonly ManifestFile[] {
   return entriesOf(chart)
     .filter((entry) => entry.isFile() && /\.ya?ml$/.test(entry.name))

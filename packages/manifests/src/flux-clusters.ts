@@ -1,12 +1,14 @@
-// Which directories of a repository are the entry points of different Flux clusters.
+// Detects whether a repository serves several Flux clusters, so that render-repository.ts can keep their objects apart.
 import { dirname, sep } from 'node:path'
 import { groupBy } from '@kubewire/kube-model'
 
 /**
- * The directories under `clusters/`, and those in which the ways to Kustomizations of one name part.
+ * Returns the root directory of each cluster. These are the directories under `clusters/` if there are several.
+ * Otherwise, Kustomizations of the same name must belong to different clusters, so the directories at which their paths
+ * diverge are used.
  *
  * @param entries - the Flux Kustomizations that nothing else deploys, with the absolute paths of their files
- * @returns none if there is only one cluster
+ * @returns an empty list if there is only one cluster
  */
 export function clusterDirectories(
   entries: readonly { readonly name: string; readonly file: string }[],

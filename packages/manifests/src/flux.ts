@@ -1,21 +1,24 @@
-// Flux Kustomizations and HelmReleases.
+// Converts Flux Kustomizations and HelmReleases into releases (the directories and charts to render, see release.ts),
+// and implements Flux's variable substitution.
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1 and helm.toolkit.fluxcd.io/v2.
 import { createHash } from 'node:crypto'
 import { parseOrText } from '@kubewire/analysis/internal'
 import { type Fields, fieldsOf, isEmpty, listOf, picked, textOf } from './fields.ts'
 import { escapedValue, isRoot, type Lookup, type Owner, type Release } from './release.ts'
 
-/** What a Kustomization deploys. */
+/** Returns the release of a Flux Kustomization. `find` looks up the objects that it refers to. */
 export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find: Lookup): Release {
   const { targetNamespace, patches, components, namePrefix, nameSuffix, postBuild, commonMetadata } = spec
   const { substitute, substituteFrom, substituteStrategy } = fieldsOf(postBuild)
-  // Without any variable, Flux does not fill in defaults either.
+  // If no variable is configured, Flux skips substitution altogether, so `${name:=default}` stays as it is.
   const substitutes = substituteStrategy === 'Always' || !isEmpty(substitute) || !isEmpty(substituteFrom)
   const shared = listOf(substituteFrom)
     .map(fieldsOf)
     .map(({ kind, name }) => dataOf(find(kind, name, namespace)))
   const { kind, name, namespace: sourceNamespace = namespace } = fieldsOf(spec['sourceRef'])
   const path = textOf(spec['path']) ?? '.'
+  // Every repository has a root, so that path is taken to be this repository's only for the bootstrap source
+  // `flux-system`.
   const isElsewhere = isRoot(path) && (kind !== 'GitRepository' || name !== 'flux-system')
   return {
     name: ref,
@@ -37,7 +40,7 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
   }
 }
 
-/** What a HelmRelease deploys. */
+/** Returns the release of a HelmRelease. `find` looks up the objects that it refers to. */
 export function helmRelease(owner: Owner, spec: Fields, find: Lookup): Release {
   const chart = fieldsOf(fieldsOf(spec['chart'])['spec'])
   const { kind, name, namespace = owner.namespace } = fieldsOf(spec['chartRef'] ?? chart['sourceRef'])
@@ -77,14 +80,17 @@ export function helmRelease(owner: Owner, spec: Fields, find: Lookup): Release {
         ...layers.flatMap(({ text, targetPath }) => (targetPath === undefined ? (text ?? []) : [])),
         JSON.stringify(spec['values'] ?? {}),
       ],
-      // A value with a targetPath overrides the inline ones too.
+      // A `valuesFrom` entry with a `targetPath` is passed as `--set`, because it overrides inline values too.
       set: pairs(false),
       setString: pairs(true),
     },
   }
 }
 
-/** Helm allows 53 characters; helm-controller replaces the end of a longer name with a hash. */
+/**
+ * Shortens a release name as helm-controller does: Helm allows 53 characters, so the end of a longer name is replaced
+ * with a hash.
+ */
 function shortened(name: string): string {
   return name.length <= 53
     ? name
@@ -118,13 +124,16 @@ function valuesLayer(
   }
 }
 
-/** `commonMetadata` is set on the objects, and not on their selectors or Pod templates. */
+/**
+ * Converts `commonMetadata` into kustomization fields. Its labels are set on the objects, not on their selectors or Pod
+ * templates.
+ */
 function metadataEdits(commonMetadata: unknown): Fields {
   const { labels: pairs, annotations } = fieldsOf(commonMetadata)
   return { labels: isEmpty(pairs) ? undefined : [{ pairs }], commonAnnotations: annotations }
 }
 
-/** The entries of a ConfigMap, or of a Secret that is not encrypted. */
+/** Returns the decoded entries of a ConfigMap or Secret. A SOPS-encrypted object gives none. */
 function dataOf(object: object | undefined): { readonly [key: string]: string } {
   const { kind, data, stringData, sops } = fieldsOf(object)
   if (sops !== undefined) return {}
@@ -135,9 +144,11 @@ function dataOf(object: object | undefined): { readonly [key: string]: string } 
 }
 
 /**
- * Flux's variable substitution. A variable without a value stays, so that it is not taken for an empty one.
+ * Applies Flux's `${name}` substitution to manifests. A variable without a value is left in place, so that it is not
+ * mistaken for an empty string.
  *
- * @param given - the user's variables; they also apply where no Kustomization substitutes
+ * @param variables - the Kustomization's variables, or `undefined` if it does not substitute
+ * @param given - the user's variables, which also apply where no Kustomization substitutes
  */
 export function substituted(text: string, variables: Release['variables'], given: Release['variables'] = {}): string {
   if (variables === undefined && isEmpty(given)) return text
@@ -157,7 +168,10 @@ export function substituted(text: string, variables: Release['variables'], given
     .join('')
 }
 
-/** What follows the name in `${name…}`: a default, a substring or a replacement. `undefined` if the result is not known. */
+/**
+ * Evaluates the `operation` that follows the name in `${name…}`: a default, a substring or a replacement. Returns
+ * `undefined` if the result is not known.
+ */
 function expanded(value: string | undefined, operation: string): string | undefined {
   const [, fallback] = /^:?[=-](.*)$/.exec(operation) ?? []
   if (fallback !== undefined) return value || fallback
@@ -169,9 +183,9 @@ function expanded(value: string | undefined, operation: string): string | undefi
   return isGlobal ? value.replaceAll(from, to) : value.replace(from, to)
 }
 
-/** The names of the variables that remain in the networking objects of a rendered text. */
+/** Returns the names of the `${…}` variables that remain in the networking objects of a rendered text. */
 export function unresolvedVariables(text: string): readonly string[] {
-  // Snippets use the same syntax for nginx's own variables.
+  // Skip snippet annotations, which use the same syntax for nginx variables.
   const withoutSnippets = (key: string, value: unknown): unknown => (key.endsWith('-snippet') ? undefined : value)
   return (text.includes('${') ? text.split(/^---/m) : [])
     .filter((document) => document.includes('${') && networkingKind.test(document))

@@ -1,4 +1,5 @@
-// Files from which other tools generate manifests. They are not evaluated, so a diff can only name those that change.
+// Recognizes the source files from which other tools (Jsonnet, CUE, Terraform, cdk8s, …) generate manifests. They are
+// not evaluated. find-files.ts records them as skipped, so that a diff can report when they change.
 import { relative } from 'node:path'
 import type { Skipped } from '@kubewire/analysis'
 import { digestOf } from '@kubewire/analysis/internal'
@@ -6,9 +7,12 @@ import { readFileText } from './read-file.ts'
 
 interface Language {
   readonly names: RegExp
-  /** What a file that generates networking objects contains. */
+  /** Patterns that must all occur in a file that generates networking objects. */
   readonly signs: readonly RegExp[]
-  /** If one file has the signs, any other may hold its settings, such as `public: true`. */
+  /**
+   * Whether files import each other. If one file matches `signs`, any other may then contain its settings, such as
+   * `public: true`.
+   */
   readonly hasImports: boolean
 }
 
@@ -36,7 +40,7 @@ const languages: readonly Language[] = [
   },
 ]
 
-/** Those of the files that may generate networking objects. */
+/** Returns a skipped entry, with a digest of the content, for each file that may generate networking objects. */
 export function generatorSources(paths: readonly string[], root: string): readonly Skipped[] {
   return languages.flatMap(({ names, signs, hasImports }) => {
     const files = paths

@@ -1,4 +1,5 @@
-// How the kubewire command line reads files. Not covered by the compatibility promise.
+// The internal entry point, through which the kubewire command line reads files. It is not covered by the compatibility
+// promise.
 
 export {
   borrowedConfig,

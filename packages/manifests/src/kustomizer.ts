@@ -1,4 +1,6 @@
-// Renders kustomizations without the network, each once. One that needs a change is rendered from a copy.
+// Renders kustomizations with `kubectl kustomize`, each only once. Unless downloads are allowed, remote resources and
+// charts are omitted. A kustomization that must be modified, for that or for Flux or Argo CD, is rendered from a
+// temporary copy.
 import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { ManifestFile } from '@kubewire/analysis'
@@ -19,10 +21,13 @@ import { type Rendering, startKustomize } from './render.ts'
 import { withTargetedPatches } from './targeted-patches.ts'
 import { copyInto, type Workspace } from './workspace.ts'
 
-/** A kustomization that is being rendered. */
+/** A kustomization whose rendering has started. */
 export interface Kustomized {
   readonly text: Rendering
-  /** The remote parts that are left out, each with a digest of all that the repository says about it. */
+  /**
+   * The remote parts that were omitted. `digest` and `settings` cover the local patches and values that could affect
+   * each, so that a diff can detect their changes.
+   */
   readonly omitted: readonly { readonly part: string; readonly digest: string; readonly settings: Fields }[]
   /** The local files that define the objects. */
   readonly resources: readonly string[]
@@ -31,18 +36,27 @@ export interface Kustomized {
 /** Reads and renders the kustomizations of one repository. */
 export interface Kustomizer {
   at(directory: string): Kustomization | undefined
-  /** A directory's kustomization, and all files and charts that it uses. */
+  /**
+   * Returns the paths of a directory's kustomization, of those that it includes, and of all files and charts that they
+   * use.
+   */
   pathsOf(directory: string): readonly string[]
-  /** Their texts. */
+  /** Returns the contents of the files at `pathsOf`. */
   textsOf(directory: string): readonly string[]
   /**
+   * Starts rendering a directory.
+   *
    * @param edits - the fields that Flux or Argo CD set; if the directory has no kustomization, these are all its fields
    * @throws InputError when it needs a download, or a file outside the repository
    */
   start(directory: string, edits?: Fields): Kustomized
 }
 
-/** @param root - no file outside it is read unless kustomize itself allows that */
+/**
+ * Creates a kustomizer for one repository.
+ *
+ * @param root - the repository root. No file outside it is read, unless kustomize's own load restrictions allow that.
+ */
 export function createKustomizer(workspace: Workspace, root: string, allowsDownloads: boolean): Kustomizer {
   const known = new Map<string, Kustomization | undefined>()
   const at = (directory: string): Kustomization | undefined => {
@@ -50,7 +64,7 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
     if (!known.has(path)) known.set(path, readKustomization(path))
     return known.get(path)
   }
-  /** A kustomization and those that it includes. */
+  /** Returns a kustomization and all that it includes, transitively. */
   const closure = (one: Kustomization | undefined, seen = new Set<Kustomization>()): readonly Kustomization[] => {
     if (one !== undefined && !seen.has(one)) {
       seen.add(one)
@@ -58,12 +72,13 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
     }
     return [...seen]
   }
+  // Returns the files and charts that the kustomizations use, as opposed to other kustomizations.
   const leavesOf = (all: readonly Kustomization[]): readonly string[] =>
     all.flatMap(({ uses }) => uses).filter((path) => !isDirectory(path) || at(path) === undefined)
 
   const start = (directory: string, edits: Fields | undefined): Kustomized => {
     const written = at(directory)
-    // kubectl reports a file that does not parse.
+    // Do not edit a file that does not parse, so that kubectl reports its error.
     const isEdited = edits !== undefined && !(written && isEmpty(written.fields))
     const top = isEdited
       ? edited(written ?? kustomizationOf(resolve(directory, 'kustomization.yaml'), {}), edits)
@@ -85,11 +100,11 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
     const resources = all.flatMap(({ file, fields }) =>
       stringsOf(fields['resources']).map((path) => resolve(dirname(file), path)),
     )
-    // Patches and values for a remote part are left out with it.
+    // Local patches and values for an omitted part have no visible effect, so they go into its digest.
     const settings = omitting.length === 0 ? [] : leavesOf(all).filter((path) => !resources.includes(path))
     const digest = digestOf([all.map(({ fields }) => ({ ...fields, resources: undefined })), settings.flatMap(textsAt)])
     const omitted = omitting.flatMap((owner) => {
-      // Only the kustomizations that include a part, and components, can change it.
+      // Only the kustomizations that include the remote part, and components, can modify it.
       const above = all.filter((one) => one.fields['kind'] === 'Component' || closure(one).includes(owner))
       const fields = above.map(({ file, fields }) => [relative(directory, file), { ...fields, resources: undefined }])
       const files = meaningOfFiles(
@@ -104,11 +119,11 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       return { text: startKustomize(workspace, directory, resolve(directory), options), omitted, resources }
     if (omitting.length > 0 && leavesOf(all).length === 0) return { text: () => '', omitted, resources }
 
-    /** Renders a copy, in which `change` rewrites each kustomization that lacks a part. */
+    /** Renders a temporary copy. `change` gives the new fields of each kustomization that includes an omitted part. */
     const run = (change: (one: Kustomization) => Fields): Rendering => {
       const copy = workspace.directory()
       for (const one of all) {
-        // The configuration of a plugin may name any file next to it.
+        // With plugins, copy whole directories, because a plugin's configuration may name any file next to it.
         for (const path of hasPlugins ? one.uses : leavesOf([one])) copyInto(copy, checked(path, one, root))
         const target = join(copy, one.file)
         mkdirSync(dirname(target), { recursive: true })
@@ -154,14 +169,20 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
   }
 }
 
-/** In a copy, a link is a file, so kustomize no longer sees where it leads. */
+/**
+ * Returns `path`, or throws if it is a file that resolves to somewhere outside the repository. Copying turns symbolic
+ * links into files, so kustomize can no longer check that itself.
+ */
 function checked(path: string, { file }: Kustomization, root: string): string {
   const homes = [root, dirname(file)].map((home) => realpathSync(home))
   if (isDirectory(path) || homes.some((home) => isInside(realpathSync(path), home))) return path
   throw new InputError(`${path} is outside the repository`)
 }
 
-/** A patch or an entry of `replicas` fails if its object is in a part that was left out. */
+/**
+ * Renders, and retries if a patch or a `replicas` entry fails because its object is in an omitted part. `again` gives
+ * patches explicit targets, and drops the `replicas` entries that are named in `absent`.
+ */
 function withoutAbsentTargets(first: Rendering, again: (absent: readonly string[]) => Rendering): string {
   const absent: string[] = []
   for (let text = first; ; text = again(absent)) {
@@ -183,7 +204,10 @@ function once(text: Rendering): Rendering {
   }
 }
 
-/** Where the objects of a kustomization are reported: in the files that define them, or else in its own. */
+/**
+ * Returns the source positions for a kustomization's objects: the files that define them, or else the kustomization
+ * file.
+ */
 export function placesOf(
   { resources }: Pick<Kustomized, 'resources'>,
   directory: string,

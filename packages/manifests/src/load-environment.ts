@@ -1,4 +1,5 @@
-// From an environment of kubewire.yaml to an `Input`.
+// Renders an environment of kubewire.yaml (a named set of charts, kustomizations and manifests) into the `Input` that
+// `@kubewire/analysis` takes.
 
 import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
@@ -18,7 +19,10 @@ import { escapedValue, type Release } from './release.ts'
 import { renderSources } from './render-repository.ts'
 import { createWorkspace } from './workspace.ts'
 
-/** What the caller adds to the declaration. Only the caller can allow downloads. */
+/**
+ * Options that the caller adds to the environment's declaration. Downloads can be allowed only here, never in
+ * kubewire.yaml.
+ */
 export interface EnvironmentOptions {
   readonly allowsDownloads?: boolean | undefined
   readonly variables?: Release['variables']
@@ -26,10 +30,10 @@ export interface EnvironmentOptions {
   readonly namespace?: string | undefined
 }
 
-/** Where the settings of `controller.config` are put. */
+/** The name of the ConfigMap that is generated from the environment's `controller.config`. */
 const settingsName = { namespace: 'kubewire', name: 'ingress-nginx-controller' }
 
-/** The options of the environment's ingress controller. */
+/** Returns the ingress controller options that the environment declares. */
 export function controllerOptionsIn({ controller: { flags = {}, config } = {} }: Environment): IngressOptions {
   return {
     ...optionsOfControllerFlags(flags),
@@ -37,7 +41,9 @@ export function controllerOptionsIn({ controller: { flags = {}, config } = {} }:
   }
 }
 
-/** Tells the paths that `exclude` leaves out. */
+/**
+ * Returns a predicate for the paths to skip: kubewire.yaml itself, and matches of its `exclude` patterns or of `more`.
+ */
 export function excludedBy({ directory, settings }: Config, more: readonly string[] = []): (path: string) => boolean {
   const patterns = ignore({ ignorecase: false, allowRelativePaths: true }).add([
     `/${configName}`,
@@ -47,7 +53,11 @@ export function excludedBy({ directory, settings }: Config, more: readonly strin
   return (path) => patterns.ignores((relative(directory, path) || '.') + (isDirectory(path) ? '/' : ''))
 }
 
-/** @throws InputError when a source does not exist or does not render */
+/**
+ * Renders the environment's sources, and the Flux and Argo CD objects in them.
+ *
+ * @throws InputError when a source does not exist or does not render
+ */
 export function loadEnvironment(
   environment: Environment,
   options: EnvironmentOptions = {},
@@ -121,7 +131,7 @@ export function loadEnvironment(
 }
 
 /**
- * The same for a caller that checks it, for which a source that is not rendered must not pass.
+ * Like `loadEnvironment`, for callers such as lint and tests, which must not pass when a source was not rendered.
  *
  * @throws InputError also when a chart needs a download, or there is no object
  */
@@ -129,7 +139,7 @@ export function loadWholeEnvironment(...args: Parameters<typeof loadEnvironment>
   return checkedWhole(args[0], loadEnvironment(...args))
 }
 
-/** The checks of `loadWholeEnvironment`, for an environment that is rendered already. */
+/** Applies the checks of `loadWholeEnvironment` to an input that is already rendered, and returns it. */
 export function checkedWhole({ name }: Environment, input: Input): Input {
   const { objects, problems, skipped = [] } = input
   const chart = skipped.find(({ reason }) => reason === 'chart')

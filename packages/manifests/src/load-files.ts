@@ -1,14 +1,19 @@
-// From paths to an `Input`, for the command line and for tests alike.
+// Turns the paths of `-f` and `-k` into the `Input` that `@kubewire/analysis` takes. Both the command line and
+// `loadManifests` use it.
 
 import { type Input, InputError, readManifests } from '@kubewire/analysis'
 import { describeSkipped } from '@kubewire/analysis/internal'
 import { type FileValues, type FoundFiles, findFiles, type ReadHooks } from './find-files.ts'
 import { validateObject } from './object-faults.ts'
 
-// Beyond this a file may take seconds, during which no progress can be written.
+// Parsing a larger file may block for seconds, so its progress message is shown beforehand.
 const manyBytes = 1_000_000
 
-/** @throws InputError when a path cannot be read or rendered, or nothing holds an object */
+/**
+ * Reads, renders, decodes and validates the given paths.
+ *
+ * @throws InputError when a path cannot be read or rendered, or there is no object
+ */
 export function loadFiles(values: FileValues, hooks: ReadHooks = {}): Input {
   const found = findFiles(values, hooks)
   const input = readFound(found, values.namespace, hooks)
@@ -29,7 +34,7 @@ export function loadFiles(values: FileValues, hooks: ReadHooks = {}): Input {
   return input
 }
 
-/** Decodes and checks what was found or rendered. */
+/** Decodes and validates the manifests that were found or rendered. */
 export function readFound(
   found: Omit<FoundFiles, 'hasSubdirectories'>,
   namespace: string | undefined,

@@ -1,4 +1,4 @@
-// From paths to an `Input`, for programs.
+// `loadManifests`, the package's main function: turns paths into the `Input` that `@kubewire/analysis` takes.
 import { fileURLToPath } from 'node:url'
 import { ArgumentError, type Input } from '@kubewire/analysis'
 import { chooseEnvironment, configAt, type Environment } from './config.ts'
@@ -7,11 +7,11 @@ import { kustomizationFile } from './kustomizations.ts'
 import { loadWholeEnvironment } from './load-environment.ts'
 import { loadFiles } from './load-files.ts'
 
-/** How files are read. */
+/** The options of `loadManifests`. */
 export interface ManifestOptions {
   /** The environment to read, if the path is a kubewire.yaml or its directory; default: the only one. */
   readonly env?: string
-  /** The namespace of objects that name none, and of a chart's release; default `default`. */
+  /** The namespace for objects that have none, and for a chart's release; default `default`. */
   readonly namespace?: string
   /** `.gitignore` patterns of files and directories to skip. */
   readonly exclude?: readonly string[]
@@ -21,16 +21,19 @@ export interface ManifestOptions {
   readonly set?: readonly string[]
   /** The release name of a Helm chart; default `release-name`. */
   readonly release?: string
-  /** Fetch remote charts and kustomize bases; otherwise they are skipped. */
+  /** Whether to fetch remote charts and kustomize bases. By default they are skipped. */
   readonly allowsDownloads?: boolean
-  /** Flux variables that the repository does not define, such as those of a Secret. */
+  /** Values for Flux variables that the repository does not define, such as those that come from a Secret. */
   readonly variables?: { readonly [name: string]: string }
 }
 
 /**
- * Reads manifest files, directories with their subdirectories, Helm charts and kustomizations. Charts and kustomizations
- * are rendered by the `helm` and `kubectl` on `PATH`. A directory that is itself a chart or kustomization is only
- * rendered. What is not rendered is listed in `skipped`.
+ * Reads manifest files, directories with their subdirectories, Helm charts and kustomizations, or an environment of
+ * kubewire.yaml. Returns the input for `lint`, `explain` and `diff` of `@kubewire/analysis`.
+ *
+ * Charts and kustomizations are rendered by the `helm` and `kubectl` on `PATH`. If a directory is itself a chart or
+ * kustomization, only its rendered output is read. Anything that could not be rendered is listed in the result's
+ * `skipped`.
  *
  * @throws InputError when a path cannot be read or rendered, or there is no object
  * @example
@@ -40,7 +43,10 @@ export function loadManifests(paths: string | URL | readonly (string | URL)[], o
   return loadPaths(paths, { ...options, allowsDownloads: options.allowsDownloads === true }).input
 }
 
-/** As `loadManifests`, but a kustomization that is named fetches its remote parts unless `allowsDownloads` is false. */
+/**
+ * Like `loadManifests`, but also returns the environment that was read. A kustomization in `paths` fetches its remote
+ * parts unless `allowsDownloads` is false.
+ */
 export function loadPaths(
   paths: string | URL | readonly (string | URL)[],
   options: ManifestOptions,

@@ -1,5 +1,5 @@
-// What an API server refuses although every value is of its type. The object is read all the same: what it would do is
-// a matter for people. Whoever was in a cluster has passed these checks.
+// Validates manifests as an API server would, for load-files.ts. An object with invalid values is reported but still
+// analysed, so that users can see what it would do. Objects read from a cluster have already passed these checks.
 
 import type { CheckedObject } from '@kubewire/analysis'
 import { parseFieldPath } from '@kubewire/analysis/internal'
@@ -16,7 +16,7 @@ export function validateObject(placed: ManifestObject): CheckedObject {
     : { object, problems: [...problems, ...objectFaults({ ...placed, object })] }
 }
 
-/** A problem for each reason that the API server would have to refuse the object, in its words. */
+/** Returns a problem for each reason why the API server would reject the object, in the API server's wording. */
 export function objectFaults({ object, positionOf }: ManifestObject): readonly Problem[] {
   return [...metadataFaults(object), ...checkObject(object), ...selectorFaults(object)].map(({ field, message }) => ({
     code: 'CLI_REFUSED',
@@ -29,12 +29,15 @@ export function objectFaults({ object, positionOf }: ManifestObject): readonly P
   }))
 }
 
-/** Variables in names and labels are usually substituted before the object is applied, so they are not faults. */
+/**
+ * Validates the metadata. Errors about values with a variable (`$`, `{{`, `{%`) are dropped, because variables are
+ * usually substituted before the object is applied.
+ */
 function metadataFaults(object: KubeObject): readonly ObjectFault[] {
   return checkMetadata(object).filter(({ message }) => !/\$|\{[{%]/.test(message))
 }
 
-/** A workload whose pods its own selector does not select (Kubernetes pkg/apis/apps/validation). */
+/** Reports a workload whose `matchLabels` do not match its own Pod template (Kubernetes pkg/apis/apps/validation). */
 function selectorFaults(object: KubeObject): readonly ObjectFault[] {
   if (!['DaemonSet', 'Deployment', 'ReplicaSet', 'StatefulSet'].includes(object.kind ?? '')) return []
   const { spec } = object as { readonly spec?: WorkloadSpec }

@@ -1,5 +1,5 @@
-// An object of a file is held against the type of its kind before anything reads it, as an API server would: what
-// does not fit is left out with a problem for each field, and null fields count as absent.
+// Checks the field types of a manifest against the schema of its kind, before any other code reads it. An object with a
+// type error is skipped, with a problem for each field. Null fields count as absent.
 
 import { builtInVersions, parseFieldPath } from '@kubewire/analysis/internal'
 import {
@@ -15,8 +15,8 @@ import { checkShape, checkStoredShape, type UnknownField } from '@kubewire/kube-
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 
 /**
- * Custom kinds have no schema here, except for `metadata`, which is the same for all kinds. Of a custom workload, the
- * fields that are read are checked as a Deployment's.
+ * Checks an object against its kind's schema. Custom kinds have no schema here, so only their `metadata` is checked.
+ * For a custom workload, `replicas` and `template` are checked as a Deployment's.
  */
 function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
   const { kind = '', spec } = object as KubeObject & { readonly spec?: { replicas?: unknown; template?: unknown } }
@@ -32,7 +32,10 @@ function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
   return { ...checkShape(workload as never, 'apps.Deployment'), unknown: [] }
 }
 
-/** The object without null fields, or what is wrong with it. Only for kinds that are read. */
+/**
+ * Returns the object without null fields, with a warning for each unknown field. If it has a type error or no name,
+ * returns only the problems.
+ */
 export function shapeObject({ object, positionOf }: ManifestObject): {
   readonly object?: KubeObject
   readonly problems: readonly Problem[]
@@ -58,14 +61,14 @@ export function shapeObject({ object, positionOf }: ManifestObject): {
   }
   return {
     problems: misfits.map(({ path, expected, found }) => {
-      // Problems end up in CI logs.
+      // Never print a Secret's value, because problems end up in CI logs.
       const isSecret = object.kind === 'Secret' && /^(?:data|stringData)\b/.test(path) && typeof found !== 'object'
       return problem(path, `expected ${expected}, found ${isSecret ? `a ${typeof found}` : wordsFor(found)}`)
     }),
   }
 }
 
-// A typing error is the usual reason, and the silent kind: nothing comes of the field.
+// An unknown field is usually a typo, which would otherwise silently have no effect.
 function unknownProblem(
   { path, meant }: UnknownField,
   object: ObjectRef,
@@ -88,7 +91,7 @@ function textsOf(metadata: unknown): { readonly name: string; readonly namespace
   return { name: typeof name === 'string' ? name : '', namespace: typeof namespace === 'string' ? namespace : '' }
 }
 
-// YAML reads 8 and yes as a number and a truth where a text was meant: the words say which it is.
+// Describes a value with its type, because YAML may have read an intended string such as `8` as a number or boolean.
 function wordsFor(found: unknown): string {
   if (typeof found === 'string') return quoteFound(found)
   if (Array.isArray(found)) return 'a list'

@@ -1,11 +1,15 @@
-// One manifest file as text, up to the size limit.
+// File system helpers for reading manifests, with a size limit and user-facing errors.
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { InputError } from '@kubewire/analysis/errors'
 import { decodeText, manifestLimits } from '@kubewire/kube-model/manifest'
 
-/** @throws InputError when the file cannot be read or is too large */
+/**
+ * Returns the text of a regular file.
+ *
+ * @throws InputError when the file cannot be read or is too large
+ */
 export function readFileText(path: string): string {
   try {
     const info = statSync(path)
@@ -17,7 +21,7 @@ export function readFileText(path: string): string {
   }
 }
 
-/** @throws InputError when an input is beyond the limit */
+/** Throws an InputError that names the input if `bytes` exceeds the size limit for manifests. */
 export function checkSize(bytes: number, name: string): void {
   if (bytes > manifestLimits.maxBytes)
     throw new InputError(
@@ -25,24 +29,27 @@ export function checkSize(bytes: number, name: string): void {
     )
 }
 
-/** The error for a path that the system does not let us read. */
+/** Converts a file system error into an InputError for `path`. */
 export function unreadable(path: string, cause: unknown): InputError {
   const { code } = cause as NodeJS.ErrnoException
   const why = code === 'ENOENT' ? 'it does not exist' : code === 'EACCES' ? 'permission denied' : String(cause)
   return new InputError(`expected a readable file or directory at ${path}: ${why}`, { cause })
 }
 
-/** Whether a path is a directory; `-` is standard input. */
+/** Reports whether a path is a directory. `-` means standard input, so it never is. */
 export function isDirectory(path: string): boolean {
   return path !== '-' && existsSync(path) && statSync(path).isDirectory()
 }
 
-/** Whether a directory is a Helm chart. */
+/** Reports whether a directory has a Chart.yaml. */
 export function isChart(directory: string): boolean {
   return existsSync(join(directory, 'Chart.yaml'))
 }
 
-/** A file, or each file below a directory, in the order of their names. Links are not followed there. */
+/**
+ * Returns the path itself if it is a file, or else all files below it, sorted by name. Symbolic links, `.git` and
+ * `node_modules` below it are skipped.
+ */
 export function filesAt(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [path]
   return readdirSync(path, { withFileTypes: true })
@@ -52,12 +59,12 @@ export function filesAt(path: string): readonly string[] {
     .flatMap((name) => filesAt(join(path, name)))
 }
 
-/** The texts of those files. */
+/** Returns the contents of the files that `filesAt` lists, decoded as Latin-1 so that any bytes are preserved. */
 export function textsAt(path: string): readonly string[] {
   return filesAt(path).map((file) => readFileSync(file, 'latin1'))
 }
 
-/** Computes a value once for each path. */
+/** Wraps `compute` so that it runs once for each key. */
 export function memoized<T>(compute: (key: string) => T): (key: string) => T {
   const known = new Map<string, T>()
   return (key) => {

@@ -1,9 +1,10 @@
-// Each field of a Flux or Argo CD spec is handled, or harmless for networking. Any other is reported.
+// Classifies the fields of a Flux or Argo CD spec. A field is "handled" if rendering applies it, or "harmless" if it
+// cannot affect networking. Any other field is "unread", and is reported as not evaluated.
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1, helm.toolkit.fluxcd.io/v2 and argoproj.io/v1alpha1.
 import { hasSyncOption } from './argo.ts'
 import { type Fields, fieldsOf, isEmpty, listOf, stringsOf } from './fields.ts'
 
-/** Paths below `spec`, with `.` between fields and nothing for the index of a list. Each covers all below it. */
+/** Dotted paths below `spec`, without list indexes. Each path covers all fields below it. */
 interface KnownFields {
   readonly handled: readonly string[]
   readonly harmless: readonly string[]
@@ -59,15 +60,16 @@ const known: { readonly [kind: string]: KnownFields } = {
   },
 }
 
-// The release in the image of ingress-nginx decides its defaults for snippets.
+// An image override of the ingress controller matters, because its version determines the defaults for snippets.
 const namesController = (images: unknown): boolean => stringsOf(images).some((one) => /ingress-(?:nginx|ts)/.test(one))
-// With `preserveValues`, a value that is deleted here stays in the cluster. Hooks are rendered like other objects.
+// With `preserveValues`, a value that is deleted from the spec stays in the cluster. With `disableHooks`, the hook
+// objects that are rendered here are not deployed.
 const altersRelease = (action: unknown): boolean =>
   fieldsOf(action)['preserveValues'] === true || fieldsOf(action)['disableHooks'] === true
 
 const networkingKind = /^(?:\*|Service|Ingress|Gateway|\w+Route|NetworkPolicy)$/
 
-/** When a field that is listed as harmless is not. */
+/** The conditions under which a field that is listed as harmless does matter. */
 const exceptions: { readonly [path: string]: (value: unknown, spec: Fields) => boolean } = {
   ...Object.fromEntries(
     ['images', 'postRenderers.kustomize.images', ...ofSources('kustomize.', 'images')].map((one) => [
@@ -77,18 +79,24 @@ const exceptions: { readonly [path: string]: (value: unknown, spec: Fields) => b
   ),
   install: altersRelease,
   upgrade: altersRelease,
-  // With this option, a sync keeps the cluster's values of the ignored fields.
+  // With `RespectIgnoreDifferences`, a sync keeps the cluster's values of the ignored fields.
   ignoreDifferences: (rules, spec) =>
     hasSyncOption(spec, 'RespectIgnoreDifferences') &&
     listOf(rules).some((rule) => networkingKind.test(String(fieldsOf(rule)['kind']))),
 }
 
-/** Whether the unread fields of a release cast doubt on its objects of a kind. */
+/**
+ * Reports whether a release's unread fields may change its objects of this kind. `ignoreDifferences` alone affects only
+ * networking kinds.
+ */
 export function mayAlter(unread: readonly string[], kind: string): boolean {
   return networkingKind.test(kind) || unread.some((path) => path !== 'spec.ignoreDifferences')
 }
 
-/** The paths of the fields that are set and neither handled nor harmless, and the spec without the harmless ones. */
+/**
+ * Classifies a spec's fields. `unread` has the paths of those that are set but neither handled nor harmless. `relevant`
+ * is the spec without the harmless fields.
+ */
 export function sortFields(
   kind: string,
   spec: Fields,

@@ -1,11 +1,12 @@
-// The Flux and Argo CD objects that have been found and not yet followed, and the objects that they refer to.
+// The queue of Flux and Argo CD objects that release-renderer.ts has found but not yet rendered. It also indexes the
+// sources, ConfigMaps and Secrets that they refer to.
 import type { ManifestFile } from '@kubewire/analysis'
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import type { Lookup, Release } from './release.ts'
 import { mentionsRelease, releasesOf } from './releases.ts'
 
-/** A release, with the absolute path of the file or directory that defines it. */
+/** A release that is ready to render, with the absolute path of the file or directory that defines it. */
 export interface DueRelease {
   readonly release: Release
   readonly origin: string
@@ -17,12 +18,14 @@ interface Entry {
   readonly origin: string
 }
 
-/** Each cluster sees its own objects, and those that belong to none. */
+/**
+ * If a repository serves several clusters, a release sees the objects of its own cluster and those that belong to none.
+ */
 export class ReleaseQueue {
   #waiting: Entry[] = []
-  /** By `printRef`, then by cluster. */
+  /** The known objects by `printRef`, then by cluster. */
   readonly #objects = new Map<string, Map<string | undefined, KubeObject>>()
-  /** Parsed only if a release looks something up. */
+  /** Files that may contain ConfigMaps or Secrets. They are parsed only when a release looks something up. */
   readonly #unparsed: ManifestFile[] = []
 
   add(file: ManifestFile, origin: string): void {
@@ -31,16 +34,19 @@ export class ReleaseQueue {
     else if (/ConfigMap|Secret/.test(file.text)) this.#unparsed.push(file)
   }
 
-  /** Forgets the releases of a file, whose place a rendered one takes. */
+  /** Removes the queued releases of a file that a rendered version replaces. */
   drop(file: ManifestFile): void {
     this.#waiting = this.#waiting.filter((entry) => entry.file !== file)
   }
 
   /**
-   * The releases that can be rendered side by side; none when all are done. Those that lack the fewest objects come
-   * first and HelmReleases last, since the others may deploy their sources, values and variables.
+   * Removes and returns the next batch of releases, which can be rendered in parallel. Returns an empty list when the
+   * queue is done.
    *
-   * @param isFirst - such a release rewrites others, and comes before them
+   * Releases that lack the fewest ConfigMaps and Secrets come first, and HelmReleases come last, because other releases
+   * may deploy their sources, values and variables.
+   *
+   * @param isFirst - identifies a release that modifies other releases, and must be rendered before them
    */
   take(isFirst: (due: DueRelease) => boolean): readonly DueRelease[] {
     const ranked = this.#waiting.flatMap((entry) => {
@@ -48,6 +54,7 @@ export class ReleaseQueue {
       let lacking = 0
       const find: Lookup = (kind, name, namespace) => {
         const found = this.#find(`${kind} ${namespace}/${name}`, file.cluster)
+        // A missing ConfigMap weighs more than a missing Secret, so a release that lacks one waits longer.
         if (found === undefined && (kind === 'ConfigMap' || kind === 'Secret')) lacking += kind === 'Secret' ? 1 : 10
         return found
       }

@@ -1,4 +1,5 @@
-// Renders releases, and follows the Flux and Argo CD objects in their output. What fails is skipped, with the reason.
+// Renders releases (directories and charts, see release.ts) for render-repository.ts, and follows the Flux and Argo CD
+// objects in their output. A release that fails is recorded as skipped, with the reason.
 
 import { join, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
@@ -26,7 +27,7 @@ import {
 } from './start-release.ts'
 import { sourcePaths, unrenderedContent } from './unrendered-content.ts'
 
-/** The manifests of a repository. */
+/** The result of rendering a repository. */
 export interface RenderedTree {
   readonly files: ManifestFile[]
   readonly skipped: Skipped[]
@@ -50,23 +51,26 @@ export interface RenderOptions {
   readonly progress?: ((text: string, isSlow?: boolean) => void) | undefined
 }
 
-/** Something to render. */
+/** A directory or chart to render. */
 export interface Job {
   readonly release: Release
-  /** Its directory, if that is in the repository. */
+  /** The absolute path of the source, if it is in the repository. */
   readonly path: string | undefined
-  /** Only a `release` is known to be deployed. The others are read because nothing includes them. */
+  /**
+   * Why it is rendered. Only a `release` is known to be deployed. A `kustomization` or `chart` is rendered because
+   * nothing else includes it.
+   */
   readonly reason: 'kustomization' | 'chart' | 'release'
-  /** kubewire.yaml names it. */
+  /** Whether kubewire.yaml names it. A failure is then an error, rather than a skipped entry. */
   readonly isDeclared?: boolean
 }
 
-// Releases may name each other without end.
+// Stops releases that generate further releases without end.
 const mostReleases = 5000
 
-/** Holds what has been rendered of one repository, so that nothing is rendered twice. */
+/** Renders the releases of one repository, and remembers them so that nothing is rendered twice. */
 export class ReleaseRenderer {
-  /** It grows as things are rendered. */
+  /** The result so far. */
   readonly result: RenderedTree = {
     files: [],
     skipped: [],
@@ -80,17 +84,23 @@ export class ReleaseRenderer {
   readonly #queue = new ReleaseQueue()
   /** Directories and files that have been rendered or read, or that a release covers. */
   readonly #done = new Set<string>()
-  /** Files that were read on their own, by their origin, until a release turns out to deploy it. */
+  /**
+   * The files that were read on their own, by absolute path. An entry is removed when a release turns out to deploy it.
+   */
   readonly #alone = new Map<string, ManifestFile>()
-  /** Directories that were tried on their own, and do not render. */
+  /** Directories that failed to render on their own. */
   readonly #failed = new Set<string>()
+  /** Files that were read on their own, and were then superseded by a release's rendering of them. */
   readonly #replaced = new Set<ManifestFile>()
   readonly #releases = new Set<string>()
-  /** The releases that have rendered the directory that they lie in. */
+  /**
+   * The bootstrap releases that have been rendered, by `bootstrapKey`. A bootstrap release deploys the directory that
+   * contains it.
+   */
   readonly #bootstraps = new Set<string>()
   readonly #repository: Repository
   readonly #options: RenderOptions
-  /** Without kubectl, the files of kustomizations are read as they are. */
+  /** Whether kustomizations can be rendered. Without kubectl, their files are read as plain manifests. */
   readonly hasKubectl: boolean
 
   constructor(repository: Repository, options: RenderOptions) {
@@ -99,30 +109,31 @@ export class ReleaseRenderer {
     this.hasKubectl = repository.tree.kustomizations.length === 0 || repository.workspace.isInstalled('kubectl')
   }
 
-  /** The result, without the files that a release has taken back. */
+  /** Returns the result, without the files that a release has superseded. */
   finished(): RenderedTree {
     return { ...this.result, files: this.result.files.filter((file) => !this.#replaced.has(file)) }
   }
 
-  /** Reads a file on its own. A release that turns out to deploy it takes it back. */
+  /** Adds a file as a plain manifest. If a release turns out to deploy it, the release's rendering replaces it. */
   readAlone(origin: string, file: ManifestFile, release: Release): void {
     this.#add({ origin, file: () => file }, release, true)
   }
 
-  /** Whether a directory or file has been rendered or read, or a release covers it. */
+  /** Reports whether a directory or file has been rendered or read, or is covered by a release. */
   isDone(path: string): boolean {
     return this.#done.has(path)
   }
 
-  /** Whether a file or directory was tried on its own, and no release has turned out to deploy it. */
+  /** Reports whether a file or directory was processed on its own, and no release deploys it. */
   standsAlone(path: string): boolean {
     return this.#alone.has(path) || this.#failed.has(path)
   }
 
-  /** Renders the releases that have been found, and those that they lead to. */
+  /** Renders the queued releases, and those found in their output, until none is left. */
   follow(): void {
     const { followed, origins, valuesFiles } = this.result
-    // The object that bootstraps a cluster names its own directory, which has been read already.
+    // A bootstrap release names its own directory, which has already been read. It is rendered only if it modifies
+    // those files, and only once.
     const namesItself = ({ release, origin }: DueRelease): boolean => {
       const path = sourcePath(this.#repository, release)
       return path !== undefined && isInside(origin, path)
@@ -151,7 +162,7 @@ export class ReleaseRenderer {
     }
   }
 
-  /** Whether a release may deploy something else than the files of its directory as they are written. */
+  /** Reports whether a release's output may differ from the files of its directory as they are written. */
   #changesFiles(release: Release): boolean {
     const { edits, variables, helm, unread = [] } = release
     if ((edits ?? variables ?? helm) !== undefined || unread.length > 0) return true
@@ -159,7 +170,7 @@ export class ReleaseRenderer {
     return contentsOf(this.#repository, path, release).some(ignoredBy(this.#repository, release))
   }
 
-  /** Starts all jobs, and then takes their results in order. */
+  /** Starts all jobs in parallel, and then collects their results in order. */
   render(jobs: readonly Job[]): void {
     const started = jobs.map((job) => ({ job, parts: this.#try(job, () => this.#start(job)) ?? [] }))
     for (const [at, { job, parts }] of started.entries()) {
@@ -200,7 +211,8 @@ export class ReleaseRenderer {
     this.#done.add(resolve(path))
     if (reason !== 'release')
       return [(reason === 'chart' ? chartPart : kustomizationPart)(this.#repository, path, release)]
-    // What a release excludes or fails to render is not deployed as it is written either.
+    // Mark everything that the release covers as done. A file that it excludes or fails to render is not deployed as a
+    // plain manifest either.
     const covered = isKustomization ? [] : contentsOf(this.#repository, path, release)
     for (const origin of [path, ...covered]) {
       this.#done.add(origin)
@@ -214,12 +226,17 @@ export class ReleaseRenderer {
     return startRelease(this.#repository, release, path)
   }
 
+  /**
+   * Runs `render`. An InputError is recorded as a skipped entry, except that it is rethrown for a source that
+   * kubewire.yaml declares.
+   */
   #try<T>({ release, path, reason, isDeclared }: Job, render: () => T): T | undefined {
     try {
       return render()
     } catch (error) {
       if (!(error instanceof InputError)) throw error
-      // A chart may need the templates of a dependency that was not fetched.
+      // A declared chart is skipped too if it fails only for lack of a template from a dependency that was not
+      // downloaded.
       const { root, allowsDownloads, workspace } = this.#repository
       const needsDownload = (): boolean =>
         !allowsDownloads &&
@@ -265,7 +282,10 @@ export class ReleaseRenderer {
   }
 }
 
-/** What a diff compares of a release with unread fields: its spec as a whole, and the objects that they may alter. */
+/**
+ * Returns the digests that a diff compares for a release with fields that are not evaluated: one of its whole spec, and
+ * those of the objects that these fields may change.
+ */
 function doubtedValues(
   { relevant, unread = [] }: Release,
   objects: readonly KubeObject[],
@@ -275,7 +295,10 @@ function doubtedValues(
   return { '': digestOf(relevant), ...leafDigests(Object.fromEntries(byName)) }
 }
 
-/** Without the namespace and the rest of the spec, which a release's own rendering may change. */
+/**
+ * Identifies a bootstrap release by cluster, kind, name and path. The namespace and the rest of the spec are omitted,
+ * because the release's own rendering may change them.
+ */
 function bootstrapKey({ cluster, name, path }: Release): string {
   return `${cluster} ${name.replace(/ .*\//, ' ')} ${path}`
 }

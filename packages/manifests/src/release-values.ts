@@ -1,4 +1,5 @@
-// What a release that is not rendered is given, value by value, for a diff.
+// Computes a digest for each input value of a Flux or Argo CD release that cannot be rendered, so that a diff can name
+// the values that changed.
 import { readFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { Skipped } from '@kubewire/analysis'
@@ -7,7 +8,10 @@ import { type Fields, fieldsOf, listOf } from './fields.ts'
 import type { Release } from './release.ts'
 import { isMapping } from './schema.ts'
 
-/** The values of a chart as Helm merges them. A text that does not parse counts as one value. */
+/**
+ * Merges values files as Helm does, with later ones taking precedence. A text that is not a YAML mapping counts as a
+ * single value.
+ */
 export function mergedValues(texts: readonly string[]): Fields {
   const merge = (base: unknown, over: unknown): unknown =>
     isMapping(base) && isMapping(over)
@@ -19,7 +23,10 @@ export function mergedValues(texts: readonly string[]): Fields {
   return fieldsOf(layers.reduce(merge, {}))
 }
 
-/** What files say, by their paths from `root`. */
+/**
+ * Returns the content of files by their paths relative to `root`. YAML and JSON are parsed, so that formatting changes
+ * do not count. Templates and other files stay text.
+ */
 export function meaningOfFiles(files: readonly string[], root: string): Fields {
   return Object.fromEntries(
     files.map((file) => {
@@ -30,8 +37,10 @@ export function meaningOfFiles(files: readonly string[], root: string): Fields {
 }
 
 /**
+ * Returns a digest for each of the release's values, spec fields, variables and source files, by path.
+ *
  * @param valueTexts - its values files and inline values, in order
- * @param files - those of its chart or kustomization, if the repository has them
+ * @param files - the files of its chart or kustomization, if the repository has them
  */
 export function releaseValues(
   { relevant, remote, variables, helm }: Release,
@@ -54,7 +63,10 @@ export function releaseValues(
   }
 }
 
-/** The spec of a HelmRelease or Application without what `helm` and `remote` repeat. */
+/**
+ * Returns the spec of a HelmRelease or Application without the values and chart version, which `releaseValues` covers
+ * separately.
+ */
 function withoutValues(spec: unknown, remote: Release['remote']): Fields {
   const ofSource = (source: unknown): Fields => {
     const { values: _text, valuesObject: _object, parameters: _set, ...helm } = fieldsOf(fieldsOf(source)['helm'])
@@ -62,7 +74,7 @@ function withoutValues(spec: unknown, remote: Release['remote']): Fields {
     return { ...fieldsOf(source), helm, ...(isChart && { targetRevision: undefined }) }
   }
   const { values: _, valuesFrom, source, sources, ...rest } = fieldsOf(spec)
-  // kustomize appends a hash of the content to the name of a ConfigMap.
+  // Strip the content hash that kustomize appends to a ConfigMap's name, because it changes with every value.
   const from = listOf(valuesFrom)
     .map(fieldsOf)
     .map((one) =>

@@ -1,58 +1,64 @@
-// What Flux Kustomizations and HelmReleases and Argo CD Applications deploy, in one form.
+// Defines a "release": a directory or chart to render, with its parameters. Flux Kustomizations, HelmReleases, Argo CD
+// Applications and the sources of kubewire.yaml are all converted to this form.
 import type { KubeObject, Position } from '@kubewire/kube-model'
 import type { Fields } from './fields.ts'
 
 /** One directory or chart to render. */
 export interface Release {
-  /** The object that asks for it, as `printRef` spells it. */
+  /** The object that defines the release, as formatted by `printRef`, or else the source's path. */
   readonly name: string
-  /** The file that holds that object, or the kustomization that renders it. */
+  /** The file that contains that object, or the kustomization that renders it. */
   readonly position?: Position
-  /** From the root of the repository. */
+  /** The source's path, relative to the repository root. */
   readonly path?: string | undefined
-  /** `path` must be a chart. Otherwise its files decide what it is. */
+  /** Whether `path` must be a chart. Otherwise its files determine how it is rendered. */
   readonly isChart?: boolean
   /** A chart that is not in the repository. */
   readonly remote?:
     | { readonly chart: string; readonly repo?: string; readonly version?: string | undefined }
     | undefined
-  /** For objects that name none. */
+  /** The namespace for objects that have none. */
   readonly namespace?: string | undefined
   /** The cluster that it is deployed to, if the repository has several. */
   readonly cluster?: string | undefined
-  /** Fields to set in its kustomization, or in one over its files. */
+  /** Fields to set in the source's kustomization. If it has none, one is generated for its files. */
   readonly edits?: Fields | undefined
-  /** The fields of kustomizations to apply to its chart's output, in order. */
+  /** Kustomization fields to apply to the chart's output, in order. */
   readonly postRenderers?: readonly Fields[]
-  /** Components and values files that do not exist are skipped. */
+  /** Whether to skip components and values files that do not exist. */
   readonly ignoresMissing?: boolean
   readonly isRecursive?: boolean | undefined
   /** Argo CD's globs for the files of a plain directory. */
   readonly include?: string | undefined
   readonly exclude?: string | undefined
-  /** The `.gitignore` patterns of a Flux source, which count from the root of the repository. */
+  /**
+   * The `.gitignore` patterns of a Flux source, relative to the repository root. `''` means those of `.sourceignore`.
+   */
   readonly sourceIgnore?: string | undefined
   /** Flux's `postBuild` variables. */
   readonly variables?: { readonly [name: string]: string } | undefined
   readonly helm?: {
     readonly release: string
     readonly namespace?: string | undefined
-    /** From the root of the repository. */
+    /** The values files, relative to the repository root. */
     readonly files: readonly string[]
     /** The text of further values files, in order. */
     readonly values: readonly string[]
     readonly set: readonly string[]
     readonly setString: readonly string[]
   }
-  /** Objects that it creates besides what it renders. */
+  /** Objects that the release creates in addition to its rendered output, such as its Namespace. */
   readonly extra?: readonly KubeObject[]
-  /** Where it says that its files come from. They are taken to be in this repository, at this revision. */
+  /**
+   * A description of the source that the object names. Rendering assumes that a source path is in this repository, at
+   * this revision.
+   */
   readonly origin?: string
-  /** The fields that are not evaluated. */
+  /** The paths of the spec fields that are set but not evaluated. */
   readonly unread?: readonly string[]
-  /** Its spec without the fields that are harmless. */
+  /** The spec without the fields that cannot affect networking. */
   readonly relevant?: unknown
-  /** Why it cannot be rendered as it would be deployed. */
+  /** Why the release cannot be rendered as it would be deployed. */
   readonly obstacle?: string | undefined
 }
 
@@ -63,16 +69,19 @@ export type Lookup = (
   namespace: unknown,
 ) => (KubeObject & { readonly spec?: unknown }) | undefined
 
-/** The object that a release is made from. */
+/** The Flux or Argo CD object that defines a release. */
 export interface Owner {
-  /** As `printRef` spells it. */
+  /** The object as formatted by `printRef`. */
   readonly ref: string
   readonly name: string
   readonly namespace: string
 }
 
-/** Whether a source path is the root. Every repository has one, so that of another would be mistaken for this one's. */
+/**
+ * Reports whether a source path is the repository root. That path exists in every repository, so it does not show that
+ * the source is this one.
+ */
 export const isRoot = (path: string): boolean => /^\.?\/?$/.test(path)
 
-/** A value as Helm's `--set` takes it. */
+/** Escapes the commas in a value for Helm's `--set`. */
 export const escapedValue = (value: unknown): string => String(value).replaceAll(/(?<!\\),/g, '\\,')

@@ -1,4 +1,4 @@
-// The releases of an object.
+// Extracts releases (the directories and charts to render, see release.ts) from Flux and Argo CD objects.
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { argoReleases } from './argo.ts'
@@ -7,16 +7,16 @@ import { fluxKustomization, helmRelease } from './flux.ts'
 import type { Lookup, Release } from './release.ts'
 import { sortFields } from './release-fields.ts'
 
-/** Whether a text may hold a Flux or Argo CD object. */
+/** A quick test of whether a text may contain a Flux or Argo CD object. */
 export const mentionsRelease: RegExp = /toolkit\.fluxcd\.io|argoproj\.io/
 
-/** The releases in a file as it is written, without the objects that they refer to. */
+/** Returns the releases in a file's text, without resolving their references to other objects. */
 export function releasesIn(text: string, name: string): readonly Release[] {
   if (!mentionsRelease.test(text)) return []
   return parseManifests(text, name).objects.flatMap((object) => releasesOf(object, () => undefined))
 }
 
-/** None for other kinds than Flux's Kustomization and HelmRelease, and Argo CD's Application. */
+/** Returns the releases of a Flux Kustomization, HelmRelease or Argo CD Application. Any other kind gives none. */
 export function releasesOf(object: KubeObject, find: Lookup): readonly Release[] {
   const { apiVersion = '', kind = '' } = object
   const ref = refOf(withDefaultNamespace(object))

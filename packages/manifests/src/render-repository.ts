@@ -1,4 +1,6 @@
-// A repository as it deploys: kustomizations, charts, and the Flux and Argo CD objects that name them.
+// Renders a repository as it would be deployed: its kustomizations, its charts, and the releases (directories and
+// charts) that its Flux and Argo CD objects name. `renderTree` discovers what to render, and `renderSources` starts
+// from the sources of kubewire.yaml.
 
 import { basename, dirname, join, resolve } from 'node:path'
 import { clusterDirectories } from './flux-clusters.ts'
@@ -11,7 +13,10 @@ import { releasesIn } from './releases.ts'
 import { idOf, localPath, type Repository, shownPath, sourcePath, type Tree } from './start-release.ts'
 import type { Workspace } from './workspace.ts'
 
-/** Renders everything that no other part of the repository includes. What fails is skipped, with the reason. */
+/**
+ * Renders everything that no other part of the repository includes. A part that fails is recorded as skipped, with the
+ * reason.
+ */
 export function renderTree(workspace: Workspace, tree: Tree, options: RenderOptions): RenderedTree {
   const root = repositoryRoot(tree.directory)
   const { allowsDownloads, namespace } = options
@@ -21,7 +26,7 @@ export function renderTree(workspace: Workspace, tree: Tree, options: RenderOpti
 }
 
 /**
- * Renders these sources, and what their Flux and Argo CD objects lead to. Nothing else is read.
+ * Renders the given sources, and follows the Flux and Argo CD objects in them. Nothing else is read.
  *
  * @throws InputError when one of the sources themselves does not render
  */
@@ -43,13 +48,16 @@ export function renderSources(
   return renderer.finished()
 }
 
-/** Finds out what a repository without a kubewire.yaml deploys, and in which order to render it. */
+/** Determines what a repository without a kubewire.yaml deploys, and in which order to render it. */
 class Discovery {
   readonly #repository: Repository
   readonly #renderer: ReleaseRenderer
-  /** The directories that releases in the raw files name. */
+  /** The directories that are named by releases in the unrendered files. */
   readonly #targets: readonly string[]
-  /** The files with a release of their own directory. Something else applies them, so no kustomization has to list them. */
+  /**
+   * The files with a release that deploys their own directory. Something else applies such a file, so it is read even
+   * if that directory's kustomization does not list it.
+   */
   readonly #besideSource: ReadonlySet<string>
   readonly #clusters: readonly string[]
 
@@ -82,13 +90,14 @@ class Discovery {
     const isDeploying = (directory: string): boolean =>
       kustomizer.textsOf(directory).some((text) => /kustomize\.toolkit|argoproj/.test(text))
 
-    // First what nothing deploys, then what its releases lead to, then whatever they did not reach.
+    // The first pass renders what no release names, and follows its releases. The second pass renders the release
+    // targets that were not reached.
     for (const isLate of [false, true]) {
       const isDue = (path: string): boolean =>
         !this.#renderer.isDone(resolve(path)) && (isLate || !this.#isTarget(resolve(path)))
       for (const [origin, file] of loose)
         if (!isUnlisted(origin) && isDue(origin)) this.#renderer.readAlone(origin, file, this.#ownRelease(origin))
-      // Each of these may deploy one of the others.
+      // Render kustomizations that contain releases one at a time, because each may deploy one of the others.
       for (const directory of isLate ? tops.filter(isDue).filter(isDeploying) : []) {
         this.#renderer.follow()
         if (isDue(directory)) this.#renderAlone([directory], 'kustomization')
@@ -126,7 +135,10 @@ class Discovery {
     return this.#targets.some((target) => isInside(path, target))
   }
 
-  /** For a path that no release deploys. */
+  /**
+   * Returns a default release for a path that no Flux or Argo CD object deploys. The Helm release name is derived from
+   * the directory name.
+   */
   #ownRelease(path: string): Release {
     const cluster = this.#clusters.find((one) => isInside(resolve(path), one))
     const release = basename(resolve(path))
@@ -145,7 +157,10 @@ class Discovery {
     this.#renderer.render(paths.map((path) => ({ release: this.#ownRelease(path), path, reason })))
   }
 
-  /** If no kustomization has rendered, their bases are better than nothing, but the input is not what deploys. */
+  /**
+   * If every top-level kustomization failed, renders their bases instead. The failures then become errors, because the
+   * bases are not what is deployed.
+   */
   #readBases(tops: readonly string[]): void {
     const { skipped, problems, files } = this.#renderer.result
     const { kustomizer } = this.#repository

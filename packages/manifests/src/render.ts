@@ -1,4 +1,4 @@
-// Kustomizations and Helm charts, rendered by the user's own kubectl and helm.
+// Builds and starts the `kubectl kustomize` and `helm template` commands, using the programs on the user's PATH.
 
 import { resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis'
@@ -6,13 +6,13 @@ import { currentApis } from '@kubewire/analysis/internal'
 import type { Workspace } from './workspace.ts'
 
 /**
- * Waits for a program that has been started, and returns the manifests.
+ * Waits for a program that has been started, and returns its output.
  *
  * @throws InputError when the program is missing or fails
  */
 export type Rendering = () => string
 
-/** What is passed to `helm template`. */
+/** The options that are passed to `helm template`. */
 export interface ChartValues {
   readonly values?: readonly string[]
   readonly set?: readonly string[]
@@ -20,7 +20,7 @@ export interface ChartValues {
   readonly namespace?: string
 }
 
-/** Starts `kubectl kustomize` for `target`, which stands for `directory`. */
+/** Starts `kubectl kustomize` on `target`, which is `directory` or a temporary copy of it. Errors name `directory`. */
 export function startKustomize(
   workspace: Workspace,
   directory: string,
@@ -32,7 +32,8 @@ export function startKustomize(
     ...(options.allowsAnyPath ? ['--load-restrictor=LoadRestrictionsNone'] : []),
   ]
   if (options.usesHelm && workspace.isInstalled('helm')) {
-    // Older versions of kubectl accept only Helm 3, and ask for its version with a flag that Helm 4 lacks.
+    // Older versions of kubectl accept only Helm 3, and query its version with a flag that Helm 4 lacks. This wrapper
+    // answers that query itself.
     const script = '#!/bin/sh\n[ "$1" = version ] && echo v3.0.0 && exit\nexec helm "$@"\n'
     if (process.platform !== 'win32') flags.push(`--helm-command=${workspace.file('helm', script, 0o700)}`)
   }
@@ -43,7 +44,7 @@ export function startKustomize(
 /**
  * Starts `helm template`.
  *
- * @param source - the chart, if it is not the directory itself
+ * @param source - the chart to render instead of `directory`: a remote chart or a temporary copy
  */
 export function startChart(
   workspace: Workspace,
@@ -71,7 +72,8 @@ export function startChart(
     ...(source?.version ? [`--version=${source.version}`] : []),
     ...(source?.updatesDependencies ? ['--dependency-update'] : []),
   ]
-  // Offline, helm knows no kinds and may assume Kubernetes 1.20, so charts would fall back to removed API versions.
+  // Without a cluster, helm knows no API kinds and may assume Kubernetes 1.20, so charts would fall back to removed API
+  // versions.
   const capabilities = ['--kube-version=1.37.0', ...currentApis.map((api) => `--api-versions=${api}`)]
   const chart = source?.chart ?? resolve(directory)
   return start(workspace, directory, 'helm', [

@@ -1,20 +1,21 @@
-// Runs kubectl and helm side by side for a caller that is synchronous. A thread starts them, and the caller blocks.
+// Runs kubectl and helm in parallel behind a synchronous API, for workspace.ts. A worker thread starts the programs,
+// and the calling thread blocks until it has a result.
 import { spawnSync } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { manifestLimits } from '@kubewire/kube-model/manifest'
 
-/** How a program ended. */
+/** The output and outcome of a program. */
 export interface Exit {
   readonly stdout: string
   readonly stderr: string
-  /** Absent if it succeeded. `code` is a system error such as `ENOENT`, or the exit status. */
+  /** Absent if the program succeeded. `code` is a system error such as `ENOENT`, or the exit status. */
   readonly failure?: { readonly code: string | number | null; readonly message: string } | undefined
 }
 
-/** Starts programs. */
+/** Runs programs in parallel. */
 export interface Runner {
-  /** The function that it returns waits for the program. */
+  /** Schedules a program, and returns a function that blocks until it has exited. */
   start(program: string, args: readonly string[], env?: object): () => Exit
   close(): void
 }
@@ -28,7 +29,7 @@ interface Job {
 
 const timeoutMs = 300_000
 
-// Text, so that it survives bundling.
+// The worker's code is a string, so that the bundle needs no separate file for it.
 const threadSource = `
 const { workerData: { port, finished, limit } } = require('node:worker_threads')
 const { execFile } = require('node:child_process')
@@ -50,12 +51,18 @@ function next() {
 port.on('message', (job) => { waiting.push(job); next() })
 `
 
-/** @param limit - how many programs run at once */
+/**
+ * Creates a runner.
+ *
+ * @param limit - the maximum number of programs that run at once
+ */
 export function createRunner(limit: number = availableParallelism()): Runner {
   const exits = new Map<number, Exit>()
+  // The worker increments this counter after each result, which wakes the caller from `Atomics.wait`.
   const finished = new Int32Array(new SharedArrayBuffer(4))
   let thread: { readonly worker: Worker; readonly port: MessagePort } | undefined
-  // A program that runs alone needs no thread.
+  // The first job is held back. If no second one is started before it is awaited, it runs synchronously and no worker
+  // is needed.
   let held: Job | undefined
   let count = 0
 

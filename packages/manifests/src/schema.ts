@@ -1,4 +1,5 @@
-// The files whose format we define: building blocks of their schemas, and errors that name file, line and shape.
+// valibot building blocks for Kubewire's own file formats (kubewire.yaml, scenarios, baselines), and validation errors
+// that name the file, the line and the expected type.
 
 import { InputError } from '@kubewire/analysis'
 import { quoteFound } from '@kubewire/kube-model'
@@ -7,14 +8,17 @@ import { type FieldPath, parseYaml, type YamlDocument } from '@kubewire/kube-mod
 import * as v from 'valibot'
 import { readFileText } from './read-file.ts'
 
-/** Whether a value is a YAML mapping. valibot alone takes a list for one. */
+/** Reports whether a value is a YAML mapping. valibot's object schemas alone would also accept an array. */
 export function isMapping(value: unknown): value is { readonly [key: string]: unknown } {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 type Output<Entries extends v.ObjectEntries> = { readonly [Key in keyof Entries]: v.InferOutput<Entries[Key]> }
 
-/** A mapping with these keys and no others. An optional key without a value counts as absent, unless `rejectsNull`. */
+/**
+ * Returns the schema of a mapping with these keys and no others. An optional key whose value is null counts as absent,
+ * unless `rejectsNull` is set.
+ */
 export function mapping<
   const Needed extends Record<string, v.GenericSchema>,
   const Optional extends Record<string, v.GenericSchema>,
@@ -37,11 +41,11 @@ export function mapping<
     ),
     v.objectWithRest(entries, v.never(`one of ${keys}`), 'this key'),
   )
-  // `Object.fromEntries` loses the keys.
+  // The cast restores the key types that `Object.fromEntries` loses.
   return schema as v.GenericSchema<unknown, Output<Needed> & Partial<Output<Optional>>>
 }
 
-/** A mapping with any keys. */
+/** Returns the schema of a mapping with arbitrary keys. */
 export function mappingOf<T>(
   value: v.GenericSchema<unknown, T>,
   key: v.GenericSchema<string> = v.string(),
@@ -49,24 +53,24 @@ export function mappingOf<T>(
   return v.pipe(v.custom<Record<string, unknown>>(isMapping, 'a mapping'), v.record(v.pipe(v.string(), key), value))
 }
 
-/** A list. */
+/** Returns the schema of a list, whose error message says "a list". */
 export function sequenceOf<T>(item: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, readonly T[]> {
   return v.array(item, 'a list')
 }
 
-/** Text, which YAML may have read as a number or a boolean. */
+/** A string. Numbers and booleans are converted, because YAML reads unquoted text such as `80` that way. */
 export const scalar: v.GenericSchema<unknown, string> = v.pipe(
   v.union([v.string(), v.number(), v.boolean()], 'a string'),
   v.transform((value) => String(value)),
 )
 
-/** A place where a value does not fit its schema. */
+/** A validation error at a path in the document. */
 export interface Misfit {
   readonly path: FieldPath
   readonly message: string
 }
 
-/** The value as its schema types it, or every misfit. */
+/** Validates a value. Returns the typed result, or all validation errors. */
 export function decodeValue<T>(
   schema: v.GenericSchema<unknown, T>,
   value: unknown,
@@ -87,7 +91,7 @@ const typeNames: { readonly [type: string]: string } = {
 
 function misfitsOf(issue: v.BaseIssue<unknown>, above: FieldPath): readonly Misfit[] {
   const path = [...above, ...(issue.path ?? []).map(({ key }) => (typeof key === 'number' ? key : String(key)))]
-  // Of the alternatives of a union, the one that fits on the outside was meant.
+  // For a union, report the errors of the alternatives whose outer type matched, because one of those was meant.
   const inner = issue.issues?.filter((one) => one.path !== undefined) ?? []
   if (inner.length > 0) return inner.flatMap((one) => misfitsOf(one, path))
   const found = issue.type === 'never' ? path.at(-1) : issue.input
@@ -101,12 +105,16 @@ function misfitsOf(issue: v.BaseIssue<unknown>, above: FieldPath): readonly Misf
   return [{ path, message: `expected ${issue.message}, found ${shown}` }]
 }
 
-/** Such as `a.yaml:4: queries[0].expect: expected …`. */
+/** Formats a validation error, such as `a.yaml:4: queries[0].expect: expected …`. */
 export function printMisfit(file: string, { lineOf }: YamlDocument, { path, message }: Misfit): string {
   return `${file}:${lineOf(path)}: ${path.length === 0 ? '' : `${printCasePath(path)}: `}${message}`
 }
 
-/** @throws InputError with every misfit, when a file cannot be read or does not fit its schema */
+/**
+ * Reads and validates a YAML file. `check` runs further checks on a value that matches the schema.
+ *
+ * @throws InputError when the file cannot be read or is invalid; the message lists every error
+ */
 export function readYamlFile<T>(
   schema: v.GenericSchema<unknown, T>,
   file: string,

@@ -1,4 +1,5 @@
-// Starts to render one release: a chart, a kustomization or a plain directory.
+// Starts rendering one release (a chart, a kustomization or a plain directory, with its parameters) for
+// release-renderer.ts. It returns before helm or kubectl finishes, so that several can run in parallel.
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
@@ -17,16 +18,16 @@ import { mergedValues } from './release-values.ts'
 import { startChart } from './render.ts'
 import { copyInto, type Workspace } from './workspace.ts'
 
-/** What a walk of the directories found. */
+/** The files, kustomizations and charts found below a directory. */
 export interface Tree {
   readonly directory: string
-  /** All YAML and JSON files outside charts, and those beside a `Chart.yaml` that hold a release. */
+  /** All YAML and JSON files outside charts, and those next to a `Chart.yaml` that contain a Flux or Argo CD object. */
   readonly files: readonly ManifestFile[]
   readonly kustomizations: readonly string[]
   readonly charts: readonly string[]
 }
 
-/** A repository, with what renders it. */
+/** A repository, with the tools and options for rendering it. */
 export interface Repository {
   readonly tree: Tree
   /** The files of the tree by their absolute paths. */
@@ -35,25 +36,30 @@ export interface Repository {
   readonly workspace: Workspace
   readonly kustomizer: Kustomizer
   readonly allowsDownloads: boolean
-  /** For charts whose release names none. */
+  /** The namespace for charts whose release has none. */
   readonly namespace: string | undefined
-  /** For a declared environment, whose tree starts empty: adds the files of a directory that it turns out to deploy. */
+  /**
+   * Adds a directory's files to the tree. It is set only for an environment of kubewire.yaml, whose tree starts empty
+   * and grows as directories turn out to be deployed.
+   */
   readonly explore?: (directory: string) => void
 }
 
-/** A file or directory as a release deploys it. */
+/** One file, kustomization or chart of a release, whose rendering has started. */
 export interface Part {
-  /** Its absolute path. */
+  /** The absolute path of the source. */
   readonly origin: string
-  /** The files and charts that it is rendered from; default: its origin. */
+  /** The files and charts that it is rendered from; default: `origin`. */
   readonly reads?: readonly string[]
-  /** Waits for it. */
+  /** Waits for the rendering, and returns the manifests. */
   readonly file: () => ManifestFile
   readonly skipped?: readonly Skipped[]
   readonly templates?: () => NonNullable<Input['templates']>
 }
 
-/** The absolute path of a path in the repository, if it exists and does not lead out of it. */
+/**
+ * Resolves a path from the repository root. Returns `undefined` if it does not exist, or leads out of the repository.
+ */
 export function localPath({ root }: Pick<Repository, 'root'>, path: string | undefined): string | undefined {
   const full = path === undefined ? undefined : join(root, path)
   return full !== undefined && existsSync(full) && isInside(realpathSync(full), realpathSync(root))
@@ -61,29 +67,33 @@ export function localPath({ root }: Pick<Repository, 'root'>, path: string | und
     : undefined
 }
 
-/** The directory or packaged chart that a release deploys, if the repository has it. */
+/** Returns the absolute path of the directory or packaged chart that a release deploys, if it is in the repository. */
 export function sourcePath(repository: Pick<Repository, 'root'>, release: Release): string | undefined {
   const path = localPath(repository, release.path)
   if (path === undefined) return undefined
-  // A path such as `.` exists in every repository, also if the chart is in another.
+  // Require an actual chart there. A path such as `.` exists in every repository, even if the chart is in another one.
   return (release.isChart ? isChart(path) || path.endsWith('.tgz') : isDirectory(path)) ? path : undefined
 }
 
-/** A path as the user would write it. */
+/** Returns a path for messages, starting with the directory as the user wrote it. */
 export const shownPath = ({ tree }: Repository, path: string): string =>
   join(tree.directory, relative(tree.directory, path))
 
-/** A path as it is in every copy of the repository. */
+/** Returns a path relative to the tree's directory, which is the same in every checkout. */
 export const idOf = ({ tree }: Repository, path: string): string => relative(tree.directory, path) || '.'
 
-/** The files and kustomizations that a release of a plain directory covers, before `include` and `exclude`. */
+/**
+ * Returns the files and kustomizations that a release of a plain directory covers, before `include` and `exclude`
+ * apply.
+ */
 export function contentsOf(
   { tree, files }: Repository,
   path: string,
   { isRecursive, helm }: Release,
 ): readonly string[] {
   if (!isInside(path, resolve(tree.directory))) return []
-  // Flux builds the kustomizations below the directory. Argo CD, whose sources all have `helm`, reads their files.
+  // Flux builds the kustomizations below the directory, whereas Argo CD reads their files. Only Argo CD releases have
+  // `helm` set for a plain directory.
   const below =
     helm === undefined ? tree.kustomizations.map((one) => resolve(one)).filter((one) => isInside(one, path)) : []
   const tops = below.filter((one) => !below.some((other) => other !== one && isInside(one, other)))
@@ -91,7 +101,10 @@ export function contentsOf(
   return [...tops, ...[...files.keys()].filter((file) => isCovered(file) && !tops.some((top) => isInside(file, top)))]
 }
 
-/** Tells the absolute paths that the source of a Flux Kustomization leaves out. */
+/**
+ * Returns a predicate for the absolute paths that a Flux source ignores, by its `spec.ignore` or else by
+ * `.sourceignore`.
+ */
 export function ignoredBy(repository: Repository, { sourceIgnore }: Release): (path: string) => boolean {
   const file = sourceIgnore === undefined ? undefined : localPath(repository, '.sourceignore')
   const patterns = ignore({ ignorecase: false }).add(sourceIgnore || (file ? readFileText(file) : ''))
@@ -99,7 +112,9 @@ export function ignoredBy(repository: Repository, { sourceIgnore }: Release): (p
 }
 
 /**
- * @param path - its `sourcePath`
+ * Starts rendering a release, choosing the tool by the content of its source.
+ *
+ * @param path - the release's `sourcePath`
  * @throws InputError when the release cannot be rendered as it would be deployed
  */
 export function startRelease(repository: Repository, release: Release, path: string | undefined): readonly Part[] {
@@ -116,7 +131,9 @@ export function startRelease(repository: Repository, release: Release, path: str
   return plainParts(repository, path, release)
 }
 
-/** Starts a kustomization. `more` are fields for a directory that has none. */
+/**
+ * Starts rendering a kustomization. For a directory without one, `more` has the fields of the generated kustomization.
+ */
 export function kustomizationPart(repository: Repository, directory: string, release: Release, more?: Fields): Part {
   const { ignoresMissing, edits = more } = release
   const components = stringsOf(edits?.['components']).filter(
@@ -151,7 +168,7 @@ export function kustomizationPart(repository: Repository, directory: string, rel
   }
 }
 
-/** Starts a chart; a remote one has no directory. */
+/** Starts rendering a chart. `directory` is undefined for a remote chart. */
 export function chartPart(repository: Repository, directory: string | undefined, release: Release): Part {
   const { workspace, kustomizer, allowsDownloads, tree } = repository
   const { helm, remote, postRenderers = [] } = release
@@ -162,11 +179,13 @@ export function chartPart(repository: Repository, directory: string | undefined,
     return file ?? []
   })
   const values = [...files, ...(helm?.values ?? []).map((text) => workspace.file('values.yaml', text))]
-  // Fetching its dependencies writes to a chart.
+  // Fetching dependencies writes into the chart, so work on a copy.
   const copy =
     directory !== undefined && allowsDownloads
       ? { chart: copyInto(workspace.directory(), directory), updatesDependencies: true }
       : undefined
+  // Only for an environment of kubewire.yaml (`explore` is set), a chart is rendered without the dependencies that it
+  // would have to download.
   const absent =
     directory !== undefined && repository.explore && !allowsDownloads
       ? absentDependencies(directory, repository.root)
@@ -215,7 +234,7 @@ export function chartPart(repository: Repository, directory: string | undefined,
   return { origin, reads, file, skipped, templates: () => templatesOf(origin, tree.directory, rendering()) }
 }
 
-/** A directory without a kustomization: its files, and the kustomizations below it. */
+/** Starts the parts of a directory without a kustomization: its files, and the kustomizations below it. */
 function plainParts(repository: Repository, path: string, release: Release): readonly Part[] {
   const { tree, files } = repository
   if (!isInside(path, resolve(tree.directory)))

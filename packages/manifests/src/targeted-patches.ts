@@ -1,4 +1,5 @@
-// kustomize fails if a strategic merge patch finds no object, unless the patch has a `target`.
+// Lets kustomizer.ts render a kustomization whose remote resources were omitted. kustomize fails if a strategic merge
+// patch matches no object, unless the patch has a `target`.
 
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -11,7 +12,10 @@ interface Patch {
   readonly target?: unknown
 }
 
-/** The fields of a kustomization, with each such patch aimed at the object that it names. */
+/**
+ * Returns the kustomization's fields with a `target` added to each strategic merge patch that lacks one. The target is
+ * the object that the patch names.
+ */
 export function withTargetedPatches(directory: string, fields: { readonly [key: string]: unknown }): object {
   const { patches = [], patchesStrategicMerge = [], ...rest } = fields
   const older = [patchesStrategicMerge ?? []]

@@ -1,4 +1,5 @@
-// The YAML files of a repository that no environment reads. Something else may deploy them, so a diff names their changes.
+// Finds the YAML files of a repository that no environment of kubewire.yaml reads. Another tool may deploy them, so
+// `kubewire diff` reports their changes.
 
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import type { Config } from './config.ts'
@@ -7,28 +8,34 @@ import { excludedBy } from './load-environment.ts'
 import { filesAt, memoized } from './read-file.ts'
 import { fitOf, isChartTest, isReadByHelm, valueKeysOf } from './values-files.ts'
 
-/** One such file. */
+/** A YAML file that no environment reads. */
 export interface UnreadFile {
-  /** Its path from the root. */
+  /** The file's path, relative to the repository root. */
   readonly id: string
   readonly text: string
-  /** Whether it holds the values of a chart. This takes a while, so it is asked only of files that differ. */
+  /** Reports whether the file looks like values for a chart. This is slow, so it is computed on demand. */
   isValues(): boolean
 }
 
 /** The absolute paths that rendering read. */
 export interface ReachedPaths {
-  /** With everything below a chart. */
+  /** The paths that were read, with each directory (such as a chart) expanded to all files below it. */
   readonly used: ReadonlySet<string>
-  /** Without what only lies below one. */
+  /** The paths that were read, without that expansion. */
   readonly named: ReadonlySet<string>
 }
 
-/** These are how most charts publish or restrict their Pods, whether or not the chart is in the repository. */
+/**
+ * The keys with which most charts expose or restrict their Pods. They identify a values file even if its chart is not
+ * in the repository.
+ */
 const networkingValue = /^\s*(?:ingress|service|networkPolicy|httpRoute):\s*$/m
 const hasKind = /^\s*kind:|"kind":/m
 
-/** Inside a chart, that is every file which neither helm nor a release reads. */
+/**
+ * Returns the unread YAML files whose id passes `isWanted`. Inside a chart, that is every file that neither helm nor a
+ * release reads.
+ */
 export function unreadFiles(
   config: Config,
   { used, named }: ReachedPaths,
@@ -44,7 +51,7 @@ export function unreadFiles(
   const keysOf = memoized(valueKeysOf)
   const readsFiles = (chart: string): boolean =>
     all.some((file) => isInside(file, join(chart, 'templates')) && textAt(file).includes('.Files'))
-  // helm renders a chart inside another one only if it is under `charts/`.
+  // Helm renders a nested chart only if it is under the outer chart's `charts/`.
   const isRendered = (chart: string): boolean => {
     const outer = charts.find((one) => one !== chart && isInside(chart, one))
     return named.has(chart) || outer === undefined || (isInside(chart, join(outer, 'charts')) && isRendered(outer))
@@ -58,6 +65,7 @@ export function unreadFiles(
       const pathInChart = chart === undefined ? '' : relative(chart, file)
       if (used.has(file) && (chart === undefined || (isReadByHelm(pathInChart) && isRendered(chart)))) return []
       const text = textAt(file)
+      // Hidden files, such as CI configuration, are ignored unless they look like manifests or values.
       const isForTools = /(?:^|\/)\./.test(id) && !hasKind.test(text) && !basename(file).includes('values')
       if (isForTools || isExcluded(file)) return []
       const isValues = (): boolean => {
@@ -66,6 +74,7 @@ export function unreadFiles(
         const fits = (one: string): boolean => fitOf(text, keysOf(one)) > 0
         return basename(file).includes('values') || networkingValue.test(text) || (chart ? [chart] : charts).some(fits)
       }
+      // A template may read any file of its chart through `.Files`.
       const isReadAsFile = used.has(file) && chart !== undefined && isRendered(chart) && readsFiles(chart)
       return isReadAsFile && !isValues() ? [] : { id, text, isValues }
     })

@@ -1,3 +1,6 @@
+// Summarizes a chart, kustomization or Flux or Argo CD release that could not be rendered. release-renderer.ts records
+// the summary, so that a diff can detect changes and other analyses know what may be missing.
+
 import type { Skipped } from '@kubewire/analysis'
 import { digestOf, hostsIn } from '@kubewire/analysis/internal'
 import { filesAt, textsAt } from './read-file.ts'
@@ -5,7 +8,13 @@ import type { Release } from './release.ts'
 import { meaningOfFiles, releaseValues } from './release-values.ts'
 import { localPath, type Repository } from './start-release.ts'
 
-/** @param isDeployed - nothing says where a chart or kustomization that no release names is deployed */
+/**
+ * Returns digests of the release's inputs, the host names in them, and the namespace in which it may create
+ * NetworkPolicies.
+ *
+ * @param isDeployed - whether a Flux or Argo CD object or kubewire.yaml names the release. Otherwise its target is
+ * unknown, so its policies are not reported.
+ */
 export function unrenderedContent(
   repository: Repository,
   release: Release,
@@ -24,7 +33,7 @@ export function unrenderedContent(
     (own.some((text) => /^kind: *NetworkPolicy/m.test(text)) || values.some((text) => /networkPolic/i.test(text)))
   const hosts = hostsIn([...own, ...values, ...(helm?.set ?? []), ...(helm?.setString ?? [])].join('\n'))
   return {
-    // Snapshots of `routes()` hold this digest.
+    // Users' snapshots of `routes()` contain this digest, so its inputs must stay the same.
     digest: digestOf([release.relevant, release.remote, release.variables, helm?.set, helm?.setString, values, own]),
     values: releaseValues(
       release,
@@ -39,7 +48,7 @@ export function unrenderedContent(
   }
 }
 
-/** The files and directories of a source. If it does not render, their values are compared. */
+/** Returns the files and directories that a source consists of, whose content a diff compares if it does not render. */
 export function sourcePaths({ kustomizer }: Repository, path: string | undefined): readonly string[] {
   if (path === undefined) return []
   return kustomizer.at(path) ? kustomizer.pathsOf(path) : [path]

@@ -1,4 +1,4 @@
-// Which files are values for a chart. Teams name them as they like, so their content decides.
+// Recognizes the values files of a Helm chart. Teams name them freely, so they are recognized by their keys.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { parseOrText } from '@kubewire/analysis/internal'
 import { fieldsOf } from './fields.ts'
 import { filesAt, readFileText } from './read-file.ts'
 
-/** The top-level values that a chart has a default for, or that its templates read. */
+/** Returns the top-level values that a chart has a default for, or that its templates read. */
 export function valueKeysOf(chart: string): ReadonlySet<string> {
   const [defaults, templates] = [join(chart, 'values.yaml'), join(chart, 'templates')]
   const written = existsSync(defaults) ? Object.keys(fieldsOf(parseOrText(readFileText(defaults)))) : []
@@ -15,7 +15,10 @@ export function valueKeysOf(chart: string): ReadonlySet<string> {
   return new Set([...written, ...read])
 }
 
-/** How many top-level keys of a file a chart knows; 0 unless that is most of them. A manifest fits no chart. */
+/**
+ * Returns how many of a file's top-level keys are in `chartKeys`. Returns 0 if that is not a majority, or if the file
+ * is a Kubernetes manifest.
+ */
 export function fitOf(text: string, chartKeys: ReadonlySet<string>): number {
   const fields = fieldsOf(parseOrText(text))
   const keys = Object.keys(fields)
@@ -23,12 +26,12 @@ export function fitOf(text: string, chartKeys: ReadonlySet<string>): number {
   return 2 * known > keys.length && !('apiVersion' in fields && 'kind' in fields) ? known : 0
 }
 
-/** Whether a path in a chart is one that helm reads by itself. */
+/** Reports whether helm reads this path in a chart without being told to. */
 export function isReadByHelm(pathInChart: string): boolean {
   return /^(?:(?:templates|charts|crds)\/|(?:values|Chart|requirements)\.yaml$)/.test(pathInChart)
 }
 
-/** Whether a path in a chart is for its own tests, and so for no deployment. */
+/** Reports whether a path in a chart belongs to the chart's own tests, and so is not deployed. */
 export function isChartTest(pathInChart: string): boolean {
   return /(?:^|\/)(?:ci|tests?|unittests?)\//.test(pathInChart)
 }

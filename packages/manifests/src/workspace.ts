@@ -1,20 +1,21 @@
-// What rendering needs besides the user's files: programs, and a temporary directory. The repository is never written.
+// Provides the external programs and the temporary directories that rendering needs, so that the user's repository is
+// never modified.
 import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, delimiter, join, resolve } from 'node:path'
 import { createRunner, type Runner } from './runner.ts'
 
-/** For one load. */
+/** The program runner and temporary files of one load. */
 export interface Workspace extends Runner {
-  /** Whether a program is on `PATH`. */
+  /** Reports whether a program is on `PATH`. */
   isInstalled(program: string): boolean
-  /** A new, empty directory. */
+  /** Creates an empty temporary directory, and returns its path. */
   directory(): string
   /** Writes a file into a new directory, and returns its path. */
   file(name: string, text: string, mode?: number): string
 }
 
-/** `close` removes everything. */
+/** Creates a workspace. Its `close` stops the runner and removes all temporary files. */
 export function createWorkspace(): Workspace {
   const runner = createRunner()
   let root: string | undefined
@@ -41,14 +42,17 @@ export function createWorkspace(): Workspace {
   }
 }
 
-/** Whether a program is on `PATH`. */
+/** Reports whether a program is on `PATH`. */
 export function isInstalled(program: string): boolean {
   return (process.env['PATH'] ?? '')
     .split(delimiter)
     .some((directory) => ['', '.exe'].some((ending) => existsSync(join(directory, program + ending))))
 }
 
-/** Copies a file or directory to its own absolute path below `target`, and returns the copy's path. */
+/**
+ * Copies a file or directory to `target` plus its own absolute path, so that relative references between copies still
+ * work. Returns the copy's path.
+ */
 export function copyInto(target: string, path: string): string {
   const copy = join(target, resolve(path))
   cpSync(path, copy, {

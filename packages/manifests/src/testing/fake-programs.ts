@@ -1,5 +1,5 @@
-// Reads a repository with stand-ins for kubectl and helm, which only join files. load-manifests.test.ts runs the real
-// ones. Not part of this package's entry points.
+// A test helper that reads a repository with fake kubectl and helm programs, which only concatenate files.
+// load-manifests.test.ts runs the real ones. This file is not exported from the package.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeDocuments, parseManifests } from '@kubewire/kube-model/manifest'
@@ -9,27 +9,33 @@ import { isDirectory } from '../read-file.ts'
 import { createWorkspace, type Workspace } from '../workspace.ts'
 import { type Files, inRepository } from './repository.ts'
 
-/** A run of a program. */
+/** A recorded invocation of a fake program. */
 export interface Run {
   readonly program: string
   readonly args: readonly string[]
-  /** Those of kubectl's kustomization. */
+  /** For kubectl, the fields of the kustomization that it rendered. */
   readonly fields?: Fields
-  /** The texts of helm's values files. */
+  /** For helm, the texts of its values files. */
   readonly values?: readonly string[]
 }
 
-/** What was found, with paths that count from the root. */
+/** The result of `findFiles` with summaries for assertions. Paths are relative to the repository root. */
 export interface Found extends FoundFiles {
   readonly runs: readonly Run[]
   readonly progress: readonly string[]
-  /** Sorted, each as `cluster:namespace/name` without the parts that it lacks. */
+  /**
+   * The Services found, sorted and separated by spaces. Each is `cluster:namespace/name`, without the parts that it
+   * lacks.
+   */
   readonly services: string
-  /** Each as `reason id`. */
+  /** The skipped entries, each as `reason id`. */
   readonly skips: readonly string[]
 }
 
-/** Reads a repository as `-R -f .` does, unless `values` say otherwise. The programs in `missing` are not installed. */
+/**
+ * Reads a repository as `-R -f .` does, unless `values` override that. The programs in `missing` act as if not
+ * installed.
+ */
 export function find(files: Files, values: Partial<FileValues> = {}, missing: readonly string[] = []): Found {
   return inRepository(files, (root) => {
     const runs: Run[] = []
@@ -88,7 +94,7 @@ function build(path: string): string {
     .join('\n---\n')
 }
 
-/** A remote or packaged chart has one Service. */
+/** The fake `helm template`: concatenates the chart's templates. A remote or packaged chart gives one Service. */
 function template(chart: string): string {
   if (!isDirectory(chart)) return 'apiVersion: v1\nkind: Service\nmetadata: {name: packaged}'
   const directory = join(chart, 'templates')

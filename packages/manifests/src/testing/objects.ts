@@ -1,6 +1,7 @@
-// Short builders of objects for this package's tests. Not part of its entry points.
+// Builders of Kubernetes, Flux and Argo CD objects for this package's tests. This file is not exported from the
+// package.
 
-/** Any object; `type` is the apiVersion and the kind. */
+/** Builds any object. `type` is the apiVersion and the kind, such as `v1 Service`. */
 export function object(type: string, name: string, spec?: object, rest: object = {}): object {
   const [apiVersion, kind] = type.split(' ')
   return { apiVersion, kind, metadata: { name }, spec, ...rest }

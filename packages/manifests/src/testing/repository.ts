@@ -1,9 +1,12 @@
-// Repositories on disk for this package's tests. Not part of its entry points.
+// Creates temporary repositories on disk for this package's tests. This file is not exported from the package.
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 
-/** By path: a text, one or more objects, or a symbolic link. A path may start with `../`. */
+/**
+ * File contents by path: a text, one or more objects, or a symbolic link. A path may start with `../`, to lie outside
+ * the repository.
+ */
 export type Files = { readonly [path: string]: string | object | { readonly linkTo: string } }
 
 /** Calls `use` with the root of a git work tree that has these files, and removes them afterwards. */
