@@ -1,4 +1,6 @@
-// Scenarios of `connections`: the questions of `kubewire explain`, each with the verdict that it must have.
+// Runs the end-to-end assertions of a scenario file for `kubewire test`, with the analysis behind `kubewire explain`.
+// `connections` expects a verdict, cause or backend. `requireLogin` expects that a request without credentials is
+// rejected. `isolated` expects that no network path exists.
 
 import { type Diagnosis, explain, type Input, printDiagnosis, type Question } from '@kubewire/analysis'
 import { explainAnyPath, explainAuth, routedServices } from '@kubewire/analysis/internal'
@@ -7,7 +9,11 @@ import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { controllerOptionsIn, type Environment } from '@kubewire/manifests/internal'
 import type { ConnectionsCase } from './schemas/connections.ts'
 
-/** @throws ArgumentError when a connection is malformed, or its client is not among the objects */
+/**
+ * Returns one result per assertion. The cluster consists of `manifests` and the objects under the file's `cluster` key.
+ *
+ * @throws ArgumentError when a connection is malformed, or its client is not among the objects
+ */
 export async function runConnections(
   { cluster: own = [], complete, connections = [], requireLogin = [], isolated = [] }: ConnectionsCase,
   manifests: Input | undefined,

@@ -1,5 +1,6 @@
-// Changes of a chart that take effect in no environment, because its values files override them or turn them off.
-// The chart may also be deployed with fewer of those files, so it is compared that way too.
+// Finds "masked" changes for `kubewire diff`: edits of a Helm chart or values file that take effect in no environment,
+// because later values files override them or turn them off. The chart may also be deployed with fewer values files, so
+// it is rendered and compared that way too.
 
 import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
@@ -38,12 +39,12 @@ interface Rendered {
   readonly environment?: Environment | undefined
 }
 
-/** A chart with the first few of the values files that an environment gives it. */
+/** A chart with only the first few (possibly none) of the values files that an environment gives it. */
 interface Layering {
   readonly environment: Environment
   readonly chart: string
   readonly values: readonly string[]
-  /** The values files that are left out. */
+  /** The environment's remaining values files, which this layering omits. */
   readonly overrides: readonly string[]
 }
 
@@ -53,7 +54,10 @@ export interface MaskedChange {
   readonly edits: readonly EditedField[]
 }
 
-/** Those that can affect access. `exclude` of the old side exempts a values file. */
+/**
+ * Returns the masked changes that can affect access. A values file that matches `exclude` in the old side's
+ * kubewire.yaml is not checked.
+ */
 export function maskedChanges(
   sides: readonly [Side, Side],
   pairs: readonly Rendered[],
@@ -65,6 +69,7 @@ export function maskedChanges(
     pairs.flatMap((pair) => layeringsOf(pair, config)),
     ({ chart, values }) => JSON.stringify([chart, values]),
   )
+  // Keep the layerings that no environment already deploys, and whose files differ between the sides.
   const candidates = [...layerings.values()].flatMap((uses) => {
     const [first] = uses
     if (first === undefined || isDeclared(first, config) || isExcluded(join(config.directory, topFile(first))))
@@ -74,7 +79,7 @@ export function maskedChanges(
     return digests[0] === digests[1] ? [] : { first, uses, environments }
   })
   if (candidates.length === 0) return []
-  // Objects have other names in each environment, so only the fields and their values are matched.
+  // Object names differ between environments, so edits are matched only by field path and values.
   const keyOf = ({ path, before, after }: EditedField): string => JSON.stringify([path, before, after])
   const effective = new Set(pairs.flatMap(({ before, after }) => editedFields(before, after)).map(keyOf))
   return candidates.flatMap(({ first, uses, environments }) => {
@@ -87,11 +92,15 @@ export function maskedChanges(
     const edits = editedFields(before, after).filter((one) => !effective.has(keyOf(one)))
     if (edits.length === 0) return []
     const sections = failingSections(diff(before, after, { ingress: controllerOptionsIn(first.environment) }))
+    // The section `changes` lists the differences that do not affect access.
     return sections.some((section) => section !== 'changes') ? { name, edits } : []
   })
 }
 
-/** The values files of a chart that Flux or Argo CD deploys are not known here, so it has only its defaults. */
+/**
+ * Returns the layerings of every chart in an environment. For a chart that Flux or Argo CD deploys, the values files
+ * are not known here, so its only layering is the chart's defaults.
+ */
 function layeringsOf({ environment, before, after }: Rendered, { directory, root }: Config): readonly Layering[] {
   if (environment === undefined) return []
   const declared = environment.sources.flatMap(({ chart, values = [] }) =>
@@ -111,6 +120,7 @@ function layeringsOf({ environment, before, after }: Rendered, { directory, root
   return [...declared, ...released.map((chart) => ({ environment, chart, values: [], overrides: [] }))]
 }
 
+/** Reports whether some environment deploys the chart with exactly these values files. */
 function isDeclared({ chart, values }: Layering, config: Config): boolean {
   return environmentsOf(config)
     .flatMap(({ sources }) => sources)
@@ -119,6 +129,7 @@ function isDeclared({ chart, values }: Layering, config: Config): boolean {
     )
 }
 
+/** Returns the layering's values file with the highest precedence. */
 const topFile = ({ chart, values }: Layering): string => values.at(-1) ?? join(chart, 'values.yaml')
 
 function environmentOf({ environment, chart, values }: Layering, config: Config): Environment {
@@ -134,7 +145,11 @@ function unlessFailing(render: () => Input): Input | undefined {
   }
 }
 
-/** For a layering that does not render: the masked values whose names suggest access. */
+/**
+ * The fallback for a layering that does not render. Returns the edited values of its last file that are masked and
+ * whose names suggest that they affect access. `hasNoEffect` means that no environment's output changed, so every edit
+ * is masked.
+ */
 function overriddenValues(
   [old, now]: readonly [Side, Side],
   layering: Layering,
@@ -145,7 +160,7 @@ function overriddenValues(
     const path = join(config.directory, file)
     return existsSync(path) ? leafDigests(parseOrText(readFileText(path))) : {}
   }
-  // A list replaces the whole list below it.
+  // Helm replaces a list as a whole, so all items of a list share one key.
   const keyOf = (path: string): string => path.replace(/\[\d+\].*/, '')
   const overridden = uses.map(
     ({ overrides }) => new Set(overrides.flatMap((one) => Object.keys(valuesIn(now, one))).map(keyOf)),

@@ -1,24 +1,32 @@
-// Runs the commands of a probe: the user's kubectl and this Node, never through a shell.
+// Runs the commands of `kubewire explain --probe`, which checks a prediction with real connections. The commands are
+// the user's kubectl and the current Node.js executable, and are never run through a shell.
 
 import { spawn } from 'node:child_process'
 import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ProbeCommand, ProbeCommandResult } from '@kubewire/analysis/internal'
 
-/** From the start of the command, which promises 30 seconds. */
+/** Measured from the start of kubewire, which promises to finish a probe within 30 seconds. */
 const timeoutMs = 28_000
-/** For a cluster that took most of that time to read. */
+/** The minimum time for the probe, in case reading the cluster used most of `timeoutMs`. */
 const leastMs = 15_000
+/** A program that prints more than this on one stream is killed. */
 const mostCharacters = 1_000_000
-/** kubectl reports a refused connection only after it has closed the local one. */
+/**
+ * How long to wait for the error message of `kubectl port-forward`. It reports a refused connection only after closing
+ * the local one.
+ */
 const forwardErrorMs = 1500
 
-/** Runs commands until one deadline. Then running programs are killed, and no other is started. */
+/**
+ * Returns a function that runs commands under one shared deadline. At the deadline, running programs are killed and no
+ * others start. `spentMs` is the time that kubewire has already used.
+ */
 export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<ProbeCommandResult> {
   const deadline = new AbortController()
   setMaxListeners(0, deadline.signal)
   setTimeout(() => deadline.abort(), Math.max(timeoutMs - spentMs, leastMs)).unref()
-  // A port-forward never ends by itself.
+  // Kill the child processes before exiting on a signal, because a port-forward never ends by itself.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
     process.once(signal, () => {
       deadline.abort()
@@ -27,6 +35,10 @@ export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<P
   return (command) => runCommand(command, deadline.signal)
 }
 
+/**
+ * Runs kubectl or Node.js. If the command has both, kubectl is a port-forward, and the Node.js script connects to its
+ * local port.
+ */
 async function runCommand({ kubectl, node }: ProbeCommand, deadline: AbortSignal): Promise<ProbeCommandResult> {
   if (kubectl === undefined) return start(process.execPath, node?.() ?? [], deadline).ended
   if (node === undefined) return start('kubectl', kubectl, deadline).ended

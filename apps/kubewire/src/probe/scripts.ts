@@ -1,9 +1,13 @@
-// The two programs of a probe. They are constant: every name, address and header reaches them as an argument.
-// They pass on what their tools print; analysis/probe/read-output.ts interprets it. Neither follows a redirect or uses a proxy.
+// The two scripts that `kubewire explain --probe` runs to make real connections. Their text is constant: every name,
+// address and header is passed as an argument. They print the output of their tools, which
+// analysis/probe/read-output.ts interprets. Neither follows a redirect or uses a proxy.
 
 import { checkSeconds, maxOutputBytes, type ProbeOptions } from '@kubewire/analysis/internal'
 
-/** For `node -e`, with the arguments METHOD HEADERS KIND ADDRESS PORT HOST PATH SERVER_NAME. It has no single quote. */
+/**
+ * A script for `node -e`, with the arguments METHOD HEADERS KIND ADDRESS PORT HOST PATH SERVER_NAME. It must not
+ * contain a single quote, because `shellScript` embeds it in single quotes.
+ */
 const nodeScript = String.raw`
 const [method, headers, kind, address, port, host, path, name] = process.argv.slice(1), net = require("net"), tls = require("tls")
 let got = ""
@@ -29,12 +33,14 @@ else {
 `
 
 /**
- * For `sh -c` in a container, with the arguments METHOD HEADERS and then KIND ADDRESS PORT HOST PATH SERVER_NAME for
- * each check. The checks run at once, so each line of output begins with the number of its check, and is cut to what a
- * pipe writes in one piece. `cut N` follows a line that lost N bytes.
+ * A script for `sh -c` in a container, with the arguments METHOD HEADERS and then KIND ADDRESS PORT HOST PATH
+ * SERVER_NAME for each check.
  *
- * They count against the container's memory limit, so only the first may start Node. wget is not used, since that of
- * BusyBox always follows redirects; nor is `timeout`, since that of BusyBox leaves a zombie under most entry points.
+ * The checks run concurrently. Each output line therefore starts with the number of its check, and is truncated so that
+ * the pipe writes it atomically. A line `cut N` follows a line that lost N bytes.
+ *
+ * The checks count against the container's memory limit, so only the first may start Node.js. wget is not used, because
+ * BusyBox's always follows redirects. `timeout` is not used, because BusyBox's leaves a zombie under most entry points.
  */
 const shellScript = String.raw`
 set -f; export LC_ALL=C; unset NODE_OPTIONS; method=$1 headers=$2; shift 2; IFS='
@@ -102,5 +108,5 @@ done
 wait
 `
 
-/** Both, as `planProbe` takes them. */
+/** Both scripts, in the form that `planProbe` takes. */
 export const scripts: ProbeOptions['scripts'] = { sh: shellScript, node: nodeScript }

@@ -1,4 +1,5 @@
-// A DNS answer as a path: one row for each name that was tried, the plugins of the block as its stops.
+// Converts a DNS trace into the web UI's diagram. Each name of the search list that was tried gets a row, with one card
+// (box) per plugin of the server block.
 
 import { explainNameAnswer, type NameLookupResult } from '@kubewire/analysis/internal'
 import { isUnder, type Listener, type QueryExplanation, type RunningBlock } from '@kubewire/dns-core'
@@ -7,7 +8,7 @@ import type { ObjectIndex } from './object-index.ts'
 import { type Card, type PathAnswer, plainCard, type Wire } from './path.ts'
 import { uniqueRefs } from './unique-refs.ts'
 
-/** Who gave what to each question, and the objects behind the records. */
+/** Returns the diagram, headline and steps of a DNS trace. The last query determines the headline. */
 export function namePath(listener: Listener, type: string, answer: NameLookupResult, index: ObjectIndex): PathAnswer {
   const cards: Card[] = []
   const wires: Wire[] = []
@@ -112,7 +113,7 @@ function outcomeCard(
   }
 }
 
-/** Plugins that were asked, in order, the first time each. */
+/** Returns the first step of each plugin that the query reached, in order. */
 function askedPlugins(explanation: Explanation): ReadonlyMap<string, Explanation> {
   const asked = new Map<string, Explanation>()
   const walk = (step: Explanation): void => {
@@ -124,7 +125,7 @@ function askedPlugins(explanation: Explanation): ReadonlyMap<string, Explanation
   return asked
 }
 
-/** The plugins that can answer in the block with the longest zone above the name. */
+/** Returns the names of the query-handling plugins in the server block whose zone is the longest match for `name`. */
 function blockPlugins(listener: Listener, name: string): readonly string[] {
   let best: RunningBlock | undefined
   let length = -1
@@ -138,7 +139,10 @@ function blockPlugins(listener: Listener, name: string): readonly string[] {
   return (best?.plugins ?? []).filter(({ plugin }) => plugin.handle !== undefined).map(({ name }) => name)
 }
 
-/** `A x. → NOERROR, x. 30 IN A 10.96.0.1 | …` → code and records, as `explainQuery` writes them. */
+/**
+ * Parses the response code and records from the text that `explainQuery` writes, such as `A x. → NOERROR, x. 30 IN A
+ * 10.96.0.1 | …`.
+ */
 function readReply(explanation: QueryExplanation | undefined): {
   readonly code: string
   readonly records: readonly string[]
@@ -150,7 +154,7 @@ function readReply(explanation: QueryExplanation | undefined): {
   return { code, records: records === undefined ? [] : records.split(' | ') }
 }
 
-// In place of a code, where a server elsewhere would give it.
+// Used instead of a response code when the query is forwarded, because the upstream's response is not known.
 const elsewhere = 'forwarded'
 
 function headline(code: string, records: readonly string[]): string {
@@ -167,7 +171,7 @@ function noteOf(code: string): string {
   return code === 'NXDOMAIN' ? 'the name does not exist' : ''
 }
 
-/** `tea. 30 IN A 10.96.10.1` → `10.96.10.1`. */
+/** Returns the data of a record: `tea. 30 IN A 10.96.10.1` gives `10.96.10.1`. */
 function dataOf(record: string): string {
   return /^\S+\s+\d+\s+\S+\s+\S+\s+(.*)$/s.exec(record)?.[1] ?? record
 }
