@@ -1,4 +1,5 @@
-// What a kustomization refers to.
+// Parses kustomization files, to find the local files and remote resources that they refer to. kustomizer.ts uses that
+// to render them offline.
 
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
@@ -6,32 +7,35 @@ import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { type Fields, fieldsOf, listOf, stringsOf } from './fields.ts'
 import { readFileText } from './read-file.ts'
 
-/** One kustomization file. */
+/** A parsed kustomization file. */
 export interface Kustomization {
   readonly file: string
   readonly fields: Fields
   /** The local files and directories that any of its fields names, as absolute paths. */
   readonly uses: readonly string[]
-  /** The resources and charts that would be downloaded. One that cannot be left out, such as a patch, comes first. */
+  /** The resources and charts that would be downloaded. Those that cannot be omitted, such as patches, come first. */
   readonly remote: readonly string[]
-  /** The fields without those; `undefined` if something else is remote too. */
+  /**
+   * The fields without the remote resources and charts, or `undefined` if the kustomization cannot be rendered without
+   * a download.
+   */
   readonly offline: Fields | undefined
 }
 
-/** The kustomization file of a directory. */
+/** Returns the path of a directory's kustomization file, if it has one. */
 export function kustomizationFile(directory: string): string | undefined {
   return ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
     .map((name) => join(directory, name))
     .find(existsSync)
 }
 
-/** Whether a path is a directory itself or lies below it. */
+/** Reports whether `path` is `directory` or is below it. */
 export function isInside(path: string, directory: string): boolean {
   const way = relative(directory, path)
   return way !== '..' && !way.startsWith('../') && !isAbsolute(way)
 }
 
-/** The root of the git work tree that holds a directory, else the directory. */
+/** Returns the root of the git work tree that contains a directory, or the directory itself if there is none. */
 export function repositoryRoot(directory: string): string {
   for (let at = resolve(directory); at !== dirname(at); at = dirname(at)) if (existsSync(join(at, '.git'))) return at
   return resolve(directory)
@@ -48,7 +52,9 @@ const pathFields = [
   'patchesStrategicMerge',
 ]
 
-/** The kustomization of a directory. One that does not parse has no fields; kubectl says what is wrong with it. */
+/**
+ * Reads a directory's kustomization. A file that does not parse gives no fields, and kubectl reports the error later.
+ */
 export function readKustomization(directory: string): Kustomization | undefined {
   const file = kustomizationFile(directory)
   if (file === undefined) return undefined
@@ -56,7 +62,10 @@ export function readKustomization(directory: string): Kustomization | undefined 
   return kustomizationOf(file, fieldsOf(document !== undefined && 'value' in document ? document.value : {}))
 }
 
-/** A kustomization as Flux and Argo CD edit it: lists are appended to, maps are merged, and other fields replaced. */
+/**
+ * Applies the `edits` of Flux or Argo CD to a kustomization. Lists are appended to, maps are merged, and other fields
+ * are replaced.
+ */
 export function edited({ file, fields }: Kustomization, edits: Fields): Kustomization {
   const merged = Object.entries(edits).map(([key, value]) => {
     if (Array.isArray(value)) return [key, [...listOf(fields[key]), ...value]]
@@ -65,7 +74,7 @@ export function edited({ file, fields }: Kustomization, edits: Fields): Kustomiz
   return kustomizationOf(file, { ...fields, ...Object.fromEntries(merged) })
 }
 
-/** A kustomization with these fields, whose file need not exist. */
+/** Analyses the fields of a kustomization. `file` only locates its relative paths, and need not exist. */
 export function kustomizationOf(file: string, fields: Fields): Kustomization {
   const directory = dirname(file)
   const below = (keys: readonly string[], parts: readonly string[]): readonly string[] =>
