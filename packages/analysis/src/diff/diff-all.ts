@@ -42,6 +42,8 @@ export function diff(
 ): NetworkDiff {
   const inputs = [toInput(before), toInput(after)] as const
   const { uncertainties, ...whole } = compare(inputs, options)
+  // If several directories, such as overlays, define one object, the first comparison sees only the last definition.
+  // Each such directory that changed is compared again, and its further changes are added.
   const { pairs, uncovered: left } = environmentPairs(inputs)
   const environments = pairs.map(({ directory, inputs: own }) => ({ directory, result: compare(own, options) }))
   const sections = sectionNames.map((section) => {
@@ -89,6 +91,7 @@ function compare(
   const connections = connectionEntries(inputs)
   const endToEnd = brokenConnectionEntries(inputs, options)
   const entries = [...fromOutside, ...connections.entries, ...withoutReportedUrls(endToEnd.entries, fromOutside)]
+  // The `doubtful` entries are connections that may be cut. They are listed under `changes` and as an uncertainty.
   const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', unrendered))
   const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
   const uncertainties = [...unsimulated.differing]
@@ -111,11 +114,13 @@ function compare(
       ...inSection(entries, 'changes'),
       ...diffEffects(resolverEffects(before, after), resolverEffects(after, before)),
       ...diffEffects(policyEffects(before), policyEffects(after)),
+      // Lost protections already have their own section.
       ...parts.flatMap((part) => part.changes).filter(({ verdict }) => verdict !== 'lost-protection'),
     ],
   }
   const applications = applicationChanges(inputs, new Set(sections.changes.map(({ subject }) => subject)))
   uncertainties.push(...applications.differing)
+  // The component diffs list NetworkPolicies as not compared. This function does compare them, so that line is removed.
   const compared = policiesNotCompared(inputs)
   const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter((line) => !compared.includes(line))
   // If a protection is lost, a changed value may be the cause, so no value is suggested for `diff.harmlessValues`.
@@ -133,6 +138,7 @@ function compare(
     notCompared: [...gaps, ...applications.harmless],
     ...(values.length > 0 && { uncomparedValues: values }),
     uncertainties,
+    // Every component reports the same unreadable documents, so the first is enough.
     problems: parts[0]?.problems ?? [],
   }
 }

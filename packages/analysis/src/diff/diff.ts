@@ -41,6 +41,8 @@ export interface DiffResult {
  */
 export function diffDns(before: Source, after: Source, corefile?: Corefile, plugins?: Corefile['plugins']): DiffResult {
   const [old, now] = [toInput(before), toInput(after)]
+  // `withOldAddresses` gives each object the address that was assumed for it in the old input, so that an assumed
+  // address never counts as a change.
   return resultOf([old, now], dnsChanges(old.snapshot, withOldAddresses(old)(now).snapshot, corefile, plugins), [])
 }
 
@@ -66,7 +68,10 @@ export function diffIngress(before: Source, after: Source, options: IngressOptio
   return ingressResult(sides, compareRequests(sides, { hasAllControllers: false }).findings, options)
 }
 
-/** Builds the result of `diffIngress` from the prepared sides and the findings of the sample requests. */
+/**
+ * Builds the result of `diffIngress` from the old and new input as prepared for simulation (`sides`), and from the
+ * findings of the sample requests.
+ */
 export function ingressResult(
   sides: readonly [DiffSide, DiffSide],
   findings: readonly RequestFinding[],
@@ -76,6 +81,7 @@ export function ingressResult(
   const gateways = diffGateways(sides)
   const requests = requestChanges(inputs, findings)
   const ofRoutes = [...requests.lost, ...(gateways?.errors ?? []), ...requests.ofRoutes, ...(gateways?.fields ?? [])]
+  // In a migration between Ingress and Gateway API, only one input has Ingresses, so their models cannot be compared.
   if (gateways?.isConversion) return resultOf(inputs, [...ofRoutes, ...requests.ofIngresses], gateways.notCompared)
   const [old, now] = [
     findController(inputs[0], options),
@@ -91,6 +97,7 @@ export function ingressResult(
     [...snapshot.configMaps].some((one) => keyOf(one) === translation.value.options.configMap),
   )
   const couldHaveSettings = options.configMap !== undefined || now.snapshot.configMaps.size > 0
+  // The sample requests already cover a host that moved between an Ingress and a route.
   const all = [...ofRoutes, ...changes.filter(({ subject }) => !gateways?.moved.has(subject))]
   return resultOf(inputs, all, [
     ...(gateways?.notCompared ?? []),

@@ -1,6 +1,6 @@
-// Lists the fields that differ between two inputs, with digests of their old and new values. The file of accepted
-// changes uses them because they identify a change more exactly than the report does: two different snippets, for
-// example, give the same report line.
+// Lists the fields that differ between two inputs, with digests of their old and new values. A team can record intended
+// changes in a file of accepted changes, so that they do not fail CI. That file stores these fields because they
+// identify a change more exactly than the report does: two different snippets, for example, give the same report line.
 
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -34,6 +34,7 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
   const { harmlessValues = [] } = before
   const harmlessIn = (object: KubeObject): readonly string[] => {
     if (podTemplateOf(object) !== undefined) return [...releaseFields, ...workloadFields, ...harmlessValues]
+    // Kubewire analyses the kinds that `isReadKind` accepts, so `harmlessValues` applies only to the other kinds.
     return [...releaseFields, ...(isReadKind(object) ? tuningAnnotations : harmlessValues)]
   }
   const [old, now] = [groupBy(before.objects, nameOfObject), groupBy(after.objects, nameOfObject)]
@@ -42,6 +43,7 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
       objects.map((object) => [name, leafDigests(object)])
     return editedValues(valued(old.get(name)), valued(now.get(name)), definitions.slice(0, 1).flatMap(harmlessIn))
   })
+  // Charts and files that were not rendered are compared by their digests. `origins` says how each part is deployed.
   const unrendered = ({ skipped = [], origins = new Map() }: Input): readonly NamedDigests[] => [
     ...skipped.flatMap(({ name, id = name, digest, values }): readonly NamedDigests[] =>
       digest === undefined ? [] : [[id, values ?? { '': digest }]],
@@ -65,9 +67,12 @@ export function editedValues(
     const [was, is] = [old.get(name) ?? [], now.get(name) ?? []]
     return (was.length > is.length ? was : is).flatMap((_, at) => {
       const [a, b] = [was[at]?.[1] ?? {}, is[at]?.[1] ?? {}]
-      return differingPaths(a, b)
-        .filter((path) => path === '' || !harmless.some((pattern) => endsLike(path, pattern)))
-        .map((path) => ({ name, path, before: a[path], after: b[path] }))
+      return (
+        differingPaths(a, b)
+          // The empty path represents the whole content, which can never be declared harmless.
+          .filter((path) => path === '' || !harmless.some((pattern) => endsLike(path, pattern)))
+          .map((path) => ({ name, path, before: a[path], after: b[path] }))
+      )
     })
   })
 }

@@ -39,6 +39,7 @@ function selectorOf(object: KubeObject): unknown {
   return (object as Service).spec?.selector ?? {}
 }
 
+/** Returns the object from the file, with the creation timestamp and status of its live version. */
 function applied(before: KubeObject, file: KubeObject): KubeObject {
   const { creationTimestamp } = before.metadata ?? {}
   const { status } = before as { readonly status?: unknown }

@@ -1,6 +1,6 @@
 // Finds connections that break after routing, for example because of a wrong port, a selector that matches no Pod, or a
-// client without cluster DNS. It follows each connection on both sides with the engine of `explain`. Called by `diff`
-// and try-fixes.ts.
+// client without cluster DNS. It follows each connection on both sides of the diff (the old and the new input) with the
+// engine of `explain`. Called by `diff` and try-fixes.ts.
 
 import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { createExplainContext, type ExplainContext, type ExplainOptions } from '../../engine/explain-context.ts'
@@ -28,6 +28,7 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
   const [before, after] = [createExplainContext(inputs[0], options), createExplainContext(inputs[1], options)]
   const { checks, omittedUrls } = connectionChecks(inputs, urlBudget)
   const followed = checks.flatMap((one) => {
+    // The client is put on the private network, so that it reaches internal load balancers too.
     const answerIn = (context: ExplainContext): AccessAnswer =>
       hopsAnswer(one.follow({ ...context, isOnPrivateNetwork: true }))
     const [old, now] = [answerIn(before), answerIn(after)]
@@ -72,6 +73,7 @@ export function lostEndpoints(inputs: Inputs): readonly AccessEntry[] {
         endpointsAnswer(before, service, port, protocol),
         endpointsAnswer(after, service, port, protocol),
       ]
+      // `in` means that the port has usable endpoints, and `out` that it has none.
       if (old.outcome !== 'in' || now.outcome !== 'out') return []
       const [subject, question] = [printRef(refOf(service, 'Service')), `${protocol} ${port}`]
       const { ends = [] } = workloadsOf(before).callees.get(`${subject} ${question}`) ?? {}
@@ -90,9 +92,11 @@ export function lostEndpoints(inputs: Inputs): readonly AccessEntry[] {
 function uncheckedPorts(inputs: Inputs): readonly AccessEntry[] {
   const [before, after] = inputs
   const ruleOf = ({ question, service }: Publication): string => `${question.to} ${printRef(service)}`
+  // A publication is one backend of an Ingress or route rule. Its `question` is a sample request for that rule.
   const published = groupBy(publicationsOf(before), ruleOf)
   return publicationsOf(after).flatMap((one) => {
     const { owner, service, port, question, isOtherScheme } = one
+    // An Ingress rule is listed for both HTTP and HTTPS, so the copy for the secondary scheme is skipped.
     if (isOtherScheme || after.snapshot.services.get(service.name, service.namespace) !== undefined) return []
     const ports = published.get(ruleOf(one))?.map((was) => was.port)
     if (ports === undefined || ports.includes(port)) return []

@@ -1,5 +1,6 @@
-// Finds the connections inside the cluster that NetworkPolicy allows on one side of a diff and denies on the other.
-// `diff` reports them as opened or cut, and try-fixes.ts uses them to check a proposed fix.
+// Finds the connections inside the cluster that NetworkPolicy allows on one side of a diff (the old or the new input)
+// and denies on the other. `diff` reports them as opened or cut, and try-fixes.ts uses them to check a proposed fix. A
+// callee is the destination of a connection: a Service port, the cluster DNS or the internet.
 
 import { groupBy, joinHostPort, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { Callee } from '../../engine/connections.ts'
@@ -47,6 +48,7 @@ export function serviceEntries(
 ): Omit<AccessComparison, 'entries'> & { readonly entries: readonly PolicyEntry[] } {
   const [before, after] = [workloadsOf(inputs[0]), workloadsOf(inputs[1])]
   const { pairs, limit } = servicePairs(before, after, pairBudget)
+  // `key` identifies the callee, and `name` the client.
   const findings = pairs.flatMap(([key, name]) => {
     const [was, callee] = [before.callees.get(key), after.callees.get(key)]
     const [old, now] = [
@@ -54,8 +56,11 @@ export function serviceEntries(
       pairAnswer(after, clientIn(after, name), callee),
     ]
     if (callee === undefined || old === now) return []
+    // Connections from a workload to a Service that only the workload itself backs are not reported.
     const isSelf =
       workloadsBehind(callee).every((one) => one === name) && callee.ends.every(({ peer }) => peer.kind === 'pod')
+    // This client represents Pods that are not in the input. Their labels are unknown, so `unknown` is no evidence of a
+    // change.
     const isInconclusive = name === otherNamespacesClient && [old, now].some(({ outcome }) => outcome === 'unknown')
     // If the Pods of one side are only assumed from the Service's selector, they cannot be compared with the known Pods
     // of the other side.
@@ -117,6 +122,7 @@ function explainArgs(
 ): readonly string[] | undefined {
   if (service === undefined || client === undefined) return undefined
   const suffix = protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`
+  // `name` is like `TCP 80`, so removing the non-digits leaves the port.
   return [`svc/${keyOf(service)}:${name.replace(/\D+/, '')}${suffix}`, '--from', clientArg(client)]
 }
 
@@ -138,14 +144,18 @@ function entriesOf(
   const [was, is] = [podPolicies(sides[0], 0, checks), podPolicies(sides[1], 1, checks)]
   const findings = connections.flatMap((connection) => {
     const [old, now] = [was.answer(connection), is.answer(connection)]
-    return classify(old, now, { kind: 'policy', isExcluded: connection.other.isExcluded ?? false })
-      .filter(({ section }) => section !== 'doubtful')
-      .map(({ section }) => ({ section, connection, old, now }))
+    return (
+      classify(old, now, { kind: 'policy', isExcluded: connection.other.isExcluded ?? false })
+        // A `doubtful` finding is a connection that may be cut. Only `serviceEntries` reports those.
+        .filter(({ section }) => section !== 'doubtful')
+        .map(({ section }) => ({ section, connection, old, now }))
+    )
   })
   const certainFirst = findings.toSorted((a, b) => Number(isUncertain(a)) - Number(isUncertain(b)))
   return firstOfEach(certainFirst, ({ section }) => section).map(({ section, connection, old, now }) => {
     const { other, protocol, ports } = connection
     const [client, destination] = direction === 'ingress' ? [other, subject] : [subject, other]
+    // In `ports`, `peers` and `sides`, index 0 is the old side and index 1 the new side.
     const port = `${protocol} ${ports[1]}`
     const objects = (): readonly ObjectRef[] =>
       ([1, 0] as const).flatMap((at) => policyObjects(sides[at], subject.peers[at], direction))

@@ -4,7 +4,7 @@
 import type { DiffFinding } from '../classify/classify.ts'
 import type { EffectChange } from '../report/effect.ts'
 
-/** A change, with the section of the diff that `judge` assigned to it. */
+/** A change, with the section of the diff (such as `exposed` or `cut`) that `classify` assigned to it. */
 export interface AccessEntry {
   readonly section: DiffFinding['section']
   readonly change: EffectChange

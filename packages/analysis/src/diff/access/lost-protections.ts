@@ -1,7 +1,8 @@
 // Formats the diff entries for a request that lost a protection, such as authentication or TLS. Called by requests.ts.
 //
-// Programs select entries by `subject` and `question`, so both formats must stay stable. One names the request, and the
-// other names the rule and the protection that it lost.
+// Programs select entries by their `subject` and `question` (the entry's heading), so the two formats of `question`
+// must stay stable. One names the request, and the other names the rule and the protection that it lost. A `Witness` is
+// the example request that demonstrates the loss, and a `Guard` is one named protection of a rule.
 
 import type { Input } from '../../input/input.ts'
 import type { RequestFinding } from '../classify/compare-host.ts'
@@ -46,6 +47,8 @@ export function lostOnRule(
   const removed = declaredGuards(before, old)
     .filter(({ name }) => !kept.has(name) && mayProvide(name, protection))
     .map(({ name, text = 'applies' }) => ({ ...named(name), before: text, after: 'none' }))
+  // The protection gets no entry of its own if a removed annotation or filter, or `lostOnRequest`, already reports the
+  // loss.
   const isNamedElsewhere = removed.length > 0 || isOfSimulatedRoute(compared)
   return isNamedElsewhere && !alwaysNamed.includes(protection) ? removed : [named(protection), ...removed]
 }
@@ -66,6 +69,10 @@ export function sourcesOf({ old, now }: RequestFinding): readonly string[] {
   return [...new Set([old, now].flatMap(({ rule }) => rule?.source ?? []))]
 }
 
+/**
+ * Returns the fields that both formats share: the old and new result, the rules involved, and how to reproduce the
+ * loss.
+ */
 function evidenceOf(compared: RequestFinding): Pick<EffectChange, 'before' | 'after' | 'curl' | 'because' | 'url'> {
   const { protection, before, after, show } = compared.finding
   const { url, curl } = printRequest(compared.request)

@@ -23,6 +23,7 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
   const byPort = (side: DiffSide): ReadonlyMap<string, readonly PortPath[]> =>
     groupBy(portPaths(side), ({ subject, what }) => `${subject} ${what}`)
   const [oldPorts, newPorts] = [byPort(before), byPort(after)]
+  // `entry` tells `classify` that the check is whether an external client is admitted.
   const context = {
     kind: 'entry',
     oldWorkloads: () => portsOfWorkloads(before.input),
@@ -45,10 +46,13 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
         const [old, now] = [answerFor(was, client, closed), answerFor(is, client, closed)]
         return classify(old, now, context).map((finding) => ({ client, old, now, finding }))
       })
+      // Only changes of access are reported here, and not the other differences in the section `changes`.
       .filter(({ finding }) => finding.section !== 'changes')
     return firstOfEach(findings, ({ finding }) => [finding.section, finding.protection]).map(
       ({ client, old, now, finding }) => {
         const { section, protection } = finding
+        // `how` describes what serves the port, such as `a public load balancer`. If that changed, the entry shows it
+        // instead of the results.
         const isOtherFrontEnd = protection === undefined && old.rule?.how !== now.rule?.how
         const [from, to] = isOtherFrontEnd ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
         const address = addressToExplain(client, paths)

@@ -52,7 +52,10 @@ export interface RequestComparison {
   readonly reachedRules: ReadonlySet<string>
 }
 
-/** Sends sample requests to both sides for every host that may have changed, and classifies the differences. */
+/**
+ * Sends sample requests to both sides (the old and the new input) for every host that may have changed, and classifies
+ * the differences. If `hasAllControllers` is false, only the main ingress controller is evaluated.
+ */
 export function compareRequests(
   sides: Sides,
   { hasAllControllers }: Pick<EvaluationScope, 'hasAllControllers'>,
@@ -63,8 +66,11 @@ export function compareRequests(
     ...changedHostnames(hostsOf(old), hostsOf(now)),
     ...ofRoutes.map(({ hostname }) => hostname),
   ])
+  // A host is affected if it changed, or if a wildcard that covers it changed.
   const isAffected = (hostname: string): boolean => coveringHostnames(hostname).some((name) => changed.has(name))
   const covering = new Set([...changed].flatMap(coveringHostnames))
+  // The simulation also needs the servers of the wildcards that cover a changed host, because a request may fall back
+  // to them.
   const isNeeded = (name: string): boolean => covering.has(hostnameOf(name)) || isAffected(hostnameOf(name))
   const isWanted = (server: Server): boolean =>
     hasPatternName(server) || [server.host, ...server.aliases].some(isNeeded)
@@ -95,6 +101,8 @@ export function compareRequests(
     const hostRequests = hasRoute ? withOffloadedRequests(direct, proxies) : direct
     const host = hostRequests.requests[0]?.host ?? ''
     let isServedElsewhere: boolean | undefined
+    // A request that matches no rule may still be served by an unrendered chart or by another product's object that
+    // names the host. `classify` then reports a possible cut instead of a cut.
     const mayBeServedUnseen = (): boolean => {
       const { context } = workloadsOf(now.input)
       isServedElsewhere ??=
@@ -115,6 +123,8 @@ export function compareRequests(
  */
 function dedupKeyOf(compared: RequestFinding): unknown {
   const { section, protection, about } = compared.finding
+  // A finding with `about` concerns one protection or setting of a rule, so the rule identifies it. Other findings are
+  // told apart by the responses.
   const answers = [compared.old, compared.now].map(({ rule, barrier, status, redirect, backends }) =>
     about ? rule?.source : [rule?.source, barrier, status, redirect, backends?.map(printBackend)],
   )
@@ -125,6 +135,10 @@ function hostsOf({ input, model, otherControllers }: DiffSide): ControllerModels
   return { input, models: [model, ...otherControllers.map(({ translation }) => translation.value)] }
 }
 
+/**
+ * Returns samples for the routes of the simulated Gateways and, with `hasAllControllers`, of all other Gateways. A
+ * Gateway that is not in the input (`isAssumed`) is sampled only over HTTPS.
+ */
 function sampledRoutes(side: DiffSide, hasAllControllers: boolean): readonly Sample[] {
   const gateways = hasAllControllers ? new Set([...specifiedGateways(side).values()].flat()) : []
   const specified = [...gateways].flatMap(({ listeners, isAssumed }) => {
@@ -176,6 +190,8 @@ export function requestEntries(
     const subject = `host ${hostname}`
     if (section === 'lostProtections') return lostProtections(compared).map((change) => ({ section, change }))
     const path = pathOf(section === 'exposed' ? now.rule : old.rule)
+    // `how` names the Ingress or route that serves the request. If that changed, the entry shows it instead of the
+    // responses.
     const isOtherObject = protection === undefined && old.rule?.how !== now.rule?.how
     const [before, after] = isOtherObject ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
     const change = {
@@ -239,8 +255,8 @@ const ingressesByHostname = oncePer(({ snapshot }: Input) =>
 )
 
 /**
- * Builds the example request of an entry. It includes a `kubewire explain` command only if that command would give the
- * same result.
+ * Builds the example request (`Witness`) of an entry. It includes a `kubewire explain` command only if that command
+ * would give the same result.
  */
 function requestWitness(
   inputs: readonly [Input, Input],
@@ -274,6 +290,7 @@ function requestWitness(
  */
 function needsAssumptions({ snapshot }: Input, { backends = [], objects = [] }: AccessAnswer): boolean {
   const lacksService = backends.some(({ service }) => {
+    // `service` is `namespace/name`, followed by a space and the external name for an ExternalName Service.
     const [namespace, name = ''] = service.split(/[/ ]/)
     return snapshot.services.get(name, namespace) === undefined
   })

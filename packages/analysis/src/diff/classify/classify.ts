@@ -1,5 +1,9 @@
 // Classifies the difference between the old and the new answer to one access check. This is the only code that decides
 // whether a change is reported as exposed, a lost protection, cut or opened. Every comparison in diff/access uses it.
+//
+// An answer's `outcome` is `in` (admitted), `out` (not admitted), `partly` or `unknown`. Its `barrier` is the
+// protection that denies the client. Its `guards` are the protections that still apply to an admitted client, such as a
+// rate limit.
 
 import { type AccessAnswer, type Guard, matchingGuard, mayBeAdmitted, type ReachedBackend } from '../evaluate/answer.ts'
 import { printBackend } from '../evaluate/backends.ts'
@@ -23,6 +27,7 @@ export interface DiffFinding {
    * A key that distinguishes the findings for one rule: the guard's ID and levels, or the names of the changed details.
    */
   readonly about?: readonly unknown[]
+  /** Turns the request's `curl` command into one that demonstrates the loss of the guard. */
   readonly show?: Guard['show']
 }
 
@@ -70,10 +75,12 @@ export function classify(old: AccessAnswer, now: AccessAnswer, context: Classify
   }
   if (schemes && isOnlyDefaultCertificate(old, now, schemes)) return []
   if (context.isEntryPointGone) return mayBeAdmitted(old) || hasLostRedirect(old, now) ? cut() : []
+  // The new side has a new reason for uncertainty, so the connection may be cut.
   if (mayBeAdmitted(old) && now.uncertainties?.some((reason) => !old.uncertainties?.includes(reason)))
     return [finding('doubtful')]
   if (old.outcome === now.outcome) {
     if (kind !== 'entry') return []
+    // From here to the end of the block, only the same outcome of an external client is compared in detail.
     if (mayBeAdmitted(now)) return classifyAdmitted(old, now, context)
     if (hasLostRedirect(old, now)) return cut()
     const isSameKind = old.status === now.status && old.redirect === now.redirect
@@ -84,15 +91,21 @@ export function classify(old: AccessAnswer, now: AccessAnswer, context: Classify
     return isSameDenial ? details : [finding('changes'), ...details]
   }
 
+  // Access has narrowed.
   if (now.outcome === 'out' || (now.outcome === 'partly' && old.outcome !== 'out')) return cut()
+  // Access has widened, or a certain `in` has become `unknown`, which is only a change.
   if (kind === 'function' || old.outcome === 'in') return [finding('changes')]
   if (kind === 'policy')
     return isExcluded && now.outcome !== 'unknown'
       ? [finding('opened'), finding('lostProtections')]
       : [finding('opened')]
   if (old.barrier !== undefined) return [finding('lostProtections', old.barrier)]
+  // No protection denied the client before. The request is newly exposed, unless the client was admitted over the other
+  // scheme.
   if (schemes === undefined || !mayBeAdmitted(schemes.oldOther)) return [finding('exposed')]
+  // The client was admitted only over HTTPS, and now plain HTTP works too.
   if (!schemes.isSecure) return [finding('lostProtections', 'TLS')]
+  // The client was admitted only over plain HTTP. Adding HTTPS for the same backends exposes nothing.
   const hasOnlyGainedTls = old.rule === undefined && !reachesMore(schemes.oldOther, now, context)
   return [finding(hasOnlyGainedTls ? 'changes' : 'exposed')]
 }
@@ -125,6 +138,8 @@ function isOnlyDefaultCertificate(
   now: AccessAnswer,
   schemes: NonNullable<ClassifyContext['schemes']>,
 ): boolean {
+  // The HTTPS rule without a certificate was removed (this branch) or added (below). That is ignored if plain HTTP
+  // admits the client on the same side, or if the rule does not admit the client.
   if (now.rule === undefined)
     return old.rule?.lacksCertificate === true && (mayBeAdmitted(schemes.oldOther) || !mayBeAdmitted(old))
   return (
@@ -141,6 +156,7 @@ function classifyAdmitted(old: AccessAnswer, now: AccessAnswer, context: Classif
   if (old.nodePort !== undefined && now.nodePort !== undefined && old.nodePort !== now.nodePort)
     lost.push({ section: 'cut', before: `node port ${old.nodePort}`, after: `node port ${now.nodePort}` })
   const sections: DiffFinding['section'][] = []
+  // The request now falls through to a broader rule and misses a backend that it used to reach.
   if (isBroader(now.rule, old.rule) && reachesMore(now, old, {})) sections.push('cut')
   if (reachesMore(old, now, context)) sections.push('exposed')
   if (sections.length === 0 && old.text !== now.text) sections.push('changes')
@@ -161,6 +177,7 @@ function weakenedGuards(old: AccessAnswer, now: AccessAnswer): readonly Omit<Dif
     const counterpart = matchingGuard(guard, now)
     if (guard.onlyWithRoutes && !involvesRoute(old, now)) return false
     if (guard.partOf !== undefined && !now.guards?.some(({ name }) => name === guard.partOf)) return false
+    // The loss of a guard that was never configured explicitly is not reported. A higher level is more permissive.
     return counterpart === undefined
       ? !guard.isImplicit
       : (counterpart.level ?? 0) > (guard.acceptedLevel ?? guard.level ?? 0)
@@ -201,6 +218,10 @@ function reachesMore(
   return present(second).some((backend) => isOtherBackend(backend, present(first), oldWorkloads))
 }
 
+/**
+ * Reports whether `backend` is new compared with `backends`: it is a different Service port, receives a different path,
+ * or leads to a further workload or port.
+ */
 function isOtherBackend(
   backend: ReachedBackend,
   backends: readonly ReachedBackend[],
@@ -213,6 +234,7 @@ function isOtherBackend(
   // A renamed Service is the same backend if it leads to the same Pods.
   const same = backends.filter((one) => isSamePort(one, backend) || (backend.ends.length > 0 && newEnds.length === 0))
   const isOtherPath = ({ path }: ReachedBackend): boolean => path !== undefined && (backend.path ?? path) !== path
+  // This is also true if `same` is empty.
   if (same.every(isOtherPath)) return true
   // A workload that was renamed or moved to a new port exposes nothing that existed before, so only existing workloads
   // and ports count.
@@ -240,6 +262,7 @@ function changedDetails(old: AccessAnswer, now: AccessAnswer): readonly DiffFind
     // several hosts, and an Ingress may rely on another's certificate.
     if (name === 'TLS Secret')
       return before !== '' && after !== '' && !after.split(',').some((one) => before.split(',').includes(one))
+    // The settings of external authentication are compared only if both sides use it.
     const bothUseExternalAuth = [old, now].every(({ guards = [] }) =>
       guards.some((one) => one.name === 'external authentication'),
     )

@@ -1,5 +1,6 @@
-// Sends the same requests from the same clients to both sides of a diff, and passes each pair of answers to `classify` for
-// classification. Used by `diff` and `ingress compare`.
+// Sends the same requests from the same clients to both sides of a diff (the old and the new configuration), and passes
+// each pair of answers to `classify`. An entry point is an Ingress class or Gateway that receives a request. Used by
+// `diff` and `ingress compare`.
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, outsideAddress } from '../../engine/client.ts'
@@ -52,6 +53,7 @@ export function judgeHost(
           now: evaluateNew({ ...request, clientAddress }),
         }
       })
+    // A first request from the internet reveals the source ranges, which determine the other client addresses to test.
     const first = send(outsideAddress)
     return addressesFor(first.flatMap(pathsOfBoth)).map((address) => ({
       address,
@@ -105,6 +107,7 @@ function compareRequest(
   // another.
   const kept = [...old.keys()].filter((name) => now.has(name))
   const pairs = kept.map((name) => [old.get(name) ?? [], now.get(name) ?? []])
+  // If an entry point was added or removed, all paths of the old side are also compared with all paths of the new side.
   if (kept.length < old.size || kept.length < now.size) pairs.push([pathsOf(old), pathsOf(now)])
   const compared = (
     was: readonly AccessPath[],
@@ -121,6 +124,7 @@ function compareRequest(
     )
     return findings.map((finding) => ({ request, ...answers, finding, paths, isAtOneAddress }))
   }
+  // If entry points were only removed, each one that no other entry point replaces is checked for a cut.
   const gone = [...old].filter(
     ([name, paths]) =>
       kept.length === now.size && !now.has(name) && !pathsOf(now).some((path) => takesOver(path, paths)),

@@ -1,5 +1,5 @@
-// Builds the example (`Witness`) that demonstrates an entry of a diff: a client, its request, both answers, the fields
-// that changed, and a command to reproduce it. Used by diff/access and `ingress compare`.
+// Builds the example (`Witness`) that demonstrates an entry of a diff: a client, its request, the old and the new
+// result, the fields that changed, and a command to reproduce it. Used by diff/access and `ingress compare`.
 
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -111,6 +111,7 @@ function changedFields(inputs: readonly [Input, Input], refs: readonly ObjectRef
     })
 }
 
+/** The ingress-nginx annotations and ConfigMap keys that cannot affect access. */
 const harmlessNames = new Set([
   ...annotations.flatMap(({ names, access }) => (access === 'harmless' ? names : [])),
   ...Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [key] : [])),

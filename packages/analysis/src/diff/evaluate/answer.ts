@@ -1,6 +1,6 @@
-// Defines `AccessAnswer`, the result of one access check on one side of a diff, and computes it for a given client. HTTP
-// requests, open ports and Pod-to-Pod connections all use this form, whether they come from manifests or from a running
-// program's configuration, so that `judge` can compare any two.
+// Defines `AccessAnswer`, the result of one access check on one side of a diff (the old or the new input), and computes
+// it for a given client. HTTP requests, open ports and Pod-to-Pod connections all use this form, whether they come from
+// manifests or from a running program's configuration, so that `classify` can compare any two.
 
 import { groupBy, type ObjectRef, printPercent } from '@kubewire/kube-model'
 import { type AuthPolicy, type Client, isListed, printRequirement, unmetRequirement } from '../../engine/client.ts'
@@ -162,6 +162,8 @@ export function answerFor(
     probability: accessPath.probability ?? 1,
   }))
   const open = answers.filter(mayBeAdmitted)
+  // The result is based on a path that admits the client, otherwise on one where a protection denies it, otherwise on
+  // any path.
   const [first = otherwise] = [...open, ...answers.filter(({ barrier }) => barrier !== undefined), ...answers]
   if (answers.length < 2) return first
   const objects = answers.flatMap((one) => one.objects ?? [])
@@ -185,6 +187,7 @@ export function matchingGuard({ name, id }: Guard, { guards = [] }: AccessAnswer
   return guards.find((one) => one.name === name && one.id === id)
 }
 
+/** Returns the most permissive version of a guard among the answers, or `undefined` if one of them lacks the guard. */
 function weakestOnAll(guard: Guard, answers: readonly AccessAnswer[]): Guard | undefined {
   const alike = answers.flatMap((answer) => matchingGuard(guard, answer) ?? [])
   return alike.length < answers.length ? undefined : alike.sort((a, b) => (b.level ?? 0) - (a.level ?? 0))[0]

@@ -24,6 +24,7 @@ export function backendAt(
   const entry =
     ports.find((one) => String(one.port) === text || one.name === text) ??
     ports.find((one) => String(one.targetPort) === text)
+  // `callees` has the endpoints of each Service port.
   const callee = workloadsOf(input).callees.get(`Service ${key} ${protocol} ${entry?.port}`)
   const number = entry?.port ?? Number(written)
   return {

@@ -10,8 +10,9 @@ import type { AccessAnswer } from './answer.ts'
 const outcomes = { reaches: 'in', partly: 'partly', unknown: 'unknown', fails: 'out' } as const
 
 /**
- * Converts the hops of a connection into an answer. Uncertainty about credentials, source ranges or policies is not
- * listed in `doubts`, because adding a protection would then look like a possible cut.
+ * Converts the hops of a connection (the steps that `explain` followed) into an answer. Uncertainty about credentials,
+ * source ranges or policies is not listed in `uncertainties`, because adding a protection would then look like a
+ * possible cut.
  */
 export function hopsAnswer(hops: readonly Hop[]): AccessAnswer {
   const outcome = outcomes[verdictOf(hops)]
@@ -28,7 +29,10 @@ export function hopsAnswer(hops: readonly Hop[]): AccessAnswer {
   }
 }
 
-/** Returns whether the Service of the same name in the given input has usable endpoints for a port. */
+/**
+ * Looks up the Service in the input by name. The outcome is `in` if the port has usable endpoints, `out` if it has none
+ * or does not exist, and `unknown` for an ExternalName Service.
+ */
 export function endpointsAnswer(
   { snapshot }: Input,
   { metadata }: Service,

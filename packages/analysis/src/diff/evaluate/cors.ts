@@ -8,8 +8,8 @@ import type { AccessAnswer, Guard } from './answer.ts'
 const levels = ['origin not allowed', 'origin allowed', 'origin allowed with credentials']
 
 /**
- * Returns a guard whose level says whether a page from `origin` may read the response. A literal `*` never allows a
- * request with credentials.
+ * Returns a guard (a protection that `diff` compares by level, where higher is more permissive) that says whether a
+ * page from `origin` may read the response. A literal `*` never allows a request with credentials.
  */
 export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
   const allowed = responseHeaders['access-control-allow-origin']
@@ -18,6 +18,7 @@ export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
   if (allowed === origin) level = offersCredentials ? 2 : 1
   else if (allowed === '*') level = 1
   // Replacing `*` with a list of origins is the safe way to enable credentials, so it does not count as a loss.
+  // `unknownOrigin` is a sample origin that no rule lists, so allowing credentials for it is always a loss.
   const mayBeNamed = allowed === '*' && offersCredentials && origin !== unknownOrigin
   return { name: 'CORS', level, text: levels[level] ?? '', isImplicit: true, ...(mayBeNamed && { acceptedLevel: 2 }) }
 }

@@ -1,5 +1,6 @@
-// Determines which entry points (Ingress classes and Gateways) may receive a request on one side of a diff, and the
-// network paths through each. ingress-nginx and ingress-ts are simulated. Other controllers are evaluated from the API
+// Determines which entry points (Ingress classes and Gateways) may receive a request on one side of a diff (the old or
+// the new input), and the network paths through each. ingress-nginx and ingress-ts are simulated. A Gateway of another
+// implementation (`foreign`) is simulated with ingress-ts where possible. Everything else is evaluated from the API
 // specification. Called by access/requests.ts.
 
 import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
@@ -62,6 +63,8 @@ export function createEvaluator(
     const simulation = { ...side, model: simulated(model), request, isForeign: side.foreign.has(name) }
     return { name, rank: simulatedRank(answer, request.host), paths: simulatedPaths(simulation, answer) }
   }
+  // The entry point at the address that the main controller shares with its Gateways. `foreignModel` lacks the
+  // controller's ConfigMap, so its result counts only if a foreign Gateway serves the request.
   const defaultEntryPoint = (request: SimulatedRequest): RankedEntryPoint => {
     const answer = simulate(side.foreignModel, request)
     const isForeign = answer.gateway !== undefined && side.foreign.has(printRef(answer.gateway.port.gateway))
@@ -71,6 +74,8 @@ export function createEvaluator(
   if (!hasAllControllers) return (request) => new Map([['', defaultEntryPoint(withPassword(request)).paths]])
 
   const unserved = unservedObjects(side)
+  // An object that the other side serves was really broken by the change. Any other rejected object is assumed to work
+  // in the real cluster, and is evaluated from the specification under a name that ends in `as written`.
   const meantToBeServed = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
   const specifiedClasses = createClassEvaluator(side, meantToBeServed)
   const gateways = specifiedGateways(side)
@@ -113,6 +118,7 @@ export function createEvaluator(
     const all = [usual, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(
       ({ paths }) => paths.length > 0,
     )
+    // Only the entry points that match the host most specifically receive the request.
     const best = Math.min(...all.map(({ rank }) => rank))
     const entryPoints = new Map(all.filter(({ rank }) => rank === best).map(({ name, paths }) => [name, paths]))
     // A Gateway of ingress-ts may share its address with the Ingresses. At that address an Ingress keeps a host even if
@@ -135,6 +141,7 @@ function simulatedRank({ gateway, branches: [{ decision }] }: ControllerResult, 
   if (gateway !== undefined) return routeRank({ listeners: [gateway.listener] }, host)
   const { server, location } = decision
   if (server === undefined) return decision.kind === 'redirected' ? 0 : unmatchedRank
+  // `_` is nginx's catch-all server.
   if (server.host === '_') return location === undefined ? unmatchedRank : 2
   return server.host === host || server.aliases.includes(host) ? 0 : 1
 }

@@ -51,6 +51,7 @@ export function podPolicies({ context }: Workloads, at: 0 | 1, { subject, direct
     if (policies.length === 0) return answers.allowed
     const peer = other.peers[at]
     const { namespaceLabels } = other
+    // The other end may be in a synthetic namespace, whose labels the input does not have.
     const environment = {
       ...context.policies.environment,
       ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }),
@@ -61,6 +62,7 @@ export function podPolicies({ context }: Workloads, at: 0 | 1, { subject, direct
       allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, environment)]),
     )
     if (matches.includes(true)) return answers.allowed
+    // A match that is neither true nor false is undecided.
     return matches.some((match) => match !== false) ? answers['not known'] : answers.denied
   }
   return { names: policies.map(keyOf), answer }

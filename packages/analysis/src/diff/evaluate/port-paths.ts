@@ -39,6 +39,7 @@ export function portPaths(side: DiffSide): readonly PortPath[] {
   ]
 }
 
+/** Returns the result for a client that can connect. `how` describes what serves the port, such as `every node`. */
 function open(how: string, more: Pick<AccessAnswer, 'backends' | 'guards' | 'objects' | 'nodePort'>): AccessAnswer {
   const text = more.backends?.length ? `goes to ${more.backends.map(printBackend).join(' or ')}` : 'connects'
   return { outcome: 'in', text, rule: { path: '', how }, ...more }
@@ -68,6 +69,7 @@ function servicePaths(input: Input, service: Service): readonly PortPath[] {
         filters: [{ allowed: balancerRanges(service) }],
         answer: open(isInternal ? 'an internal load balancer' : 'a public load balancer', { ...behind, guards }),
       })
+    // A LoadBalancer Service has node ports too, unless it turns their allocation off and sets none explicitly.
     if (type === 'NodePort' || (type === 'LoadBalancer' && (allocateLoadBalancerNodePorts !== false || nodePort)))
       paths.push({
         subject,
@@ -117,8 +119,10 @@ function hostPortPaths({ objects }: Input): readonly PortPath[] {
   )
 }
 
+/** Returns a path for each backend of a TLSRoute, TCPRoute or UDPRoute. */
 function routeStreams(input: Input): readonly PortPath[] {
   if (routesOf(input.snapshot).length === 0) return []
+  // With `undefined`, no Gateway is excluded: all are resolved from the specification alone.
   const { resolution, assumed } = resolveOtherGateways(input.snapshot, undefined)
   return resolution.gateways.flatMap(({ ref, object, listeners }) => {
     const { isInternal, filters, allowed, denied, objects } = gatewayExposure(input, ref)

@@ -1,5 +1,9 @@
 // Derives the guards of a simulated request: the protections that still apply after the client is admitted, such as
 // rate limits and TLS to the backend. `diff` and `ingress compare` report a guard that is removed or weakened.
+//
+// A higher `level` is more permissive. The removal of an `isImplicit` guard is not reported, and the loss of an
+// `onlyWithRoutes` guard is reported only if a Gateway API route is involved. `show` builds a command that demonstrates
+// the loss.
 
 import { keyOf, type Service } from '@kubewire/kube-model'
 import { isInspected, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
@@ -13,10 +17,12 @@ interface Proxied {
   readonly request: SimulatedRequest
   readonly trace: Trace
   readonly protections: Protections
+  /** The value of `auth-tls-verify-client`, such as `on` or `optional`. */
   readonly certificateMode: string
   readonly hasDefaultBodyLimit?: boolean
 }
 
+/** The modes that verify a client certificate, strictest first. The index is the guard's level. */
 const verifyingModes = ['on', 'optional']
 
 /** Returns the guards that the controller applies to a proxied request. */
@@ -122,7 +128,7 @@ function limitGuard(annotation: string, limit: number, isDefaultBodyLimit: boole
     id: annotation,
     level: limit,
     text: `${annotation} ${limit}`,
-    // The default burst is five times the rate.
+    // The default burst is five times the rate, so ten times the rate is enough to trigger the limit.
     show: (curl) => `seq ${10 * limit} | xargs -P 50 -I{} ${curl}`,
   }
 }

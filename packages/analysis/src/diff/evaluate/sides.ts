@@ -87,6 +87,7 @@ export function completeSides(
     for (const one of inputs.flatMap(({ objects }) => appliedObjects(objects.filter(isReadKind))))
       if (one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) added.push(one)
 
+  // An Ingress without a class is taken to be served if it has ingress-nginx annotations or is being migrated.
   const isMeantForNginx = (ingress: Ingress): boolean =>
     classOf(ingress) === undefined && vendorAnnotations(ingress).some((key) => key.startsWith(nginxPrefix))
   const flags =
@@ -96,8 +97,11 @@ export function completeSides(
 
 function sideOf(input: Input, added: readonly KubeObject[], options: IngressOptions): DiffSide {
   const completed = added.length === 0 ? input : toInput([...added, ...input.objects.filter(isReadKind)])
+  // The first translation shows which classes and Gateways the controller handles with the given options. The second
+  // one, below, also serves the Gateways of every other class.
   const own = findController(completed, options)
   const classes = options.ingressClass === undefined ? nginxClasses(own) : []
+  // If the controller accepts no Ingress, the first other class that appears to be ingress-nginx becomes the main one.
   const mainClass = own.translation.accepted.length === 0 ? classes[0] : undefined
   const flags: IngressOptions = {
     ...options,
@@ -110,6 +114,7 @@ function sideOf(input: Input, added: readonly KubeObject[], options: IngressOpti
   const handled = new Set(gatewaysOf(own))
   const foreign = new Set(gatewaysOf(controller).filter((name) => !handled.has(name)))
   const model = controller.translation.value
+  // Only the main controller takes the Ingresses without a class.
   const { watchWithoutClass: _takenByMain, ...ofOthers } = options
   return {
     ...controller,

@@ -1,5 +1,7 @@
 // Converts the simulator's result for a request through ingress-nginx or ingress-ts into network paths. The paths have
-// the same form for an Ingress and a Gateway API route, so that `diff` can compare one with the other.
+// the same form for an Ingress and a Gateway API route, so that `diff` can compare one with the other. A path's
+// `guards` are the protections that still apply to an admitted client, and its `details` are headers and settings that
+// do not affect access.
 
 import {
   type ClusterSnapshot,
@@ -55,12 +57,15 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
   const { input, snapshot, model, request } = simulation
   const matched = gateway === undefined ? byIngress(simulation, branches[0]) : byRoute(simulation, gateway)
   const { rule, filters } = matched
+  // The LoadBalancer and NodePort Services through which clients reach nginx.
   const front = simulation.isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
   const isInternal = matched.isInternal || (front.length > 0 && front.every(isInternalBalancer))
   return branches.flatMap((branch): readonly AccessPath[] => {
+    // `model.plain` has the settings of an Ingress without annotations.
     const { probability, trace, decision, features = model.plain, target } = branch
     const { protections, certificateMode, ...authPolicy } = accessOf(model, request, branch, gateway)
     const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
+    // With TLS passthrough, nginx does not apply the source ranges.
     const common = { ...authPolicy, ...(!isPassthrough && { simulatedFilter: protections }), isInternal, filters }
     const objects = [
       ...matched.objects,
@@ -96,6 +101,7 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
     return served.map((share) => {
       const service = share.backend.service as ObjectRef
       const path = outcome.kind === 'proxy' ? outcome.path : undefined
+      // The label marks a Service that is not in the input and was assumed. Its port numbers cannot be compared.
       const hasUnknownPorts = snapshot.services.get(service.name, service.namespace)?.metadata?.labels?.[
         unknownPortsLabel
       ]
@@ -127,6 +133,7 @@ export function nginxResponse(request: SimulatedRequest, { outcome, steps }: Tra
   if (outcome.kind !== 'answer') return notServed
   const { status, location } = outcome
   if (location === undefined) {
+    // A 503 is a denial by the controller, unless the backend merely has no endpoints. 444 closes the connection.
     const isDenial = [401, 403, 444, 503].includes(status) && !has('no-endpoints')
     return { outcome: 'out', text: printOutcome(outcome), status, barrier: isDenial ? 'denial' : undefined }
   }
@@ -142,11 +149,13 @@ export function nginxResponse(request: SimulatedRequest, { outcome, steps }: Tra
       redirect: 'https',
       barrier: 'HTTPS redirect',
     }
+  // The redirect goes to the same URL over HTTPS, but on an explicit port.
   const isToTlsPort = scheme === 'http' && location.replace(/:\d+\//, '/') === secureUrl
   return {
     outcome: 'out',
     status,
     redirect: isToTlsPort ? 'https' : 'elsewhere',
+    // A location without a path gets a trailing slash, so that both spellings compare equal.
     text: printOutcome({ ...outcome, location: location.replace(/^https?:\/\/[^/?]+$/, '$&/') }),
   }
 }
@@ -210,6 +219,7 @@ function byRoute({ input, request, isForeign }: Simulation, traced: GatewayTrace
       ).length,
       isRoute: true,
       index: winner.rule.index,
+      // Another implementation may rank regular expressions differently, or support what ingress-ts does not.
       isUncertain: traced.isUncertain || (isForeign && (hasCompetingRegex || isUnsupported)),
     },
     guards: [

@@ -1,6 +1,6 @@
 // Builds the network paths of a request through a controller that is not simulated. The Ingress or Gateway API
-// specification determines which rule matches, and protections are guessed from the names of annotations and filters.
-// Mainly called by entry-points.ts.
+// specification determines which rule matches, and protections (`Guard`) are guessed from the names of annotations and
+// filters. Mainly called by entry-points.ts.
 
 import { type Ingress, type KubeObject, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type {
@@ -53,6 +53,7 @@ export const annotatedProtections: (object: KubeObject) => AnnotatedProtections 
     .filter(
       ([key, value]) => isProtection(key) && !isRangeKey(key) && !onlyConfigures.test(key) && !turnedOff.test(value),
     )
+    // An annotation that lists middlewares or plugins gives one guard for each, so that removing one is detected.
     .flatMap(([key, value]): readonly Guard[] =>
       /middlewares|plugins/.test(key)
         ? value.split(',').map((one) => ({ name: `${key} ${one.trim()}` }))
@@ -103,6 +104,7 @@ export function ingressPaths(
       const ref = refOf(ingress, 'Ingress')
       const { name, port } = backend?.service ?? {}
       const backends = name === undefined ? [] : [backendAt(input, { ...ref, name }, port?.name || port?.number)]
+      // A `tls` entry without `hosts` applies to every host.
       const hasTls = ingress.spec?.tls?.some(
         ({ hosts }) => hosts?.some((one) => hostRank(one, request.host) !== undefined) ?? true,
       )
@@ -226,6 +228,7 @@ function filtersOf({ snapshot }: Input, route: ObjectRef, index: number): readon
   return [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]
 }
 
+/** Returns the result for an admitted request that goes to these backends. */
 function leadsTo(backends: readonly ReachedBackend[], objects: readonly ObjectRef[]): AccessAnswer {
   const services = backends.map(({ service }) => {
     const [namespace = '', name = ''] = service.split(/[/ ]/)

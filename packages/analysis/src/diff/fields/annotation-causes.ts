@@ -25,6 +25,7 @@ export function createAnnotationCauses(snapshot: ClusterSnapshot, model: Model):
   }
 }
 
+/** Maps the path of each setting to the annotations whose removal changes that setting. */
 function annotationsOfLeaves(
   ingress: Ingress | undefined,
   snapshot: ClusterSnapshot,

@@ -31,7 +31,7 @@ export const withOldAddresses: (before: Input) => (after: Input) => Input = once
   }),
 )
 
-/** For each address pool, the assumed addresses by `namespace/name` of their Pod or Service. */
+/** The assumed addresses by `namespace/name`, in four pools: IPv4 and IPv6 of Pods, then IPv4 and IPv6 of Services. */
 type Pools = readonly ReadonlyMap<string, string | undefined>[]
 
 function assumedAddresses({ objects, snapshot }: Input): Pools {
@@ -44,6 +44,7 @@ function assumedAddresses({ objects, snapshot }: Input): Pools {
     ...(['ipv4', 'ipv6'] as const).map(
       (family) => new Map(pods.map((pod) => [`${pod.namespace}/${pod.name}`, pod[family]])),
     ),
+    // A dot identifies an IPv4 address, and a colon an IPv6 address.
     ...['.', ':'].map(
       (separator) =>
         new Map(services.map((one) => [keyOf(one), one.spec?.clusterIPs?.find((ip) => ip.includes(separator))])),

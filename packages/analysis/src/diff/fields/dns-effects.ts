@@ -1,4 +1,6 @@
-// Compares the DNS records of two inputs, for every name and type in the cluster's zones. Called by `diffDns`.
+// Compares the DNS records of two inputs, for every name and type in the cluster's zones. Called by `diffDns`. Each
+// result is listed as an effect: a `subject` (the DNS name), a `question` (the record type) and an `answer` (the
+// records).
 
 import { type DnsRecord, listClusterZones, printRecord, typeName } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
@@ -35,8 +37,10 @@ export function dnsChanges(
 function configurationChanges(before: ClusterSnapshot, after: ClusterSnapshot): readonly EffectChange[] {
   return ['coredns', 'coredns-custom'].flatMap((name) => {
     const [old = {}, now = {}] = [before, after].map(({ configMaps }) => configMaps.get(name, 'kube-system')?.data)
+    // For a ConfigMap, the `question` of a change is the key, such as `Corefile`.
     return Object.keys({ ...old, ...now }).flatMap((question) => {
       const [a, b] = [significantLines(old[question]), significantLines(now[question])]
+      // Drops the lines that both versions have at the end.
       while (a.length > 0 && a.at(-1) === b.at(-1)) {
         a.pop()
         b.pop()
@@ -95,5 +99,6 @@ function dnsEffects(
  */
 function comparedData(record: DnsRecord): string {
   if (record.data.kind === 'srv') return `${record.data.port} ${record.data.target}`
+  // The first four columns are the name, TTL, class and type.
   return printRecord(record, '\t').split('\t').slice(4).join(' ')
 }

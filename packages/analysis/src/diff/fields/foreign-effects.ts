@@ -1,5 +1,6 @@
 // Lists the raw fields of objects that the ingress controller's model does not fully represent, so that `diffIngress`
-// does not miss a change to them.
+// does not miss a change to them. Each field becomes an effect: a name (`question`) and a value (`answer`) that are
+// compared between the two inputs.
 
 import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { controllerConfigMaps, type InferredController } from '../../input/find-controller.ts'
@@ -58,6 +59,7 @@ function fieldEffects(ingress: Ingress, why: string): readonly ObservedEffect[] 
     ]),
   )
   return leafEffects(`${printRef(refOf(ingress))} (${why})`, {
+    // The paths are reversed so that the first of two equal paths is kept, because `Object.fromEntries` keeps the last.
     ...Object.fromEntries([...annotations, ...paths.reverse()]),
     spec,
   })

@@ -23,13 +23,14 @@ export interface GatewayDiff {
   readonly moved: ReadonlySet<string>
 }
 
-/** Compares the Gateway API objects of two sides. Returns `undefined` if neither side has any. */
+/** Compares the Gateway API objects of the old and the new input (`sides`). Returns `undefined` if neither has any. */
 export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff | undefined {
   const inputs = sides.map(({ input }) => input)
   if (!inputs.some(hasGatewayObjects)) return undefined
   const [before = [], after = []] = inputs.map(({ objects }) => appliedObjects(objects.filter(gatewayKindOf)))
   const converts = isConversion(inputs)
   const routed = new Set(sides.flatMap(({ model }) => servedRules(model).map(({ hostname }) => hostname)))
+  // A host has moved if an Ingress serves it on only one side, and a route covers it on either side.
   const moved = sides
     .flatMap(({ model }) => model.servers.flatMap(({ host, aliases }) => [host, ...aliases]))
     .filter((host) => hasIngressHost(sides[0].model, host) !== hasIngressHost(sides[1].model, host))

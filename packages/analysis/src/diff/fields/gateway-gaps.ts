@@ -22,8 +22,9 @@ const unsupportedReasons = [
 ]
 
 /**
- * Returns an effect for each error that keeps an object from being served as written. Missing certificates are assumed
- * to exist.
+ * Returns an effect (an entry that is compared between the old and the new input) for each error that keeps an object
+ * from being served as written. Missing certificates are assumed to exist. Errors of Ingresses count only if
+ * `isConversion` is true, which means that the diff is a migration between Ingress and Gateway API.
  */
 export function errorEffects(
   { snapshot, translation, model, foreign }: DiffSide,
@@ -50,6 +51,7 @@ export function errorEffects(
       })),
     ),
   ]
+  // `foreign` has the Gateways of other controllers, so these are the routes that ingress-ts itself serves.
   const managedRoutes = new Set(
     gateways
       .filter(({ ref }) => !foreign.has(printRef(ref)))

@@ -7,8 +7,8 @@ import { routesOf } from '../../input/gateway-input.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 
 /**
- * Returns one effect for each hostname in the plugin's zones. A hostname without an address is included, because
- * addresses come from `status`, which manifests lack.
+ * Returns one effect (a name with its addresses, which `diff` compares) for each hostname in the plugin's zones. A
+ * hostname without an address is included, because addresses come from `status`, which manifests lack.
  */
 export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnapshot): readonly ObservedEffect[] {
   const effects = new Map<string, ObservedEffect>()
@@ -19,12 +19,15 @@ export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnaps
     for (const zone of zones)
       for (const hostname of declaredHostnames(snapshot)) {
         const isInZone = isUnder(zone, `${hostname}.`)
+        // A name outside the zone, such as a Service's `name.namespace`, is tried with the zone appended, and is kept
+        // only if it resolves.
         const subject = isInZone ? `${hostname}.` : `${hostname}.${zone}`
         const records = [rrType.A, rrType.AAAA].flatMap((type) => {
           // Only a forwarded query returns a promise, and offline nothing is forwarded.
           const answer = listener.answer(queryOf(subject, type))
           return answer instanceof Promise || answer.kind !== 'reply' ? [] : answer.reply.answer
         })
+        // The fifth column is the address.
         const data = new Set(records.map((record) => printRecord(record, '\t').split('\t')[4]))
         const answer = [...data].sort().join(', ') || 'no address'
         if (isInZone || data.size > 0) effects.set(subject, { subject, question: 'k8s_gateway', answer })

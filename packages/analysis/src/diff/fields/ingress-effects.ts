@@ -1,5 +1,6 @@
 // Compares two ingress controller models: the backend and settings of every path of every host, over HTTP and, if the
-// host has TLS, over HTTPS. Called by `diffIngress`.
+// host has TLS, over HTTPS. Each model is listed as effects, which pair a request or setting (`question`) with its
+// result (`answer`). Called by `diffIngress`.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'
@@ -18,6 +19,7 @@ export function ingressChanges(before: InferredController, after: InferredContro
   return diffEffects(effectsAgainst(before, after), effectsAgainst(after, before))
 }
 
+/** Returns the effects of the first controller, limited to what can differ from the second. */
 function effectsAgainst(
   { snapshot, translation: { value: model } }: InferredController,
   { translation: { value: other } }: InferredController,
@@ -41,6 +43,7 @@ function effectsAgainst(
   ]
 }
 
+/** Returns what is compared to decide whether a host has changed: its server, and its main and canary backends. */
 function hostState(model: Model, server: Server | undefined): unknown {
   const backends = backendsByName(model)
   const names = (server?.locations ?? []).flatMap(({ route }) => [
@@ -70,6 +73,7 @@ function routeEffects({ host, locations }: Server): readonly ObservedEffect[] {
 function requestEffects(model: Model): readonly ObservedEffect[] {
   return model.servers.flatMap(({ host, locations }) => {
     const schemes = Object.hasOwn(model.tls.hosts, host) ? (['http', 'https'] as const) : (['http'] as const)
+    // The catch-all server `_` and a wildcard host need a concrete name for the request.
     const name = host === '_' ? 'unknown.example.org' : host.replace(/^\*/, 'any')
     const paths = new Set(locations.flatMap(({ route }) => examplesOf(route.rulePath, route.match)))
     return schemes.flatMap((scheme) =>

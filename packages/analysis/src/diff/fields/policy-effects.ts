@@ -1,5 +1,5 @@
 // Lists the fields of NetworkPolicies, and the name resolution fields of workloads, for the `changes` section of
-// `diff`.
+// `diff`. Each field becomes an effect: a path and a value that are compared between the two inputs.
 
 import { printRef, refOf } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
@@ -12,6 +12,7 @@ import { withSortedKeys } from '../report/flatten-value.ts'
 /** Returns effects for the Pod selector and the rules of each NetworkPolicy. */
 export function policyEffects({ objects }: Input): readonly ObservedEffect[] {
   return networkPolicies(objects).flatMap((policy) => {
+    // `rulesOf` returns `undefined` for a direction that the policy does not restrict, and that direction is omitted.
     const rules = (['ingress', 'egress'] as const).map((direction) => [
       direction,
       rulesOf(policy, direction) && withSortedKeys(policy.spec?.[direction] ?? []),

@@ -1,6 +1,7 @@
 // Compares how kube-proxy handles the Services of two inputs. Called by `diffProxy`. It simulates a packet to every
 // address of every Service port, from a Pod and from outside, in both IP families. It also compares the settings that
-// one packet does not show: affinity, source ranges and traffic policies.
+// one packet does not show: affinity, source ranges and traffic policies. Each result is an effect, which pairs a
+// packet or setting (`question`) with its outcome (`answer`).
 
 import { buildRuleset, type PortView, type ProxyOptions, simulatePacket } from '@kubewire/iptables-gen'
 import {
@@ -119,6 +120,7 @@ function placement(snapshot: ClusterSnapshot, service: Service): object {
 function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: SimulatedNode): ObservedEffect[] {
   const { family } = options
   const { ruleset, ports } = buildRuleset(snapshot, options)
+  // `detector` is how kube-proxy recognizes traffic from Pods. A packet from a Pod is simulated only if that is a CIDR.
   const podIp = options.detector?.kind === 'cidr' ? options.detector.cidr.address : undefined
   const clients: readonly (readonly [string, Ip | undefined])[] = [
     ['from a pod', podIp],
@@ -155,6 +157,7 @@ interface SimulatedNode {
 
 const assumedNodeIps: { readonly [family in IpFamily]: string } = { 4: '192.0.2.254', 6: '2001:db8::fe' }
 
+/** Returns the node to simulate on. If the input has no node address in this IP family, one is assumed. */
 function nodeFor(
   snapshot: ClusterSnapshot,
   values: ProxySettings,

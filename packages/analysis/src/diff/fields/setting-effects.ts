@@ -1,6 +1,7 @@
 // Lists every setting of an ingress controller's model (per location, per host and global) as an effect for
-// ingress-effects.ts. The model is flattened generically, so a new annotation or ConfigMap key is compared without any
-// change to this file.
+// ingress-effects.ts. An effect pairs a setting's name (`question`) with its value (`answer`). The model is flattened
+// generically into leaves such as `proxy.bodySize`, so a new annotation or ConfigMap key is compared without any change
+// to this file.
 
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
 import { type Backend, type Location, type Model, type Server, settings } from '@kubewire/nginx-gen'
@@ -36,6 +37,7 @@ export function settingEffects(snapshot: ClusterSnapshot, model: Model): readonl
 type LocationReader = (server: Server, location: Location) => readonly ObservedEffect[]
 
 function locationReader(snapshot: ClusterSnapshot, model: Model, causesOf: AnnotationCauses): LocationReader {
+  // `model.plain` has the settings of an Ingress without annotations.
   const defaults = flattenValue(model.plain)
   // The flattened settings are cached, because thousands of locations share a few settings objects.
   const known = new Map<Location['features'], ReadonlyMap<string, string>>()
@@ -56,6 +58,7 @@ function locationReader(snapshot: ClusterSnapshot, model: Model, causesOf: Annot
         because: () => (route.ingress === undefined ? [] : causesOf(route.ingress, leaf)),
       }),
     )
+    // `denied` is the reason why the location rejects every request.
     if (denied !== undefined) effects.push({ subject, place, question: 'every request', answer: `503: ${denied}` })
     const canary = canaries.get(route.backend)
     for (const [leaf, answer] of canary?.leaves ?? []) {
@@ -138,6 +141,7 @@ function globalEffects({ settings: values, global, options }: Model): readonly O
 }
 
 function controllerEffects({ options, tls, streamSnippets }: Model): readonly ObservedEffect[] {
+  // The ConfigMap and the Gateway API objects are compared elsewhere, and `keyMatches` is a function.
   const { configMap: _byItsKeys, keyMatches: _code, gateway: _byItsObjects, ...flags } = options
   return leafEffects('every host', {
     controller: flags,

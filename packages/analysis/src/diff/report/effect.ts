@@ -104,13 +104,14 @@ function sortedChanges(changes: readonly EffectChange[]): readonly EffectChange[
   return changes.toSorted((a, b) => compareText(a.subject, b.subject) || compareText(a.question, b.question))
 }
 
+/** One change, with the parts of its subject (such as paths) in which it occurs. */
 interface Group {
   readonly change: EffectChange
   readonly parts: string[]
   readonly family?: string
 }
 
-/** Merges the changes of a settings group that is enabled or disabled as a whole into one change. */
+/** Merges the changes of a settings group (`family`) that is enabled or disabled as a whole into one change. */
 function foldFamilies(groups: readonly Group[]): readonly Group[] {
   const folded = new Map<string, Group[]>()
   for (const group of groups) {

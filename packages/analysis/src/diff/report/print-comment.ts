@@ -8,6 +8,7 @@ import { failingSections, type NetworkDiff } from './network-diff.ts'
 import { uncomparedSentence } from './uncompared-sentence.ts'
 
 const labels = { lostProtections: 'Protection lost', cut: 'Cut', exposed: 'Exposed', opened: 'Opened' } as const
+/** For each section, why the check fails if that section has changes. */
 const reasons: { readonly [section: string]: string } = {
   exposed: 'something is newly reachable from outside',
   lostProtections: 'a protection is lost',
@@ -80,12 +81,14 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
  * environments with different hosts and namespaces, so these are merged.
  */
 function sentencesOf(entries: readonly Labelled[]): readonly string[] {
+  // First merges the entries that the same example request (`witness`) demonstrates, and joins their labels.
   const ofOneRequest = groupBy(entries, ({ environment, subject, question, url, witness }) =>
     JSON.stringify([environment, url ?? subject, witness, witness?.before === witness?.after && question]),
   )
   const distinct = [...ofOneRequest.values()].flatMap((alike) =>
     alike.slice(0, 1).map((one) => ({ ...one, label: [...new Set(alike.map(({ label }) => label))].join(', ') })),
   )
+  // Then merges the entries that have the same changed fields. The namespace is removed from each field first.
   const ofOneEdit = groupBy(distinct, ({ label, subject, question, before, after, url, witness }) => {
     const fields = url && witness?.fields.map((field) => field.replace(/ [^ /]+\//, ' ')).join()
     return JSON.stringify([label, question, fields || [subject, before, after]])
@@ -114,6 +117,7 @@ export function describeChange({
   return `${witness.request} from ${witness.client} now ${witness.after} (before: ${witness.before})`
 }
 
+/** Formats a change as a list item, with the changed fields and the commands that reproduce it. */
 function printWitness(change: Labelled): string {
   const { label, environment, witness: { fields = [], command } = {}, curl } = change
   const parts = [
@@ -126,6 +130,7 @@ function printWitness(change: Labelled): string {
   return `- ${head}\n${parts.map((part) => `  - ${part}\n`).join('')}`
 }
 
+/** Merges the changes that are the same in several environments into one that names all of them. */
 function acrossEnvironments(changes: readonly EffectChange[]): readonly EffectChange[] {
   const plain = changes.map(({ witness: _witness, curl: _curl, ...change }) => change)
   const groups = groupBy(plain, ({ environment: _, ...change }) => JSON.stringify(change))

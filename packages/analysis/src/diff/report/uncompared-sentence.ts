@@ -33,6 +33,7 @@ export function uncomparedSentence(line: string): string {
   const opening = (text: string): string =>
     environments ? `In ${environments}, ${text}` : text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase())
   if (title === undefined || list === undefined) return `${opening(rest).replace(/\.$/, '')}.`
+  // For example, `NAME (changed) [PATHS]` becomes `NAME changed in PATHS`, and `NAME (added)` becomes `NAME was added`.
   const items = list
     .replaceAll(/ \(changed\) \[(.*?)\](?=, [^[\]]* \((?:changed|added|removed)\)|$)/g, ' changed in $1')
     .replaceAll(' (changed)', ' changed')

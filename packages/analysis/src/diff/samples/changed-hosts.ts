@@ -36,13 +36,16 @@ export function hasPatternName({ host, aliases }: Server): boolean {
 
 const accessKeys = Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [] : [key]))
 
+/** Returns the settings that apply to all hosts. If they differ, every host counts as changed. */
 function globalState(input: Input, model: Model): unknown {
+  // The ConfigMap and the Gateway API objects are compared by their content, and `keyMatches` is a function.
   const { keyMatches: _code, gateway: _byItsObjects, configMap: _byItsKeys, ...flags } = model.options
   const values = Object.entries(model.settings).filter(([key]) => accessKeys.includes(key))
   const replacing = servicesWithSnat(frontServices(input, model), model)
   return [flags, values, replacing.length, model.servers.filter(hasPatternName).map(({ aliases }) => aliases)]
 }
 
+/** Returns, for each hostname, everything that can affect its requests, in a form that is used only for comparison. */
 function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<string, readonly unknown[]> {
   const states = new Map<string, unknown[]>()
   const add = (name: string, state: unknown): void => {

@@ -20,13 +20,12 @@ const outsideIPv6Address = '2001:db8::99'
 export function addressesAround(allLists: readonly (readonly string[])[]): readonly string[] {
   const lists = [...new Map(allLists.filter(({ length }) => length > 0).map((list) => [list.join(), list])).values()]
   if (lists.length === 0) return [outsideAddress]
-  const edges = lists
-    .flatMap(parsedRanges)
-    .flatMap(({ family, first, last }) =>
-      [first + 1n, first, last + 1n, first - 1n].map(
-        (value) => ipOf(family, BigInt.asUintN(family === 4 ? 32 : 128, value)).text,
-      ),
-    )
+  const edges = lists.flatMap(parsedRanges).flatMap(({ family, first, last }) =>
+    // `first + 1n` comes first so that the sample is a host address rather than the network address.
+    [first + 1n, first, last + 1n, first - 1n].map(
+      (value) => ipOf(family, BigInt.asUintN(family === 4 ? 32 : 128, value)).text,
+    ),
+  )
   return firstOfEach([outsideAddress, outsideIPv6Address, ...edges], (address) =>
     lists.map((list) => isListed(list, address)),
   )
@@ -36,6 +35,7 @@ export function addressesAround(allLists: readonly (readonly string[])[]): reado
 export function boundaryAddresses(ranges: readonly string[]): readonly string[] {
   const addresses = parsedRanges(ranges).flatMap(({ family, first, last }) =>
     [first - 1n, first, last, last + 1n]
+      // Drops the values before the first and after the last address of the IP family.
       .filter((value) => value === BigInt.asUintN(family === 4 ? 32 : 128, value))
       .map((value) => ipOf(family, value).text),
   )

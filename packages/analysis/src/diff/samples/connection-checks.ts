@@ -1,5 +1,6 @@
-// Chooses the connections that `diff` follows end to end on both sides with the engine of `explain`: each published
-// URL, each Service port, and each workload's use of cluster DNS. Called by access/broken-connections.ts.
+// Chooses the connections that `diff` follows end to end on both sides (the old and the new input) with the engine of
+// `explain`: each published URL, each Service port, and each workload's use of cluster DNS. Called by
+// access/broken-connections.ts.
 
 import { keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { withoutClusterDns } from '../../engine/dns-hop.ts'
@@ -18,6 +19,7 @@ import { differingObjects, workloadsOf } from './workloads.ts'
 /** A connection that exists on both sides, with a function that follows it on one side. */
 export interface ConnectionCheck {
   readonly subject: string
+  /** The heading of the entry in the report, such as `TCP 80`. */
   readonly question: string
   readonly client: string
   readonly request: string
@@ -40,6 +42,7 @@ export function connectionChecks(
   const changed = differingObjects(inputs)
   if (changed.size === 0) return { checks: [], omittedUrls: 0 }
   const namespaces = new Set([...changed.values()].map(({ metadata }) => metadata?.namespace || 'default'))
+  // A publication is one backend of an Ingress or route rule, and its `question` is a sample request for that rule.
   const known = new Set(publicationsOf(inputs[0]).map(({ question }) => question.to))
   const ranked = publicationsOf(inputs[1])
     .filter(({ question, isOtherScheme }) => !isOtherScheme && known.has(question.to))
@@ -70,12 +73,14 @@ export function connectionChecks(
 
 /** Returns a connection to the endpoints of each Service port in `namespaces` that has endpoints on both sides. */
 function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<string>): readonly ConnectionCheck[] {
+  // An `unseen` client is a Pod that is not in the input.
   const from = { kind: 'unseen', name: 'a Pod' } as const
   return [...inputs[1].snapshot.services]
     .filter(({ metadata }) => namespaces.has(metadata?.namespace ?? ''))
     .flatMap((one) =>
       (one.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
         const ref = refOf(one, 'Service')
+        // A plan is the list of steps that `explain` follows. There is one for each endpoint.
         const endpointPlans = (context: ExplainContext): readonly Plan[] => {
           const service = context.snapshot.services.get(ref.name, ref.namespace)
           const entry = service && portOf(service, port, protocol)
@@ -97,6 +102,9 @@ function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<s
     )
 }
 
+/**
+ * Returns a check for each workload on both sides, which has a hop only if the workload does not use the cluster DNS.
+ */
 function lookups([before, after]: readonly [Input, Input]): readonly ConnectionCheck[] {
   return [...workloadsOf(after).clients].flatMap(([subject, is]) => {
     const was = workloadsOf(before).clients.get(subject)

@@ -10,6 +10,7 @@ const schemeHeader = 'x-forwarded-proto'
 
 /** Returns one address for each group of proxies from which at least one of the models trusts `X-Forwarded-Proto`. */
 export function trustedProxies(models: readonly Model[]): readonly string[] {
+  // Each list has the trusted CIDRs of one controller ConfigMap or one Gateway.
   const lists = models.flatMap(({ settings, gateway }) => [
     ...(settings['use-forwarded-headers'] ? [settings['proxy-real-ip-cidr']] : []),
     ...(gateway?.ports ?? []).flatMap(({ parameters }) =>

@@ -1,6 +1,6 @@
-// Chooses the sample Pods for comparing NetworkPolicies: a few from each group of Pods that the policies' selectors
-// distinguish. It uses workloads of the input where possible, and otherwise a synthetic Pod with exactly the selected
-// labels. Called by policy-checks.ts.
+// Chooses the sample Pods for comparing the NetworkPolicies of two inputs (the old and the new side): a few from each
+// group of Pods that the policies' selectors distinguish. It uses workloads of the input where possible, and otherwise
+// a synthetic Pod with exactly the selected labels. Called by policy-checks.ts.
 
 import { type LabelSelector, type Labels, printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../../input/pod-index.ts'
@@ -63,6 +63,7 @@ export function syntheticParty(
   const labelled = printLabels(namespaceLabels ?? {})
   const where =
     namespace !== unnamed ? `namespace ${namespace}` : labelled ? `a namespace with ${labelled}` : 'any namespace'
+  // The port numbers are arbitrary, because only the names matter.
   const ports = portNames.flatMap((name, at) =>
     ['TCP', 'UDP', 'SCTP'].map((protocol) => ({ name, protocol, containerPort: 65_535 - at })),
   )
@@ -110,6 +111,7 @@ export function podClasses(
     const isVague = was.length + is.length === 0 || Object.keys(labels).length === 0
     return isVague || isWider || isExcluded ? [...examples, synthetic] : examples
   })
+  // Two Pods without labels are always included: one in some other namespace, and one in the policies' own namespace.
   const arbitraryPods = [
     { ...syntheticParty(unnamed, {}, portNames, {}), isExcluded: true },
     syntheticParty(
@@ -119,6 +121,7 @@ export function podClasses(
       old.context.policies.environment.namespaceLabels(namespace) ? undefined : {},
     ),
   ]
+  // Only the first party of each name is kept, so the excluded ones go first to keep their flag.
   const excluded = parties.filter(({ isExcluded }) => isExcluded)
   return firstOfEach([...arbitraryPods, ...excluded, ...parties], ({ name }) => name)
 }
@@ -134,6 +137,10 @@ interface NamespaceClass {
   readonly isException: boolean
 }
 
+/**
+ * Returns sample namespaces for a `namespaceSelector`: a matching Namespace of the input if there is one, and otherwise
+ * a synthetic one.
+ */
 function namespacesOf(
   { context }: Workloads,
   selector: LabelSelector | undefined,

@@ -1,6 +1,7 @@
-// Chooses the sample connections for comparing the NetworkPolicies of one workload: one for each combination of Pod
-// group or address range and port that the policies distinguish. Unlike service-pairs.ts, it also covers workloads
-// without a Service. Called by access/connections.ts.
+// Chooses the sample connections for comparing the NetworkPolicies of one workload in two inputs (the old and the new
+// side): one for each combination of Pod group or address range and port that the policies distinguish. A `Party` is
+// one end of a connection. Unlike service-pairs.ts, this file also covers workloads without a Service. Called by
+// access/connections.ts.
 
 import { deepEqual, type Ip, keyOf, parseIp } from '@kubewire/kube-model'
 import { isListed } from '../../engine/client.ts'
@@ -98,6 +99,10 @@ function portNames(rules: readonly PolicyRule[]): readonly string[] {
   return [...new Set(names)]
 }
 
+/**
+ * Returns one address from each group that the `ipBlock` peers distinguish. An address is marked `isExcluded`, so that
+ * admitting it counts as a lost protection, if the old side excepts it or if no block narrower than `/0` contains it.
+ */
 function addressClasses(peers: readonly PolicyPeer[], oldPeers: readonly PolicyPeer[]): readonly Party[] {
   const blocks = peers.flatMap(({ ipBlock }) => ipBlock ?? [])
   const named = blocks.flatMap(({ cidr = '' }) => (cidr.endsWith('/0') ? [] : cidr))
@@ -125,6 +130,7 @@ function listedPorts(rules: readonly PolicyRule[]): readonly Port[] {
     )
   const edges = [
     ...ranges.map(({ protocol, first }) => ({ protocol, port: first })),
+    // Port 80 is a candidate for the ports that no rule lists.
     ...['TCP', 'UDP', 'SCTP'].map((protocol) => ({ protocol, port: 80 })),
     ...ranges.flatMap(({ protocol, first, last }) => [last + 1, first - 1].map((port) => ({ protocol, port }))),
   ]

@@ -52,6 +52,8 @@ export function sampleRequests(
     .filter(isWanted)
     .sort()
     .map((hostname) => {
+      // A wildcard is sampled with one label and with two, because it matches one label in an Ingress and several in a
+      // route.
       const hosts =
         hostname === anyHostname
           ? ['unknown.invalid']
@@ -60,6 +62,7 @@ export function sampleRequests(
       const hidden = new Set(covering.flatMap(({ paths, isExact }) => (isExact ? paths : [])))
       const shapes = covering.flatMap(({ paths, conditions, isExact }) => {
         const [first = '/'] = paths
+        // If an Exact match shadows the rule's own path, its conditions are also tested on a path below it.
         const targets = hidden.has(first) && !isExact ? [first, first.replace(/\/?$/, '/below')] : [first]
         return [
           ...paths.map((path) => ({ path })),
@@ -99,6 +102,7 @@ export function hostnameOf(name: string): string {
 export function writtenSamples(ingress: Ingress): readonly Sample[] {
   const hasTls = (ingress.spec?.tls ?? []).length > 0
   return rulesIn([ingress]).map(({ host, path }) =>
+    // A path with regex syntax is treated as a regex, except for a trailing `/*`, which is treated as a prefix.
     pathSample(host, path.replace(/\/\*$/, '/') || '/', /[\^$*+?([|\\]/.test(path), hasTls),
   )
 }
@@ -109,6 +113,10 @@ function nearMisses(path: string): readonly string[] {
   return ['/', `${bare}/`, `${bare}/below?a=1`, ...(bare === '' ? [] : [bare, `${bare}x`, bare.toUpperCase()])]
 }
 
+/**
+ * Returns the URL-encoded request paths for a rule's path. A regex gives an example for each of its first four
+ * alternatives.
+ */
 function pathsOf(path: string, isRegex: boolean): readonly string[] {
   const texts = isRegex ? [0, 1, 2, 3].map((choice) => regexExample(path, choice)) : [path]
   return texts.map(
@@ -147,6 +155,7 @@ export function serverSamples(model: Model, isWanted: (server: Server) => boolea
             ...corsConditions(features['cors']),
           ],
         })),
+      // A server snippet may define further locations.
       ...[...snippet.matchAll(/\blocation\s+([=^~*]*)\s*"?([^\s"{]+)/g)].map(([, modifier = '', path = '']) =>
         on(name, path, modifier.startsWith('~')),
       ),
@@ -169,6 +178,7 @@ export function routeSamples(rules: readonly ServedRule[]): readonly Sample[] {
   return rules.map(({ route, listener: { object }, hostname, match, target }) => ({
     hostname,
     sockets: [{ scheme: object.protocol === 'HTTPS' ? 'https' : 'http', port: object.port }],
+    // `pathSuffix` comes from a gRPC match that names a method but no service.
     paths: pathsOf(
       match.pathSuffix === undefined ? match.path : `/any.Service${match.pathSuffix}`,
       match.pathType === 'RegularExpression',
@@ -195,5 +205,6 @@ function matchConditions({ method, headers, queryParams }: ResolvedMatch): reado
     ...(headers.length > 0 ? { headers: examples(headers) } : {}),
     query: queryParams.length > 0 ? `?${new URLSearchParams(examples(queryParams))}` : '',
   }
+  // POST and DELETE serve as examples of methods that do not match.
   return method === undefined ? [met] : [method, 'POST', 'DELETE'].map((one) => ({ ...met, method: one }))
 }

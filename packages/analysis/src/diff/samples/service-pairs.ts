@@ -1,5 +1,6 @@
-// Chooses the connections from workloads to Service ports that a change of NetworkPolicies or labels may affect. Only
-// workloads and ports that exist on both sides are paired. Called by access/connections.ts.
+// Chooses the connections from workloads (clients) to Service ports (callees) that a change of NetworkPolicies or
+// labels may affect. Only workloads and ports that exist on both sides of the diff are paired. Called by
+// access/connections.ts.
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { commonCallees } from '../../engine/connections.ts'
@@ -52,6 +53,7 @@ export function servicePairs(
       ].map((name): ServiceClientPair => [key, name]),
     ),
     ...changedClients.flatMap((name) =>
+      // `commonCallees` are the cluster DNS and the internet.
       [...nearest(keys, calleesIn.get(ofClient(name))), ...commonCallees.keys()].map(
         (key): ServiceClientPair => [key, name],
       ),
@@ -81,7 +83,10 @@ export function policyProfile({ context: { policies } }: Workloads, peer: Peer, 
   ]
 }
 
-/** Resolves the client name of a pair on one side. */
+/**
+ * Resolves the client name of a pair on one side. A name that is not a workload means an address outside the cluster,
+ * except for `otherNamespacesClient`.
+ */
 export function clientIn({ clients }: Workloads, name: string): Peer {
   const pod = clients.get(name)
   if (name === otherNamespacesClient) return { kind: 'unseen', name }

@@ -61,8 +61,12 @@ export function differingObjects([before, after]: readonly [Input, Input]): Read
  */
 export function onlyUnrendered({ skipped = [] }: Input, other: Input): readonly string[] {
   const shared = new Set(other.skipped?.map(({ name, id = name }) => id))
-  return skipped
-    .filter(({ reason, digest }) => digest !== undefined && !['encrypted', 'not-manifest', 'field'].includes(reason))
-    .map(({ name, id = name }) => id)
-    .filter((id) => !shared.has(id))
+  return (
+    skipped
+      // These reasons do not hide whole objects that could serve traffic. `field` means that only some fields were not
+      // rendered.
+      .filter(({ reason, digest }) => digest !== undefined && !['encrypted', 'not-manifest', 'field'].includes(reason))
+      .map(({ name, id = name }) => id)
+      .filter((id) => !shared.has(id))
+  )
 }

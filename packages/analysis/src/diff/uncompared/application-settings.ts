@@ -25,6 +25,7 @@ export function applicationChanges(
   const changed = [...configMapsOf(after)].flatMap(([name, is]) => {
     const was = old.get(name)
     if (was === undefined || compared.has(name) || deepEqual(contentOf(was), contentOf(is))) return []
+    // uncompared.ts reports the ConfigMaps of proxies.
     return [was, is].some(configuresProxy) ? [] : { name, was, is }
   })
   const { differing } = changedValues(
@@ -67,6 +68,7 @@ function containerSettings(definitions: readonly KubeObject[]): NamedDigests[1] 
     for (const variable of [env ?? []].flat()) add(`env.${variable?.name}`, variable)
     let flag = ''
     for (const arg of [command ?? [], args ?? []].flat().map(String)) {
+      // An argument that is not a flag is the value of the preceding flag.
       flag = /^-[\w.-]+/.exec(arg)?.[0] ?? flag
       add(`args.${flag}`, arg)
     }

@@ -49,6 +49,7 @@ export function changedValues(
       continue
     }
     const paths = changedPaths(was, is)
+    // The empty path represents the whole content, which can never be declared harmless.
     const others = paths.filter((path) => path === '' || !harmless.some((pattern) => endsLike(path, pattern)))
     // List indexes are replaced by `*`, because inserting one item shifts all later ones.
     const named = [

@@ -44,7 +44,8 @@ export function changedObjects(
 }
 
 /**
- * Returns effects for the fields and annotations of a LoadBalancer Service that the load balancer's controller reads.
+ * Returns effects (paths and values for `diff` to compare) for the fields and annotations of a LoadBalancer Service
+ * that the load balancer's controller reads.
  */
 export function balancerEffects(service: Service): readonly ObservedEffect[] {
   const { type, loadBalancerClass, loadBalancerIP, loadBalancerSourceRanges } = service.spec ?? {}

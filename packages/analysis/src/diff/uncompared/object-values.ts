@@ -26,6 +26,7 @@ export function changedObjectValues(
   harmless: readonly string[] | undefined,
 ): ChangedValues {
   const [old, now] = [before, after].map((all) => groupBy(all, ({ object }) => nameOfObject(object)))
+  // A removed and an added object are taken to be one renamed object if they have the same identity.
   const identityOf = ({ object, values }: ObjectValues): string => {
     const { rules, hostnames, selector } = (object as { spec?: Record<string, unknown> }).spec ?? {}
     const hosts = object.kind === 'Ingress' && Array.isArray(rules) ? rules.map((rule) => rule?.host) : hostnames

@@ -46,12 +46,14 @@ export function uncomparedOf([before, after]: readonly [Input, Input]): ChangedV
  */
 export function uncomparedChanges([before, given]: readonly [Input, Input]): ChangedValues {
   const whole = [...before.objects, ...given.objects]
+  // If the old input is a live cluster, only the kinds and namespaces that were listed there can be compared.
   const [after, unlisted] = splitByListed(given, before.wasAskedFor)
   const unknown = unlisted ? Object.values(parts).flatMap((of) => of(unlisted, whole).map(([name]) => name)) : []
   // The source of an unrendered release is already among its compared values, so a changed source is not reported
   // twice.
   const isComparedByValues = (id: string): boolean =>
     [before, after].every(({ skipped }) => skipped?.some((one) => one.id === id && one.values !== undefined))
+  // `origins` says how each directory, file and release is deployed.
   const moved = [...(before.origins ?? [])].filter(
     ([id, origin]) => (after.origins?.get(id) ?? origin) !== origin && !isComparedByValues(id),
   )
@@ -124,6 +126,7 @@ function proxySettings(object: KubeObject): readonly Version[] {
     return configuresProxy(object as ConfigMap) ? [[configMapName(object), contentOf(object)]] : []
   const { containers = [], initContainers = [] } = podTemplateOf(object)?.spec ?? {}
   const isProxy = proxies.test(object.metadata?.name ?? '')
+  // If the workload is named after a proxy, all of its containers count.
   const settings = [...containers, ...initContainers]
     .filter(({ name, image }) => isProxy || proxies.test(`${name} ${image}`))
     .map(({ command, args, env }) => [command, args, env])
@@ -134,6 +137,7 @@ function proxySettings(object: KubeObject): readonly Version[] {
 export function configuresProxy({ metadata: { name = '' } = {}, data = {} }: ConfigMap): boolean {
   // The ConfigMaps of ingress-nginx and ingress-ts are compared through the controller's model.
   if (/ingress-(?:nginx|ts)/.test(name)) return false
+  // A dashboard is often named after the proxy that it monitors.
   return (
     (proxies.test(name) && !name.includes('dashboard')) || Object.values(data).some((text) => proxyDirective.test(text))
   )

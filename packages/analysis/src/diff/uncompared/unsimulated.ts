@@ -1,6 +1,7 @@
 // Finds changed ingress-nginx and Gateway API settings that can affect access but whose effect no sample request has
-// shown. `diff` lists them as not compared. The annotation and ConfigMap registries of nginx-gen say which settings can
-// affect access, and an unknown setting is assumed to.
+// shown. `diff` lists them as not compared. The annotation and ConfigMap registries of nginx-gen classify each setting:
+// it is `harmless`, its effect is `simulated`, or it affects access in another way. An unknown setting is assumed to
+// affect access.
 
 import { type ConfigMap, type Ingress, type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import type { Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
@@ -102,6 +103,7 @@ function unreachedObjects(
   changed: ReadonlyMap<string, unknown>,
 ): readonly string[] {
   const ofIngresses = rulesIn([...snapshot.ingresses].filter((ingress) => changed.has(nameOf(ingress))))
+    // Skips default backends and canaries, which no request matches under their own name.
     .filter(
       ({ pathType, ingress }) =>
         pathType !== 'default' && ingress.metadata?.annotations?.[`${nginxPrefix}canary`] !== 'true',
@@ -124,6 +126,7 @@ function unsimulatedValues(
   accessOf: (key: string) => string | undefined,
   isMissed: boolean,
 ): ObjectValues['values'] {
+  // A `simulated` setting still counts if the sample requests missed its object.
   const isUnsimulated = (key: string): boolean =>
     accessOf(key) !== 'harmless' && (accessOf(key) !== 'simulated' || isMissed)
   const withNamed = (value: unknown): unknown => {
@@ -225,6 +228,7 @@ function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[
     }
     for (const { matches, filters = [], backendRefs = [] } of rules)
       for (const filter of [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]) {
+        // A rewrite of only the path is simulated too.
         const isSimulated = simulatedFilters.includes(filter.type) || (filter.urlRewrite && !filter.urlRewrite.hostname)
         if (filter.extensionRef?.kind === 'ConfigMap')
           for (const [key, value] of Object.entries(ofConfigMap(object, filter.extensionRef)))
