@@ -19,6 +19,7 @@ export function assumptionsOf(
 ): readonly Assumption[] {
   const { request, host, ip, port, isService, protocol = 'TCP' } = readTarget(question)
   const clients = readClients(context, question)
+  // `readClients` returns a hop, which has a `stage`, if it cannot find the client's Pods.
   const client = 'stage' in clients ? undefined : clients[0]
   const asClient = (...args: readonly string[]): string =>
     client?.kind === 'pod' ? inPod(client.pod.ref, ...args) : command(...args)

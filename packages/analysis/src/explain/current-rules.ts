@@ -1,5 +1,6 @@
-// Generates scenario assertions from the current behaviour of each published URL: its backend, whether it requires
-// authentication, and which source ranges it allows. The command line uses them to write a repository's first tests.
+// Generates assertions for a scenario file (the input of `kubewire test`) from the current behaviour of each URL that
+// an Ingress or route publishes: its backend, whether it requires authentication, and which source ranges it allows.
+// The command line uses them to write a repository's first tests.
 
 import { printRef } from '@kubewire/kube-model'
 import { addressesAround, boundaryAddresses, firstOfEach } from '../diff/samples/clients.ts'
@@ -30,6 +31,7 @@ type ExplainFrom = (
   clients: readonly string[],
   credentials?: ClientResult['credentials'],
 ) => Promise<readonly ClientResult[]>
+/** The source ranges that apply to a request, with one list for each hop that filters by address. */
 type Lists = readonly (readonly string[])[]
 
 const isDenied = ({ diagnosis }: ClientResult): boolean => diagnosis.verdict === 'fails'
@@ -37,6 +39,8 @@ const isDenied = ({ diagnosis }: ClientResult): boolean => diagnosis.verdict ===
 /** Evaluates every published URL, and returns assertions that are true for this input. */
 export async function currentRules(input: Input, options: ExplainOptions): Promise<CurrentRules> {
   const rules: CurrentRules = { connections: [], requireLogin: [], gaps: [] }
+  // An Ingress rule is listed for both HTTP and HTTPS, and only its main scheme is asserted. `question` is a sample
+  // request for the rule.
   const publications = publicationsOf(input).filter(({ isOtherScheme }) => !isOtherScheme)
   const listsWithBoundaries = new Set<string>()
   for (const { question, owner } of firstOfEach(publications, (one) => one.question)) {
@@ -62,10 +66,13 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
       rules.connections.push({ ...written(from), credentials: [credentials], expect })
     const admitted = answers.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
     if (admitted) for (const backend of new Set(routedServices(admitted.diagnosis))) add(admitted, { backend })
+    // A failure is asserted only if another client is admitted or source ranges cause it. Otherwise the URL may simply
+    // be broken.
     for (const answer of answers)
       if (isDenied(answer) && (admitted || decidingHop(answer.diagnosis.hops)?.ranges))
         add(answer, { verdict: 'fails' })
-    // The URLs of one object share its lists, so the boundaries are tested on the first.
+    // The URLs of one object usually share their source ranges, so the edges of the ranges are tested only on the
+    // first.
     const key = JSON.stringify([printRef(owner), lists])
     if (admitted && !listsWithBoundaries.has(key)) {
       listsWithBoundaries.add(key)
@@ -94,6 +101,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
 async function answersByClient(
   explainFrom: ExplainFrom,
 ): Promise<{ readonly answers: readonly ClientResult[]; readonly lists: Lists }> {
+  // An empty name means an unspecified client outside the cluster.
   const outside = await explainFrom([''])
   const first =
     outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await explainFrom(privateAddresses))] : outside

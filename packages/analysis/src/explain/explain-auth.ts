@@ -29,13 +29,17 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
   const target = readTarget(question)
   const context = createExplainContext(toInput(source), options, question)
   const clients = readClients(context, question)
+  // `readClients` returns a hop, which has a `stage`, if it cannot find the client's Pods.
   if ('stage' in clients) throw new ArgumentError(clients.what)
+  // The plan lists the steps to follow: each client starts by resolving the host name.
   const plan = [
     split(
       clients.map((from) => [next('publicName', { from, target, name: target.host })]),
       'client Pods',
     ),
   ]
+  // The result becomes `unknown` if it depends on input that could not be read, or on which of two undated objects is
+  // older.
   const path = accountForUnreadInput(
     context.input,
     forEachCreationOrder(context, target.host, 'verdict', (one) => follow(one, plan)),
@@ -61,6 +65,7 @@ function authOf(hops: readonly Hop[]): AuthAnswer['login'] {
   const atController = hops.filter(({ stage }) => stage === 'route')
   if (atController.some(({ verdict, needsLogin }) => verdict === 'fails' && needsLogin)) return 'required'
   if (verdictOf(hops) === 'reaches') return 'absent'
+  // An `unknown` verdict that is due only to source ranges does not affect whether authentication is required.
   const isDecided = ({ verdict, ranges, needsLogin }: Hop): boolean =>
     verdict !== 'unknown' || (ranges !== undefined && !needsLogin)
   return atController.length > 0 && atController.every(isDecided) ? 'absent' : 'unknown'

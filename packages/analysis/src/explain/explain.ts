@@ -1,6 +1,7 @@
 // Implements `explain`, which follows one connection from a client to a URL or port through DNS, Service rules,
-// NetworkPolicies and routes. The individual hops are in engine/. This file runs them for each environment, and adds
-// fixes, lint notes and assumptions.
+// NetworkPolicies and routes. Each of these steps gives a hop with its own verdict, and is implemented in engine/. This
+// file runs the steps for each environment (a directory, such as an overlay, with its own version of the objects), and
+// adds fixes, lint notes and assumptions.
 
 import { type KubeObject, printRef } from '@kubewire/kube-model'
 import { accountForUnreadInput, diagnosisOf, followQuestion } from '../engine/diagnosis.ts'
@@ -60,6 +61,7 @@ async function followEverywhere(
 ): Promise<{ readonly context: ExplainContext; readonly deciding: ExplainContext; readonly hops: readonly Hop[] }> {
   const { host, hostHeader } = readTarget(question)
   const context = createExplainContext(toInput(source), options, question)
+  // The first pass over the whole input shows which objects are on the path.
   const first = await followQuestion(context, question)
   const followed: { readonly context: ExplainContext; readonly hops: readonly Hop[] }[] = []
   for (const input of environmentsOf(context, first, hostHeader ?? host)) {

@@ -61,6 +61,7 @@ export function explainAnyPath(
 
 function peersNamed(context: ExplainContext, name: string): readonly Peer[] {
   const peers = readClients(context, { from: name, to: '' }, Number.POSITIVE_INFINITY)
+  // `readClients` returns a hop, which has a `stage`, if it cannot find the Pods.
   if ('stage' in peers) throw new ArgumentError(peers.what)
   return peers
 }
@@ -80,6 +81,7 @@ function destinationOf(
   const names = new Set(ends.map(nameOf))
   const all = [...context.snapshot.services]
   const direct = all.filter((one) => one === service || endsOf(context, one).some((end) => names.has(nameOf(end))))
+  // ExternalName Services that point to one of these Services lead there too.
   const aliases = all.filter(({ spec }) =>
     direct.some(({ metadata }) => `${spec?.externalName}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`)),
   )
@@ -100,6 +102,10 @@ function endsOf(context: ExplainContext, service: Service): readonly Peer[] {
   return ends.length > 0 ? ends : [{ kind: 'unseen', name: `the Pods of Service ${keyOf(service)}` }]
 }
 
+/**
+ * Follows the steps of `plan`, and records the backends that it reaches (`arrivals`) separately from those of other
+ * paths.
+ */
 function followed(context: ExplainContext, plan: Plan): FollowedPath {
   const own: ExplainContext = { ...context, arrivals: [] }
   return { hops: follow(own, plan), arrivals: own.arrivals }
@@ -110,6 +116,7 @@ function directPaths(context: ExplainContext, from: Peer, to: Peer): readonly Ne
   const pod = to.kind === 'pod' ? to.pod : undefined
   const isOnNode = pod !== undefined && (pod.spec.hostNetwork === true || hostPortsOf(pod.spec).length > 0)
   if (isExternalClient(context, from) && !isOnNode) return []
+  // An `unseen` peer is a Pod that is not in the input.
   if (pod === undefined && to.kind === 'unseen')
     return [unknownPath(`the input lacks ${to.name}, so the policies that apply are not known`)]
   const isSelf = from.kind === 'pod' && from.pod === pod
@@ -148,6 +155,10 @@ function openPorts(context: ExplainContext, from: Peer, to: Peer, isSelf = false
   )
 }
 
+/**
+ * Returns the paths through a Service's load balancer, node ports and external IPs, and through the Ingresses and
+ * routes that refer to it.
+ */
 function servicePaths(context: ExplainContext, from: Peer, service: Service): readonly NetworkPath[] {
   const { type, ports = [], externalIPs = [], allocateLoadBalancerNodePorts } = service.spec ?? {}
   const addresses = [
@@ -169,6 +180,7 @@ function servicePaths(context: ExplainContext, from: Peer, service: Service): re
   const published = [followPublished, ...(isExternalClient(context, from) ? [] : [throughControllerPods])].flatMap(
     (send) => publishedPaths(context, service, '', (question) => send(context, from, question)),
   )
+  // A path that fails only at the backend opens as soon as the backend works, so it does not count as closed.
   return [...exposed, ...published].map((path) => {
     const hop = decidingHop(path.hops)
     return hop?.verdict === 'fails' && hop.stage === 'backend'
@@ -184,6 +196,7 @@ function servicePaths(context: ExplainContext, from: Peer, service: Service): re
 function throughControllerPods(context: ExplainContext, from: Peer, question: Question): FollowedPath {
   const request = requestTo(from, readTarget(question))
   const entryPoints = entryPointsFor(context, request)
+  // The entry points (Ingress classes and Gateways) with the lowest rank match the host most specifically.
   const rank = Math.min(...entryPoints.map((one) => one.rank))
   const paths = entryPoints
     .filter((one) => one.rank === rank)

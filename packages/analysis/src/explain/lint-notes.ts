@@ -24,6 +24,7 @@ export function lintNotes({ input, snapshot, options }: ExplainContext, hops: re
   const near = [...snapshot.ingresses, ...snapshot.services].filter((object) => names.has(printRef(refOf(object))))
   if (near.length === 0) return []
   const { ingresses, services } = snapshotOf(near)
+  // Without `directories`, `lint` checks the input as a whole instead of splitting it by environment.
   const { directories: _, ...whole } = input
   const { findings } = lint(
     { ...whole, snapshot: { ...snapshot, ingresses, services } },

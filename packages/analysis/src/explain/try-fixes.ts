@@ -17,8 +17,8 @@ import type { Input } from '../input/input.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
 
 /**
- * Sets the `fix` of each hop to its first candidate that passes verification. If none does, uses the first candidate,
- * prefixed with the reason why it failed.
+ * Sets the `fix` of each hop (one step of the connection) to the first of its candidate `edits` that passes
+ * verification. If none does, uses the first candidate, prefixed with the reason why it failed.
  */
 export async function withTriedFixes(
   context: ExplainContext,
@@ -50,6 +50,7 @@ async function objectionTo(
 ): Promise<string | undefined> {
   const changed = applied(input, edit.object)
   const entries = [...lostEndpoints([input, changed]), ...serviceEntries([input, changed]).entries]
+  // A `doubtful` connection may be cut, but the input does not show whether it is.
   const [cut, doubtful] = [inSection(entries, 'cut'), inSection(entries, 'doubtful')]
   const lostIsolation = workloadEntries([input, changed]).flatMap((one) => (one.isIsolationLost ? one.change : []))
   const listed = (changes: readonly EffectChange[]): string =>
@@ -83,6 +84,7 @@ function applied(input: Input, object: KubeObject): Input {
       one.metadata?.labels?.[serviceNameLabel] === name &&
       'selector' in ((object as { spec?: object }).spec ?? {}))
   const objects = [...input.objects.filter((one) => !isStale(one)), object]
+  // NetworkPolicies are read from `objects`, so the snapshot need not be rebuilt.
   if (object.kind === 'NetworkPolicy') return { ...input, objects }
   if (!input.isCluster) return { ...input, ...toInput(objects) }
   const slices = isService ? manifestSnapshot([object, ...input.snapshot.pods]).snapshot.endpointSlices : []

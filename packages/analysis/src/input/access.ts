@@ -5,7 +5,10 @@ import type { Ingress, Service } from '@kubewire/kube-model'
 import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 
-/** Reports whether the name of a class or Gateway suggests that it is not public. */
+/**
+ * Reports whether the name of a class or Gateway suggests that it is not public. `rilb` is GKE's regional internal load
+ * balancer.
+ */
 export const isInternalName = (name = ''): boolean => /internal|private|tailscale|rilb/.test(name)
 
 /** Reports whether a cloud provider's annotation requests a load balancer on the private network. */
@@ -34,6 +37,7 @@ export interface Privacy {
 export function ingressPrivacy(ingress: Ingress): Privacy {
   const annotations = ingress.metadata?.annotations ?? {}
   const name = classOf(ingress)
+  // An AWS Application Load Balancer is internal by default.
   const isPrivateAlb = name === 'alb' && annotations['alb.ingress.kubernetes.io/scheme'] === undefined
   // The annotations are ignored for nginx classes: charts often set those of several controllers, and nginx does not
   // create a load balancer per Ingress.
@@ -61,6 +65,7 @@ interface GatewayAccess extends Privacy {
   readonly denied: readonly string[]
   /** The keys in the Gateway's parameters that require authentication. */
   readonly authentication: readonly string[]
+  /** True for `satisfy: any`: passing either the allowlist or the authentication is enough. */
   readonly satisfiesAny: boolean
 }
 

@@ -9,6 +9,7 @@ import { builtInVersions, byKind, groupOf, isOtherGroup } from '@kubewire/kube-m
 
 export { builtInVersions }
 
+/** The API group of each custom resource kind that is analysed. */
 const customGroups = byKind({
   'multicluster.x-k8s.io': 'ServiceImport',
   [gatewayGroup]: Object.keys(gatewayKinds).join(' '),
@@ -17,6 +18,7 @@ const customGroups = byKind({
   'apps.kruise.io': 'CloneSet',
 })
 
+/** The current apiVersion of the built-in kinds that are not analysed, but whose apiVersion is still checked. */
 const otherVersions = byKind({
   'admissionregistration.k8s.io/v1': 'MutatingWebhookConfiguration ValidatingWebhookConfiguration',
   'apiextensions.k8s.io/v1': 'CustomResourceDefinition',
@@ -53,6 +55,7 @@ export function typeMetaError({
   kind = '',
 }: KubeObject): { readonly path: string; readonly message: string } | undefined {
   const current = builtInVersions.get(kind) ?? otherVersions.get(kind)
+  // HorizontalPodAutoscaler is also still served as `autoscaling/v1`.
   if (apiVersion === current || apiVersion === '' || apiVersion === 'autoscaling/v1') return undefined
   const group = groupOf(apiVersion)
   if (group === gatewayGroup) return misspeltKind(kind, Object.keys(gatewayKinds))

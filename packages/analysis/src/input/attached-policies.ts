@@ -38,6 +38,7 @@ export function writtenTarget(snapshot: GatewaySnapshot, ref: ObjectRef): KubeOb
  * @param section - the name of a listener or rule. By default, policies for any section are returned.
  */
 export function attachedPolicies({ objects, snapshot }: Input, ref: ObjectRef, section?: string): readonly Policy[] {
+  // A target without `sectionName` applies to every section.
   const isInSection = ({ sectionName = section }: Target): boolean => section === undefined || sectionName === section
   return policiesIn(objects).filter((policy) =>
     targetsOf(policy).some((target) => isInSection(target) && selects(target, policy, writtenTarget(snapshot, ref))),
@@ -58,6 +59,7 @@ export function targetsOf({ spec }: Policy): readonly Target[] {
 export function isAccessPolicy(object: Policy): boolean {
   if (isReadKind(object) || targetsOf(object).length === 0) return false
   const fields = JSON.stringify(object.spec).match(/"[^"]+":/g) ?? []
+  // A security policy that only configures CORS does not restrict access.
   const isOnlyCors = Object.keys(object.spec ?? {}).every((field) => /^(?:target|cors$)/.test(field))
   return !isOnlyCors && [object.kind ?? '', ...fields].some((identifier) => restrictsAccess.test(identifier))
 }

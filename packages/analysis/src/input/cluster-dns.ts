@@ -72,6 +72,7 @@ export function parserEnvironmentOf(files: MountedFiles, unread: Set<string> = n
   const read: CorefileSurroundings['files']['read'] = (pattern, importing) => {
     const directory = Object.hasOwn(files, importing) ? importing.replace(/[^/]*$/, '') : '/etc/coredns/'
     const path = pattern.startsWith('/') ? pattern : directory + pattern.replace(/^\.\//, '')
+    // Only the first `?` and the first `*` are converted to wildcards.
     const glob = new RegExp(
       `^${path
         .replaceAll(/[^\w*?]/g, '\\$&')

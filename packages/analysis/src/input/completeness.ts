@@ -15,6 +15,8 @@ export function hasAllOfKind(
   namespace?: string,
 ): boolean {
   if (!isCluster) return isComplete
+  // `partial` has only the kinds that could not be listed everywhere, each with the namespaces in which listing
+  // succeeded.
   const listed = partial?.[kind]
   return listed === undefined || (namespace !== undefined && listed.includes(namespace))
 }

@@ -57,6 +57,8 @@ const contendersIn = oncePer(({ snapshot }: Input): readonly Contender[] => [
     const { rules = [], defaultBackend } = object.spec ?? {}
     return {
       object,
+      // A claim is a host name that the Ingress serves. Any pattern other than a one-label wildcard counts as matching
+      // every host.
       hosts: claimsOf(object).map(({ match, name }) => (match === 'exact' || match === 'one-label' ? name : '*')),
       paths: [
         ...rules.flatMap(({ http }) => http?.paths ?? []).map(({ path }) => `Ingress ${path || '/'}`),
@@ -82,6 +84,7 @@ const contendersByHost = oncePer((input: Input) =>
   ),
 )
 
+/** A time in the year 2096, later than any real creation timestamp. */
 const farFutureMs = 4e12
 
 /**
@@ -96,12 +99,14 @@ const reversedAges = oncePer((input: Input): ReadonlyMap<string, number> => {
   return new Map(
     undated.map((object, at) => [
       nameOfObject(object),
+      // The objects are one second apart. Ingresses become the newest objects, and routes the oldest.
       object.kind === 'Ingress' ? farFutureMs + 1000 * at : 1000 * (undated.length + 1 - at),
     ]),
   )
 })
 
 const reversed = oncePer((input: Input) => withAges(input, reversedAges(input)))
+/** Returns the input with the reversed timestamps, except that `oldest` gets the earliest one. */
 const withOldest = oncePer((input: Input) =>
   oncePer((oldest: KubeObject) => withAges(input, new Map([...reversedAges(input), [nameOfObject(oldest), 1000]]))),
 )

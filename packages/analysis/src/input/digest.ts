@@ -27,6 +27,7 @@ export function leafDigests(value: unknown): { readonly [path: string]: string }
       typeof part === 'object' && part !== null ? Object.entries(part).filter(([, inner]) => inner !== undefined) : []
     if (entries.length === 0 && path !== '') leaves.set(path, digestOf(part))
     for (const [key, inner] of entries) {
+      // A key that contains a dot or a bracket is quoted, as in `labels["app.kubernetes.io/name"]`.
       const step = Array.isArray(part)
         ? `[${key}]`
         : /^[^.[\]]+$/.test(key)

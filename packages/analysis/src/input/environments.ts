@@ -20,8 +20,9 @@ export function directoriesWith(input: Input, names: ReadonlySet<string>): reado
 }
 
 /**
- * Returns the input as it would be deployed with the `chosen` directory. It excludes the directories of other clusters
- * or, where the cluster is unknown, the conflicting ones in `conflicting`.
+ * Returns the input as it would be deployed with the `chosen` directory. If both `chosen` and another directory name
+ * their cluster, the other directory is kept only if the cluster is the same. Otherwise it is kept unless it is in
+ * `conflicting`.
  */
 export function environmentOf(input: Input, chosen: Input, conflicting: readonly Input[]): Input {
   const isKept = ({ cluster, directory }: Input): boolean =>

@@ -34,6 +34,7 @@ export interface InferredController {
   readonly others: readonly Ingress[]
 }
 
+/** The cache of `findController`: the controllers that were already built for an input, with their options. */
 const controllersIn = oncePer(
   (_: Input): { readonly given: IngressOptions; readonly controller: InferredController }[] => [],
 )
@@ -56,6 +57,8 @@ function readController(input: Input, given: IngressOptions): InferredController
   const installed = objects.flatMap(argumentsOf)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
   const named = classes.find(({ metadata }) => metadata?.name === given.ingressClass)?.spec?.controller
+  // Prefers the controller in the input that has the requested class. Otherwise takes the one that the requested
+  // IngressClass names or, if no class was requested, the first.
   const own =
     installed.find(({ ingressClass = 'nginx' }) => ingressClass === (given.ingressClass ?? 'nginx')) ??
     installed.find(
@@ -65,6 +68,7 @@ function readController(input: Input, given: IngressOptions): InferredController
   // container listens on.
   const { httpPort: _http, httpsPort: _https, ...ownFlags } = own ?? {}
   const flags = { ...(named === undefined ? {} : { controllerClass: named }), ...ownFlags, ...definedOptions(given) }
+  // A cluster's IngressClasses are used as they are if all could be listed. Otherwise the missing ones are assumed.
   const { ingressClasses } =
     input.isCluster && input.partial?.['IngressClass'] === undefined
       ? input.snapshot
@@ -96,6 +100,7 @@ export function controllersOf(
 ): readonly [InferredController, ...InferredController[]] {
   const main = findController(input, given)
   const classes = given.ingressClass === undefined ? nginxClasses(main) : []
+  // Only the main controller takes the Ingresses without a class.
   const { watchWithoutClass: _takenByMain, ...rest } = given
   return [main, ...classes.map((ingressClass) => findController(input, { ...rest, ingressClass }))]
 }
@@ -146,6 +151,7 @@ function findConfigMap(snapshot: ClusterSnapshot, ingressClass = 'nginx'): strin
   )
 }
 
+/** Returns the options of each container in the workload that runs an ingress-nginx compatible controller. */
 function argumentsOf(object: KubeObject): readonly IngressOptions[] {
   return (podTemplateOf(object)?.spec?.containers ?? []).flatMap(({ command = [], args = [] }) => {
     const argv = [command, args].flat().map(String)

@@ -80,6 +80,8 @@ export function unhandledParents(
   return (object.spec?.parentRefs ?? []).flatMap((parentRef, at) => {
     const { kind = 'Gateway', name, namespace = ref.namespace } = parentRef
     const key = parentKey(ref, parentRef)
+    // An empty key means that the parent is neither a Gateway nor a ListenerSet. `parents` has the parents that the
+    // controller handles.
     if (key === '' || parents.some((one) => one.parentRef === parentRef)) return []
     const gateway = kind === 'Gateway' ? snapshot.gateways?.get(name, namespace) : undefined
     const isMissing = (kind === 'ListenerSet' ? snapshot.listenerSets?.get(name, namespace) : gateway) === undefined
@@ -137,6 +139,9 @@ export interface ServedStream {
 /**
  * Returns the backends that can receive connections from a Gateway's TLS, TCP and UDP listeners: those with a positive
  * weight and, if required, a ReferenceGrant.
+ *
+ * @param isAssumed - the Gateway is a placeholder for one that is not in the input, so a listener's port is real only
+ * if a route names it
  */
 export function servedStreams(
   { listeners }: Pick<ResolvedGateway, 'listeners'>,

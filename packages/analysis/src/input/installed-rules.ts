@@ -16,6 +16,7 @@ export function readInstalledRules(text: string, family: IpFamily, fileName: str
     throw new InputError(
       `${fileName}: table ${unprinted} is missing because iptables-save could not print it; the packet cannot be traced`,
     )
+  // The text may also be an `iptables -L` listing, which is converted first.
   const read = parseSave(listingToSave(text) ?? partOf(text, family), { family, fileName })
   const tables = Object.values(read.value.tables)
   if (tables.length === 0) {
@@ -39,5 +40,6 @@ const builtInChains = ['PREROUTING', 'INPUT', 'FORWARD', 'OUTPUT', 'POSTROUTING'
 function partOf(text: string, family: IpFamily): string {
   const parts = text.split(/^# IPv([46])$/m)
   const at = parts.indexOf(String(family))
+  // `split` puts each captured family number at an odd index, followed by its section.
   return at % 2 === 1 ? (parts[at + 1] ?? '') : text
 }

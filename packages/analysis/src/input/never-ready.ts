@@ -35,6 +35,7 @@ function brokenProbe(pod: KnownPod): BrokenProbe | undefined {
     for (const name of ['readinessProbe', 'startupProbe'] as const) {
       const probe = (container as Probes)[name]
       const port = (probe?.['httpGet'] ?? probe?.['tcpSocket'])?.port
+      // Skips a port that is a number, is not a plain port name, or is declared.
       if (
         typeof port !== 'string' ||
         !/^[a-z][a-z\d-]*$/.test(port) ||

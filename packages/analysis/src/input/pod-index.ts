@@ -49,6 +49,7 @@ export interface PodIndex {
 /** Returns the Pod index for a list of objects. The result is cached. */
 export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((given) => {
   const all = knownPods(given)
+  // Pods are indexed by namespace, by namespace and label, and by label alone, with `*` as the namespace.
   const byKey = new Map<string, KnownPod[]>()
   const add = (key: string, pod: KnownPod): void => {
     if (byKey.get(key)?.push(pod) === undefined) byKey.set(key, [pod])
@@ -60,6 +61,7 @@ export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((g
       add(`* ${key}=${value}`, pod)
     }
   }
+  // A `hostNetwork` Pod has its node's address, which does not identify it.
   const byAddress = new Map(
     all.filter(({ spec }) => !spec.hostNetwork).flatMap((pod) => pod.addresses.map(({ text }) => [text, pod] as const)),
   )
@@ -69,6 +71,7 @@ export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((g
     at: (address) => byAddress.get(address),
     named: (namespace, name) => byName.get(`${namespace}/${name}`),
     select: (namespace, selector) => {
+      // Starts from the smallest index entry that contains all matches, and then applies the full selector.
       const [fewest = namespace === undefined ? all : (byKey.get(namespace) ?? [])] = Object.entries(
         selector.matchLabels ?? {},
       )
@@ -173,6 +176,7 @@ function knownPods(given: readonly KubeObject[]): readonly KnownPod[] {
       ...(object.kind === 'Job' ? { 'job-name': name, 'batch.kubernetes.io/job-name': name } : {}),
       ...template.metadata?.labels,
     }
+    // A workload without Pods, such as a CronJob, is represented by its template.
     return (
       running.get(key)?.map((pod) => ({
         ...base,

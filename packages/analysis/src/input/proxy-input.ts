@@ -68,6 +68,7 @@ export function proxyOptionsOf(snapshot: ClusterSnapshot, values: ProxySettings,
     node,
     nodeIps: detectNodeIps(nodeAddresses(node), configuration.bindAddress),
     interfaceAddresses: [...allAddresses(node), ...['127.0.0.1', '::1'].flatMap((text) => parseIp(text) ?? [])],
+    // The node's kernel features are unknown offline, and are taken to be off.
     isTcpLiberal: false,
     hasNfacct: false,
   }

@@ -63,6 +63,8 @@ export function readManifests(source: string | readonly ManifestFile[], options:
     }
     for (const problem of parsed.problems) reading.problems.push(problem)
     const namespace = kustomizations.namespaceOf(file.name) ?? file.namespace ?? options.namespace
+    // For rendered text, an object is reported at its definition in a source file, if exactly one has its kind and
+    // name.
     const sources = groupBy(
       (file.sources ?? []).flatMap(({ text, name }) => parseManifests(text, name).placed),
       ({ object }) => `${object.kind} ${object.metadata?.name}`,
@@ -76,6 +78,7 @@ export function readManifests(source: string | readonly ManifestFile[], options:
   return inputOf(reading)
 }
 
+/** A parsed object with its position in a file (a "placed" object), and where it was read from. */
 interface ReadObject extends ManifestObject {
   /**
    * The directory of the file that was read. For rendered text, `position` points to a source file that may be
@@ -98,6 +101,7 @@ function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOpt
     return
   }
   const { object, problems } = checkObject(placed, options)
+  // An object in a scanned directory is skipped as a template if one of its errors quotes a placeholder such as `{{`.
   const isTemplate = file.isDiscovered && problems.some(({ message }) => placeholder.test(message))
   if (isTemplate || object === undefined)
     reading.skipped.push(skippedObject(nameOf(placed), placed.object, isTemplate ? 'template' : 'invalid'))
@@ -164,6 +168,7 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
   const repeated = [...groupBy(read, nameOf).values()].filter((copies) => copies.length > 1)
   const inferred = manifestSnapshot([...borrowed, ...read].map(({ object }) => object))
   const directoryAt = ({ directory }: ReadObject): string => directory
+  // If two directories define the same object, they are taken to be different environments. They may share a Namespace.
   const hasVariants = repeated.some(
     (copies) => copies[0]?.object.kind !== 'Namespace' && groupBy(copies, directoryAt).size > 1,
   )

@@ -42,6 +42,7 @@ export function whySkipFile({ text }: ManifestFile, { objects, problems }: Manif
   if (!isBroken && objects.length > 0 && objects.every(isToolConfiguration) && !/^metadata:/m.test(text))
     return 'not-manifest'
   if (problems.length === 0) return undefined
+  // The file has errors. It counts as a broken manifest only if it still looks like one.
   const keys = new Set(text.match(/^(?:apiVersion|kind|metadata)(?=:)/gm))
   const isManifest =
     objects.length > 0 || keys.size > 1 || (isBroken && /^(?:apiVersion|kind):|^\s*\{[^{]*apiVersion/m.test(text))
@@ -63,6 +64,8 @@ function isToolConfiguration({ apiVersion = '', metadata }: KubeObject): boolean
  */
 export function skippedFile({ name, id = name, text, namespace = '*' }: ManifestFile, reason: SkipReason): Skipped {
   if (reason === 'not-manifest' && !mayHoldSettings(id, text)) return { name, reason }
+  // A template of a NetworkPolicy is recorded with its namespace, or `*` if that is unknown, because it may restrict
+  // connections there.
   const hasPolicy = reason === 'template' && /^kind: *NetworkPolicy\b/m.test(text)
   const policiesIn = /^ +namespace: *([a-z0-9-]+) *$/m.exec(text)?.[1] ?? namespace
   return {

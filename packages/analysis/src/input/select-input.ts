@@ -46,6 +46,7 @@ export function selectInputs(inputs: readonly Input[], selection: InputSelection
     ...snapshot.ingresses,
     ...routesOf(snapshot),
   ])
+  // With only `-n`, any object in the namespace is enough, even if it is not a Service, Ingress or route.
   const hasNamespaceObjects = selection.selector === '' && inputs.some(({ objects }) => objects.some(isSelected))
   if (!hasNamespaceObjects && !subjects.some(isSelected)) throw nothingSelected(selection, subjects)
   return inputs.map((input) => narrowed(input, selection, isSelected))
@@ -72,6 +73,7 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
       ...input.snapshot,
       services: left.services,
       ingresses: left.ingresses,
+      // If no route of a kind is left, any empty collection can represent it.
       ...Object.fromEntries(collections.map((name) => [name, left[name] ?? emptySnapshot.ingresses])),
     },
     problems: input.problems.filter(({ object }) => isKept(byRef.get(printRef(object)) ?? {})),
@@ -79,6 +81,7 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
   }
 }
 
+/** Reports whether the selection applies to this kind of object. */
 function isSubject({ kind }: KubeObject): boolean {
   return ['Service', 'Ingress', ...routeKinds].includes(kind ?? '')
 }

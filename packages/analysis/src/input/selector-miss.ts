@@ -27,6 +27,8 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
   const { selector = {} } = service.spec ?? {}
   const wanted = Object.entries(selector)
   const hasSameName = ({ object }: KnownPod): boolean => keyOf(object) === keyOf(service)
+  // A matching label scores 2, and its value under another key 1. A typo (3) or the Service's own name (2.5) outweighs
+  // one matching label.
   const likeness = (pod: KnownPod): number =>
     wanted.filter(([key, value]) => pod.labels[key] === value).length +
     wanted.filter(([, value]) => Object.values(pod.labels).includes(value)).length +
@@ -52,6 +54,7 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
   const missed = wanted.filter(([key, value]) => labels[key] !== value)
   if (missed.length === 0) return undefined
   const typo = misspeltLabel(selector, labels)
+  // For each label that does not match, finds the Pod's counterpart: the same key, or else the same value or a typo.
   const instead = missed.map(([key, value]) =>
     Object.entries(labels).find(([name, text]) =>
       key in labels ? name === key : text === value || `${name}=${text}` === typo,

@@ -49,6 +49,7 @@ function resolve(snapshot: GatewaySnapshot, own: OwnGateways): SpecGateways {
   const handled = new Set(own.gateways.map(({ object }) => keyOf(object)))
   const routes = routesOf(snapshot)
   const absent = absentGateways(snapshot, routes)
+  // The `plain…` functions remove the implementation-specific fields. A Service's `appProtocol` is removed too.
   const plain: GatewaySnapshot = snapshotOf([
     ...wellFormed('Gateway', snapshot.gateways)
       .filter((one) => !handled.has(keyOf(one)))
@@ -152,6 +153,7 @@ function absentGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayR
     ]
     const listeners = sections.map(([section, parents], at) => ({
       name: section,
+      // If no route names a port, any distinct number will do.
       port: parents.find(({ port }) => port !== undefined)?.port ?? at + 1,
       // TLS is preferred, because a TLS listener in Terminate mode accepts TCPRoutes too.
       protocol: (parents.find(({ protocol }) => protocol === 'TLS') ?? parents[0])?.protocol ?? 'HTTP',

@@ -44,6 +44,9 @@ export function hostsIn(text: string): readonly string[] {
   return [...new Set(words.filter((word) => word.length < 254 && /^(?:[a-z0-9-]+\.)+[a-z]+$/.test(word)))]
 }
 
+/**
+ * Matches the annotations of deployment tools, dashboards and the like, which do not change how a request is served.
+ */
 const bookkeeping =
   /^(?:kubectl\.kubernetes\.io|kubernetes\.io\/(?:ingress\.class|tls-acme|description|change-cause)|gateway\.networking\.k8s\.io\/generator$|lint\.kubewire|.*\b(?:helm\.sh|argoproj\.io|fluxcd\.io|cert-manager\.io|gethomepage\.dev|hajimari\.io|prometheus\.io|config\.kubernetes\.io|k14s\.io|cattle\.io)\/|external-dns\.|gatus\.|forecastle\.)/
 
@@ -116,6 +119,7 @@ export function vendorObjectForHost(objects: readonly KubeObject[], host: string
 export function meshRouteFor(objects: readonly KubeObject[], { metadata }: Service): ObjectRef | undefined {
   const route = otherRoutes(objects).find((object) => {
     const { hosts, gateways = ['mesh'] } = (object as { spec?: { hosts?: unknown; gateways?: unknown } }).spec ?? {}
+    // A short host name is relative to the namespace of the VirtualService.
     const isNamed = (host: unknown): boolean =>
       `${host}.${object.metadata?.namespace}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`)
     return object.kind === 'VirtualService' && [gateways].flat().includes('mesh') && [hosts].flat().some(isNamed)

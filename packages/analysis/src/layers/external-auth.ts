@@ -93,6 +93,7 @@ function externalAuthOf(
   request: SimulatedRequest,
 ): { readonly url: string; readonly signIn: string | undefined; readonly server: string | undefined } | undefined {
   const { trace, decision, features = model.plain, target } = simulateIngresses(model, request)
+  // The last argument of the innermost `location` directive is its path, with a leading `^` if it is a regex.
   const path = trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '') ?? ''
   const { authUrl, satisfiesAny } = protectionsOf(model, features, path, target)
   if (authUrl === undefined || satisfiesAny || decision.location === undefined || decision.kind === 'redirected')

@@ -21,6 +21,7 @@ export function printServing(model: Model, upstream: string, serving: readonly S
   )
   const backends = backendsByName(model)
   const alternative = backends.get(backends.get(upstream)?.alternatives[0] ?? '')
+  // The conditions are shown only if the weight decides, and not if the request itself already forces a backend.
   const conditions = serving.some(({ isByWeight }) => !isByWeight) ? [] : canaryConditions(alternative)
   const also = conditions.length === 0 ? '' : ` (always to ${alternative?.name} where ${conditions.join(' or ')})`
   return `${names.join(' or ')}${also}`
@@ -73,6 +74,7 @@ export function explainCertificate(model: Model, host: string): Explanation {
   const name = host.replace(/:[0-9]+$/, '').toLowerCase()
   const { hosts, certificates } = model.tls
   const mask = name.replace(/^[^.]+/, '*')
+  // The wildcard's certificate is not used if the wildcard is only an alias and the name has its own server.
   const id = hosts[name] ?? (namesUnderAliases(model).includes(name) ? undefined : hosts[mask])
   const certificate = certificates.find((candidate) => candidate.id === id)
   if (certificate === undefined) return { where: 'certificate', what: `the default certificate is served for ${name}` }

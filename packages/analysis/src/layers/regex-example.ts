@@ -6,11 +6,15 @@
  * around.
  */
 export function regexExample(pattern: string, choice = 0): string {
+  // Inline flags such as `(?i)` are dropped. A token is an escape, a character class, the start of a group, a count
+  // such as `{2,3}`, or one character.
   const tokens =
     pattern
       .replaceAll(/\(\?[a-z]+\)/g, '')
       .match(/\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\((?:\?(?:[a-z]*:|<?[=!]|P?<\w+>))?|\{\d+(?:,\d*)?\}|./gs) ?? []
   let at = 0
+  // Consumes the tokens up to the end of the current group, and returns their example. A lookaround adds no text. A
+  // count repeats the previous part its minimum number of times, within a size limit.
   const group = (): string => {
     const alternatives: string[] = []
     let parts: string[] = []
@@ -31,6 +35,7 @@ export function regexExample(pattern: string, choice = 0): string {
   return group()
 }
 
+/** Returns a character that a single token, such as `a`, `\d` or `[a-z]`, matches. */
 function characterOf(token: string): string {
   if (token.length === 1) return token === '.' ? 'x' : token
   try {

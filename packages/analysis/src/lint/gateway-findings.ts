@@ -24,7 +24,9 @@ export function gatewayFindings(
     return {
       object,
       path,
+      // `fallback` says what ingress-ts does about the error, so it does not apply to other controllers.
       message: own.includes(error) ? `${message}; ${fallback}` : message,
+      // `ifIncomplete` is the milder message that is used if the files may not describe the whole cluster.
       ...(error.isMissing ? { ifIncomplete: notInFiles(error.message) } : {}),
       ...(mayBeGranted(snapshot, error) ? { ifIncomplete: `unless it is defined elsewhere, ${error.message}` } : {}),
       ...(dependsOnLabels(snapshot, error)
@@ -53,6 +55,7 @@ function mayBeGranted({ services, secrets }: ClusterSnapshot, { ungranted }: Obj
   )
 }
 
+/** Reports whether the error depends on the labels of a Namespace that the input does not have labels for. */
 function dependsOnLabels({ namespaces }: ClusterSnapshot, error: ObjectFault): boolean {
   return error.dependsOnLabels === true && namespaces.get(error.object.namespace ?? '')?.metadata?.labels === undefined
 }

@@ -69,7 +69,10 @@ export interface LintResult {
 export function lint(source: Source, options: LintOptions = {}): LintResult {
   const rules = chooseRules(options)
   const input = toInput(source)
+  // If `-n` or `-l` narrowed the input, the rules still see all of it, and only the findings are filtered.
   const { whole = input, holds = () => true } = input.selected ?? {}
+  // If several directories define the same object, each is checked separately, unless the files are declared to be one
+  // whole cluster.
   const parts = (options.isComplete ? undefined : whole.directories?.()) ?? [whole]
   const results = parts.map((part) => lintPart(part, rules, options))
   // Removes duplicates, because every overlay repeats the findings of its base.
@@ -86,6 +89,7 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const objects = new Map(input.objects.map((object) => [printRef(refOf(withDefaultNamespace(object))), object]))
   const problems = [
     ...input.problems.filter((problem) => isUnread(problem) && !isDuplicate(problem)),
+    // A duplicate counts only within one part, because different environments may define the same object.
     ...parts.flatMap((part) => part.problems.filter((problem) => isDuplicate(problem) && holds(problem.object))),
     ...suppressionProblems(
       [...objects.values()],
@@ -154,6 +158,7 @@ function lintPart(
   const wanted = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)
   const run = { ...options, isComplete: options.isComplete === true || input.isCluster === true }
   const views = controllers.map(viewOf)
+  // The Ingresses that no simulated controller serves. Only `anyClassRules` are run on them.
   const unchecked = main.others.filter(
     ({ metadata }) => !views.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
   )

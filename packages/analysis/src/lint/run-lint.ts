@@ -38,6 +38,8 @@ export function runLint(
     onRule?.(id)
     return check(input.snapshot, objects).flatMap(
       ({ ifIncomplete, needsComplete, ...found }): readonly RuleFinding[] => {
+        // The message to show as a note if the input may be incomplete. A finding that quotes a template placeholder
+        // gets one too.
         const caveat =
           ifIncomplete ??
           (placeholder.test(found.message) ? `unless the placeholder is substituted: ${found.message}` : undefined)

@@ -63,6 +63,7 @@ export function suppressionProblems(objects: readonly KubeObject[], ruleIds: rea
   )
 }
 
+/** Parses `until YYYY-MM-DD: REASON`. Both fields are empty if the text is malformed or the date does not exist. */
 function readSuppression(text: string): { readonly until: string; readonly reason: string } {
   const [, until = '', reason = ''] = /^until (\d{4}-\d{2}-\d{2}): *(\S.*)$/s.exec(text) ?? []
   const day = new Date(`${until}T00:00:00Z`)

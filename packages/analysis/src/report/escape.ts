@@ -23,10 +23,13 @@ export function jsonValue(_key: string, value: unknown): unknown {
 export function escapeMarkdown(text: string): string {
   // URLs, `@team` and `#12` are put in code spans, because code hosts would otherwise turn them into links and
   // notifications.
-  return escapeLine(text)
-    .split(/((?:\b[a-z]{1,10}:\/\/|\bwww\.|@|#(?=\d))[^\s`|\\<>"]*[^\s`|\\<>").,;:])/i)
-    .map((part, at) => (at % 2 === 1 ? `\`${part}\`` : escapePunctuation(part)))
-    .join('')
+  return (
+    escapeLine(text)
+      .split(/((?:\b[a-z]{1,10}:\/\/|\bwww\.|@|#(?=\d))[^\s`|\\<>"]*[^\s`|\\<>").,;:])/i)
+      // `split` puts the captured matches at the odd indexes.
+      .map((part, at) => (at % 2 === 1 ? `\`${part}\`` : escapePunctuation(part)))
+      .join('')
+  )
 }
 
 function escapePunctuation(text: string): string {

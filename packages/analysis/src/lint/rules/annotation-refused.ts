@@ -24,6 +24,8 @@ spec:
   rules: [{host: shop.example.org}]
 `,
   check: (snapshot) =>
+    // The translation is the controller's model of the input. Each of its problems has a `fallback`, which says what
+    // the controller does instead.
     translationOf(snapshot)
       // Snippets are reported by their own rules.
       .problems.filter(
@@ -39,8 +41,9 @@ spec:
 }
 
 /**
- * Returns an `ifIncomplete` message if the annotation may be rejected only because the input lacks the object that it
- * names or the ConfigMap that allows it.
+ * Returns an `ifIncomplete` message, which turns the finding into a note if the files may not be the whole cluster. It
+ * applies if the annotation may be rejected only because the input lacks the object that it names, or the ConfigMap
+ * that allows it.
  */
 function incompleteNote(
   snapshot: ClusterSnapshot,

@@ -33,6 +33,7 @@ spec:
     return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
       const hasOwn = annotationOf(ingress, 'auth-signin') !== undefined
       if (!hasOwn && !model.settings['global-auth-signin']) return []
+      // A rule without a host, or with a wildcard, needs a concrete name for the request.
       const pages = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
         (http?.paths ?? []).flatMap(
           ({ path = '/' }) =>

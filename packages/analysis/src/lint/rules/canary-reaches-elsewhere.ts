@@ -34,6 +34,7 @@ export const canaryReachesElsewhere: LintRule = {
     }),
   check: (snapshot) => {
     const { backends, servers } = translationOf(snapshot).value
+    // `place` is a host followed by a path, such as `shop.example.org/tea`.
     const hostPaths = servers.flatMap(({ host, locations }) =>
       locations.map(({ route }) => ({ place: `${host}${route.rulePath}`, backend: route.backend })),
     )
@@ -46,6 +47,8 @@ export const canaryReachesElsewhere: LintRule = {
     return sortedObjects(snapshot.ingresses)
       .filter(isCanary)
       .flatMap((ingress): LintFinding[] => {
+        // Goes from the canary's Services to its backends, then to the main backends that they are attached to, and
+        // then to every host and path of those main backends.
         const named = hostPathsOf(ingress)
         const alternatives = [...named.services].flatMap((service) => canariesOf.get(service) ?? [])
         const mains = alternatives.flatMap(({ name }) => mainsOf.get(name) ?? [])

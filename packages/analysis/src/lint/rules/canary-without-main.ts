@@ -35,6 +35,10 @@ export const canaryWithoutMain: LintRule = {
       .sort((a, b) => compareText(printRef(a.object), printRef(b.object))),
 }
 
+/**
+ * Reports whether another Ingress serves a path on one of the canary's hosts. If so, the main Ingress is in the files
+ * and does not match.
+ */
 function hasMain(snapshot: ClusterSnapshot, { name, namespace }: ObjectRef): boolean {
   const hosts = (snapshot.ingresses.get(name, namespace)?.spec?.rules ?? []).map(({ host }) => host || '_')
   return translationOf(snapshot).value.servers.some(

@@ -28,6 +28,7 @@ spec:
 `,
   check: (snapshot) => {
     const { value: model, accepted } = translationOf(snapshot)
+    // The hosts on which a default backend is in effect, grouped by the Ingress that defines it.
     const roots = groupBy(
       model.servers.flatMap(({ host, locations }) =>
         locations.filter(({ field }) => field === path).map(({ route }) => ({ host, by: route.ingress })),

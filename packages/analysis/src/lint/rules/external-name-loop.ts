@@ -45,11 +45,14 @@ function loopFrom(snapshot: ClusterSnapshot, start: Service): readonly string[] 
   for (let next = followed(snapshot, start); next !== undefined; next = followed(snapshot, next)) {
     chain.push(keyOf(next))
     if (keyOf(next) === first) return chain
+    // Gives up on a very long chain, or on a loop that does not include `start`. That loop is reported for its own
+    // members.
     if (chain.length > 20 || chain.indexOf(keyOf(next)) < chain.length - 1) return undefined
   }
   return undefined
 }
 
+/** Returns the Service that an ExternalName Service points to, if it is in the snapshot. */
 function followed(snapshot: ClusterSnapshot, { spec }: Service): Service | undefined {
   if (spec?.type !== 'ExternalName') return undefined
   const [, name = '', namespace = ''] =

@@ -24,6 +24,8 @@ export const gatewayNeedsService: LintRule = {
     if (model.gateway === undefined || options === undefined) return []
     const gateways = model.gateway.resolution.gateways.map(({ object }) => object)
     const shared = gateways.filter((one) => sharesAddress({ controllerName: options.controllerName }, one))
+    // The HTTP and gRPC routes and the Ingresses are removed, because only errors of Gateways and listeners matter
+    // here.
     const { httpRoutes: _http, grpcRoutes: _grpc, ...rest }: GatewaySnapshot = snapshot
     const withoutRoutes = { ...rest, ingresses: snapshotOf([]).ingresses }
     const onShared = translateIngresses(withoutRoutes, {

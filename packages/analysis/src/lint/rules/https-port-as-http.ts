@@ -38,6 +38,7 @@ spec:
       if (ingress === undefined || annotationOf(ingress, 'backend-protocol') !== undefined) continue
       if (annotationOf(ingress, 'ssl-passthrough') === 'true') continue
       const main = backends.get(route.backend)
+      // `alternatives[0]` is the canary backend, if there is one.
       for (const backend of [main, backends.get(main?.alternatives[0] ?? '')]) {
         const port = backend && httpsPortOf(snapshot, backend)
         if (port === undefined) continue
@@ -53,6 +54,7 @@ spec:
   },
 }
 
+/** Returns the backend's Service port if it is named `https` or has the number 443, unless it forwards to port 80. */
 function httpsPortOf({ services }: ClusterSnapshot, backend: Backend): ServicePort | undefined {
   const service = backend.service && services.get(backend.service.name, backend.service.namespace)
   const port = service && findServicePort(service, backend.port)

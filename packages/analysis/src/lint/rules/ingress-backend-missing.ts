@@ -36,10 +36,12 @@ spec:
         const missing = whatIsMissing(snapshot, namespace, backend)
         if (missing === undefined) return []
         const name = backend?.service?.name ?? ''
+        // `ofOtherControllers` marks a snapshot whose Ingresses are not served by ingress-nginx or ingress-ts.
         const message = `${missing}: requests ${ofOtherControllers.has(snapshot) ? 'fail' : 'return 503'}`
         if (snapshot.services.get(name, namespace) !== undefined) return [finding(ingress, path, message)]
         const intended = similar(namespace, name)
         if (intended !== undefined) return [finding(ingress, path, `${message}; did you mean ${intended}?`)]
+        // The last argument is the note that replaces the error if the files may not be the whole cluster.
         return [
           finding(
             ingress,
@@ -62,6 +64,7 @@ function similarServices({
 }: ClusterSnapshot): (namespace: string | undefined, name: string) => string | undefined {
   const stem = (name: string): string => name.replaceAll(/\d+|\b[a-z]\b/g, '')
   const names = [...services].map(({ metadata }) => ({ namespace: metadata?.namespace, name: metadata?.name ?? '' }))
+  // Only one name is kept for each stem, so that many numbered Services do not slow down the search.
   const byNamespace = groupBy(
     new Map(names.map((one) => [`${one.namespace}/${stem(one.name)}`, one])).values(),
     ({ namespace }) => namespace,

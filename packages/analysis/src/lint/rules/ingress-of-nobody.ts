@@ -26,6 +26,7 @@ spec: {rules: [{host: shop.example.org}]}
               spec?.ingressClassName === undefined &&
               metadata?.annotations?.['kubernetes.io/ingress.class'] === undefined,
           )
+          // The second message is the note that replaces the warning if the files may not be the whole cluster.
           .map((ingress) =>
             finding(
               ingress,

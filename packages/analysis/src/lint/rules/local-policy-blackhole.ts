@@ -70,6 +70,7 @@ function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[
       .map(({ metadata }) => metadata?.name)
       .join(', ')
   const findings: LintFinding[] = []
+  // One TCP port is enough, because the traffic policy applies to all ports.
   const [first] = ports.filter(({ protocol = 'TCP' }) => protocol === 'TCP')
   if (first === undefined) return []
   if (externalTrafficPolicy === 'Local' && first.nodePort !== undefined) {
@@ -97,6 +98,10 @@ function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[
   return findings
 }
 
+/**
+ * Reports whether the node's rules drop every TCP packet to the destination. `entry` says whether the packet arrives
+ * from outside or is sent by the node itself.
+ */
 function drops(
   snapshot: ClusterSnapshot,
   node: Node,

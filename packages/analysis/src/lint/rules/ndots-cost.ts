@@ -31,6 +31,7 @@ spec:
 }
 
 function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
+  // `podTemplateOf` does not handle Jobs, but a Job has its template in the same field as a Deployment.
   const spec = podTemplateOf(object.kind === 'Job' ? { ...object, kind: 'Deployment' } : object)?.spec
   const path = object.kind === 'Pod' ? 'spec' : 'spec.template.spec'
   if (spec === undefined) return []
@@ -64,6 +65,7 @@ function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
 function needsSearchList(name: string, { services, namespaces }: ClusterSnapshot): boolean {
   const [last = '', before = '', ...more] = name.split('.').reverse()
   if (last === 'svc' || services.get(before, last) !== undefined || name.endsWith('.svc.cluster')) return true
+  // A common top-level domain marks a public name, unless a Namespace has that name.
   if (/^(?:com|org|net|edu|gov|info|local|internal|[a-z]{2})$/.test(last) && namespaces.get(last) === undefined)
     return false
   return more.length <= 1

@@ -31,9 +31,13 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
     const findings = new Map<NetworkPolicy, LintFinding>()
     for (const pod of podIndex(objects).all) {
       const query = { from: peerOf(pod), to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
+      // `isAllowed` is true, false, or a text that says why the result is undecided. `doubted` is the policy that
+      // leaves it undecided.
       const { isAllowed, isolating, rules, doubted } = policies.decide(query, 'egress')
       const policy = isolating.find((one) => rulesOf(one, 'egress')?.length)
       if (policy === undefined || findings.has(policy)) continue
+      // No finding if DNS is or may be allowed, if a policy of another API may decide, or if the Pod uses
+      // `hostNetwork`.
       if (
         isAllowed === true ||
         (doubted !== undefined && doubted.kind !== 'NetworkPolicy') ||
@@ -62,6 +66,7 @@ function mayAllowDns({ peers, ports }: PolicyRule): boolean {
   const hasPort = ports.some(({ protocol, port = 53, endPort }) => {
     const covers = (wanted: number): boolean =>
       typeof port === 'string' || (wanted >= port && wanted <= (endPort ?? port))
+    // Some DNS Pods, such as OpenShift's, listen on port 5353. A named port could be either.
     return protocol === 'UDP' && (covers(53) || covers(5353))
   })
   const mayBeDns = peers.some(({ ipBlock, namespaceSelector, podSelector }) => {

@@ -33,6 +33,8 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
     const pods = podIndex(objects)
     const served = [...services].flatMap((service) => podsOf(pods, service).map((pod) => ({ pod, service })))
     const servicesOf = groupBy(served, ({ pod }) => pod)
+    // Returns a message if the rule's port at index `at` is a port of one of the Pod's Services, and the rule does not
+    // allow the corresponding targetPort.
     const mistake = (rule: PolicyRule, at: number, pod: KnownPod): string | undefined => {
       const { port, protocol = 'TCP', endPort } = rule.ports[at] ?? {}
       const declared = declaredPorts(pod)
@@ -54,6 +56,7 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
     return policies.flatMap((policy) =>
       (['ingress', 'egress'] as const).flatMap((direction) =>
         (rulesOf(policy, direction) ?? []).flatMap((rule) => {
+          // The selectors of the destination Pods. For egress, only peers in the policy's own namespace are checked.
           const selectors: readonly LabelSelector[] =
             direction === 'ingress'
               ? [policy.spec?.podSelector ?? {}]

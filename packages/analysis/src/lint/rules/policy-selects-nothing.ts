@@ -37,6 +37,8 @@ spec: {podSelector: {matchLabels: {app: tee}}}
           .select(namespace, {})
           .map((pod) => ({ pod, label: misspeltLabel(selector.matchLabels ?? {}, pod.labels) }))
           .find(({ label }) => label !== undefined)
+        // Without a likely typo, the Pods may be defined elsewhere, so the finding gets a milder message for incomplete
+        // input.
         return close === undefined
           ? [finding(policy, path, message, `${message} of the files; they must be defined elsewhere`)]
           : [finding(policy, path, `${message}; ${printRef(close.pod.ref)} has ${close.label}`)]

@@ -53,6 +53,7 @@ endpoints: [{addresses: [10.244.1.11]}]
     }),
 }
 
+/** Explains why a named targetPort does not resolve: no container has it, or it has another protocol. */
 function whyUnnamed(pods: PodIndex, { metadata, spec }: Service, name: string, protocol: string): string {
   const pod = pods
     .select(metadata?.namespace, { matchLabels: spec?.selector ?? {} })

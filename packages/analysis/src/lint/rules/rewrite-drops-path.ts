@@ -32,6 +32,8 @@ export const rewriteDropsPath: LintRule = {
             // match it.
             if (/^\(\w/.test(path.slice(plain.length))) return []
             const base = plain.replace(/\/$/, '')
+            // Sends two different paths below the rule's literal prefix. If the backend receives the same path for
+            // both, the rest is dropped.
             const [one, other] = [`${base}/a`, `${base}/b`].map((target) => {
               const request = {
                 scheme: hasTls ? 'https' : 'http',

@@ -20,6 +20,7 @@ export const routeShadowedByIngress: LintRule = {
       ({ object, hostnames, parents, challenges }: RestrictedRoute) =>
         hostnames
           .filter((host) => parents.length > 0 && hasIngressHost(model, host))
+          // A route that answers an ACME challenge for the host does receive those requests.
           .filter((host) => !challenges?.some((one) => one.host === host))
           .map((host) =>
             finding(

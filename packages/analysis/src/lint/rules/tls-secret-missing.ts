@@ -24,6 +24,7 @@ spec:
     const awaited = new Set(objects.flatMap(certificateSecret))
     return sortedObjects(snapshot.ingresses).flatMap((ingress): LintFinding[] => {
       const { namespace, annotations = {} } = ingress.metadata ?? {}
+      // cert-manager issues the Secrets of an Ingress that has one of these annotations.
       if (
         Object.keys(annotations).some((key) =>
           /^(?:cert-manager\.io|certmanager\.k8s\.io)\/|^kubernetes\.io\/tls-acme$/.test(key),
