@@ -61,6 +61,7 @@ export function auditIpvs(
   }
   const entries = parsed.flatMap(({ object, values }) => {
     if (values?.get('mode') !== 'ipvs') return []
+    // Defaults depend on the mode, so apply them twice: to the configuration with the new mode, and to the IPVS one.
     const changes = ipvsChanges(withDefaults(new Map([...values, ['mode', mode]])), withDefaults(values))
     return [modeChange, ...changes].map(
       ({ field, change, action }): IpvsEntry => ({
@@ -76,6 +77,7 @@ export function auditIpvs(
   const problems = parsed.flatMap(({ object, values, problems }) => {
     const own = problems.map((problem) => ({ ...problem, object }))
     if (values === undefined) return own
+    // Check the configuration as it will be after the switch, because the warning applies only to nftables mode.
     const running = values.get('mode') === 'ipvs' ? new Map([...values, ['mode', mode]]) : values
     return [...own, ...loopbackWarnings(withDefaults(running), object)]
   })

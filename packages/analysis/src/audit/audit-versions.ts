@@ -28,11 +28,13 @@ export function auditVersions(
   options: IngressOptions,
   ingressNginxVersion: string,
 ): readonly VersionAudit[] {
+  // The text that decides which changes are relevant: the Corefile with its files, or kube-proxy's `mode` lines.
   const configurations = {
     CoreDNS: [corefileOf(input.snapshot).text, ...Object.values(mountedFiles(input.snapshot))],
     'kube-proxy': proxyConfigurationsOf(input.objects).map(({ text }) => /\bmode"?:\s*\S+/.exec(text)?.[0]),
   }
   return (['ingress-nginx', 'CoreDNS', 'kube-proxy'] as const).flatMap((program) => {
+    // If several versions run, use the oldest.
     const [version] = runningVersions(program, input.objects, program === 'ingress-nginx' ? ingressNginxVersion : '')
     const isInUse = program === 'ingress-nginx' && input.objects.some(({ kind }) => kind === 'Ingress')
     if (version === undefined)

@@ -12,7 +12,10 @@ export interface ImplicitBehaviour {
   readonly summary: string
   /** How to get the behaviour with Gateway API. Empty if that takes an implementation-specific policy. */
   readonly elsewhere: string
-  /** Returns the affected objects. `served` has the Ingresses that the controller accepted. */
+  /**
+   * Returns the affected objects. `model` is the controller's translation of the Ingresses into nginx servers and
+   * backends, and `served` has the Ingresses that the controller accepted.
+   */
   readonly find: (model: Model, served: readonly Ingress[]) => readonly ObjectRef[]
 }
 

@@ -45,6 +45,7 @@ export function buildAudit(
   // The map keeps the last problem of each field. Errors go last, because an error decides what happens to the field.
   const errorsLast = [...problems, ...problems.filter(({ severity }) => severity === 'error')]
   const problemAt = new Map(errorsLast.map((problem) => [`${printRef(problem.object)} ${problem.path}`, problem]))
+  // The Ingresses that the controller accepted.
   const served = translation.accepted.flatMap(({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [])
   const entries = [
     ...annotationEntries(snapshot, problemAt),
@@ -81,7 +82,10 @@ export function buildAudit(
   )
 }
 
-/** Returns an entry for each host name claim that `--host-ownership` rejects, or would reject if it were enabled. */
+/**
+ * Returns an entry for each host name that `--host-ownership` rejects, or would reject if it were enabled. That flag
+ * reserves each host name for one namespace, and rejects the claims of other namespaces to it.
+ */
 function ownershipEntries(snapshot: ClusterSnapshot, { options }: Model): AuditEntry[] {
   const claimants = claimantsOf(snapshot, options)
   const { rejected } = decideOwnership(claimants, recordedOwners(snapshot, options))
@@ -143,6 +147,8 @@ function annotationEntries(snapshot: ClusterSnapshot, problemAt: Problems): Audi
         const problem = problemAt.get(`${printRef(object)} ${annotationPath(name)}`)
         const isMissing = problem !== undefined && unavailable.has(definition)
         const found = problem === undefined ? undefined : isMissing ? 'unavailable' : statusOf(problem)
+        // The status from a reported problem or an unknown name. If undefined, the annotation is applied, with or
+        // without a documented difference.
         const here = found ?? (definition === undefined ? 'unknown' : undefined)
         const change = definition?.difference ?? differenceOfValue(name, value)
         return {

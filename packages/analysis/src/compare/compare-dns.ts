@@ -91,8 +91,10 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
     ...noteOn('files from its ConfigMap and coredns-custom', Object.keys(files)),
   ]
   const verdicts: SampleResult[] = []
+  // The differences that the next round must confirm. Undefined before the first round.
   let pending: readonly QueryResult[] | undefined
   for (let round = 1; pending?.length !== 0; round++) {
+    // The previous round's result for each query that is repeated.
     const earlier = new Map(pending?.map(({ question, compared }) => [question, JSON.stringify(compared)]))
     const { asked: results, notes } = await runRound(
       ports,
@@ -126,8 +128,8 @@ function noteOn(title: string, names: readonly string[]): readonly string[] {
 }
 
 /**
- * Sends one round of queries to both servers. `toRepeat` has the queries to repeat; the first round omits it and sends all
- * sample queries.
+ * Sends one round of queries to the running server and to Kubewire's simulated one. `toRepeat` has the queries to
+ * repeat. In the first round it is undefined, and all sample queries are sent.
  */
 async function runRound(
   ports: DnsComparePorts,
@@ -144,18 +146,23 @@ async function runRound(
     if (toRepeat === undefined) for (const { zone } of zones) await checkServed(ports, zone)
     const { blocks } = parseCorefile(corefile.text, corefile.fileName, parserEnvironmentOf(files))
     const questions = toRepeat ?? dnsQuestions(zones, [...input.snapshot.services], blocks, files)
+    // The Services whose cluster IP or endpoints are not in the input, and were inferred.
     const assumed = assumedServices(input)
     const results: (QueryResult | undefined)[] = []
+    // The concurrent workers share this iterator, so each query is sent once.
     const remaining = questions.entries()
     const sendRemaining = async (): Promise<void> => {
       for (const [index, question] of remaining) {
         ports.progress(`asking ${index + 1} of ${questions.length} queries`)
         const query = queryOf(question.name, question.type, { transport: 'tcp' })
         const answer = await listener.answer(query)
+        // Undefined if Kubewire cannot answer without an upstream server.
         const ours = answer.kind === 'reply' && !needsUpstream(question, answer.reply) ? answer.reply : undefined
+        // Skip such a query. Only a record of a cluster zone (`isListed`) is still reported, as not compared.
         if (ours === undefined && !question.isListed) continue
         const theirs = ours === undefined ? 'not asked' : await ports.ask(query)
         const replyComparison = compareReplies(question, theirs, ours, assumed.has(question.service ?? ''))
+        // The known changes between CoreDNS versions that explain this difference.
         const known = changes.filter(
           ({ shows }) =>
             ours &&
@@ -169,6 +176,7 @@ async function runRound(
     }
     await Promise.all(Array.from({ length: concurrentQueries }, sendRemaining))
     const answered = new Set(results.map((one) => one?.question.name))
+    // The names from a Service or the Corefile for which every query was skipped.
     const forwarded = questions.flatMap(({ name, isWritten }) => (isWritten && !answered.has(name) ? name : []))
     const notes = [
       ...noteOn('not read, and taken as empty', [...unread]),
@@ -198,7 +206,9 @@ function symptomOf(theirs: Reply, ours: Reply): string {
   const theirRecords = new Set(printData(theirs.answer))
   const lacking = printData(ours.answer).filter((line) => !theirRecords.has(line))
   if (lacking.length === 0 || theirs.rcode === rcode.REFUSED) return ''
+  // Older CoreDNS omits the final 0 from the name of an IPv6 endpoint whose address ends in `::`.
   if (lacking.every((line) => line.includes('--0.'))) return 'endpoint name'
+  // Some CoreDNS versions have no PTR record for an endpoint without a hostname. All other records must agree.
   const isSubset = theirRecords.size + lacking.length === printData(ours.answer).length
   return isSubset && lacking.every((line) => / PTR [\da-f]*(?:-[\da-f]*){2,}\.[^.]+\.[^.]+\.svc\./.test(line))
     ? 'endpoint PTR'
@@ -243,6 +253,7 @@ function compareReplies(
     return isAssumed ? verdict('not compared', assumedCause) : verdict('different', causeOf(theirs, ours))
   if (printRest(theirs) !== printRest(ours))
     return verdict('different', 'other authority or additional records', printRest)
+  // The server's TTL is not printed, because it counts down and the result must be equal in two rounds.
   const printTtl = (reply: Reply): string => (reply === ours ? `TTL ${longestTtl(ours)}` : 'a higher TTL')
   return longestTtl(theirs) > longestTtl(ours)
     ? verdict('different', 'the TTL is higher on the server', printTtl)

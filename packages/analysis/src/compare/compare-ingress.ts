@@ -79,10 +79,13 @@ export function compareIngress(
   const ipv6 = serversOf(running).some(({ children }) =>
     effectiveDirectives([children], 'listen').some(({ args }) => args[0]?.startsWith('[')),
   )
+  // The first call detects the controller's flags in the input. The second translates the Ingresses with those flags,
+  // the IPv6 setting of the running nginx.conf, and the user's flags, which take precedence.
   const found = findController(input, flags)
   const controller = findController(input, { ...found.options, ...found.args, ipv6, ...definedOptions(flags) })
   const configuration = describeConfigMap(input, controller, flags.configMap ?? found.args?.configMap)
   const possibleVersions = versionsOf(running)
+  // Trust the user's version. Trust an image tag only if that version could have generated this nginx.conf.
   const exact = runningVersions('ingress-nginx', input.objects, runningVersion).find(
     (one) => runningVersion || isWithin(one, possibleVersions),
   )
@@ -148,18 +151,22 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
   const subject = samples.hostname
   const describeRequest = (request: SimulatedRequest, address = request.clientAddress): string =>
     `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
+  // `judgeHost` is the comparison of `diff`. It decides which requests to send, but returns only the differences. So
+  // record every request with its two results: first the running side's, then Kubewire's.
   const sent = new Map<string, ConfigResult[]>()
   const recording =
     (simulate: Simulators[number]): RequestEvaluator =>
     (request) => {
       const [key, found] = [describeRequest(request), simulate(request)]
       sent.set(key, [...(sent.get(key) ?? []), found])
+      // `diff` expects one result for each Ingress class or Gateway. Here there is only one, so its name is empty.
       return new Map([['', [found.way]]])
     }
   const findings = groupBy(
     judgeHost(samples, [recording(simulators[0]), recording(simulators[1])], { isExact: true }),
     ({ request, client }) => describeRequest(request, client.address),
   )
+  // Caches the directive differences, which are the same for all requests that reach the same locations.
   const differencesAt = new Map<string, readonly DirectiveDifference[]>()
   return [...sent].flatMap(([question, [theirs, ours]]): SampleResult | SampleResult[] => {
     if (theirs === undefined || ours === undefined) throw new Error('both sides are asked')

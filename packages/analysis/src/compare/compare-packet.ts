@@ -47,6 +47,8 @@ export function comparePacket(
   const cause = causeOf(running, generated)
   if (cause === undefined) return same
   if (context.hasAssumedEndpoints) return notCompared(assumedCause)
+  // Before 1.34, nftables mode also dropped in-cluster packets to such a Service. `versionChanges` calls this symptom
+  // `local drop`.
   const isLocalDrop = running.outcomes.has('drop') && context.dropsExternalTraffic
   const known = context.changes.filter(({ shows }) => isLocalDrop && shows?.test('local drop'))
   return { verdict: 'different', cause, ...knownAs(known), witness: example() }
@@ -62,6 +64,7 @@ function causeOf(running: PacketResult, generated: PacketResult): string | undef
     return outcomeKeys(running) === outcomeKeys(generated)
       ? 'other shares of the endpoints'
       : 'other masquerading; --config must be that of the node'
+  // `untouched` means that no rule translated the packet's destination.
   if (targets(running) === 'untouched') return 'only Kubewire has a rule'
   if (targets(generated) === 'untouched') return 'only the node has a rule'
   return [running, generated].some(({ outcomes }) => outcomes.has('drop') || outcomes.has('reject'))

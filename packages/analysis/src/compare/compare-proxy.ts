@@ -55,11 +55,13 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
   checkNode([input.snapshot], options)
   const node = options.node ? nodeOf(input.snapshot, options) : undefined
   if (node === undefined) throw new ArgumentError('expected --node with the name of a Node that is in the input')
+  // Without a configuration, saved nftables rules imply nftables mode, with the chain layout of kube-proxy.
   const followsNft = options.configuration === undefined && isNftRuleset(options.rules.text)
   const settings: ProxyCompareOptions = followsNft
     ? { nftablesLayout: 'kube-proxy', ...definedOptions(options) }
     : options
   const pods = [...input.snapshot.pods].filter(({ spec }) => spec?.nodeName === options.node)
+  // Prefer the version of a kube-proxy Pod on this node to any other in the input.
   const [version] = [pods, input.objects].flatMap((objects) =>
     runningVersions('kube-proxy', objects, options.runningVersion),
   )
@@ -131,6 +133,7 @@ function simulateClients(
   family: IpFamily,
 ): readonly PacketResults[] {
   const simulate = (client: PacketSource): PacketResults => {
+    // The source port is arbitrary.
     const packet = { ...client, protocol, destination: ip, destinationPort: port, sourcePort: 40_000 }
     return { client, running: running?.simulate(packet, machine), generated: generated.simulate(packet, machine) }
   }

@@ -34,6 +34,7 @@ export interface DifferenceCause {
 /** The result of comparing one sample. */
 export type SampleResult = { readonly verdict: 'same' } | Disagreement
 
+/** A sample whose results differ or cannot be compared. `witness` is the sample, with both results. */
 interface Disagreement extends DifferenceCause {
   readonly verdict: 'different' | 'not compared'
   readonly witness: ComparedSample
@@ -102,6 +103,7 @@ export function comparisonOf(
   const grouped = (some: ReturnType<typeof having>): readonly CauseGroup[] =>
     [...groupBy(some, ({ cause, known }) => `${cause} ${known}`).values()]
       .flatMap((group) =>
+        // All members of a group have the same cause, so copy its description from the first.
         group.slice(0, 1).map(({ verdict: _, witness: __, explainedBy: ___, ...cause }) => ({
           ...cause,
           witnesses: group.map(({ witness }) => witness),
@@ -109,6 +111,8 @@ export function comparisonOf(
       )
       .sort((a, b) => b.witnesses.length - a.witnesses.length)
   const [different, notCompared] = [having('different'), having('not compared')]
+  // A change with a `shows` pattern is detectable by a comparison, so list it only if it explained a difference. Always
+  // list the other changes.
   const matters = (change: VersionChange): boolean =>
     !change.shows || different.some(({ explainedBy }) => explainedBy?.includes(change))
   return {

@@ -22,6 +22,10 @@ import { isKnownScript, luaValue, serversOf } from './read-nginx-conf.ts'
 
 /** How one nginx configuration handles one request. */
 export interface ConfigResult {
+  /**
+   * The response to the request, with the authentication and source ranges that guard it, in the form that `diff`
+   * compares.
+   */
   readonly way: AccessPath
   readonly outcome: Trace['outcome']
   /** Why the simulation may be wrong, such as custom Lua code. Undefined if the result is reliable. */
@@ -67,9 +71,13 @@ export function configSimulator(
   const nodes = effectiveDirectives([written], 'http').map((node) => ({ ...node, children: http }))
   const ports = { http: listenPort(nodes, 'http'), https: listenPort(nodes, 'https') }
   return (request) => {
+    // Send a dummy password, so that the simulation continues past basic authentication.
     const headers = { ...request.headers, authorization: 'Basic any' }
     const trace = simulateSource(nodes, { ...request, headers, port: ports[request.scheme ?? 'http'] }, { lua })
+    // The blocks that apply, outermost first: `http`, `server`, then the matched locations. Helpers below rely on this
+    // order.
     const levels = [http, trace.server?.children ?? [], ...trace.location.map(({ children }) => children)]
+    // nginx uses only the `allow` and `deny` directives of the innermost block that has any.
     const rules =
       levels.findLast(
         (level) => effectiveDirectives([level], 'allow').length + effectiveDirectives([level], 'deny').length > 0,
@@ -105,7 +113,9 @@ export function configSimulator(
 /** Returns the directives that affect this request and its auth and mirror subrequests. */
 function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives {
   const all = [...directivesAt(levels)]
+  // If nginx answers the request itself, only the listener, TLS and response header directives matter.
   if (outcome.kind !== 'proxy') return new Map(all.filter(([name]) => /^(?:listen|ssl_|more_set_headers)/.test(name)))
+  // Drop the directives of the upstream modules that do not handle this request.
   const unused = ['proxy_', 'grpc_', 'fastcgi_'].filter((module) => !outcome.by.startsWith(module))
   const found = new Map(all.filter(([name]) => !unused.some((module) => name.startsWith(module))))
   for (const [name, value] of directivesAt([
@@ -114,6 +124,7 @@ function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives
     if (/^proxy_(?:set_header|method|cache_valid)/.test(name)) found.set(`auth_request: ${name}`, value)
   const mirror = argumentOf(levels, 'mirror')
   if (mirror !== undefined) found.set('mirror', subrequestUrl(levels, mirror))
+  // Before 1.12, ingress-nginx passes `global-rate-limit` as an argument of its Lua call. 0 means no limit.
   const limit = luaValue(effectiveDirectives(levels, 'rewrite_by_lua_block')[0]?.code, 'limit') ?? '0'
   return limit === '0' ? found : found.set('global-rate-limit', limit)
 }
@@ -134,6 +145,10 @@ function argumentOf(levels: Levels, name: string): string | undefined {
   return effectiveDirectives(levels, name)[0]?.args[0]
 }
 
+/**
+ * Converts a trace to the form that `diff` compares. The outcome `in` means that the request reaches a backend, and
+ * `out` that it does not.
+ */
 function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): AccessAnswer {
   const { outcome, steps, responseHeaders } = trace
   if (outcome.kind === 'answer' && outcome.location !== undefined)
@@ -163,6 +178,10 @@ function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): Acce
   }
 }
 
+/**
+ * Returns the directives of the location with this path or `@name` in the matched `server`, or none if it does not
+ * exist.
+ */
 function locationNamed(levels: Levels, name: string | undefined): readonly SourceNode[] {
   return (
     (name && effectiveDirectives(levels.slice(1, 2), 'location').find(({ args }) => args.at(-1) === name)?.children) ||
@@ -188,6 +207,7 @@ function authRequirements(
   satisfiesAny: boolean,
 ): readonly AuthRequirement[] {
   const checks = steps.filter(({ phase }) => phase === 'access')
+  // With `satisfy any`, a client whose address is allowed needs no authentication.
   if (satisfiesAny && checks.some(({ node }) => node?.name === 'allow')) return []
   const checkOf = (...names: readonly string[]) => checks.find(({ node }) => names.includes(node?.name ?? ''))?.node
   const needsPassword = checkOf('auth_basic') !== undefined || (argumentOf(levels, 'auth_digest') ?? 'off') !== 'off'
@@ -213,6 +233,7 @@ function subrequestUrl(levels: Levels, path: string | undefined): string {
   return withoutDefaultPort(
     url.replace(/(?<=:\/\/)[^/?]+/, (host) => {
       const upstream = effectiveDirectives(levels.slice(0, 1), 'upstream').find(({ args }) => args[0] === host)
+      // Kubewire names the real host in `$auth_upstream`. ingress-nginx names it in the `upstream` block.
       const own = effectiveDirectives([location], 'set').find(({ args }) => args[0] === '$auth_upstream')?.args[1]
       return own?.replace('external-auth:', '') ?? argumentOf([upstream?.children ?? []], 'server') ?? host
     }),

@@ -60,6 +60,8 @@ export function directivesAt(levels: Levels): Directives {
     .flatMap(([name, all]) => (/^(?:more_|modsecurity_rules)/.test(name) ? all : effectiveDirectives(own, name)))
     .filter((node) => !isImplied(node))
     .flatMap((node) => entriesOf(node, levels))
+  // Join the values of a repeated directive. Some of Kubewire's variables have the prefix `kubewire_`, which is removed
+  // so that the names are comparable.
   const joined = [...groupBy(entries, ([name]) => name)].map(
     ([name, same]) =>
       [name, [...new Set(same.map(([, value]) => value.replaceAll('$kubewire_', '$')))].sort().join('; ')] as const,
@@ -67,6 +69,7 @@ export function directivesAt(levels: Levels): Directives {
   return new Map(joined)
 }
 
+/** Converts a directive to name and value pairs that are comparable between the controllers. */
 function entriesOf(node: SourceNode, levels: Levels): readonly (readonly [name: string, value: string])[] {
   const { name, args } = node
   const [first = '', ...rest] = args
@@ -75,12 +78,14 @@ function entriesOf(node: SourceNode, levels: Levels): readonly (readonly [name: 
   if (name.startsWith('more_set_')) return [[`${name} ${first.split(':')[0]?.toLowerCase()}`, args.join(' ')]]
   if (name === 'limit_req' || name === 'limit_conn')
     return [[name, [...rest, ...zoneOf(node, levels.slice(0, 1))].join(' ')]]
+  // The file names differ, so compare only whether the directive is present.
   if (name === 'ssl_dhparam' || name === 'ssl_session_ticket_key') return [[name, 'a file']]
   // Without `ssl_dhparam`, nginx offers no DHE cipher.
   if (name === 'ssl_ciphers' && effectiveDirectives(levels, 'ssl_dhparam').length === 0)
     return [[name, first.replaceAll(/:DHE-[\w-]+/g, '')]]
   if (name !== 'listen') return [[name, printNode(node).slice(name.length + 1)]]
   const socket = [first, ...['ssl', 'udp', 'quic', 'proxy_protocol'].filter((flag) => rest.includes(flag))].join(' ')
+  // Older versions enable HTTP/2 with a `listen` flag, and newer ones with `http2 on`.
   return [[name, socket], ...(rest.includes('http2') ? [['http2', 'on'] as const] : [])]
 }
 
@@ -92,6 +97,8 @@ function zoneOf({ name, args: [zone = ''] }: SourceNode, http: Levels): readonly
   const prefix = `zone=${zone.replace('zone=', '')}:`
   const [key = '', , ...rate] =
     effectiveDirectives(http, `${name}_zone`).find(({ args }) => args[1]?.startsWith(prefix))?.args ?? []
+  // To exempt clients, the zone's key is a `map` over a `geo` variable. That variable is 1 for exempt ranges, and the
+  // map's entry for 0 is the real key.
   const map = effectiveDirectives(http, 'map').find(({ args }) => args[1] === key)
   const exempt = map && effectiveDirectives(http, 'geo').find(({ args }) => args[1] === map.args[0])
   const ranges = exempt?.children.flatMap((range) => (range.args[0] === '1' ? `except ${range.name}` : [])) ?? []
@@ -128,7 +135,8 @@ export function differingDirectives(running: Directives, ours: Directives): read
     const print = (value: string | undefined): string =>
       value === undefined
         ? notSet
-        : isPrivate && !/^(?:\$\w+)*$/.test(value)
+        : // A value that consists only of variables contains no secret.
+          isPrivate && !/^(?:\$\w+)*$/.test(value)
           ? 'a value that is not shown'
           : value || '""'
     return { name, running: print(running.get(name)), kubewire: print(ours.get(name)) }

@@ -35,6 +35,7 @@ export function dnsQuestions(
   files: MountedFiles,
 ): readonly DnsQuestion[] {
   const directives = blocks.flatMap((block) => block.directives)
+  // The zones in which `k8s_external` publishes Services: its arguments, or else the zones of its server block.
   const external = blocks.flatMap(({ keys, directives: own }) =>
     own.flatMap(({ name, args }) => (name.text !== 'k8s_external' ? [] : args.length > 0 ? args : keys)),
   )
@@ -83,6 +84,8 @@ function directiveQuestions(
     rrType.AAAA,
     ...Object.values(rrType).filter((type) => type !== rrType.ANY && tokens.includes(typeName(type))),
   ]
+  // For `hosts`, query every name and the reverse name of every address, both from its file and from its inline
+  // entries.
   if (plugin === 'hosts') {
     const inFile = String(files[tokens[0] ?? ''] ?? '')
       .replaceAll(/#.*/g, '')
@@ -96,8 +99,10 @@ function directiveQuestions(
   if (!['rewrite', 'template', 'file', 'forward', 'acl'].includes(plugin)) return []
   return tokens.flatMap((token) => {
     const example = /[\\^$(*]/.test(token)
-      ? regexExample(token.replaceAll('(?P<', '(?<').replaceAll(/(?<=[.\]])\*/g, '+'))
+      ? // Convert Go's named groups to JavaScript's, and `*` to `+` so that the example has no empty label.
+        regexExample(token.replaceAll('(?P<', '(?<').replaceAll(/(?<=[.\]])\*/g, '+'))
       : token
+    // Also query a subdomain, to test whether the rule matches by suffix.
     return tokenQuestions(example, types).flatMap((one) => [
       one,
       { ...one, name: `${absentLabel}.${one.name}`, isWritten: false },
@@ -117,6 +122,7 @@ function tokenQuestions(token: string, types: readonly number[]): readonly DnsQu
  */
 function nameIn(token: string): string | undefined {
   const name = /^(?=.*[.:])(?:dns:\/\/)?\.?((?:[\w-]{1,63}\.)*[a-z][\w-]{0,62})\.?(?::\d+)?$/i.exec(token)?.[1]
+  // Leave room for `absentLabel` as a prefix within the length limit of a DNS name.
   return name === undefined || name.length + absentLabel.length > 250 ? undefined : `${name.toLowerCase()}.`
 }
 
@@ -142,6 +148,7 @@ const absentLabel = 'kubewire-absent'
  * answer.
  */
 function recordQuestions({ name, type, data }: DnsRecord, zone: string): readonly DnsQuestion[] {
+  // Read the labels from the right: `[HOST.]SERVICE.NAMESPACE.svc`.
   const [kind, namespace, serviceName, ...below] = name
     .slice(0, -zone.length - 1)
     .split('.')

@@ -32,6 +32,7 @@ export function luaDifferences(
     ...found,
     { name: 'plugins', running: /plugins\.init\(\{(.*?)\}/.exec(code)?.[1] || 'none', kubewire: 'none' },
     {
+      // ingress-nginx loads its Lua module `monitor` only if metrics are enabled.
       name: '--enable-metrics',
       running: String(code.includes('"monitor"')),
       kubewire: String(options.metrics ?? false),
@@ -63,6 +64,7 @@ export function mapDifferences(running: Config, ours: Config): readonly Directiv
  */
 export function streamDifferences(running: Config, ours: Config, { stream }: Model): readonly DirectiveDifference[] {
   const backends = new Map(
+    // Build the backend names that ingress-nginx uses, such as `tcp-shop-db-5432`.
     stream.map(({ protocol, port, service, servicePort }) => [
       `${protocol} port ${port}`,
       `${protocol.toLowerCase()}-${service.namespace}-${service.name}-${servicePort}`,
@@ -86,6 +88,7 @@ function streamPorts(config: Config, backends: ReadonlyMap<string, string>): Rea
     if (listen === undefined || pass === undefined) continue
     const port = `${listen.args.includes('udp') ? 'UDP' : 'TCP'} port ${listen.args[0]?.split(':').at(-1)}`
     const backend = backends.get(port) ?? luaValue(lua?.code, 'proxy_upstream_name') ?? pass.args[0]
+    // Ignore the session limits and `proxy_half_close`, which Kubewire adds to its stream servers.
     const directives = [...directivesAt([children])].filter(
       ([name]) => !['limit_conn', 'proxy_half_close'].includes(name),
     )

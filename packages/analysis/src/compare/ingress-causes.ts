@@ -1,5 +1,6 @@
 // Explains the differences that `compareIngress` finds: whether one is intended or caused by a version change, and how
-// to fix it. `theirs` and `old` refer to the running ingress-nginx; `ours` and `now` refer to Kubewire.
+// to fix it. `theirs` is the running ingress-nginx, and `ours` is Kubewire. The findings come from the code of `diff`,
+// which calls these two sides `old` and `now`.
 
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { backendsByName, type Model, settings } from '@kubewire/nginx-gen'
@@ -21,6 +22,7 @@ export interface IngressCompareContext extends InferredController {
   readonly changes: ReadonlyMap<VersionChange, readonly string[]>
 }
 
+// Links to the manual's lists of intended differences.
 const stricter = 'docs/compat/ingress-nginx.md#stricter'
 const improvements = 'docs/compat/ingress-nginx.md#improvements'
 
@@ -36,10 +38,12 @@ export function explainRequestDifference(
   const { value: model, problems } = context.translation
   const isPlainClient = client.address === outsideAddress && client.credentials.length === 0
   const question = `${printRequest(request).request}${isPlainClient ? '' : ` from ${printClient(client)}`}`
+  // If both answers read the same, print the detail in which they differ instead.
   const [running, kubewire] = old.text === now.text ? [finding.before, finding.after] : [old.text, now.text]
   const witness = { subject: hostname, question, running, kubewire }
   const port = request.scheme === 'https' ? model.options.httpsPort : model.options.httpPort
   const { decision } = simulateIngresses(model, { ...request, port, clientAddress: client.address }, problems)
+  // The configuration error for which ingress-ts denies this request or, failing that, rejects the whole Ingress.
   const [problem = rejectionOf(hostname, owner, context)] =
     decision.kind === 'denied' && decision.by === 'problem' ? decision.problems : []
   if (problem !== undefined) return explainRejection(problem, witness, context)
@@ -120,8 +124,8 @@ function rejectionOf(
 }
 
 /**
- * Returns the version changes that affect an Ingress, which needs their settings for all its values to be accepted.
- * Omits `strict-validate-path-type`, which affects only the admission webhook and no response.
+ * Returns the version changes whose compatibility setting this Ingress needs, because ingress-ts otherwise rejects one
+ * of its values. Omits `strict-validate-path-type`, which affects only the admission webhook and no response.
  */
 function changesAffecting(
   ingress: ObjectRef | undefined,
@@ -157,6 +161,7 @@ function causeOf(
 ): string {
   if (protection !== undefined)
     return `${protection}: ${section === 'lostProtections' ? 'ingress-nginx' : 'ingress-ts'} is stricter`
+  // The outcome `in` means that the request reaches a backend, and `out` that it does not.
   if (old.outcome !== now.outcome)
     return `only ${old.outcome === 'in' ? 'ingress-nginx' : 'ingress-ts'} leads to a backend`
   if (old.outcome === 'out') return 'another redirect or refusal'
@@ -187,6 +192,7 @@ export function explainDirectiveDifference(
   const witness = { ...sample, ...values }
   if (theirs && isImprovement(name, theirs, context))
     return { verdict: 'different', cause: `${name} is corrected`, intended: improvements, witness }
+  // Guess the ConfigMap key from the directive's name: `ssl_ciphers` gives `ssl-ciphers`.
   const spellings = ['', 'use-', 'enable-'].map((prefix) => prefix + name.replaceAll('_', '-'))
   const key = keyOfDirective.get(name) ?? spellings.find((one) => Object.hasOwn(settings, one))
   return {
@@ -207,6 +213,7 @@ export function canaryDifferences(model: Model): readonly SampleResult[] {
   return model.servers.flatMap(({ host, locations }) =>
     locations.flatMap(({ route, denied }): SampleResult | [] => {
       const stable = backends.get(route.backend)
+      // `alternatives` lists the canary backends, of which nginx uses only the first.
       const canary = backends.get(stable?.alternatives[0] ?? '')
       if (denied !== undefined || stable?.endpoints.length !== 0 || !canary?.endpoints.length) return []
       const question = `a request for the canary of ${host}${route.path}`

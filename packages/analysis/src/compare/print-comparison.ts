@@ -19,6 +19,7 @@ export function printComparison(result: Comparison, format: 'text' | 'markdown' 
   const [printGroup, printList] = format === 'text' ? [groupText, listText] : [groupMarkdown, markdownList]
   const groups = (['different', 'notCompared'] as const).flatMap((key) =>
     result[key].map((group) => {
+      // Keep the first sample of each host or Service.
       const firsts = [...groupBy(group.witnesses, ({ subject, question }) => subject ?? question).values()].flatMap(
         (some) => some.slice(0, 1),
       )
@@ -67,6 +68,7 @@ function groupMarkdown(title: string, group: CauseGroup): string {
     ({ question, running, kubewire }) => `${markdownRow([question, running, kubewire])}\n`,
   )
   const link = group.intended ? `This is [intended](${group.intended}).\n\n` : ''
+  // Reuse the escaping of a table cell, and strip the surrounding `| ` and ` |`.
   const paragraphs = [title, ...remarksOn(group)].map((text) => `${markdownRow([text]).slice(2, -2)}\n\n`)
   return `\n### ${paragraphs.join('')}${link}| question | running | Kubewire |\n| --- | --- | --- |\n${rows.join('')}`
 }

@@ -50,6 +50,8 @@ export interface ProxySide {
 export function iptablesSide(whole: Ruleset): ProxySide {
   const isOwn = (rule: Rule): boolean => isProxyChain(jumpOf(rule)) || jumpOf(rule) === chainNames.firewall
   const tables = Object.entries(whole.tables).map(([table, chains = new Map()]) => {
+    // Only built-in chains have a policy. Reduce them to their jumps into kube-proxy's chains, which makes all foreign
+    // chains unreachable.
     const own = [...chains.values()].map((chain) =>
       chain.policy === undefined ? chain : { ...chain, policy: 'ACCEPT', rules: chain.rules.filter(isOwn) },
     )
@@ -67,11 +69,13 @@ export function iptablesSide(whole: Ruleset): ProxySide {
     simulate(packet, machine) {
       const { outcomes } = simulatePacket(ruleset, packet, machine)
       const entered = [...new Set(outcomes.flatMap(({ steps }) => steps.map(({ rule }) => jumpOf(rule))))]
+      // Returns the match conditions of all rules in the visited chains whose name has this prefix.
       const matchesIn = (prefix: RegExp): Rule['matches'] =>
         entered.flatMap((chain) => (prefix.test(chain) ? natRules(chain).flatMap(({ matches }) => matches) : []))
       return {
         // Ignore the ICMP message of a reject, which differs between iptables and nftables mode.
         outcomes: distributionOf(outcomes.map(({ rejectsWith: _, ...outcome }) => outcome)),
+        // kube-proxy implements session affinity with the `recent` match.
         affinitySeconds: matchesIn(/^KUBE-SV[CL]-/).find((match) => match.kind === 'recent')?.seconds ?? 0,
         sourceRanges: matchesIn(/^KUBE-(?:FW|EXT|SV[CL])-/).flatMap((match) =>
           match.kind === 'source' ? match.cidr : [],
@@ -92,6 +96,7 @@ export function nftablesSide(table: TraceableTable): ProxySide {
     table.maps.get(map)?.elements.map(({ key }) => key.split(' . ')) ?? []
   return {
     targets: () =>
+      // A key is `ADDRESS . PROTOCOL . PORT`, or `PROTOCOL . PORT` for a node port.
       [...keysOf('service-ips'), ...keysOf('service-nodeports')].map((key) => ({
         address: key.at(-3),
         protocol: key.at(-2) ?? '',
@@ -101,6 +106,7 @@ export function nftablesSide(table: TraceableTable): ProxySide {
       const outcomes = simulateNftPacket(table, packet, machine)
       const entered = new Set(outcomes.flatMap(({ chains }) => chains))
       const rules = [...entered].flatMap((chain) => table.chains.get(chain)?.rules ?? [])
+      // A `remember` action adds the client to an affinity set, whose timeout is the affinity timeout.
       const [affinity] = rules.flatMap(({ action }) => (action.kind === 'remember' ? action.set : []))
       return {
         outcomes: distributionOf(outcomes),
@@ -110,6 +116,7 @@ export function nftablesSide(table: TraceableTable): ProxySide {
           // Outside a drop rule, a single address is an endpoint's hairpin masquerade rule and not a source range.
           return when.flatMap(rangesOf).filter(({ first, last }) => drops || first !== last)
         }),
+        // The parser marks a rule that it does not understand as `unread`.
         unknown: rules.flatMap((rule) => (rule.action.kind === 'unread' && 'text' in rule ? rule.text : []))[0],
       }
     },

@@ -31,8 +31,10 @@ export function readNginxConf({ text, fileName }: Dump): readonly SourceNode[] {
   return nodes
 }
 
+/** The Lua call that ingress-nginx puts in its locations. It identifies the file as ingress-nginx's. */
 const rewriteCode = 'lua_ingress.rewrite('
 
+/** Recursively replaces ingress-nginx's Lua directives with equivalents that the simulator understands. */
 function withLuaBlocks(node: SourceNode): SourceNode | readonly SourceNode[] {
   const { name, args, children, code } = node
   if (code !== undefined) return readInlineLua(node, code.replaceAll(/\s/g, ''))
@@ -41,7 +43,9 @@ function withLuaBlocks(node: SourceNode): SourceNode | readonly SourceNode[] {
   const runs = (file: string): boolean =>
     name.endsWith('_by_lua_file') && args.some((arg) => arg.endsWith(`/${file}.lua`))
   if (runs('ngx_rewrite')) return { ...node, name: 'rewrite_by_lua_block', code: `${rewriteCode})` }
+  // The simulator treats `kubewire.ask()` as an auth subrequest.
   if (runs('ngx_conf_external_auth')) return { ...node, name: 'access_by_lua_block', code: 'kubewire.ask()' }
+  // This script computes the target of `from-to-www-redirect`.
   if (runs('ngx_srv_redirect'))
     return { ...node, name: 'set', args: [args[0] ?? '', `$scheme://${args[2]}:$server_port$slashless_uri`] }
   if (name !== 'http') return children.length === 0 ? node : { ...node, children: children.flatMap(withLuaBlocks) }
@@ -53,6 +57,7 @@ function withLuaBlocks(node: SourceNode): SourceNode | readonly SourceNode[] {
  */
 function readInlineLua(node: SourceNode, code: string): SourceNode | readonly SourceNode[] {
   const set = (...args: readonly string[]): SourceNode => ({ name: 'set', args, children: [], source: node.source })
+  // Recognize the code of `from-to-www-redirect`, and then that of an auth subrequest.
   const [, host, port = ''] = /redirectScheme,"([^"]+)",(?:"(:\d+)",)?request_uri\)$/.exec(code) ?? []
   if (host !== undefined) return set('$redirect_to', `$scheme://${host}${port}$slashless_uri`)
   const authPath = /^localres=ngx\.location\.capture\('(\/_external-auth-[^']*)'/.exec(code)?.[1]
@@ -72,6 +77,7 @@ export function versionsOf(nodes: readonly SourceNode[]): {
 } {
   const has = (predicate: (node: SourceNode) => boolean, level = nodes): boolean =>
     level.some((node) => predicate(node) || has(predicate, node.children))
+  // Since 1.12, the Lua call takes no table of settings.
   if (!has(({ code = '' }) => code.includes(`${rewriteCode}{`)))
     return has(({ args }) => args[0] === 'X-Original-Forwarded-Host')
       ? { name: '1.13 or later', since: '1.13' }
@@ -81,6 +87,7 @@ export function versionsOf(nodes: readonly SourceNode[]): {
   return { name: `${since} to 1.11`, since, until: '1.12' }
 }
 
+/** Defines `$slashless_uri`, the request URI without a trailing slash, for the redirects that this file substitutes. */
 const slashlessUri = sourceTree(
   parseConfig('map $request_uri $slashless_uri { "~^(.*)/$" $1; default $request_uri; }', '').value,
 )
@@ -108,6 +115,7 @@ export function upstreamLua(model: Model, httpsPort: number): LuaPort {
       .set('redirect_port', isOn('use_port_in_redirects') ? String(httpsPort) : '')
       .set('redirect_code', String(model.settings['http-redirect-code']))
     const effect = modelLua(model)('kubewire.rewrite()', { ...state, values })
+    // Use the result only if it is a redirect.
     return effect?.kind === 'answer' && effect.location !== undefined ? effect : undefined
   }
 }
@@ -130,6 +138,7 @@ export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
       (location) => !location.args[0]?.startsWith('@') && !location.children.some(isNotForClients),
     )
     return names.flatMap((name) => {
+      // Convert ingress-nginx's regular expression for a wildcard host back to `*.example.com`.
       const host = name.replace(
         /^~\^\(\?<subdomain>\[\\w-\]\+\)(.*)\$$/,
         (_, rest: string) => `*${rest.replaceAll('\\', '')}`,

@@ -33,6 +33,8 @@ export function destinationsOf(
     return ip === undefined ? [] : { protocol, ip, port }
   })
   const ofServices = ports.flatMap((view) =>
+    // `frontEnds` returns a port's cluster, external and load balancer IPs, and its node port at the given node
+    // address. `undefined` covers a node without an address.
     [undefined, ...nodeIps, ...(family === 4 ? [loopback] : [])]
       .flatMap((ip) => frontEnds(view, { ip, name: '' }))
       .map(({ ip, port }) => ({
@@ -42,6 +44,7 @@ export function destinationsOf(
         service: printRef(view.facts.service),
       })),
   )
+  // Remove duplicates. The Services come last, so that the entry which names its Service wins.
   return [
     ...new Map(
       [...ofRules, ...ofServices].map((destination) => [
@@ -60,7 +63,9 @@ export function clientsOf(
 ): readonly PacketSource[] {
   const ownNetwork = node.spec?.podCIDRs?.map((text) => parseCidr(text)).find((cidr) => cidr?.family === family)
   const podNetwork = ownNetwork ?? (detector?.kind === 'cidr' ? detector.cidr : undefined)
+  // Without a known Pod network, use an arbitrary address that differs from the external client's.
   const pod = podNetwork?.address ?? ipOf(family, outsideAddress(family).value - 1n)
+  // If kube-proxy recognizes Pod traffic by an interface prefix such as `cali+`, use a name that matches it.
   const inInterface = detector?.kind === 'interface' ? detector.name.replace(/\+$/, '0') : 'pod0'
   return [
     { name: 'a Pod', entry: 'arriving', source: pod, inInterface },

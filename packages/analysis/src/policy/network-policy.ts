@@ -100,6 +100,7 @@ export interface PolicyEnvironment {
  * list allows nothing.
  */
 export function rulesOf({ spec = {} }: NetworkPolicy, direction: Direction): readonly PolicyRule[] | undefined {
+  // Without `policyTypes`, a policy always restricts ingress, and restricts egress only if it has egress rules.
   const defaults = ['Ingress', ...(spec.egress?.length ? ['Egress'] : [])]
   const types = spec.policyTypes?.length ? spec.policyTypes : defaults
   if (!types.includes(direction === 'ingress' ? 'Ingress' : 'Egress')) return undefined
@@ -168,6 +169,7 @@ export function matchNamespace(selector: LabelSelector, name: string, environmen
   const labels = environment.namespaceLabels(name)
   const own = { ...labels, [nameLabel]: name }
   return allMatch(
+    // An invalid selector becomes one undefined requirement, which matches nothing.
     (requirementsOf(selector) ?? [undefined]).map((requirement): PolicyMatch => {
       if (requirement === undefined) return false
       if (labels !== undefined || requirement.key === nameLabel) return matchesSelector([requirement], own)
@@ -186,6 +188,7 @@ function matchPeer(
 ): PolicyMatch {
   if (ipBlock !== undefined) return matchBlock(ipBlock, other, environment)
   if (other.kind === 'address' || (podSelector === undefined && namespaceSelector === undefined)) return false
+  // A Pod outside the input is assumed to be in another namespace, so only a `namespaceSelector` can match it.
   if (other.kind === 'unseen') {
     if (namespaceSelector === undefined) return false
     const isForAll = [namespaceSelector, podSelector ?? {}].every((selector) => selectorOf(selector)?.length === 0)
@@ -215,6 +218,10 @@ const parseBlock = oncePer(({ cidr = '', except = [] }: NonNullable<PolicyPeer['
   holes: except.flatMap((text) => parseCidrSloppy(text) ?? []),
 }))
 
+/**
+ * Matches an `ipBlock` against a peer. If the peer's address is unknown, the result is decided only if the block
+ * contains all or none of its possible addresses: the Pod networks for a Pod, and the public addresses otherwise.
+ */
 function matchBlock(
   ipBlock: NonNullable<PolicyPeer['ipBlock']>,
   other: Peer,

@@ -55,6 +55,7 @@ export function couldApply(
 ): boolean {
   const { group = '', isNamespaced } = kindOf(policy) ?? {}
   const { namespace } = policy.metadata ?? {}
+  // Istio applies a policy in its root namespace to the whole mesh.
   const isMeshWide = group === 'security.istio.io' && namespace === 'istio-system'
   if (isNamespaced && namespace !== pod.namespace && !isMeshWide) return false
   const { spec, specs } = policy as { readonly spec?: OtherSpec; readonly specs?: readonly OtherSpec[] }
@@ -94,9 +95,11 @@ function specApplies(
     )
   }
   if (group.endsWith('projectcalico.org')) {
+    // Without `types`, Calico restricts the directions that have rules, or ingress if neither has any.
     const {
       types = ['ingress', 'egress'].filter((one) => spec[one] !== undefined || (one === 'ingress' && !spec['egress'])),
     } = spec
+    // Only `key == 'value'` terms joined by `&&` are understood. Any other Calico selector may match.
     const terms = typeof spec.selector === 'string' && !/[|!(]/.test(spec.selector) ? spec.selector.split('&&') : []
     const isRuledOut = terms.some((term) => {
       const [, key = '', value] = /^\s*([\w./-]+)\s*==\s*['"]([^'"]*)['"]\s*$/.exec(term) ?? []
@@ -104,6 +107,7 @@ function specApplies(
     })
     return !isRuledOut && types.some((type) => type.toLowerCase() === direction)
   }
+  // The remaining kinds are the admin network policies and Antrea's. Without a `subject`, every Pod may be selected.
   const { namespaces, pods } = spec.subject ?? {}
   const namespaceSelector = namespaces ?? pods?.namespaceSelector ?? {}
   return (

@@ -94,6 +94,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const partlyRead = kinds.filter((kind) => input.partial?.[kind] !== undefined)
   const environment = environmentOf(input, isComplete)
   const isolating = ({ namespace, labels }: KnownPod, direction: Direction): readonly NetworkPolicy[] =>
+    // The empty label finds the policies that have no `matchLabels`.
     [[], ...Object.entries(labels)]
       .flatMap((label) => byLabel.get(`${namespace} ${label.join('=')}`) ?? [])
       .filter((policy) => selects(policy.spec?.podSelector, labels) && rulesOf(policy, direction) !== undefined)
@@ -104,6 +105,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
 
   /** Returns the reasons why the result could differ: policies of other APIs, and policy kinds that RBAC hides. */
   const unevaluatedFor = (pod: KnownPod, direction: Direction, isAllowed: PolicyMatch): readonly PartialDecision[] => {
+    // If the connection is already denied, only a kind that can override NetworkPolicy could change the result.
     const matters = (kind = ''): boolean => isAllowed !== false || mayOverrule(kind)
     const foreign = others.filter((policy) => matters(policy.kind) && couldApply(policy, pod, direction, environment))
     const names = [...new Set(foreign.map((policy) => printRef(otherRef(policy))))].slice(0, 5)
@@ -119,8 +121,8 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   }
 
   /**
-   * Returns a reason for each malformed, unrendered or generated NetworkPolicy that could select the Pod. Policies are
-   * additive, so these cannot deny what another rule allows.
+   * Returns a reason for each malformed, unrendered or generated NetworkPolicy that could select the Pod. The caller
+   * needs these only if no known rule allows the connection, because NetworkPolicies are additive.
    */
   const unreadFor = ({ namespace, labels }: KnownPod, direction: Direction): readonly PartialDecision[] => [
     ...malformed
@@ -160,6 +162,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
       const [unread] = unreadFor(pod, direction)
       if (unread !== undefined) return unread
       if (policies.length === 0) return { isAllowed: true }
+      // No rule allows the connection for certain, so look for an undecided one.
       const open = results.findIndex((one) => one !== false)
       if (open >= 0) return { isAllowed: results[open] ?? false, doubted: rules[open]?.policy }
       const isAllowed = pod.spec.hostNetwork
@@ -168,6 +171,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
       return typeof isAllowed === 'string' ? { isAllowed, doubted: policies[0] } : { isAllowed }
     }
     const result = byRules()
+    // An unevaluated policy, if there is one, makes the result undecided.
     const [decision = result] = unevaluatedFor(pod, direction, result.isAllowed)
     return { isolating: policies, rules, ...decision }
   }
@@ -186,6 +190,7 @@ function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): PolicyMatc
   const isClient = (node: Node | undefined): boolean =>
     node?.status?.addresses?.some(({ address }) => address === client.ip?.text) === true
   if (pod.nodeName !== undefined) return isClient(snapshot.nodes.get(pod.nodeName))
+  // The Pod's node is not known, so the result is undecided if the client is any node.
   const node = client.kind === 'address' && !client.isMasquerade ? [...snapshot.nodes].find(isClient) : undefined
   return node !== undefined && `it is allowed only if ${printRef(pod.ref)} runs on node ${keyOf(node)}`
 }

@@ -14,6 +14,7 @@ export function printConnections(input: Input, options: ExplainOptions = {}): st
     .map(([name, pod]) => [name, peerOf(pod)] as const)
   const others = 'Pods of other namespaces'
   const lines = [...calleesOf(context).values()].flatMap((callee) => {
+    // Clients that are not in the input. A peer of kind `unseen` represents any Pod of another namespace.
     const unknownClients: readonly (readonly [string, Peer])[] = [
       ...(callee.service ? [[others, { kind: 'unseen', name: others }] as const] : []),
       ...(callee.isExposed ? [['clients outside the cluster', { kind: 'address' }] as const] : []),

@@ -51,16 +51,19 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
   const errorsOf = (object: KubeObject): readonly string[] => [
     ...new Set(
       routeErrors
+        // Omit missing backends, which may be defined in other files.
         .filter((error) => printRef(error.object) === nameOfObject(object) && error.reason !== 'BackendNotFound')
         .map(({ reason, path = 'spec' }) => `${reason}: ${path}`),
     ),
   ]
   const pathsOf = servedPaths(input, options)
   const rejected = new Set(controllers.flatMap(({ translation }) => translation.refused.map(printRef)))
+  // Prints an object's spec or data as declared.
   const written = (object: KubeObject): Section => {
     const { spec, data } = object as { spec?: object; data?: object }
     return [nameOfObject(object), [...fields(spec ?? data ?? {}), ...annotations(object), ...errorsOf(object)]]
   }
+  // The ConfigMaps that Gateways and GatewayClasses name in `parametersRef`.
   const parameters = [...(snapshot.gateways ?? []), ...(snapshot.gatewayClasses ?? [])].flatMap(
     ({ metadata, spec = {} }) => {
       type Reference = { readonly parametersRef?: { readonly name: string; readonly namespace?: string } }
@@ -74,6 +77,7 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
       )
     },
   )
+  // The ConfigMaps that routes name in ExtensionRef filters.
   const extensions = routesOf(snapshot).flatMap(({ metadata, spec }) =>
     (spec?.rules ?? [])
       .flatMap((rule) => [rule, ...(rule.backendRefs ?? [])])
@@ -104,6 +108,7 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
     ...objects.filter((one) => isVendorNetworking(one) && !one.kind?.endsWith('NetworkPolicy')).map(written),
     ...[...services.values()].flatMap(serviceSections),
     ...hostSections(objects),
+    // Input that was not rendered appears as a digest of its content, so that a change to it changes the snapshot.
     ...skipped
       .filter(({ digest, reason }) => digest !== undefined && reason !== 'not-manifest' && reason !== 'encrypted')
       .map(({ name, id = name, digest }): Section => [`not rendered: ${id}`, [`content ${digest}`]]),
@@ -128,6 +133,7 @@ function isDenied(
       code === 'NGX_ANNOTATION_VALUE' && effect === 'denies' && printRef(object) === nameOfObject(first.ingress),
   )
   if (own.length === 0) return false
+  // The client address is an arbitrary external one.
   const request = requestOf([sampleUrl('https', first.host, first.path)], [], '192.0.2.99')
   return simulateIngresses(model, request, own).decision.kind === 'denied'
 }
@@ -193,6 +199,10 @@ function routeLines(route: GatewayRoute): readonly string[] {
   ]
 }
 
+/**
+ * Returns a section for a Service, or none for a plain ClusterIP Service without external IPs, affinity or traffic
+ * annotations.
+ */
 function serviceSections(service: Service): readonly Section[] {
   const { type = 'ClusterIP', ports = [], clusterIP: _ip, clusterIPs: _ips, ...spec } = service.spec ?? {}
   const notes = annotations(service)
@@ -205,6 +215,7 @@ function serviceSections(service: Service): readonly Section[] {
   return [[`${nameOfObject(service)}, ${type}`, [...lines, ...fields(spec), ...notes]]]
 }
 
+/** Returns a section for each workload that uses the host network or host ports. */
 function hostSections(objects: readonly KubeObject[]): readonly Section[] {
   const workloads = new Map(podIndex(objects).all.map(({ ref, spec }) => [printRef(ref), spec]))
   return [...workloads].flatMap(([name, spec]): readonly Section[] => {

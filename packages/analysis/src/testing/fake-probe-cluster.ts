@@ -15,8 +15,9 @@ export interface ProbeFixture extends Partial<Question>, Partial<ProbeOptions>, 
   readonly objects?: readonly KubeObject[]
   readonly replicas?: number
   /**
-   * The output of checks, keyed by a regular expression over `PLACE KIND ADDRESS PORT HOST PATH`. PLACE is a Pod's
-   * name, `here` or `forward`. If the TLS server name differs from the host, `as NAME` is appended.
+   * The output of checks, keyed by a regular expression over `ORIGIN KIND ADDRESS PORT HOST PATH`. ORIGIN is where the
+   * check runs: a Pod's name, `here` (this machine) or `forward` (a port-forward). If the TLS server name differs from
+   * the host, `as NAME` is appended.
    */
   readonly outputs?: { readonly [pattern: string]: string }
   /** The listening sockets, each as a /proc/net table and address, such as `tcp 00000000:1F90`. */
@@ -67,6 +68,7 @@ export async function probeIn(
   return { probed, plan, commands }
 }
 
+/** Fakes the result of one command. A check without a scripted output succeeds. */
 function resultOf(
   { outputs = {}, errors = {}, sockets = ['tcp 00000000:1F90'] }: ProbeFixture,
   command: ProbeCommand,
@@ -83,12 +85,14 @@ function resultOf(
   const stderr = find(errors, kubectl.slice(0, 6).join(' '))
   if (stderr !== undefined)
     return { stdout: '', stderr, failure: stderr === 'deadline' || stderr === 'no-kubectl' ? stderr : 'exit' }
+  // Skip `-e`, the script, `--`, the method and the headers. The local port `1` is arbitrary.
   if (node) return { stdout: outputOf(kubectl.length > 0 ? 'forward' : 'here', node('1').slice(5)), stderr: '' }
   const rows = sockets.map((socket) => {
     const [table = '', address] = socket.split(' ')
     return `/proc/net/${table}:   0: ${address} 00000000:0000 ${table.startsWith('tcp') ? '0A' : '07'} 0`
   })
   if (kubectl.includes('grep')) return { stdout: ['/proc/net/tcp: sl local_address', ...rows].join('\n'), stderr: '' }
+  // The script's name, the method and the headers are followed by six arguments for each check.
   const args = kubectl.includes('exec') ? kubectl.slice(kubectl.indexOf('kubewire-probe') + 3) : []
   const origin = kubectl.find((arg) => arg.startsWith('pod/'))?.slice(4) ?? ''
   const checks = Array.from({ length: args.length / 6 }, (_, index) =>

@@ -52,6 +52,7 @@ export function itAnswers(common: readonly KubeObject[], base: Setting, cases: r
     it(title, async () => {
       const setting = { to: '', ...base, ...(typeof overrides === 'string' ? { to: overrides } : overrides) }
       const input = inputOf([...common, ...objects], setting)
+      // Only a case that checks the fix needs the full `explain`, which simulates candidate fixes.
       const diagnosis = await (fix ? explain : withoutTrying)(input, setting, setting)
       const text = printDiagnosis(diagnosis, { isVerbose: true })
       const patterns = Object.entries({ says, fix, shows, notes }).flatMap(([key, pattern]) =>

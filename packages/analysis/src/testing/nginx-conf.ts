@@ -2,6 +2,7 @@
 // 1.11.8 and 1.14.5: tab indentation, values aligned with spaces, and, before 1.12, inline Lua with one field on each
 // line. The `minor` parameter selects the version: 8, 11 or 14.
 
+/** Turns a comma-separated list into directives, one on each line, with the values aligned. */
 const aligned = (list: string, prefix = ''): string =>
   list
     .split(/,\s+/)

@@ -4,6 +4,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 /** Builds any object. `type` is the apiVersion and kind, such as `v1 Service`. */
 export function object(type: string, key: string, spec?: object, metadata: object = {}, rest: object = {}): KubeObject {
   const [apiVersion = '', kind = ''] = type.split(' ')
+  // Cluster-scoped kinds get no namespace.
   const [name = '', namespace = /^(?:Namespace|Node|\w+Class)$/.test(kind) ? undefined : 'default'] = key
     .split('/')
     .reverse()

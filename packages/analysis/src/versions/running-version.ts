@@ -64,8 +64,8 @@ export function isWithin(
 }
 
 /**
- * Returns the changes that apply to a version and whose `uses` pattern matches the configuration. If the version is
- * unknown, only the configuration is checked.
+ * Returns the changes that apply to a version and whose `uses` pattern, if they have one, matches the configuration. If
+ * the version is unknown, only the configuration is checked.
  */
 export function changesSince(
   program: Program,
