@@ -34,6 +34,7 @@ export function accessOf(
   const protections = protectionsOf(model, features, path ?? '', target)
   const { passwords, authUrl, satisfiesAny } = protections
   const clientAuth = decision.server?.clientAuth?.kind === 'verify' ? decision.server.clientAuth : undefined
+  // A Gateway listener's client certificate validation takes precedence over the Ingress annotations.
   const validation = gateway?.port.clientValidation
   const ofListener = validation && (validation.isOptional ? 'optional_no_ca' : 'on')
   const certificateMode = ofListener ?? clientAuth?.verifyClient ?? 'off'
@@ -45,11 +46,13 @@ export function accessOf(
     (clientAuth?.matchCn !== undefined || (certificateMode === 'on' && scheme === 'https'))
   )
     requirements.push({ kind: 'client certificate', accepts: ['a certificate'] })
-  // The trace records only the deciding check, so the other configured checks are added here. It records none if the
-  // client's address is enough or a snippet disables them.
+  // The trace records only the one access check that decided the request. If it records any, then all configured checks
+  // apply, and are added below. It records none if the client's address alone admits it, or if a snippet disables the
+  // checks.
   const isChecked =
     traceEvents.has('needs-password') || traceEvents.has('needs-subrequest') || traceEvents.has('address-denied')
   if (traceEvents.has('needs-password') || (isChecked && passwords !== undefined))
+    // A check that no annotation configures must come from a snippet.
     requirements.push({ kind: 'basic authentication', accepts: passwords ?? ['a snippet'] })
   if (traceEvents.has('needs-subrequest') || (isChecked && authUrl !== undefined))
     requirements.push({ kind: 'external authentication', accepts: [authUrl ?? 'a snippet'] })
@@ -88,6 +91,7 @@ export function forSimulation(
   isWanted: (server: Model['servers'][number]) => boolean,
   exists: (backend: Backend) => boolean = ({ service }) => service !== undefined,
 ): Model {
+  // The address is arbitrary. Without an endpoint, nginx would answer 503 before it runs the access checks.
   const endpoints = [{ address: '192.0.2.1', port: 80 }]
   const servers = model.servers.filter(isWanted).map((server) => {
     if (server.clientAuth?.kind !== 'verify' || server.clientAuth.matchCn === undefined) return server

@@ -1,4 +1,5 @@
-// The auth subrequest of a location: whether its Service can answer, and whether a client can reach the sign-in page.
+// Checks the external authentication (`auth-url`) of an Ingress for `explain`: whether the auth Service can answer the
+// subrequest, and whether a client can reach the sign-in page. Called from nginx-access.ts.
 
 import type { Model } from '@kubewire/nginx-gen'
 import { oncePer } from '../input/completeness.ts'
@@ -13,7 +14,12 @@ type Field = Pick<HopProblem, 'object' | 'field'>
 
 const isIngressNginx = oncePer(runsIngressNginx)
 
-/** A hop if external authentication cannot admit the client. It still counts as a login, since it admits no request. */
+/**
+ * Returns a failing hop (step of the connection) if the auth Service is broken, or if the sign-in page is behind the
+ * same authentication. The hop has `needsLogin` set, because the URL is still protected.
+ *
+ * @param fields - The fields that configure `auth-url` and `auth-signin`, to report as the cause.
+ */
 export function authServiceHop(
   context: ExplainContext,
   model: Model,
@@ -25,12 +31,14 @@ export function authServiceHop(
   const error = serviceError(context, authUrl)
   if (error !== undefined) {
     const what = `the auth subrequest fails, so the controller answers 500: ${error.what}`
+    // With `satisfy any`, another check may still admit the client, so a broken auth Service only adds a note.
     if (!satisfiesAny) return fails('route', { ...fields.url, what, fix: error.fix, needsLogin: true })
     context.notes.add(`for clients that need a session, ${what}`)
   }
   const page = protectedSignIn(...simulationOf(model, { ...request, credentials: [] }))
   if (page === undefined) return undefined
   const what = `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
+  // A client that already has a session is not sent to the sign-in page, so for it the loop only adds a note.
   if (!request.credentials?.some(({ kind }) => kind === 'external authentication'))
     return fails('route', {
       ...fields.signIn,
@@ -42,7 +50,10 @@ export function authServiceHop(
   return undefined
 }
 
-/** What the input does not decide becomes a note. */
+/**
+ * Returns why the auth Service at `url` cannot answer, or undefined. If the input is not enough to decide, adds a note
+ * and assumes that it answers.
+ */
 function serviceError(context: ExplainContext, url: string): ReturnType<typeof describeAuthError> | undefined {
   const service = authServiceOf(context.snapshot, url)
   if (service === undefined || (service.error === 'absent' && !context.knows('Service', service.ref.namespace))) {
@@ -52,6 +63,8 @@ function serviceError(context: ExplainContext, url: string): ReturnType<typeof d
   if (service.error === undefined) return undefined
   const error = describeAuthError(service)
   if (service.error !== 'short name') return error
+  // ingress-nginx cannot resolve a short Service name, but ingress-ts can. `isAffected` is undefined if the input does
+  // not show which of them runs.
   const isAffected = isIngressNginx(context.input.objects)
   if (isAffected === undefined) context.notes.add(`${error.what}, although ingress-ts does; ${error.fix}`)
   return isAffected ? error : undefined

@@ -41,6 +41,7 @@ export function backendHop(context: ExplainContext, { from, reference }: StepInp
   }
   const ports = (service.spec?.ports ?? []).filter((one) => (one.protocol ?? 'TCP') === protocol)
   const found = ports.find((one) => (typeof port === 'string' ? one.name : one.port) === port)
+  // An ExternalName Service does not need to list its ports.
   if (found === undefined && service.spec?.type !== 'ExternalName') {
     const known = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(', ')
     return [

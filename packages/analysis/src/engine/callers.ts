@@ -47,13 +47,16 @@ export function callersOfServices(input: Input): (service: ObjectRef) => Service
   const callees = groupBy(calleesOf(context).values(), ({ subject }) => subject)
   const clients = distinctClients(context)
   return (service) => {
+    // A `Callee` is one port of the Service, with its endpoints.
     const own = callees.get(printRef(service)) ?? addressCallees(context, service)
     const each = own.map((callee) => ({ callee, callers: callersOf(context, clients, callee) }))
     const pods = own.flatMap(({ ends }) => ends.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod.ref] : [])))
     return {
       workloads: [
+        // A Pod with a Service as its reference is only assumed from the selector, and is not a real workload.
         ...new Map(pods.filter(({ kind }) => kind !== 'Service').map((ref) => [printRef(ref), ref])).values(),
       ],
+      // Merge the ports that allow the same clients. `TCP 80` is printed as `80/TCP`.
       called: [...groupBy(each, ({ callers }) => JSON.stringify(callers)).values()].map((alike) => ({
         ports: alike.map(({ callee }) => callee.name.split(' ').reverse().join('/')),
         callers: alike[0]?.callers ?? [],
@@ -84,6 +87,10 @@ function distinctClients(context: ExplainContext): readonly KnownPod[] {
   return [...groupBy(pods, keyOf).values()].flatMap((alike) => alike.slice(0, 1))
 }
 
+/**
+ * Groups the clients that may connect to one port, as broadly as possible: all Pods, then whole namespaces, then single
+ * workloads.
+ */
 function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee: Callee): readonly Callers[] {
   const isBackend = (pod: KnownPod): boolean => callee.ends.some(({ peer }) => peer.kind === 'pod' && peer.pod === pod)
   const decided = clients
@@ -91,6 +98,7 @@ function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee
     .map((pod) => ({ pod, access: policyAccessOf(context, peerOf(pod), callee) }))
   const unknownPodAccess = policyAccessOf(context, peerOf(unknownPod), callee)
   const [end] = callee.ends
+  // As the example, prefer a client in the backend's namespace.
   const nearby = decided.find(({ pod }) => end?.peer.kind === 'pod' && pod.namespace === end.peer.pod.namespace)
   const example = (nearby ?? decided[0])?.pod.ref
   if (decided.every(({ access }) => access === unknownPodAccess))

@@ -11,6 +11,10 @@ import { controllerPods, gatewayOfService, servicesOf } from './controller-pods.
 
 type Objects = Pick<Input, 'snapshot' | 'objects'>
 
+/**
+ * Groups the LoadBalancer and NodePort Services by what they expose: a Gateway (keyed by its reference), `controller`
+ * or `other`. Cached for each input and set of controller options.
+ */
 const servicesByGateway = oncePer(({ snapshot, objects }: Objects) =>
   oncePer(({ ingressClass }: Model['options']) => {
     const pods = controllerPods({ snapshot, pods: podIndex(objects) }, ingressClass, true)

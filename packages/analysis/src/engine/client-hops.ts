@@ -18,6 +18,7 @@ export type FieldLocator = (
   protection: Credential['kind'] | 'allow list' | 'deny list',
 ) => Pick<HopProblem, 'object' | 'field'>
 
+/** Returns a cached copy of the model in which every backend except the default backend has an endpoint. */
 const withEveryBackend = oncePer((model: Model) =>
   forSimulation(
     model,
@@ -52,6 +53,8 @@ export function clientHops(
     const what = `access depends on the client's address (${ranges.join(',')}), which is not known`
     const unknownHop = unknown('route', { ...origin, what, fix: 'pass it with --from ADDRESS' })
     const missing = credentials && unmetRequirement(access, credentials)
+    // With `satisfy any`, an allowed address replaces a password or session, so missing credentials are not a certain
+    // failure. It never replaces a client certificate.
     const mayBeExempt = access.satisfiesAny && allowed.length > 0 && missing?.kind !== 'client certificate'
     return mayBeExempt && credentials ? [{ ...unknownHop, needsLogin: true }] : [unknownHop, ...auth]
   }

@@ -96,6 +96,7 @@ export function unmetRequirement(
     (requirement) => !credentials.some((credential) => satisfies(credential, requirement)),
   )
   const isReplaceable = ({ kind }: AuthRequirement): boolean => kind !== 'client certificate'
+  // With `satisfy any`, one satisfied password or session requirement excuses the others.
   const isAuthenticated = satisfiesAny && unmet.filter(isReplaceable).length < requirements.filter(isReplaceable).length
   return unmet.find((requirement) => !(isAuthenticated && isReplaceable(requirement)))
 }

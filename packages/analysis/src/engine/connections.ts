@@ -8,6 +8,7 @@ import { type ExplainContext, peerOf } from './explain-context.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
 /** A destination of connections: a Service port, the cluster DNS or the internet. */
+/** - */
 export interface Callee {
   readonly subject: string
   /** The protocol and port, for example `TCP 80`. */
@@ -61,6 +62,7 @@ export function calleesOf(context: ExplainContext): ReadonlyMap<string, Callee> 
 /** Evaluates the client's egress policies and the ingress policies of each endpoint. */
 export function policyAccessOf({ policies }: ExplainContext, from: Peer, { ends, protocol }: Callee): PolicyAccess {
   const matches = ends.map(({ peer: to, port }) => {
+    // The DNS Pod is only assumed, so the policies that select it are not known. Check only the client's egress.
     const isElsewhere = to.kind === 'pod' && to.pod === typicalDnsPod
     const directions = isElsewhere ? (['egress'] as const) : (['egress', 'ingress'] as const)
     return allMatch(directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).isAllowed))
@@ -69,6 +71,9 @@ export function policyAccessOf({ policies }: ExplainContext, from: Peer, { ends,
   return matches.some((match) => typeof match === 'string') ? 'not known' : matches[0] ? 'allowed' : 'denied'
 }
 
+/**
+ * Returns one endpoint for each workload behind a Service port. Replicas are merged, because policies treat them alike.
+ */
 function endsOf(context: ExplainContext, service: Service, port: ServicePort): Callee['ends'] {
   const ready = endpointsOf(context, slicesFor(context, service), port).filter(({ peer }) => peer.kind === 'pod')
   const ends = ready.length > 0 ? ready : expectedEnds(context, service, port)
@@ -93,6 +98,7 @@ function expectedEnds(
   const selected = pods.select(namespace, { matchLabels: labels })
   const number = typeof targetPort === 'number' ? targetPort : port
   const spec = { containers: [{ ports: [{ name: String(targetPort), containerPort: number }] }] }
+  // `typicalDnsPod` only supplies defaults for the remaining fields.
   const assumed: KnownPod = { ...typicalDnsPod, ref, name, namespace, labels, spec }
   return (selected.length > 0 ? selected : [assumed]).flatMap((pod) => {
     const found =

@@ -23,10 +23,11 @@ const nginxPods = oncePer((pods: readonly KnownPod[]) =>
 )
 
 /**
- * Returns the controller Pods for an Ingress class. Besides ingress-nginx and ingress-ts, recognizes Traefik, HAProxy,
- * Kong and APISIX.
+ * Returns the controller Pods for an Ingress class.
  *
  * @param name - The name of the Ingress class.
+ * @param isNginx - If true, finds ingress-nginx and ingress-ts by their class flags. Otherwise finds Traefik, HAProxy,
+ * Kong or APISIX by their labels.
  */
 export function controllerPods(
   { pods, snapshot }: Pick<ExplainContext, 'pods' | 'snapshot'>,

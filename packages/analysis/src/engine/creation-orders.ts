@@ -6,8 +6,8 @@ import type { ExplainContext } from './explain-context.ts'
 import { combineAlternatives, type Hop, unknown, verdictOf } from './hop.ts'
 
 /**
- * Runs `followIn` for each possible creation order, and combines the resulting hops. The verdict is `unknown` if the
- * orders disagree. The backends of every order are added to `scene.arrivals`.
+ * Runs `followIn` for each possible creation order, and combines the resulting hops (steps of the connection). The
+ * verdict is `unknown` if the orders disagree. The backends of every order are added to `context.arrivals`.
  *
  * @param compared - With `verdict`, orders that all succeed but reach different backends only add a note. With
  * `verdict-and-backends`, they make the verdict `unknown`.
@@ -20,8 +20,11 @@ export function forEachCreationOrder(
 ): readonly Hop[] {
   const start = context.arrivals.length
   const hops = followIn(context)
+  // The order matters only if the request gets as far as a controller's routing.
   const orders = hops.some(({ stage }) => stage === 'route') ? otherCreationOrders(context.input, host) : []
   if (orders.length === 0) return hops
+  // Every run appends to the same `context.arrivals`. This returns a comparable key for the backends added since index
+  // `at`.
   const backendsSince = (at: number): string =>
     [...new Set(context.arrivals.slice(at).map((one) => JSON.stringify(one)))].sort().join()
   const backends = new Set([backendsSince(start)])

@@ -112,10 +112,12 @@ export function addressHop(context: ExplainContext, leg: StepInputs['address']):
   const exposed = isOfNode && listening === undefined ? atNodePort(context, request) : undefined
   if (exposed !== undefined) return toService(context, target, { from, ...exposed, ip })
   const isOfGateway = service !== undefined && gatewayOfService(service) !== undefined
+  // The Ingress classes and Gateways that publish this address in their status or spec.
   const byStatus =
     isInternal || isOfGateway || context.pods.at(ip.text) !== undefined
       ? []
       : atAddress(entryPointsFor(context, request), ip.text, port, listening !== undefined || isOfNode)
+  // If a Service has the address too, go through that Service, unless the controller's Pods are not in the input.
   if (byStatus.length > 0 && (service === undefined || byStatus.every(({ pods }) => pods.length === 0)))
     return [throughBest(byStatus, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
   if (service !== undefined)
@@ -129,6 +131,7 @@ export function addressHop(context: ExplainContext, leg: StepInputs['address']):
     })
   const to = isLoopback ? from : peerAt(context, ip)
   const flow = { from, to, port, protocol }
+  // A Service's name resolves to an address that is not the Service's own only if the Service is headless.
   const headless = named && context.snapshot.services.get(named.name, named.namespace)
   if (headless === undefined) return toEndpoint(flow)
   const plan = toEndpoint(flow, { from, service: headless, port, protocol, via: 'endpoints' })
@@ -141,6 +144,7 @@ export function addressHop(context: ExplainContext, leg: StepInputs['address']):
     field: `spec.ports[${headless.spec?.ports?.indexOf(entry)}]`,
     fix: `connect to the Pod's port (${targetPort})`,
   })
+  // The client uses the Service's port, but the Pod listens on `targetPort`. Report that instead of a vague `unknown`.
   const isUnknownBackend = ({ stage, verdict }: Hop): boolean => stage === 'backend' && verdict === 'unknown'
   return [after(plan, (hops) => hops.map((hop) => (isUnknownBackend(hop) ? unmapped : hop)))]
 }
@@ -156,6 +160,7 @@ function throughPortMapping(context: ExplainContext, { from, target }: StepInput
     fix: "check the cluster's port mappings or your port-forward, and ask for what they lead to",
   })
   const exposed = atNodePort(context, request)
+  // Keep the entry points that match the host at all; `noClaim` is the rank of those that do not.
   const entryPoints = entryPointsFor(context, request).filter(({ rank }) => rank < noClaim)
   const plan = exposed
     ? toService(context, target, { from, ...exposed })
@@ -209,7 +214,10 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
   // A rule without a host matches any request that reaches the controller. But a Pod's request for an arbitrary name is
   // not sent to the controller, so such rules are not considered for it.
   const isAnyName = from.kind === 'address' && published === undefined && addressed.length === 0
+  // Ranks 0 and 1 mean an exact or wildcard host, and 2 a rule without a host.
   const entryPoints = all.filter((one) => one.rank < (isAnyName ? noClaim : 2) || addressed.includes(one))
+  // A TCP or UDP listener accepts any name. If an Ingress or route elsewhere lists this name, DNS probably points there
+  // instead.
   if (
     !isHttp(request) &&
     addressed.length === 0 &&
@@ -237,6 +245,7 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
   if (published !== undefined)
     return toService(context, target, { from, service: published, port, protocol, via: 'loadBalancer' })
   const unclaimed = isHttp(request) ? unclaimedHost(context, request.host, from.kind === 'address') : undefined
+  // Without a similar host in the input, a Pod's request is taken to be for a host outside the cluster.
   const end =
     unclaimed !== undefined && (from.kind === 'address' || unclaimed.cause?.object !== undefined)
       ? unclaimed

@@ -26,6 +26,7 @@ export async function followQuestion(
 ): Promise<readonly Hop[]> {
   const target = readTarget(question)
   const clients = readClients(context, question)
+  // `readClients` returns a hop instead of clients if the client is not in the input.
   if ('stage' in clients) return [clients]
   const namespace = question.namespace || 'default'
   const plans: Plan[] = []
@@ -36,6 +37,8 @@ export async function followQuestion(
   }
   const [first] = clients
   if (first === undefined) return []
+  // Conflicting Ingresses may have no known age, so try each creation order. Only the first run reports its steps to
+  // the callback.
   const hops = forEachCreationOrder(context, requestTo(first, target).host, 'verdict-and-backends', (one) =>
     follow(one, [split(plans, 'client Pods')], one === context ? onLeg : undefined),
   )
@@ -64,6 +67,7 @@ export function accountForUnreadInput({ problems, skipped = [] }: Input, hops: r
     ...hops.map((hop): Hop => (hop.verdict === 'reaches' ? hop : { ...hop, verdict: 'unknown' })),
   ]
   const namespaces = hops.flatMap(({ objects }) => objects.map(({ namespace }) => namespace))
+  // Skipped input that modifies objects in a namespace on this path.
   const altering = skipped.find(({ alters }) => alters?.some((namespace) => namespaces.includes(namespace)))
   if (altering !== undefined)
     return asUnknown(unknown('client', { what: `${altering.name} may decide: ${altering.why}`, fix: 'ask a cluster' }))
@@ -90,6 +94,7 @@ export function diagnosisOf(
   description: string,
   path: readonly UntriedHop[],
 ): Diagnosis {
+  // Drop the candidate fixes (`edits`), which are internal, and add the file position of each cause.
   const hops = path.map(({ edits: _, ...hop }): Hop => {
     const { cause } = hop
     const position = cause?.object && input.positionOf?.(printRef(cause.object), cause.field)

@@ -31,6 +31,7 @@ export function nameHop(context: ExplainContext, leg: StepInputs['name']): Plan 
   const pinned = (
     pod?.spec as { hostAliases?: { ip?: string; hostnames?: string[] }[] } | undefined
   )?.hostAliases?.find(({ hostnames }) => hostnames?.includes(name))
+  // For a client other than a Pod, `localhost` is treated as a public name if an Ingress or route lists it.
   const isLocal = name === 'localhost' && (pod !== undefined || !isRouted(context, name))
   const ip = parseIp(isLocal ? '127.0.0.1' : (pinned?.ip ?? ''))
   if (ip !== undefined)
@@ -89,6 +90,7 @@ function interpretLookup(
       ),
     )
   }
+  // `openAlias` is the target of a CNAME that the cluster DNS did not resolve to an address.
   const alias = openAlias === undefined ? undefined : serviceOf(openAlias)
   const service = intended && context.snapshot.services.get(intended.name, intended.namespace)
   if (intended && service?.spec?.type === 'ExternalName') {
@@ -208,8 +210,11 @@ function whyNoRecord(
     })
   if (service.spec?.clusterIP === 'None') {
     const ready = context.pods
+      // The fallback selector matches no Pod, because a Service without a selector selects none.
       .select(intended.namespace, { matchLabels: service.spec.selector ?? { '': '' } })
       .filter(({ isReady }) => isReady)
+    // If the name is the Service's own, or no Pod is ready, the cause is the lack of endpoints. Otherwise the name is
+    // that of one Pod.
     if (names.includes(full) || ready.length === 0) return whyNoBackend(context, service)
     const [hostname] = name.split('.')
     const named = ready.find((one) => one.name === hostname || one.spec.hostname === hostname) ?? ready[0]
@@ -268,6 +273,7 @@ function intendedService(
     namespace: serviceNamespace,
     name: service,
   })
+  // A single label is a Service in the client's namespace.
   if (before === undefined) return ref(last, namespace)
   if (
     suffix !== undefined ||
@@ -276,10 +282,12 @@ function intendedService(
   )
     return ref(before, last)
   if (labels.length > 2 || isRouted(context, bare)) return undefined
+  // `POD.SERVICE` names a Pod of a headless Service in the client's namespace.
   if (snapshot.services.get(last, namespace)?.spec?.clusterIP === 'None') return ref(last, namespace)
   // The last label may be a top-level domain, even if a namespace has that name.
   if (/^(?:com|org|net|dev|app|cloud|info|[a-z]{2})$/.test(last)) return undefined
   const isNamespace = snapshot.namespaces.get(last) !== undefined || pods.select(last, {}).length > 0
+  // RBAC may hide the namespace, so it could exist.
   const isHidden = context.input.partial?.['Namespace'] !== undefined
   return isNamespace || isHidden || [...snapshot.services].some(({ metadata }) => metadata?.name === before)
     ? ref(before, last)
@@ -320,6 +328,8 @@ export function withoutClusterDns(pod: KnownPod): Hop {
 function pathToDns(context: ExplainContext, pod: KnownPod): Plan {
   const from = peerOf(pod)
   const service = context.snapshot.services.get('kube-dns', 'kube-system')
+  // Follow the query through the kube-dns Service only if the input shows its Pods, or shows that it has none.
+  // Otherwise check only the client's egress to a typical DNS Pod. The fallback selector matches no Pod.
   const isKnown =
     service?.spec?.ports?.some(({ port, protocol }) => port === 53 && protocol === 'UDP') &&
     (context.pods.select('kube-system', { matchLabels: service.spec.selector ?? { '': '' } }).length > 0 ||
@@ -349,7 +359,8 @@ function queryHops(context: ExplainContext, pod: KnownPod, hop: Hop | undefined,
   )
     return [unknownHop('NodeLocal DNSCache may answer it instead; try the lookup')]
   if (isKnown || hop.verdict !== 'fails') return [lookup]
-  // An egress rule that allows a DNS port to other peers may match this cluster's real DNS Pods.
+  // The query is denied only to the assumed DNS Pod. If an egress rule allows a DNS port to other peers, those may be
+  // this cluster's real DNS Pods.
   const isElsewhere = context.policies
     .isolating(pod, 'egress')
     .flatMap((policy) => rulesOf(policy, 'egress') ?? [])

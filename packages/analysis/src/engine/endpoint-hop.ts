@@ -14,11 +14,12 @@ import { beyondEndpoint } from './proxy-service.ts'
 
 /**
  * Handles the arrival at one Pod or address, after the NetworkPolicy checks. Records a final destination in
- * `scene.arrivals`.
+ * `context.arrivals`. `call` is the connection to a Service that led here, if there was one.
  */
 export function endpointHop(context: ExplainContext, { flow, call }: StepInputs['endpoint']): Plan {
   const { to, port, protocol } = flow
   const pod = to.kind === 'pod' ? to.pod : undefined
+  // A peer of kind `unseen` is a Pod that is not in the input.
   const unknownHops = to.kind === 'unseen' && call ? unseenHops(context, flow, call) : []
   const onward = beyondEndpoint(context, pod, call?.purpose)
   if (onward !== undefined) return [...unknownHops, ...onward]
@@ -54,6 +55,10 @@ function unseenHops(context: ExplainContext, { to }: Flow, { service }: ServiceC
   ]
 }
 
+/**
+ * Judges whether the Pod is likely to listen on the port. Manifests cannot prove that it does not, so the verdict is
+ * never `fails`.
+ */
 function podHop(
   context: ExplainContext,
   pod: KnownPod,
@@ -114,6 +119,7 @@ function wideSelector(
   { service }: ServiceCall,
 ): Partial<HopProblem> | undefined {
   const { selector = {} } = service.spec ?? {}
+  // The selected Pods that declare the port, and those (`strays`) that do not mention it at all.
   const { meant, strays } = strayPods(pods, service, port)
   const [first] = meant
   if (first === undefined || !strays.includes(stray)) return undefined
@@ -122,6 +128,7 @@ function wideSelector(
   if (!lacksPort(stray, port) && meant.some((pod) => runsSameProgram(stray, pod, port))) return undefined
   const narrower: readonly Labels[] = Object.entries(first.labels)
     .filter(([key, value]) => stray.labels[key] !== value && meant.every(({ labels }) => labels[key] === value))
+    // Skip labels that change with each rollout or replica.
     .filter(([key]) => !/hash|revision|pod-name|pod-index/.test(key))
     .map(([key, value]) => ({ ...selector, [key]: value }))
   return {

@@ -51,7 +51,10 @@ export interface ExplainContext {
   readonly pods: PodIndex
   readonly policies: PolicyIndex
   readonly notes: Set<string>
-  /** The stage and objects of each note that `assume` added, keyed by the note. */
+  /**
+   * The stage and objects of each note that `assume` added, keyed by the note. `--probe` drops such a note once it has
+   * observed that stage.
+   */
   readonly unobserved: Map<string, Pick<Hop, 'stage' | 'objects'>>
   /** True if an external client can also reach internal Ingresses and Gateways. */
   readonly isOnPrivateNetwork?: boolean

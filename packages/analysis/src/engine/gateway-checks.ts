@@ -52,7 +52,9 @@ export function listenerHops(
       }),
     ]
   const { fault: failure, ref, object } = listener
+  // For a controller that is not simulated, trust the error only if every conformant implementation would report it.
   if (failure !== undefined && (model !== undefined || isSpecReason(failure.reason))) {
+    // The missing ReferenceGrant may exist outside the input.
     const isOpen = failure.reason === 'RefNotPermitted' && !context.knows('ReferenceGrant')
     return [
       (isOpen ? unknown : fails)('route', {
@@ -68,6 +70,7 @@ export function listenerHops(
     namespace,
     name,
   }))
+  // `vendorCertificate` is a placeholder for a certificate that the implementation provides without a Secret.
   const [absent] = secrets.filter(
     ({ name, namespace }) => name !== vendorCertificate && !context.snapshot.secrets.get(name, namespace),
   )
@@ -137,6 +140,7 @@ export function sourceRangeHops(
   const [namespace = '', name = ''] = (model?.options.configMap ?? '').split('/')
   const settings = snapshot.configMaps.get(name, namespace)?.data ?? {}
   const access = written && gatewayAccess(snapshot, written)
+  // The Gateway's parameters apply only if ingress-ts serves it.
   const own = model && access
   // With `satisfy any`, or on an ACME challenge path, nginx may admit a client that the lists would deny.
   const mayBeExempt = own?.satisfiesAny || path.startsWith('/.well-known/acme-challenge/')
@@ -148,6 +152,8 @@ export function sourceRangeHops(
       isCertain: true,
       ranges: access && !hasService ? access.ranges : [],
     },
+    // A list in the Gateway's parameters replaces the ConfigMap key of the same name. `block-cidrs` exists only in the
+    // ConfigMap.
     ...Object.entries({
       'whitelist-source-range': own?.allowed,
       'denylist-source-range': own?.denied,
@@ -175,6 +181,7 @@ export function sourceRangeHops(
         what: `${rule}, and the client's address is not known`,
         fix: 'pass it with --from ADDRESS',
       })
+    // The client is denied if a deny list contains it, or an allow list does not.
     return isListed(ranges, clientIp.text) === isDeny
       ? (isCertain ? fails : unknown)('route', {
           ...origin,
@@ -225,6 +232,7 @@ export function noListener(
     })
   const has = listeners.map((one) => `${one.object.protocol} ${one.object.port} ${one.hostname}`).join(', ')
   const what = `${printRef(object)} has no ${wanted} listener on port ${port}${wanted === protocol ? '' : ` for ${host}`}`
+  // If a route for this connection is not accepted, that is the more useful cause.
   return (
     parent.routes.map((route) => notAttached(context, parent, route)).find(Boolean) ??
     fails('route', {

@@ -41,6 +41,8 @@ const addressAnnotation = /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIP
 
 /** Returns an `EntryPoint` (a candidate to receive the request) for each Gateway. */
 export function gatewayEntryPoints(context: ExplainContext, model: Model, request: WebRequest): readonly EntryPoint[] {
+  // The Gateways that ingress-ts serves. `others` has the rest, including those that routes refer to but the input
+  // lacks.
   const own = model.gateway?.resolution
   const others = resolveOtherGateways(context.snapshot, own)
   const services = groupBy([...context.snapshot.services], (service) => {
@@ -86,6 +88,8 @@ function entryPointOf(
       : one
   const { status } = (written ?? {}) as { readonly status?: { readonly addresses?: readonly { value?: string }[] } }
   const streams = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
+  // ingress-ts and Traefik serve all Gateways from the same Pods. Other controllers create Pods that are labelled with
+  // the Gateway's name.
   const selectors =
     model !== undefined || isTraefik
       ? [{ 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }]
@@ -113,7 +117,8 @@ function entryPointOf(
     carries: port.carries,
     // Use `next` and not `request`, because they differ after a redirect.
     route: (from, next) => {
-      // If the credentials are known, the request is simulated, and the simulation applies nginx's source ranges.
+      // If the credentials are known, the request is simulated, and the simulation applies nginx's source ranges. Omit
+      // the model in that case, so that the ranges are not applied twice.
       const isSimulated = next.credentials !== undefined && port.carries === 'requests'
       const access = sourceRangeHops(
         context,
@@ -140,6 +145,7 @@ function throughListener(context: ExplainContext, parent: ParentGateway, from: P
   // Without an HTTPRoute or GRPCRoute for the host, an unattached TLSRoute may be the cause to report.
   const routes = web.length === 0 && request.scheme === 'https' ? routesForHost(parent, host, ['TLSRoute']) : web
   const ofListener = listener?.object.protocol === 'HTTPS' ? 'https' : 'http'
+  // `isOpaque` means that the user gave `HOST:PORT` instead of a URL, so the listener determines the scheme.
   const scheme = isOpaque && listener ? ofListener : request.scheme
   return throughHttpRoutes(context, { ...parent, routes }, from, { ...request, scheme })
 }
@@ -151,6 +157,7 @@ interface PortUse {
   readonly listener: ResolvedListener | undefined
 }
 
+/** Finds the listener for a connection, and whether its port serves HTTP requests or TLS, TCP or UDP streams. */
 function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): PortUse {
   const { host, port, protocol, scheme, isOpaque } = request
   const names = coveringHostnames(host)
@@ -169,6 +176,8 @@ function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): Po
     return { listener, carries: listener ? 'streams' : isHttp(request) ? 'requests' : undefined }
   }
   const onPort = usable.filter(({ object }) => object.port === port)
+  // Try the hostnames from most to least specific. A TCP or UDP listener matches any host. On a tie, prefer a listener
+  // with a route that names the host.
   const [listener] = names.flatMap((name) =>
     onPort
       .filter(({ object, hostname }) => (object.protocol === protocol ? anyHostname : hostname) === name)
@@ -198,8 +207,9 @@ function routesForHost(
 }
 
 /**
- * Ranks how closely a Gateway matches the host; lower is closer. See `Entrance.rank`. A match by only a listener, or by
- * a route of the wrong kind for the port, costs 1.5.
+ * Ranks how closely a Gateway matches the host; lower is closer. A route gives 0 for the exact host, 1 for a wildcard
+ * and 2 for any host. A route of the wrong kind for the port adds 1.5, and a listener for the exact host gives 1.5 even
+ * without a route.
  */
 function rankOf(parent: ParentGateway, { carries, listener }: PortUse, request: WebRequest): number {
   if (carries === undefined && !isHttp(request)) return unmatchedRank
@@ -210,6 +220,7 @@ function rankOf(parent: ParentGateway, { carries, listener }: PortUse, request: 
     const named = routesForHost(parent, host, kinds).flatMap(({ hostnames }) =>
       hostnames.filter((one) => names.includes(one)),
     )
+    // A route without hostnames inherits those of the listeners.
     const all = named.includes(anyHostname) ? [...named, ...ofListeners] : named
     return Math.min(...all.map((one) => (one === host ? 0 : one === anyHostname ? 2 : 1)))
   }

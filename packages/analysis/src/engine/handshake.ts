@@ -42,6 +42,7 @@ export function missingTlsSecret(
   const at = entries.findIndex(({ hosts }) => hosts?.some((one) => hostRank(one, host) !== undefined))
   const name = entries[at]?.secretName
   if (!name || !knows('Secret', namespace) || snapshot.secrets.get(name, namespace)) return undefined
+  // The other namespaces that have a Secret of this name.
   const others = [...snapshot.secrets].flatMap(({ metadata }) => (metadata?.name === name && metadata.namespace) || [])
   const elsewhere = `; namespace ${others.sort()[0]} has one of that name, but an Ingress uses only those of its own`
   return {

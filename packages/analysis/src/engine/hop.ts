@@ -150,6 +150,7 @@ export function verdictOf(hops: readonly Hop[]): Verdict {
  * are not in the input.
  */
 export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
+  // The objects after the last routing step include a Service that is missing from the input.
   const behind = hops.slice(hops.findLastIndex(({ stage }) => stage === 'route') + 1).flatMap(({ objects }) => objects)
   const services = [
     ...backends.flatMap(({ service }) => service ?? []),

@@ -43,6 +43,8 @@ export function follow(context: ExplainContext, plan: Plan, onLeg?: (leg: Pendin
   const path: Hop[] = []
   const pending = [...plan]
   for (let item = pending.shift(); item !== undefined; item = pending.shift()) {
+    // A plan item is a finished hop, a step to run (it has a `hop` name), or a fork whose branches are followed and
+    // then joined.
     if ('verdict' in item) path.push(item)
     else if (path.some(endsPath)) break
     else if ('hop' in item) {

@@ -45,6 +45,8 @@ export function throughHttpRoutes(
   const onPort = gateway.listeners.filter(
     (one) => one.object.port === request.port && one.object.protocol.toLowerCase() === request.scheme,
   )
+  // Use the listener with the most specific matching hostname. If the Gateway is not in the input, its listeners are
+  // only inferred, so consider all of them.
   const listeners = isAssumed
     ? gateway.listeners
     : names.flatMap((name) => onPort.filter(({ hostname }) => hostname === name)).slice(0, 1)
@@ -89,6 +91,7 @@ export function throughHttpRoutes(
   const field = `spec.rules[${rule.index}]`
   const original = writtenRoute(context.snapshot, route.ref)
   const written = original?.spec?.rules?.[rule.index] ?? {}
+  // The result of the access checks, or undefined if they cannot be evaluated.
   const admission = isRegex ? undefined : admissionHops(context, parent, request, { object: route.ref, field }, written)
   const unknownHops = [
     ...(isRegex ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
@@ -124,6 +127,7 @@ export function throughHttpRoutes(
   )
   return {
     hops: andThen([matched, ...checks, ...(admission ?? authenticationHops(context, parent))], () =>
+      // A rule without backends may still be answered by a filter that is not evaluated.
       references.length === 0 && unknownHops.length > 0 ? [] : toRouteBackends(context, parent, from, route, [rule]),
     ),
     sends: (service) => sentByRule(rule, written, service, request),
@@ -141,6 +145,8 @@ function admissionHops(
   origin: { readonly object: ObjectRef; readonly field: string },
   written: RouteRule,
 ): readonly Hop[] | undefined {
+  // For a controller that is not simulated, only ExternalAuth filters are understood. The client is admitted for
+  // certain only if the rule has no other unevaluated filter.
   if (model === undefined) {
     const requirements = (written.filters ?? []).flatMap((filter) => filterRequirements(filter, origin.object))
     const hops = authHops({ requirements }, request, () => origin)
@@ -153,6 +159,7 @@ function admissionHops(
     const access = accessOf(model, request, branch, answer.gateway)
     noteReplacedAddress(context, model, access, gateway.ref)
     const hops = clientHops(access, branch.decision, request, () => origin)
+    // nginx denies the request for a reason other than the client's address or credentials, so the result is not known.
     return hops.length === 0 && branch.decision.kind === 'denied' ? undefined : hops
   })
   return request.credentials && paths.every((hops) => hops !== undefined) ? combineShares(paths, 'backends') : undefined

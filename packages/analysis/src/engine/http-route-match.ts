@@ -31,6 +31,7 @@ export function chooseRule(
     const route = routes.find(({ ref }) => first !== undefined && printRef(ref) === printRef(first.route))
     return route && first && { route, rule: first.rule, isRegex: traced?.isUncertain === true }
   }
+  // Try the hostnames from most to least specific. The first with a matching rule wins.
   for (const name of coveringHostnames(request.host)) {
     const [best] = routes
       .filter(({ hostnames }) => hostnames.includes(name))
@@ -62,6 +63,8 @@ function mayMatch(
   const sent = new Map(Object.entries(request.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]))
   const matchesValue = ({ type, value }: ResolvedMatch['headers'][number], found: string | null | undefined): boolean =>
     found != null && (type === 'RegularExpression' || found === value)
+  // The literal prefix of a regular expression, without a last character that a quantifier makes optional. An
+  // alternation has none.
   const start = path.includes('|') ? '' : (/^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? '')
   const fits =
     pathType === 'Exact'
@@ -71,6 +74,7 @@ function mayMatch(
         : requestPath.startsWith(start)
   return (
     fits &&
+    // `pathSuffix` is `/Method` for a gRPC match on a method of any service, and empty otherwise.
     requestPath.endsWith(pathSuffix) &&
     (method === undefined || method === (request.method ?? 'GET')) &&
     headers.every((one) => matchesValue(one, sent.get(one.name))) &&

@@ -49,6 +49,7 @@ export function throughNginx(
       hops: [passes('route', `answers ${decision.status} to ${decision.url}`, [object], steps)],
       location: decision.url,
     }
+  // The request matches no rule, so it goes to the default backend or is denied.
   const hasNoRule =
     targets.length > 0
       ? targets.every(({ backend }) => backend.name === defaultBackendName)
@@ -73,6 +74,7 @@ export function throughNginx(
   const isPassed = decision.kind === 'proxied' && decision.isPassthrough
   const missing = request.scheme === 'https' && !isPassed && missingTlsSecret(context, ingress, request.host)
   if (missing) context.notes.add(`clients get the default certificate and must skip verification: ${missing.what}`)
+  // There are several targets if a canary takes a share of the requests.
   const shares = targets.map((target) => ({
     ...target,
     rule: ruleForBackend(target.backend, ingresses, ingress, location?.route.rulePath, request.host),
@@ -112,9 +114,12 @@ function ruleForBackend(
 ): IngressPathRule | undefined {
   const likeness = (rule: IngressPathRule): number =>
     Number(rule.ingress === owner) + Number(rule.path === path) + Number(hostRank(rule.host, host) !== undefined)
-  return rulesIn(ingresses)
-    .filter((rule) => upstreamOf(rule) === name.replace(/~.*/, ''))
-    .sort((a, b) => likeness(b) - likeness(a))[0]
+  return (
+    rulesIn(ingresses)
+      // If two backends would have the same name, the model appends `~NAMESPACE~SERVICE`. Strip that suffix.
+      .filter((rule) => upstreamOf(rule) === name.replace(/~.*/, ''))
+      .sort((a, b) => likeness(b) - likeness(a))[0]
+  )
 }
 
 function toTarget(
@@ -165,6 +170,7 @@ function rejectedHop(
   return hops.find(({ verdict }) => verdict === 'unknown') ?? hops[0]
 }
 
+/** Returns the 404 hop, which lists the paths of the `server` that gets the request. */
 function noServedPath(
   { translation }: InferredController,
   ingresses: readonly Ingress[],
@@ -181,6 +187,7 @@ function noServedPath(
   return noPath(served.includes(first) ? first : (served[0] ?? first), ofServer, request)
 }
 
+/** Returns the model as it would be without `--host-ownership`. */
 const withoutOwnership = oncePer(
   ({ snapshot, options }: InferredController): Model =>
     translateInput(snapshot, { ...options, hostOwnership: false }).value,

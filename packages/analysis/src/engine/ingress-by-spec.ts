@@ -89,6 +89,7 @@ export function matchingRules(
   host: string,
   path: string,
 ): readonly IngressPathRule[] {
+  // The part of the path before its first regular expression character.
   const literal = (rule: IngressPathRule): string => rule.path.replace(/^\^/, '').split(/[*([{.+?|$\\]/)[0] ?? ''
   const matches = (rule: IngressPathRule): boolean => {
     if (mayBePattern(rule, path)) return `${path}/`.startsWith(literal(rule))

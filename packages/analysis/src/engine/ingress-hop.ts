@@ -19,7 +19,12 @@ import { nginxPrefix } from './ingress-rules.ts'
 import { withOwnDefaults } from './older-nginx.ts'
 import type { EntryPoint } from './plan.ts'
 
-/** Returns an `EntryPoint` (a candidate to receive the request) for each class that has an Ingress for the host. */
+/**
+ * Returns an `EntryPoint` (a candidate to receive the request) for each class that has an Ingress for the host.
+ *
+ * @param main - The nginx controller that the options or the input describe. Other classes may have controllers of
+ * their own.
+ */
 export function ingressEntryPoints(
   context: ExplainContext,
   main: InferredController,
@@ -33,6 +38,7 @@ export function ingressEntryPoints(
     const pods = controllerPods(context, name, controller !== undefined)
     const rank = Math.min(...ingresses.map((ingress) => rankOf(ingress, host) ?? 2))
     const first = ingresses.find((ingress) => rankOf(ingress, host) === rank) ?? {}
+    // The class counts as internal only if all its best-matching Ingresses are.
     const mostPublic = ingresses.find((one) => rankOf(one, host) === rank && !ingressPrivacy(one).isInternal) ?? first
     return {
       name: name === '' ? 'the Ingress controller' : `the controller of class ${name}`,
@@ -46,6 +52,7 @@ export function ingressEntryPoints(
         (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []),
       ),
       route: (from, request) => {
+        // Report at most one reason why no controller may serve the Ingress.
         const unserved = [...classHop(context, name, first, main), ...statusHop(context, name, first, pods)].slice(0, 1)
         if (unserved[0]?.verdict === 'fails') return { hops: unserved }
         const result = controller
@@ -75,6 +82,7 @@ const ingressesByName = oncePer((ingresses: ExplainContext['snapshot']['ingresse
 function rankOf(ingress: Ingress, host: string): number | undefined {
   const ranks = claimsOf(ingress)
     .filter((claim) => claim.source !== 'tls' && matchesHost(claim, host))
+    // `unclaimed` is the match type of a rule without a host.
     .map(({ match }) => (match === 'exact' ? 0 : match === 'unclaimed' ? 2 : 1))
   return ranks.length === 0 ? undefined : Math.min(...ranks)
 }
@@ -86,10 +94,12 @@ function nginxController(
   name: string,
   ingresses: readonly Ingress[],
 ): InferredController | undefined {
+  // `main.others` has the Ingresses that the main controller ignores because of their class.
   const names = new Set(main.others.map((one) => printRef(refOf(one))))
   if (ingresses.some((one) => !names.has(printRef(refOf(one))))) return main
   if (nginxClasses(main).includes(name))
     return findController(context.input, { ...context.options.ingress, ingressClass: name })
+  // An Ingress without a class but with ingress-nginx annotations is assumed to be served by ingress-nginx.
   const isAnnotated = ingresses.some((one) => vendorAnnotations(one).some((key) => key.startsWith(nginxPrefix)))
   return name === '' && isAnnotated
     ? findController(context.input, { ...context.options.ingress, watchWithoutClass: true })
@@ -125,6 +135,7 @@ function classHop(context: ExplainContext, name: string, ingress: Ingress, main:
   const classes = context.input.objects
     .filter(({ kind }) => kind === 'IngressClass')
     .map(({ metadata }) => metadata?.name)
+  // An address in the status shows that some controller serves the Ingress.
   const isTaken = ingress.status?.loadBalancer?.ingress?.length || !main.others.includes(ingress)
   if (isTaken || classes.includes(name) || ingress.metadata?.annotations?.['kubernetes.io/ingress.class'] !== undefined)
     return []
@@ -152,6 +163,7 @@ function classHop(context: ExplainContext, name: string, ingress: Ingress, main:
   const isOnlyNginx = [...context.snapshot.ingressClasses].every(
     ({ spec }) => spec?.controller === 'k8s.io/ingress-nginx',
   )
+  // The Ingress has no class. ingress-nginx ignores it, so the failure is certain if there is no other controller.
   const isIgnored = isOnlyNginx && (classes.length === 0 || controllerPods(context, 'nginx', true).length > 0)
   return [
     (isIgnored ? fails : unknown)('route', {

@@ -69,6 +69,7 @@ export function toBackend(
   const owner = refOf(ingress, 'Ingress')
   const { name, port } = backend?.service ?? {}
   const backendField = pathType === 'default' ? field : `${field}.backend`
+  // The AWS Load Balancer Controller uses the port name `use-annotation` for a backend that an annotation defines.
   if (name === undefined || port?.name === 'use-annotation')
     return [
       unknown('route', {

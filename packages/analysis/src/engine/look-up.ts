@@ -50,6 +50,7 @@ export async function lookUp(
   return { zone, namespace, names, ...(await walk(context, names, corefile, from)) }
 }
 
+/** The result of querying the names of the search list in turn. */
 interface Walk {
   readonly steps: readonly Explanation[]
   readonly addresses: readonly Ip[]
@@ -57,6 +58,7 @@ interface Walk {
   readonly found: string
   /** The target of a CNAME that the cluster DNS did not resolve to an address. */
   readonly openAlias?: string | undefined
+  /** True if any query would be forwarded to an upstream resolver. */
   readonly isForwarded: boolean
 }
 
@@ -67,6 +69,7 @@ async function walk(
   corefile: ReturnType<typeof corefileOf>,
   from: Peer,
 ): Promise<Walk> {
+  // -
   const snapshot = withNamespaces(context.snapshot)
   let dns: ReturnType<typeof startClusterDns>
   try {
@@ -87,6 +90,7 @@ async function walk(
         isForwarded ||= outcome === 'forwarded'
         if (addresses.length > 0 || openAlias !== undefined)
           return { steps, addresses, found: name, openAlias, isForwarded }
+        // Try AAAA only if the name exists but has no A record.
         if (outcome !== 'no records') break
       }
     }
@@ -105,6 +109,7 @@ async function sendQuery(
   const query = queryOf(
     name,
     typeNumber(type) ?? 1,
+    // The client's port is arbitrary.
     ip === undefined ? {} : { client: { address: ip.text, port: 53_000 } },
   )
   const explanation = await explainQuery(listener, query)

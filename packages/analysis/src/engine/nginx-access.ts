@@ -40,10 +40,14 @@ export function accessHops(
   const ofAuthService = isUncertain ? undefined : authServiceHop(context, model, access, request, { url, signIn })
   // nginx checks the client's address before it sends the auth subrequest.
   if (ofAuthService) return [...hops.filter(({ ranges }) => ranges !== undefined), ofAuthService]
+  // If the client's credentials are known, `clientHops` has already judged them.
   if (hops.length > 0 || (decision.kind === 'needs-credentials' && request.credentials)) return hops
   return [decisionHop(model, ingress, decision) ?? []].flat()
 }
 
+/**
+ * Converts the simulation's decision to a hop. Returns undefined if nginx lets the request continue or redirects it.
+ */
 function decisionHop(model: Model, ingress: Ingress, decision: Decision): Hop | undefined {
   const object = refOf(ingress)
   const { status } = decision
@@ -122,11 +126,17 @@ export function problemHop(context: ExplainContext, model: Model, problem: Probl
   return (mayBePlaceholder ? unknown : fails)('route', { what, object, field, message, fix: 'correct the field' })
 }
 
-/** Names the settings that the annotation needs. A snippet needs two, but the controller reports only one at a time. */
+/**
+ * Names the settings that the annotation needs. A snippet needs both `allow-snippet-annotations` and a risk level, but
+ * the problem names only one setting.
+ */
 function settingsFor({ path, needsSetting }: Problem): string {
   return `${path.endsWith('-snippet"]') ? 'allow-snippet-annotations and ' : ''}${needsSetting}`
 }
 
+/**
+ * Returns a function that finds the annotation or, failing that, the ConfigMap key that configures an access control.
+ */
 function fieldLocatorFor(model: Model, ingress: Ingress): FieldLocator {
   return (protection) => {
     const name = sources[protection].names.find(

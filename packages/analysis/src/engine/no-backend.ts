@@ -162,13 +162,17 @@ function explainUnreadyPods(
 function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
   const { context, service, object, namespace, what } = subject
   const { selector = {} } = service.spec ?? {}
+  // The workload that comes closest to matching the selector, with a corrected selector if there is one.
   const miss = selectorMiss(context.pods, service)
   const message = `the selector ${printLabels(selector)} matches no Pod${miss ? `; ${miss.text}` : ''}`
+  // An empty corrected selector would match every Pod, so suggest labelling the workload instead.
   const isUnlabelled = miss?.selector !== undefined && Object.keys(miss.selector).length === 0
   const edits =
     miss?.selector === undefined || isUnlabelled
       ? []
       : [{ text: `select ${printLabels(miss.selector)}`, object: withField(service, 'spec.selector', miss.selector) }]
+  // Within the namespace, a corrected selector is absent only if the differing label is probably set at run time, such
+  // as a database's `role`.
   const isSetLater = miss !== undefined && miss.selector === undefined && miss.pod.namespace === namespace
   // The missing label may be set at run time. Only a real Pod object, and not a template, would show it.
   if (isSetLater && !context.input.isCluster && !(miss.pod.ref.kind === 'Pod' && context.knows('Pod', namespace)))
@@ -197,6 +201,7 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
   return notKnown(subject, 'Pod', `${message}; an operator or another repository may create its Pods`)
 }
 
+/** Returns the kubectl arguments that name a Pod or workload, such as `deployment tea -n shop`. */
 function command({ ref }: KnownPod): string {
   return `${ref.kind.toLowerCase()} ${ref.name} -n ${ref.namespace}`
 }

@@ -22,6 +22,7 @@ export function withOwnDefaults(
   controller: InferredController,
   pods: readonly KnownPod[],
 ): InferredController {
+  // Read the version from the image tag of the first Pod.
   const pod = { kind: 'Pod', spec: pods[0]?.spec }
   const [version] = runningVersions('ingress-nginx', [pod])
   const defaults = changesSince('ingress-nginx', version, '').filter(({ setting }) =>

@@ -27,6 +27,7 @@ export function explainOtherController(
   if (ingress.ingressClass !== undefined || hasIngressHost(model, host)) return undefined
   const context = createExplainContext(input, { ingress })
   const webRequest = { ...request, scheme, host, path, port, protocol: 'TCP', isOpaque: false, clientIp: undefined }
+  // Keep the classes and Gateways that name the host exactly (rank 0) or by a wildcard (rank 1).
   const entryPoints = entryPointsFor(context, webRequest).filter(({ rank }) => rank < 2)
   if (entryPoints.length === 0 || entryPoints.some(({ isOther, carries }) => !isOther && carries !== 'streams'))
     return undefined

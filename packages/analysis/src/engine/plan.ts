@@ -22,6 +22,7 @@ export interface StepInputs {
     readonly ip: Ip
     readonly named?: ObjectRef | undefined
   }
+  /** The client connects to an ingress controller or Gateway. `entrance` is the Ingress class or Gateway. */
   readonly entrance: { readonly from: Peer; readonly entrance: EntryPoint; readonly request: WebRequest }
   readonly service: ServiceCall
   readonly policy: {

@@ -21,7 +21,9 @@ export function allowOnly(
   policy: NetworkPolicy | undefined,
   serviceSelector: Labels = {},
 ): Pick<HopProblem, 'fix' | 'edits'> {
+  // The end that the policy selects, and the end that the new rule names as its peer.
   const [own, other] = direction === 'egress' ? [from, to] : [to, from]
+  // A Pod without stable labels cannot be selected on its own.
   const bare = [own, other].flatMap((end) => (end.kind === 'pod' && stableLabels(end.pod).length === 0 ? end.pod : []))
   if (bare.length > 0 || own.kind !== 'pod')
     return {
@@ -67,6 +69,7 @@ export function allowOnly(
   return { fix: `not tried, since ${placeholder} of ${nameOf(other)} is not in the input: ${edit.text}` }
 }
 
+/** Builds the rule's peer. Uses a placeholder such as `ITS-NAMESPACE` for a value that is not in the input. */
 function peerFor(other: Peer, namespace: string, labelsOf: (pod: KnownPod) => Labels): PolicyPeer {
   const inNamespace = (name: string): PolicyPeer => ({
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } },

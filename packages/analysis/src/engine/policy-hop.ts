@@ -41,6 +41,7 @@ function oneSide(
   const { isAllowed, isolating, rules, doubted } = decision
   const traffic = `${flow.protocol} ${flow.port} ${direction === 'egress' ? 'to' : 'from'} ${nameOf(other)}`
   const steps = stepsOf(decision)
+  // A string means that the result is undecided, and says what it depends on.
   if (typeof isAllowed === 'string') {
     const fix =
       context.input.isCluster && doubted === undefined
@@ -59,6 +60,7 @@ function oneSide(
     return [fails(direction, { ...denial(context, flow, direction, decision, own.pod, traffic, call), steps })]
   if (isolating.length === 0) return [passes(direction, `no NetworkPolicy restricts ${direction} of ${nameOf(own)}`)]
   const allowing = rules.find(({ peers, ports }) => peers === true && ports === true)
+  // An isolated Pod that no rule opens can still be reached from its own node.
   if (allowing === undefined) return [passes(direction, `${traffic} is allowed, since that is the Pod's own node`)]
   const ref = refOf(allowing.policy)
   return [passes(direction, `${printRef(ref)} ${allowing.rule.path} allows ${traffic}`, [ref], steps)]
@@ -88,6 +90,7 @@ function denial(
   const other = direction === 'egress' ? flow.to : flow.from
   for (const policy of context.policies.all) {
     if (policy.metadata?.namespace !== pod.namespace) continue
+    // The Pod's label, as `key=value`, that the selector seems to misspell.
     const label = misspeltLabel(policy.spec?.podSelector?.matchLabels ?? {}, pod.labels)
     const wouldAllow = (rulesOf(policy, direction) ?? []).some(
       (rule) =>
@@ -110,9 +113,11 @@ function denial(
         }),
       }
   }
+  // A rule whose peers match. Skip a rule that only allows DNS to everyone, since it is not meant for this connection.
   const wrongPort = rules.find(
     ({ peers, rule }) => peers === true && (rule.peers.length > 0 || rule.ports.some(({ port }) => port !== 53)),
   )
+  // A rule whose ports match, preferably one that lists them explicitly.
   const wrongPeer =
     rules.find(({ ports, rule }) => ports === true && rule.ports.length > 0) ??
     rules.find(({ ports }) => ports === true)

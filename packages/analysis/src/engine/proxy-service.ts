@@ -36,6 +36,7 @@ export function requestTo(from: Peer, target: ConnectionTarget): WebRequest {
 /** Returns the plan for a connection to a Service, and attaches the request in case the endpoints are a controller. */
 export function toService(context: ExplainContext, target: ConnectionTarget, call: ServiceCall): Plan {
   const { from, service, port, protocol, via } = call
+  // Through a cluster IP, the controller sees the Pod's own address.
   const isDirect = via === 'clusterIP' && from.kind === 'pod' && !from.pod.isAddressAssumed
   const request = { ...requestTo(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }
   const hasHost = !target.isService || target.hostHeader !== undefined
@@ -63,6 +64,7 @@ export function beyondEndpoint(
   pod: KnownPod | undefined,
   purpose: Purpose | undefined,
 ): Plan | undefined {
+  // For a DNS query, reaching the DNS Pod is enough.
   if (purpose?.kind === 'dns') return []
   if (purpose?.kind === 'entrance') return [toRoutes(purpose.entrance, pod, purpose.request)]
   if (purpose === undefined || pod === undefined || !isController(pod)) return undefined
@@ -71,10 +73,17 @@ export function beyondEndpoint(
   )
 }
 
+/**
+ * Returns the entry points for a request. Without a host no HTTP rule can be chosen, so HTTP entry points are dropped.
+ */
 function entryPointsOf(context: ExplainContext, request: WebRequest, hasHost: boolean): readonly EntryPoint[] {
   return entryPointsFor(context, request).filter(({ carries }) => hasHost || carries !== 'requests')
 }
 
+/**
+ * Routes a request that has arrived at a controller Pod. Returns undefined if the port is not for routed traffic, as
+ * with a metrics port.
+ */
 function throughController(
   context: ExplainContext,
   pod: KnownPod,
@@ -93,6 +102,7 @@ function throughController(
   if (own.length === 0 && !isWebPort) return undefined
   if (here.length > 0)
     return [throughBest(own.length > 0 ? own : here, (entryPoint) => toRoutes(entryPoint, pod, request))]
+  // Ranks below 2 mean that the Gateway names the host, exactly or by a wildcard.
   const { ref, services: [service] = [] } = elsewhere.find(({ rank }) => rank < 2)?.gateway ?? {}
   if (ref === undefined) return [unclaimedHost(context, request.host, true)]
   return [
@@ -118,6 +128,7 @@ function throughConfigMap(context: ExplainContext, pod: KnownPod, request: WebRe
     .split('/')
   const entry = context.snapshot.configMaps.get(name, configMapNamespace)?.data?.[port]
   const [, namespace, backend = '', backendPort = ''] = /^([^/]+)\/([^:]+):([^:]+)/.exec(entry ?? '') ?? []
+  // Ports 80 and 443 serve HTTP, whatever the ConfigMap says. `isOpaque` makes `isHttp` look only at the port.
   if (namespace === undefined || isHttp({ ...request, isOpaque: true })) return undefined
   const owner = { kind: 'ConfigMap', namespace: configMapNamespace, name }
   return [

@@ -81,6 +81,7 @@ function sampleHost(host: string): string {
 function ofIngress(ingress: Ingress): readonly Publication[] {
   const owner = refOf(ingress, 'Ingress')
   const annotation = (name: string): string | undefined => ingress.metadata?.annotations?.[nginxPrefix + name]
+  // For a canary Ingress, send the header or cookie that selects it.
   const [header, cookie] = [annotation('canary-by-header'), annotation('canary-by-cookie')]
   const value = annotation('canary-by-header-value') ?? regexExample(annotation('canary-by-header-pattern') ?? 'always')
   const headers = wellFormed([
@@ -93,6 +94,7 @@ function ofIngress(ingress: Ingress): readonly Publication[] {
     const { name, port } = backend?.service ?? {}
     if (name === undefined) return []
     const isDefault = pathType === 'default'
+    // A default backend serves the unmatched paths of the Ingress's own hosts.
     const hosts = isDefault && rules.length > 0 ? rules.map((rule) => rule.host ?? '') : [host]
     return hosts.flatMap((one) =>
       schemes.map((scheme) => ({
@@ -108,6 +110,8 @@ function ofIngress(ingress: Ingress): readonly Publication[] {
 
 function ofRoutes({ snapshot }: Input): readonly Publication[] {
   if (routesOf(snapshot).length === 0) return []
+  // Resolve every Gateway by the specification, including those that ingress-ts serves. `assumed` has the Gateways that
+  // are not in the input.
   const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)
   return resolution.gateways.flatMap(({ object, listeners }) => [
     ...servedStreams({ listeners }).map(({ route, hostname, port, backend: { port: servicePort, ...service } }) => ({
@@ -146,6 +150,7 @@ function sampleRequestFor({ listener: resolved, hostname, match }: ServedRule, i
       ({ name, value, type }) => `${name}${separator}${type === 'RegularExpression' ? regexExample(value) : value}`,
     )
   const query = pairs(match.queryParams, '=').join('&').replaceAll(/\s/g, encodeURIComponent)
+  // `pathSuffix` is `/Method` for a gRPC match on a method of any service.
   const path = match.pathSuffix ? `/any${match.pathSuffix}` : match.path
   const url = sampleUrl(listener.protocol === 'HTTPS' ? 'https' : 'http', hostname, path, listener.port)
   return {

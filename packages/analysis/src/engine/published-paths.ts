@@ -64,6 +64,7 @@ function conclusivePath({ owner, service, question }: Publication, { hops, arriv
   const path = { name: question.to, hops, arrivals: arrivals.filter((one) => isService(one.service)) }
   const { verdict, stage, cause } = decidingHop(hops) ?? {}
   if (path.arrivals.length > 0 || verdict === 'unknown') return path
+  // A failure before routing, or at the Service and its Pods, does not depend on the request.
   const endsEarly = !hops.some((hop) => hop.stage === 'route')
   const endsBehind = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
   // A failure applies to every request if a specific field causes it. An unmatched path or a snippet may depend on the
@@ -79,6 +80,7 @@ function conclusivePath({ owner, service, question }: Publication, { hops, arriv
   )
 }
 
+/** Returns an `unknown` path for everything besides a rule that may send traffic to the Service. */
 function otherPaths({ input, options }: ExplainContext, service: Service, hasRules: boolean): readonly NetworkPath[] {
   const ref = refOf(service, 'Service')
   const isService = (one: { readonly service?: ObjectRef | undefined }): boolean =>

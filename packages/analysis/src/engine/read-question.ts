@@ -96,6 +96,7 @@ export function readTarget({
   return { ...hostOf(host, to), port, protocol: protocol?.toUpperCase() ?? 'TCP', isService: false, hostHeader }
 }
 
+/** Parses a host name or IP address. `whole` is the complete destination, for the error message. */
 function hostOf(text: string, whole: string): Pick<ConnectionTarget, 'host' | 'ip'> {
   const ip = parseIp(text.replace(/^\[(.*)\]$/, '$1'))
   const isName = text.length <= 254 && /^(?:[\w-]{1,63}\.)*[\w-]{1,63}\.?$/.test(text) && !/^[\d.]+$/.test(text)
@@ -103,6 +104,7 @@ function hostOf(text: string, whole: string): Pick<ConnectionTarget, 'host' | 'i
   return { host: ip?.text ?? text.toLowerCase(), ip }
 }
 
+/** Returns the address of a `--resolve` entry, which must start with `prefix` (`HOST:PORT:`). */
 function resolved(entry: string, prefix: string): Pick<ConnectionTarget, 'host' | 'ip'> {
   const address = entry.toLowerCase().startsWith(prefix) ? entry.slice(prefix.length) : ''
   const ip = parseIp(address.replace(/^\[(.*)\]$/, '$1'))
@@ -158,6 +160,7 @@ export function readClients(
     throw new ArgumentError(`${from} is in the namespaces ${namespaces.join(', ')}; write ${prefix}/NAMESPACE/${name}`)
   const namespace = written ?? (namespaces.includes(fallback) ? fallback : (namespaces[0] ?? fallback))
   const own = named.filter((pod) => pod.namespace === namespace)
+  // In a live cluster, also find the workload's Pods by its selector.
   const selector = (
     own.find(({ ref }) => ref.kind !== 'Pod')?.object as { spec?: { selector?: LabelSelector } } | undefined
   )?.spec?.selector
@@ -166,6 +169,7 @@ export function readClients(
       ? context.pods.select(namespace, selector).filter(({ ref }) => ref.kind === 'Pod')
       : []
   const candidates = [...own, ...selected]
+  // Prefer ready Pods, then Pods with an address, then any, including Pod templates.
   const [pods = []] = [
     candidates.filter(({ isReady }) => isReady),
     candidates.filter(({ addresses }) => addresses.length > 0),
@@ -176,6 +180,7 @@ export function readClients(
     if (distinct.size > maxClients) context.notes.add(`only ${maxClients} of ${distinct.size} client Pods are followed`)
     return [...distinct.values()].slice(0, maxClients).map(peerOf)
   }
+  // The client may exist outside the input, because RBAC hides Pods or some files were not rendered.
   const isHidden = context.input.isCluster
     ? !context.knows('Pod', namespace)
     : !context.knows('Pod') && context.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
@@ -184,6 +189,7 @@ export function readClients(
   const close = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
   const hint = close && `; did you mean ${printObjectName(close)}?`
   if (isHidden)
+    // Overriding `knows` forces the verdict `unknown`, for which `missing` supplies its own fix.
     return missing({ ...context, knows: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)
   const there = ofKind.slice(0, 5).map(printObjectName).join(', ') || `no ${kind}`
   throw new ArgumentError(

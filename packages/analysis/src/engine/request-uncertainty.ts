@@ -16,6 +16,7 @@ export function requestUncertainty(
   const name = host.replace(/:\d+$/, '').toLowerCase()
   const vendor = vendorObjectForHost(otherRoutes(objects), name)
   if (vendor !== undefined) return `${printRef(refOf(vendor))} names ${name} and is not evaluated`
+  // A skipped item has a digest only if its content could affect networking.
   const unread = skipped.find(
     ({ digest, reason }) => digest !== undefined && reason !== 'encrypted' && reason !== 'not-manifest',
   )

@@ -29,6 +29,8 @@ export function toRouteBackends(
   rules: readonly ResolvedRule[],
 ): Plan {
   const branches = rules.flatMap(({ index, targets }) =>
+    // `at` is the index in `backendRefs`. `share` is the index among the backends with a positive weight, which is the
+    // order of `targets`.
     weighted(object.spec?.rules?.[index]?.backendRefs).map(({ reference, at }, share): Plan => {
       const origin = { object: ref, field: `spec.rules[${index}].backendRefs[${at}]` }
       const { kind = 'Service', name, namespace = ref.namespace ?? '', port } = reference
@@ -39,6 +41,7 @@ export function toRouteBackends(
           unknown('backend', { ...origin, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
         ]
       if (failure !== undefined && target?.lacksGrant) {
+        // If the files define the Service, they would probably define its ReferenceGrant too.
         const isCertain =
           context.knows('ReferenceGrant', namespace) ||
           (!context.input.isCluster && context.snapshot.services.get(name, namespace) !== undefined)

@@ -57,10 +57,12 @@ function pathsInModel({ snapshot, translation: { value: model } }: InferredContr
   const pathLocations = model.servers.flatMap(({ host, aliases, locations }) =>
     locations
       .filter(({ route }) => route.backend !== defaultBackendName)
+      // `_` is nginx's catch-all server.
       .map(({ route, field }) => ({ host: host === '_' ? '' : host, aliases, route, field })),
   )
   const byIngress = groupBy(pathLocations, ({ route }) => route.ingress && printRef(route.ingress))
-  // nginx only ever uses the first canary of a backend.
+  // Group the locations by the name of their canary backend, without the `~NAMESPACE~SERVICE` suffix that resolves name
+  // collisions. nginx only ever uses the first canary of a backend.
   const byCanary = groupBy(pathLocations, ({ route }) =>
     backends.get(route.backend)?.alternatives[0]?.replace(/~.*/, ''),
   )

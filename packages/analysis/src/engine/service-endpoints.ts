@@ -52,6 +52,7 @@ export function endpointsOf(
           ? context.pods.named(targetRef.namespace ?? metadata?.namespace ?? '', targetRef.name ?? '')
           : undefined
         const found = pod === undefined ? peerAt(context, ip) : ({ kind: 'pod', pod, ip } as const)
+        // An endpoint is certainly not a Pod if it has no Pod as its `targetRef` and lies outside the Pod networks.
         const isOutside =
           found.kind === 'address' &&
           !isPod &&

@@ -52,6 +52,7 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
       passes('service', `${printRef(object)} has port ${port.port}`, [object]),
       whyNoBackend(context, service, port),
     ]
+  // In manifest files, Pods are assumed to be ready, unless each has a probe that can never pass.
   const probe = context.input.isCluster ? undefined : neverReady(context.pods, service)
   if (probe !== undefined)
     return [
@@ -138,6 +139,7 @@ function noSuchPort(context: ExplainContext, service: Service, { port, protocol 
   const object = refOf(service, 'Service')
   const { ports = [] } = service.spec ?? {}
   const targets = slicesOf(context.snapshot, service).flatMap((slice) => slice.ports ?? [])
+  // The client may have used a `targetPort` instead of the Service's port.
   const meant = ports.find(
     ({ targetPort, name = '' }) => targetPort === port || targets.some((one) => one.port === port && one.name === name),
   )

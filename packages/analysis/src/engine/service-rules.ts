@@ -23,6 +23,7 @@ import { fails, type Hop, passes, unknown } from './hop.ts'
 import type { ServiceCall } from './plan.ts'
 import { printBackends, type ServiceEndpoint } from './service-endpoints.ts'
 
+/** The maximum number of nodes whose rules are simulated for one connection. */
 const maxNodes = 20
 
 /**
@@ -44,9 +45,12 @@ export function throughRules(
     status?.addresses?.some(({ address }) => address === call.ip?.text),
   )
   const ofClient = from.kind === 'pod' ? from.pod.nodeName : undefined
+  // The node that the packet reaches first, if it is known.
   const first = call.node ?? (via === 'nodePort' && addressed ? keyOf(addressed) : ofClient)
+  // An external load balancer chooses the node, so assume one that has an endpoint.
   const isBalanced = via !== 'clusterIP' && from.kind !== 'pod' && first === undefined
   const node = isBalanced ? backends[0]?.nodeName : first
+  // A Local traffic policy can be simulated only if the packet's node and the nodes of all endpoints are known.
   const isNodeKnown =
     call.node !== undefined || (node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined))
   const trace = traceService(context, call, port, slices, isNodeKnown ? node : undefined)
@@ -106,6 +110,7 @@ export function throughRules(
           what: `the policy is Local, and ${node ? `node ${node}` : 'the node'} has no ready endpoint`,
         }),
       )
+    // A DaemonSet is assumed to have an endpoint on every node.
     const isEverywhere = backends.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet')
     if (!isNodeKnown && !isEverywhere && via !== 'loadBalancer')
       return result(
@@ -146,6 +151,10 @@ export function nodeIpOf(
   return parseIp(node?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '10.0.0.1')
 }
 
+/**
+ * Generates the rules for this Service alone, and simulates the packet on `node`. Addresses that the input lacks are
+ * replaced by ones from the documentation ranges.
+ */
 function traceService(
   context: ExplainContext,
   call: ServiceCall,
@@ -161,6 +170,8 @@ function traceService(
   const own = from.kind === 'pod' ? from.pod.addresses.find((ip) => ip.family === family) : undefined
   const source = own ?? (from.ip?.family === family ? from.ip : example(99))
   const isSourceKnown = from.ip !== undefined && !(from.kind === 'pod' && from.pod.isAddressAssumed)
+  // Disable the settings that cannot be simulated: Local policies on an unknown node, and source ranges for an unknown
+  // client or an external IP. `throughRules` reports the unknown cases itself.
   const spec = {
     ...service.spec,
     ...(node === undefined ? { internalTrafficPolicy: 'Cluster', externalTrafficPolicy: 'Cluster' } : {}),
@@ -168,6 +179,7 @@ function traceService(
   }
   const status = { loadBalancer: { ingress: via === 'loadBalancer' ? [{ ip: destination.text }] : [] } }
   const alone = snapshotOf([{ ...service, kind: 'Service', spec, status }, ...slices])
+  // Choose a Pod network that contains the client if it is a Pod, and excludes it otherwise.
   const clusterCidrs = [`${(from.kind === 'address' ? example(253) : source).text}/${familyBits(family)}`]
   const options = proxyOptionsOf(context.snapshot, { ...context.options.proxy, node: node ?? '', clusterCidrs }, family)
   const isNodePort = via === 'nodePort'

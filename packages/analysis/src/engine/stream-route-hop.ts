@@ -34,8 +34,10 @@ export function throughStreamRoutes(
   const object = parent.gateway.ref
   const isTls = (listener?.object.protocol ?? 'TLS') === 'TLS'
   const routes = listener === undefined ? [] : bestRoutes(listener, request.host)
+  // `isOpaque` means that the user gave `HOST:PORT` instead of a URL. A plain HTTP URL cannot use a TLS listener.
   if (isTls && !request.isOpaque && request.scheme === 'http') return [noListener(context, parent, request, 'HTTP')]
   const names = parent.routes.flatMap(({ hostnames }) => hostnames).filter((name) => name !== anyHostname)
+  // A connection to an IP address does not show which TLS server name the client sends.
   if (isTls && request.isOpaque && parseIp(request.host) !== undefined && (routes.length === 0 || names.length > 0))
     return [
       unknown('route', {
@@ -101,6 +103,8 @@ function noRoute(
 ): Hop {
   const { ref: object, listeners } = parent.gateway
   const kind = `${listener.protocol}Route`
+  // Reports whether a route was probably meant for this listener: it names the listener, or names no existing one and
+  // is of the matching kind.
   const isMeant = ({ ref, hostnames, object: route }: ResolvedRoute): boolean =>
     (route.spec?.parentRefs ?? []).some(({ sectionName, port }) => {
       const named = listeners.find((one) => one.object.name === sectionName || one.object.port === port)

@@ -85,7 +85,8 @@ export function entryPointHop(
   const flow = { from, port: request.port, protocol: request.protocol }
   const service = gateway?.services.length
     ? gateway.services.find((one) => portOf(one, request.port, request.protocol))
-    : entryPoint.carries === undefined
+    : // `carries` is undefined if there is no listener on the port.
+      entryPoint.carries === undefined
       ? undefined
       : frontService(context, pods, request.port, request.protocol)
   const running = pods.filter(({ isReady }) => isReady)
@@ -95,6 +96,7 @@ export function entryPointHop(
   }
   // The client's egress policy sees either the load balancer or, if kube-proxy short-circuits it, the controller's Pod.
   const ends: readonly Peer[] = [{ kind: 'address' }, running[0] ? peerOf(running[0]) : { kind: 'unseen', name }]
+  // Follow at most five controller Pods. `undefined` represents a controller that is not in the input.
   const controllers = running.length === 0 ? [undefined] : running.slice(0, 5)
   return [
     oneOf(
@@ -182,8 +184,8 @@ export function closerClaimHop({ input }: ExplainContext, host: string): Hop | u
 }
 
 /**
- * Returns the hop for a host that no Ingress or route serves. It fails for a route without a Gateway. Otherwise it
- * fails only if `isCertain` is set and nothing outside the input could serve the host.
+ * Returns the hop for a host that no Ingress or route serves. If a route names the host but has no Gateway, the hop
+ * fails. In other cases it is `unknown`, unless `isCertain` is set and nothing outside the input could serve the host.
  */
 export function unclaimedHost(context: ExplainContext, host: string, isCertain: boolean): Hop {
   const vendor = vendorHop(context, host) ?? closerClaimHop(context, host)
