@@ -86,6 +86,7 @@ export function execCommand(
  */
 export function socketsCommand(settings: ProbeSettings, pod: KnownPod, container?: string): ProbeCommand {
   const tables = ['tcp', 'tcp6', 'udp', 'udp6'].map((name) => `/proc/net/${name}`)
+  // Print the header line, and the sockets in state 0A (TCP listening) or 07 (unconnected UDP).
   return exec(settings, pod, container, ['grep', '-sH', '-e', 'local_address', '-e', ':0000 0[A7] ', ...tables])
 }
 
@@ -103,6 +104,7 @@ export function forwardCommand(settings: ProbeSettings, pod: KnownPod, check: Pr
     kubectl: [...kubectl(settings, pod), 'port-forward', '--address=127.0.0.1', `pod/${pod.name}`, `:${check.port}`],
     node: (port = 'LOCAL_PORT') => [
       ...['-e', settings.scripts.node, '--', ...requestArgs(settings)],
+      // Argument 2 is the port. Replace it with the local port that kubectl chose.
       ...checkArgs({ ...check, address: '127.0.0.1' }).with(2, port),
     ],
   }
@@ -115,6 +117,7 @@ export function debugCommands(
   isRestricted: boolean,
 ): { readonly container: string; readonly add: ProbeCommand; readonly wait: ProbeCommand } {
   const { ephemeralContainers = [] } = pod.spec as { ephemeralContainers?: readonly { name: string }[] }
+  // Ephemeral containers cannot be removed, so the name must differ from those of earlier probes.
   const numbers = ephemeralContainers.map(({ name }) => Number(/^kubewire-probe-(\d{1,9})$/.exec(name)?.[1] ?? 0))
   const container = `kubewire-probe-${Math.max(0, ...numbers) + 1}`
   const flags = [`--image=${settings.image}`, `--container=${container}`]
@@ -127,6 +130,7 @@ export function debugCommands(
   }
 }
 
+/** Maps each script's text to the shell variable that replaces it in printed commands. */
 const variablesOf = ({ scripts }: ProbeOptions): ReadonlyMap<string, string> =>
   new Map([
     [scripts.sh, 'sh_script'],
@@ -180,6 +184,7 @@ function kubectl({ kubectlFlags = [] }: ProbeSettings, { namespace }: KnownPod):
 }
 
 function requestArgs({ method, headers }: ProbeSettings): readonly string[] {
+  // Add a User-Agent unless the user gave one.
   return [method, ['User-Agent: kubewire-probe', ...headers].slice(headers.some(isUserAgent) ? 1 : 0).join('\n')]
 }
 

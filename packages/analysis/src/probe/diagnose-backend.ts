@@ -35,6 +35,8 @@ export interface Responder {
  * Returns the hop for one backend, or undefined if nothing about it was observed.
  *
  * @param direct - The result of connecting to the backend's address from the Pod that calls it.
+ * @param seen - The backend's sockets, and its replies through a port-forward, which connects to the Pod's loopback
+ * address.
  */
 export function diagnoseBackend(
   clientPath: ClientPath,
@@ -57,6 +59,8 @@ export function diagnoseBackend(
   if (forwarded?.outcome === 'refused' && sockets === undefined && direct === undefined)
     return { ...notListening(name, backend, undefined), verdict: 'unknown' }
   const candidates = [direct, forwarded].filter(isConnected)
+  // Use the most informative reply: a direct HTTP response, then one that reveals the peer's protocol, then anything
+  // beyond a bare connection.
   const reply =
     candidates.find((one) => one?.status !== undefined && one === direct) ??
     candidates.find((one) => one?.speaks) ??
@@ -94,11 +98,15 @@ export function diagnoseReply(
   const { status, outcome } = reply
   const { otherScheme, otherHost } = seen
   const isPlain = check.kind === 'http'
+  // The peer speaks the other scheme if the retry with HTTP and HTTPS swapped got a response other than 400, or a TLS
+  // handshake.
   const isOtherScheme =
     (otherScheme?.status && otherScheme.status !== 400) ||
     (isPlain && otherScheme?.speaks !== 'plain' && otherScheme?.speaks)
   const speaks = reply.speaks ?? (isOtherScheme ? (isPlain ? 'tls' : 'plain') : undefined)
   const port = `on port ${check.port}`
+  // Reports a protocol mismatch. The fix depends on who sends the request: the client (`fix`), an Ingress (`annotation`
+  // is the value for `backend-protocol`) or a Gateway API route (`ofRoute`).
   const mismatch = (what: string, fix: string, annotation: string, ofRoute: string): Hop =>
     fails(stage, {
       what: `${name} ${what}`,
@@ -191,6 +199,7 @@ function silence(
   check: ProbeCheck,
   otherScheme: ProbeReply | undefined,
 ): Hop {
+  // If the retry with the other scheme got any reaction, the port does serve HTTP or TLS.
   const isWebServer = otherScheme?.speaks !== undefined || otherScheme?.status !== undefined
   const waits = limits ? `; the controller waits ${limits.readSeconds} s for each attempt (proxy-read-timeout)` : ''
   const fixes = [
@@ -229,6 +238,10 @@ function diagnoseSockets(
   })
 }
 
+/**
+ * Returns the failing hop for a backend without a socket on the port. `sockets` is undefined if they could not be
+ * listed.
+ */
 function notListening(name: string, backend: ProbeBackend, sockets: readonly ListeningSocket[] | undefined): Hop {
   const { check, protocol, pod, call } = backend
   const what = `${name} does not listen on ${protocol} port ${check.port}`
@@ -281,6 +294,8 @@ function blocked(
   const { pod, check } = backend
   const { sockets, forwarded } = seen
   const isRefused = direct.outcome === 'refused'
+  // Without a socket list, a refused connection is the only sign that nothing listens. If the port-forward was
+  // accepted, the process listens on loopback.
   if (sockets === undefined && (forwarded?.outcome === 'refused' || (isRefused && pod && forwarded === undefined)))
     return forwarded
       ? notListening(name, backend, undefined)

@@ -21,6 +21,7 @@ export function diagnoseLimits(
   { status, outcome }: ProbeReply,
   { reply, limits }: BackendReply,
 ): Hop | undefined {
+  // If the controller passed the backend's own status on, no limit was hit.
   if (limits === undefined || reply?.status === undefined || reply.status === status) return undefined
   const { headerBytes = 0 } = reply
   const exceeds = (annotation: string, why: string, value: string): Hop =>
@@ -34,6 +35,7 @@ export function diagnoseLimits(
     return exceeds(
       'proxy-buffer-size',
       `the backend sends at least ${headerBytes} bytes of response headers, and proxy-buffer-size holds ${limits.headerBytes}`,
+      // Round up to a power of two, in KiB.
       `${2 ** Math.ceil(Math.log2(headerBytes / 1024))}k or more`,
     )
   // nginx retries after a timeout, so its 504 may arrive after the probe has stopped waiting.

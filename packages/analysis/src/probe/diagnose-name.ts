@@ -13,6 +13,7 @@ export function diagnoseName(context: ExplainContext, seen: PathObservations): H
   if (name === undefined) return undefined
   const reply = exchanges[0]?.reply
   if (lookup?.outcome === 'found') return diagnoseAddresses(name, lookup.addresses, seen)
+  // A connection that was accepted or refused proves that the name resolved.
   if (isConnected(reply) || reply?.outcome === 'refused') return passes('dns', `${name} resolves`)
   // Some tools report a lookup timeout like a connection timeout. If the cluster IP accepts connections, the lookup
   // must have timed out.
@@ -32,6 +33,8 @@ export function diagnoseName(context: ExplainContext, seen: PathObservations): H
   const dnsIp = context.snapshot.services.get('kube-dns', 'kube-system')?.spec?.clusterIP
   // A link-local name server is NodeLocal DNSCache, which counts as the cluster DNS.
   const isForeign = nameservers.some((one) => one !== dnsIp && !one.startsWith('169.254.'))
+  // `clientPath.addresses` has the predicted addresses, so it is non-empty only for a name that should resolve inside
+  // the cluster.
   if (dnsIp !== undefined && isForeign && clientPath.addresses.length > 0)
     return fails('dns', {
       what: `${what}; the cluster's DNS is ${dnsIp}`,
@@ -63,6 +66,7 @@ export function diagnoseName(context: ExplainContext, seen: PathObservations): H
 
 /** Reports whether a public name resolves to none of the addresses that its controller publishes. */
 export function leadsElsewhere({ clientPath, lookup }: PathObservations): boolean {
+  // `front` is the ingress controller or Gateway on the path.
   const published = clientPath.front?.addresses ?? []
   const isComparable =
     clientPath.addresses.length === 0 && published.length > 0 && published.every((one) => parseIp(one))

@@ -36,10 +36,14 @@ export function diagnosePath(
   const each = clientPath.backends.flatMap((backend) => {
     const hop = diagnoseBackend(clientPath, backend, direct.get(backend), backends.get(backend) ?? {}, suspects)
     if (hop === undefined) return []
+    // If the request to the backend was only guessed and no real request was sent, a failure that blames the route may
+    // be the guess's fault.
     const isUncertain =
       hop.verdict === 'fails' && backend.isGuess && last === undefined && hop.cause?.object === suspects.route
     const forwarded = backends.get(backend)?.forwarded?.outcome
     const isSilent = [direct.get(backend)?.outcome, forwarded].includes('silent')
+    // The real request confirms a suspected backend failure: it failed too where a port-forward was refused, or got 504
+    // where the backend was silent.
     const isConfirmed =
       hop.verdict === 'unknown' &&
       last !== undefined &&
@@ -47,10 +51,11 @@ export function diagnosePath(
     return { ...hop, verdict: isUncertain ? 'unknown' : isConfirmed ? 'fails' : hop.verdict }
   })
   const isAllBad = each.length === clientPath.backendCount && each.every(({ verdict }) => verdict !== 'reaches')
-  // If the real request worked, ignore failures of checks that only imitate its last part. A direct check from the
-  // client itself is no imitation, and still counts.
+  // Backend checks only imitate the real request if a controller (`front`) sends that request, or if they used
+  // port-forwards. If the real request worked although all such checks failed, ignore the checks.
   const isImitation = clientPath.front !== undefined || [...direct.values()].every((reply) => reply === undefined)
   const isOverruled = works && isAllBad && isImitation
+  // If the connection works, count each backend that was not observed as passing (an empty path).
   const unseen: Hop[][] = works ? Array.from({ length: clientPath.backendCount - each.length }, () => []) : []
   const backendHops = (isOverruled ? [] : combineShares([...each.map((hop) => [hop]), ...unseen], 'endpoints')).map(
     (hop): Hop =>
@@ -92,12 +97,15 @@ export function printCheck({ kind, address, port, host, path }: ProbeCheck): str
 function isEndToEnd(seen: PathObservations, { check, reply }: ProbeExchange): boolean {
   const { client, front, backendCount } = seen.clientPath
   if (leadsElsewhere(seen)) return false
+  // A redirect is final only if it comes from the application and leads to another host.
   if (reply.location !== undefined) return !front && redirectOf(check, reply.location).kind === 'away'
+  // `open` means a bare TCP connection without a request.
   if (reply.outcome !== 'open') return true
   const isProxied = front !== undefined || (client === 'here' ? backendCount > 0 : client && isMeshed(client))
   return check.kind === 'tcp' && !isProxied
 }
 
+/** Returns the hops for the connection to the destination itself, as opposed to its name or its backends. */
 function diagnoseConnection(
   { context, settings }: ProbePlan,
   seen: PathObservations,
@@ -123,6 +131,7 @@ function diagnoseConnection(
     // client.
     return certificate && verdictOf([...hops, ...backendHops]) === 'reaches' ? [certificate] : hops
   }
+  // If the name did not resolve, judge the connection to the Service's cluster IP instead.
   const byAddress = clientPath.clusterIp && seen.clusterIp && { check: clientPath.clusterIp, reply: seen.clusterIp }
   const attempt = name?.verdict === 'fails' ? byAddress : last
   const { check, name: controller, pod } = clientPath.front ?? {}
@@ -130,6 +139,7 @@ function diagnoseConnection(
     attempt && !isConnected(attempt.reply)
       ? diagnoseUnconnected(context, seen, attempt, backendHops, suspects)
       : undefined
+  // `seen.front` is the controller's reply through a port-forward.
   if (seen.front?.outcome === 'refused')
     return [
       (unconnected ? fails : unknown)('service', {
@@ -155,11 +165,14 @@ function diagnoseUnconnected(
   const { client, service } = clientPath
   const what = `${printCheck(check)} ${printReply(reply)}`
   const object = service && refOf(service, 'Service')
+  // Direct connections to the backends are comparable only without a controller or a redirect in between.
   const replies = clientPath.front || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
   const hasBackendFailure = ['fails', 'partly'].includes(verdictOf(backendHops))
   const isExplained =
     replies.length > 0 ? !replies.every(isConnected) : !clientPath.front && reply.outcome === 'refused'
   if (hasBackendFailure && isExplained) return undefined
+  // The client tried every endpoint directly and no endpoint failure explains the result, so suspect the Service's
+  // rules on the client's node.
   if (replies.length > 0 && replies.length === clientPath.backendCount && client !== 'here' && client && service) {
     const proxy = context.pods.all.find(
       ({ name, nodeName, ref }) => ref.kind === 'Pod' && name.startsWith('kube-proxy') && nodeName === client.nodeName,
@@ -201,11 +214,13 @@ function diagnoseAnswer(
   if (isGood(reply)) return undefined
   const { front, service } = clientPath
   const { status } = reply
+  // After a redirect the backends were checked with a different path, so their results do not explain this reply.
   const isRedirected = check.path !== (clientPath.destination ?? check).path
   const mayBeLimit = front && !isRedirected && !['fails', 'partly'].includes(verdictOf(backendHops))
   const limit = mayBeLimit && own.map((one) => diagnoseLimits(front.name, route, reply, one)).find(Boolean)
   const certain = limit || (verdictOf(backendHops) === 'reaches' && diagnoseServerName({ check, reply }))
   if (certain) return certain
+  // The controller probably just relayed the backend's failure if the status is 5xx or equals a backend's own.
   const isPassedOn = status !== undefined && (status >= 500 || own.some((one) => one.reply?.status === status))
   const isOfFront = front !== undefined && !isPassedOn && (status !== undefined || reply.speaks !== undefined)
   if (verdictOf(backendHops) !== 'reaches' && !isOfFront && !isRedirected) return undefined

@@ -57,6 +57,7 @@ export function diagnoseProbe(
     diagnoses.map(({ hops }) => hops),
     'client Pods',
   )
+  // Drop the note about an assumption once its stage has been observed.
   const isSettled = (note: string): boolean =>
     (predicted.unobserved ?? []).some((one) => one.note === note && observed.some(({ stage }) => stage === one.stage))
   const notes = [...predicted.notes.filter((note) => !isSettled(note)), ...diagnoses.flatMap((one) => one.notes)]
@@ -107,6 +108,9 @@ export function printProbed(probed: Probed, options: { readonly isVerbose?: bool
   )
 }
 
+/**
+ * Returns the `unknown` hop for a connection in which nothing failed, but which was not observed to work end to end.
+ */
 function unconfirmed(gaps: ReadonlySet<string>): ProbedHop {
   const { edits: _, ...hop }: UntriedHop = unknown('client', {
     what: 'predicted only: the configuration allows it, but the connection was not seen to its end',
@@ -118,6 +122,7 @@ function unconfirmed(gaps: ReadonlySet<string>): ProbedHop {
   return { ...hop, basis: 'predicted' }
 }
 
+/** Picks from the prediction the unevaluated policy and the Ingress or route that could explain an observed failure. */
 function suspectsOf({ hops }: Diagnosis): CandidateCauses {
   const unevaluated = hops.flatMap(({ verdict, cause }) => (verdict === 'unknown' && cause?.object) || [])
   return {
@@ -144,6 +149,7 @@ function merge(
   const kept = predicted.flatMap((hop): readonly ProbedHop[] => {
     const { stage, verdict, what, objects, cause } = hop
     const isPassed = works || wasPassed(stage, observed, seen)
+    // An observed `dns` or `backend` hop replaces the predicted one of that stage.
     const isReplaced = (stage === 'dns' || stage === 'backend') && has(stage)
     if (verdict === 'reaches') return isReplaced ? [] : [{ ...hop, basis: isPassed ? 'observed' : 'predicted' }]
     if (verdict === 'unknown' && (isReplaced || (cause?.object && observedCauses.includes(printRef(cause.object)))))
@@ -168,8 +174,8 @@ function merge(
   const failure = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
   const isFirst = (hop: Hop): boolean =>
     hop.stage === 'dns' && (hop.verdict === 'reaches' || (!failure && hop === marked[0]))
-  // A predicted failure names the field to fix and explains the failed connection, so it comes first. Observed DNS and
-  // backend failures follow it.
+  // A predicted failure names the field to fix, so it precedes the observed failures. Of those, keep only the ones that
+  // may be separate problems: at a backend, or in DNS unless the prediction already blames DNS.
   const isFurther = (hop: Hop): boolean =>
     hop.verdict !== 'reaches' && (hop.stage === 'backend' || (hop.stage === 'dns' && failure?.stage !== 'dns'))
   return [...marked.filter(isFirst), ...kept, ...marked.filter((hop) => !isFirst(hop) && (!failure || isFurther(hop)))]
@@ -178,6 +184,7 @@ function merge(
 /** Reports whether every client got past a stage, even though the whole connection was not observed to work. */
 function wasPassed(stage: Hop['stage'], observed: readonly Hop[], { clientPaths }: Observations): boolean {
   if (stage === 'dns') return observed.some((hop) => hop.stage === 'dns' && hop.verdict === 'reaches')
+  // Apart from DNS, only the NetworkPolicy stages can be confirmed on their own, by connections that were accepted.
   if (stage !== 'egress' && stage !== 'ingress') return false
   return (
     clientPaths.length > 0 &&

@@ -22,6 +22,7 @@ export function diagnoseCertificate(
   // An application may trust its own CA, so an unknown issuer is inconclusive. A wrong name or an expired certificate
   // fails for every client.
   const hop = /mismatch|match|expired|default certificate/i.test(reply.certificate) ? fails : unknown
+  // `serverName` is set only if it differs from the Host header, which then probably selected the wrong certificate.
   if (check.serverName !== undefined) {
     const other = otherServerName(check.serverName, host, check.port)
     return hop('client', { what: `${what}; ${other.what}`, fix: `${other.fix}; or pass --insecure` })

@@ -67,6 +67,7 @@ const maxRedirects = 4
 /** Runs the checks of a plan, and any follow-up checks that their results call for. */
 export async function observe({ clientPaths }: ProbePlan, session: ProbeSession): Promise<Observations> {
   const batches = batchesOf(clientPaths)
+  // Start all batches at once. `output` later picks one check's result from its batch.
   const running = new Map([...batches].map(([origin, checks]) => [origin, session.check(origin, checks)]))
   const output = async (origin: ClientPath['client'], check: ProbeCheck | undefined): Promise<string> =>
     (origin && check && (await running.get(origin))?.[batches.get(origin)?.indexOf(check) ?? -1]) ?? ''
@@ -109,6 +110,7 @@ export function printProbe(plan: ProbePlan): string {
     ...batches.flatMap(([origin]) => (origin === 'here' ? [] : origin)),
     ...backends.map(({ pod }) => pod),
   ])
+  // `section` prints commands that always run. `conditional` prints commands that may run, commented out.
   const section = (title: string, commands: readonly ProbeCommand[]): string =>
     commands.length === 0
       ? ''
@@ -209,6 +211,7 @@ async function observeBackend(
   pending: Promise<readonly (ProbeReply | undefined)[]>,
 ): Promise<BackendObservations> {
   if (pod === undefined) return {}
+  // List the sockets without adding an ephemeral container. One is added below only if the list is needed.
   const [listed, direct] = await Promise.all([session.sockets(pod, false), pending])
   const isHttp = check.kind !== 'tcp'
   const isSettled = direct.every((reply) => isGood(reply) && (!isHttp || reply?.status))
@@ -218,10 +221,13 @@ async function observeBackend(
     const isOpen = sockets?.some(({ port }) => port === readiness?.port) ?? true
     return { sockets, readiness: isOpen && readiness?.check ? await session.forward(pod, readiness.check) : undefined }
   }
+  // A port-forward adds nothing if all direct checks succeeded, nothing listens, or a listening socket is all that a
+  // TCP check needs.
   if (isSettled || isListening === false || (isListening && !isHttp)) return { sockets: listed }
   const answered = direct.find((reply) => reply?.status !== undefined && !isGood(reply))
   const forwarded = answered ? undefined : await session.forward(pod, check)
   const { outcome, status = 0, speaks, rejectsHost } = answered ?? forwarded ?? {}
+  // Retry with the other scheme, or with `Host: localhost`, if the reply suggests that as the cause.
   const mayBeScheme = (outcome === 'closed' || outcome === 'silent' || status === 400) && speaks === undefined
   const mayBeHost = [400, 403, 404, 421].includes(status) && speaks === undefined && !rejectsHost
   const isUnbound = [...direct, forwarded].some((reply) => reply?.outcome === 'refused')

@@ -77,6 +77,7 @@ export interface ClientPath {
 /** The clients and backends that one probe may contact, with its settings. */
 export interface ProbePlan {
   readonly context: ExplainContext
+  /** A description of the connection, as `FROM → TO`. */
   readonly asked: string
   readonly settings: ProbeSettings
   readonly clientPaths: readonly ClientPath[]
@@ -176,6 +177,7 @@ function byClient(legs: readonly AnyStep[]): ReadonlyMap<Peer, readonly AnyStep[
   const clients = new Map<Peer, AnyStep[]>()
   let own: AnyStep[] = []
   for (const leg of legs) {
+    // The first step of each client is one of these three, and all steps up to the next client's belong to it.
     if ((leg.hop === 'name' || leg.hop === 'address' || leg.hop === 'namedService') && !clients.has(leg.given.from)) {
       own = []
       clients.set(leg.given.from, own)
@@ -208,6 +210,7 @@ function clientPathOf(
   }
   const isTcp = (call?.protocol ?? target.protocol) === 'TCP'
   const isName = !target.isService && target.ip === undefined
+  // For a `svc/…` destination, a Pod uses the cluster IP, and this machine the load balancer or node port.
   const inner = call?.via === 'clusterIP' && client !== 'here' ? serviceAddress(call) : undefined
   const hostPort = !target.isService ? {} : client === 'here' && call ? outerAddress(context, call) : inner
   const backends = backendsOf(context, request, legs)
@@ -259,6 +262,7 @@ function frontOf(
   const pod = runningPod(controller)
   const service = pod && frontService(context, [pod], request.port)
   const servicePort = service?.spec?.ports?.find(({ port }) => port === request.port)
+  // The controller Pod's port: from the predicted path, else from its Service's endpoints, else the client's port.
   const port =
     before.findLast((leg) => leg.hop === 'endpoint')?.given.flow.port ??
     (service && servicePort && endpointsOf(context, slicesFor(context, service), servicePort)[0]?.port) ??
@@ -288,13 +292,17 @@ function backendsOf(context: ExplainContext, request: ProbeCheck, legs: readonly
     const { flow, call } = leg.given
     const { to, port, protocol } = flow
     const pod = runningPod(to)
+    // Skip destinations that are neither a Pod nor a Service endpoint, and controllers, beyond which the path
+    // continues.
     if (to.ip === undefined || (pod ?? call) === undefined || beyondEndpoint(context, pod, call?.purpose)) continue
     const key = joinHostPort(pod ? `${pod.namespace}/${pod.name}` : to.ip.text, port)
     if (backends.has(key)) continue
     const isRouted = route !== undefined && request.kind !== 'tcp'
     const routed = isRouted ? route?.entrance.route(route.controller, route.request) : undefined
+    // The request as the controller forwards it, after rewrites. If that is not known, guess plain HTTP.
     const sent = call && routed?.sends?.(call.service)
     const guess = isRouted && route?.entrance.carries === 'requests' ? { kind: 'http' as const } : {}
+    // A controller that terminates HTTP does not pass the client's TLS server name on.
     const own = route?.entrance.carries === 'requests' ? { serverName: undefined } : {}
     const check = { ...request, ...(sent ?? guess), ...own, address: to.ip.text, port }
     backends.set(key, {
@@ -319,6 +327,7 @@ function backendsOf(context: ExplainContext, request: ProbeCheck, legs: readonly
 function unreadyBackend(context: ExplainContext, request: ProbeCheck, call: ServiceCall): readonly ProbeBackend[] {
   const { service, protocol } = call
   const port = service.spec?.ports?.find((one) => one.port === call.port && (one.protocol ?? 'TCP') === protocol)
+  // Mark every endpoint as ready, so that `endpointsOf` returns the unready ones too.
   const slices = slicesFor(context, service).map((slice) => ({
     ...slice,
     endpoints: (slice.endpoints ?? []).map((one) => ({ ...one, conditions: { ready: true } })),

@@ -48,6 +48,7 @@ export function outputOf(stdout: string, index: number): string {
 
 const connected = /^(?:\* )?(?:Connected|Established connection)|^Ncat: Connected|^SSL_connect:|succeeded!$|\) open$/m
 const timedOut = /timed out|Timeout was reached|Ncat: TIMEOUT|ETIMEDOUT/
+/** The error messages of all tools, by outcome. The first match wins, so the generic messages come last. */
 const failures = [
   [
     'unresolved',
@@ -58,6 +59,7 @@ const failures = [
   ['dropped', timedOut],
   ['unreachable', /^curl: \(7\)|^nc: can't connect|: connect: /m],
 ] as const
+/** The messages that reveal which protocol the peer speaks; see `ProbeReply.speaks`. The first match wins. */
 const protocols = [
   ['mutual', /alert certificate required|alert bad certificate|No required SSL certificate/],
   ['plain', /wrong version number|packet length too long|unknown protocol/],
@@ -84,6 +86,8 @@ export function parseReply(output: string, kind: string): ProbeReply | undefined
     const rest = text.slice(response.index)
     const [head = ''] = rest.split(/\n<? ?\n/)
     const location = /^(?:< )?location: *(\S+)/im.exec(head)?.[1]
+    // A 400 response may say that the port needs TLS or a client certificate. `protocols[0]` is the pattern for the
+    // latter.
     const speaks = status !== 400 ? undefined : plainToTls.test(rest) ? 'tls' : protocols[0][1].test(rest) && 'mutual'
     return {
       outcome: 'answered',
@@ -95,12 +99,14 @@ export function parseReply(output: string, kind: string): ProbeReply | undefined
       ...(status >= 400 && badHost.test(rest) && { rejectsHost: true }),
     }
   }
-  // BusyBox's minimal `nc` prints nothing on success, and prefixes each error with `nc:`.
+  // BusyBox's minimal `nc` prints nothing on success, and prefixes each error with `nc:`. The script prints `errors
+  // only` when it uses that `nc`.
   const isQuiet = /^errors only$/m.test(text) && /^(?:exit \d+|timed out)$/m.test(text) && !/^nc: /m.test(text)
   if (!isQuiet && !connected.test(text)) {
     const [outcome] = failures.find(([, pattern]) => pattern.test(text)) ?? []
     return outcome && { outcome }
   }
+  // Without a tool for the request, the script only opens a TCP connection.
   if (kind === 'tcp' || lacksTool(text)) return { outcome: 'open' }
   const [speaks] = protocols.find(([, pattern]) => pattern.test(text)) ?? []
   return { outcome: timedOut.test(text) ? 'silent' : 'closed', ...(speaks && { speaks }) }
@@ -127,6 +133,7 @@ function bytesOfHead(head: string): number {
 
 function certificateError(text: string): string | undefined {
   const errors = [...text.matchAll(/^(?:curl: \((?:51|60|77)\) |verify error:num=\d+:)(.*)/gm)].map(([, why]) => why)
+  // The default certificate of ingress-nginx has "Fake Certificate" in its subject.
   if (errors.length > 0 && text.includes('Fake Certificate')) return "it is the controller's default certificate"
   return errors.find((why) => /mismatch|expired/.test(why ?? '')) ?? errors[0]
 }
@@ -135,6 +142,7 @@ function certificateError(text: string): string | undefined {
 export function parseLookup(text: string): ObservedLookup {
   const all = (pattern: RegExp): readonly string[] => [...text.matchAll(pattern)].map(([, token = '']) => token)
   const addresses = [...new Set(all(/^(\S+)\s+STREAM/gm).flatMap((token) => parseIp(token)?.text ?? []))]
+  // `getent` exits with 2 if the name is not found.
   const outcome =
     addresses.length > 0 ? 'found' : /^exit 2$/m.test(text) ? 'missing' : /^timed out$/m.test(text) && 'silent'
   const [unproxied] = all(/^proxy except (.*)/gm)
@@ -159,15 +167,19 @@ export function parseSockets(text: string): readonly ListeningSocket[] | undefin
   const rows = text.matchAll(
     /^\/proc\/net\/(tcp|udp)6?: *\d+: ([\dA-F]{8}|[\dA-F]{32}):([\dA-F]{4}) 0+:0000 (0[A7]) /gm,
   )
-  return [...rows]
-    .filter(([, protocol, , , state]) => state === (protocol === 'tcp' ? '0A' : '07'))
-    .map(([, protocol = '', words = '', port = '']) => {
-      // The kernel prints each 32-bit word in host byte order, which is assumed to be little-endian.
-      const value = BigInt(`0x${words.replaceAll(/(..)(..)(..)(..)/g, '$4$3$2$1')}`)
-      const isIpv4 = words.length === 8 || value >> 32n === 0xffffn
-      const ip = isIpv4 ? ipOf(4, value & 0xffff_ffffn) : ipOf(6, value)
-      return { protocol: protocol.toUpperCase(), ip, port: Number.parseInt(port, 16) }
-    })
+  return (
+    [...rows]
+      // State 0A is a listening TCP socket, and 07 an unconnected UDP socket.
+      .filter(([, protocol, , , state]) => state === (protocol === 'tcp' ? '0A' : '07'))
+      .map(([, protocol = '', words = '', port = '']) => {
+        // The kernel prints each 32-bit word in host byte order, which is assumed to be little-endian.
+        const value = BigInt(`0x${words.replaceAll(/(..)(..)(..)(..)/g, '$4$3$2$1')}`)
+        // Treat an IPv4-mapped IPv6 address as IPv4.
+        const isIpv4 = words.length === 8 || value >> 32n === 0xffffn
+        const ip = isIpv4 ? ipOf(4, value & 0xffff_ffffn) : ipOf(6, value)
+        return { protocol: protocol.toUpperCase(), ip, port: Number.parseInt(port, 16) }
+      })
+  )
 }
 
 /** Reports whether the peer accepted the connection. */

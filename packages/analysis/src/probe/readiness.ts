@@ -28,6 +28,7 @@ interface Container {
   }
 }
 
+/** The fields that a probe's `httpGet`, `tcpSocket` and `grpc` actions may have. */
 interface Action {
   readonly port?: number | string
   readonly host?: string
@@ -59,6 +60,7 @@ export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
   const { httpGet, tcpSocket, grpc, timeoutSeconds = 1 } = readinessProbe
   const { port: named, host, scheme, path = '/', httpHeaders = [] } = httpGet ?? tcpSocket ?? grpc ?? {}
   const port = typeof named === 'string' ? declaredPorts(pod).find(({ name }) => name === named)?.port : named
+  // A probe with a `host` does not connect to the Pod's own address.
   if (port === undefined || host) return undefined
   const isPlainGet = httpGet !== undefined && httpHeaders.every(({ name }) => /^host$/i.test(name))
   const kind = scheme === 'HTTPS' ? 'https' : 'http'

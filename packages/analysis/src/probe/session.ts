@@ -26,13 +26,16 @@ export type RunProbeCommand = (command: ProbeCommand) => Promise<ProbeCommandRes
 export interface ProbeSession {
   /** Runs checks in a Pod or on this machine (`here`), and returns the output of each. */
   check(origin: KnownPod | 'here', checks: readonly ProbeCheck[]): Promise<readonly string[]>
+  /** Lists a Pod's listening sockets. `mayAddContainer` allows an ephemeral container if the Pod lacks grep. */
   sockets(pod: KnownPod, mayAddContainer: boolean): Promise<readonly ListeningSocket[] | undefined>
+  /** Runs a check against a Pod through `kubectl port-forward`. */
   forward(pod: KnownPod, check: ProbeCheck): Promise<ProbeReply | undefined>
   readonly gaps: ReadonlySet<string>
   /** The changes that the probe made to the cluster. */
   readonly changes: readonly string[]
 }
 
+/** The maximum number of Pods that get an ephemeral container. */
 const maxContainers = 2
 const noProgram = /executable file .*not found|exec: .*no such file or directory/i
 
@@ -115,6 +118,7 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
       const isWhole = result.failure === undefined || /exit code 2\b/.test(result.stderr)
       const sockets = isWhole ? parseSockets(result.stdout) : undefined
       const noGrep = lacking(pod, 'grep to list its sockets')
+      // An earlier attempt without an ephemeral container may have recorded this gap.
       if (sockets !== undefined) gaps.delete(noGrep)
       else gaps.add(noProgram.test(result.stderr + result.stdout) ? noGrep : whyNot(result, pod, 'create pods/exec'))
       return sockets
@@ -127,6 +131,7 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
       // A container runtime that cannot forward ports also closes the connection, which says nothing about the Pod.
       const isError =
         /error (?:creating|forwarding)/.test(result.stderr) && !/reset by peer|broken pipe/.test(result.stderr)
+      // A refusal on the local port means that kubectl was not listening.
       const isBroken = reply?.outcome === 'refused' || (isError && reply?.status === undefined)
       if (reply !== undefined && !isBroken) return reply
       gaps.add(whyNot(result, pod, 'create pods/portforward'))
@@ -137,6 +142,7 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
 
 const late = 'time ran out before every check had ended'
 
+/** Describes why a kubectl command failed. `permission` is the RBAC permission that it needs. */
 function whyNot({ failure, stderr }: ProbeCommandResult, pod: KnownPod, permission: string): string {
   if (failure === 'no-kubectl') return 'kubectl is not on PATH'
   if (failure === 'deadline') return late

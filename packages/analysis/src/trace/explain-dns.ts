@@ -55,6 +55,7 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
               last.explanation,
             )),
           ]
+    // The `NAME/NAMESPACE` of each Service that the search list could have produced.
     const serviceKeys = answer.tried.flatMap(
       (one) => /^([^.]+)\.([^.]+)\.svc\.cluster\.local\.$/.exec(one.name)?.slice(1, 3).join('/') ?? [],
     )

@@ -69,6 +69,7 @@ export function explainGateway(
           ]),
       ...notes.filter((note) => note !== false),
       ...(rules.length === 0 ? [{ where: 'rule', what: "no rule of this listener's routes matches" }] : []),
+      // Show the winning rule and up to three that it takes precedence over.
       ...rules.slice(0, 4).map(({ route, rule, match }, at) => ({
         where: at === 0 ? 'rule' : 'lower precedence',
         what: `spec.rules[${rule.index}]: ${printMatch(match)}`,
@@ -98,6 +99,7 @@ export function printMatch({ exact, prefix, pattern, suffix, method, headers = [
       : pattern !== undefined
         ? `RegularExpression ${pattern}`
         : `PathPrefix ${prefix || '/'}`
+  // `suffix` is `/Method` for a gRPC match on a method of any service.
   const verb = method ?? suffix?.slice(1)
   return [
     path,
@@ -174,6 +176,7 @@ function branchSteps(
   ]
 }
 
+/** Returns the keys of a ConfigMap (`NAMESPACE/NAME`) that a Gateway or route refers to. */
 function extensionKeys({ gateway }: Model, key: string): readonly string[] {
   const configMap: ConfigMap | undefined = gateway?.loaded.find((one) => one.kind !== 'Secret' && keyOf(one) === key)
   return Object.keys(configMap?.data ?? {}).sort()
@@ -207,10 +210,13 @@ export function routeHints(
   }
   return routes
     .filter(({ hostnames }) =>
+      // If the request is served, skip routes without hostnames, which match every host.
       hostnames.some((name) => coversHostname(name, host) && !(isServed && name === anyHostname)),
     )
     .flatMap((route) => {
       const attached = covering.filter((listener) => listener.routes.some(({ ref }) => ref === route.ref))
+      // The listener needs no explanation if the request is served, or if the route is attached to the listener that
+      // got it.
       const isBeside = traced !== undefined && (isServed || attached.includes(traced.listener))
       const reasons = [
         ...(route.object.spec?.parentRefs?.length ? [] : ['does not attach: it has no parentRefs']),

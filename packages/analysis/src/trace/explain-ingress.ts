@@ -62,6 +62,7 @@ export function explainIngress(
   const [{ trace, decision }] = branches
   const explanation =
     traced === undefined ? explainAnswer(request, trace, model) : explainGateway(model, request, traced)
+  // If the simulated controller does not serve the host, another Ingress class or Gateway may.
   const other = traced === undefined ? explainOtherController(input, model, request, options) : undefined
   if (other !== undefined) {
     const steps = other.hops.map(({ stage, what, objects }) => ({ where: stage, what, origin: objects }))

@@ -43,12 +43,14 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   const given = { ...connection, node: connection.node || nodeForPacket(ends, snapshot) }
   const node = nodeOf(snapshot, given)
   const packet = packetOf(ends, snapshot, node)
+  // If the source Pod's address was assumed, make kube-proxy treat that address as part of the Pod network.
   const isSourceAssumed = from.notes.length > 0 || assumedAddressNote(from.text, snapshot).length > 0
   const settings = isSourceAssumed ? withAssumedPod(given, node, packet.source) : given
   const { trace, explanation, problems } = traceRules({ ...input, snapshot }, { ...connection, ...settings }, packet)
   const accepted = trace.outcomes.filter(({ verdict }) => verdict === 'accept')
   const isTranslated = accepted.some((outcome) => outcome.packet.isDnat)
   const hasArrived = isTranslated && accepted.length === trace.outcomes.length
+  // The hints are derived from the manifests, so they do not apply to saved rules.
   const reasons = hasArrived || rules !== undefined ? [] : packetHints({ ...input, snapshot }, settings, packet)
   const policies = policyHints(
     input,
@@ -56,6 +58,7 @@ export function explainProxy(source: Source, connection: Connection): Explained 
     accepted.map((one) => one.packet),
   )
   const [policy] = policies
+  // Mention the node if it was picked for the user: from the packet's ends, or from several Nodes.
   const isNodeChosen = !connection.node && snapshot.nodes.size > (settings.node === '' ? 1 : 0)
   return {
     trace,
@@ -74,6 +77,9 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   }
 }
 
+/**
+ * Traces the packet through the saved rules if there are any, and otherwise through rules generated from the manifests.
+ */
 function traceRules(
   input: ReturnType<typeof toInput>,
   connection: Connection,

@@ -17,6 +17,7 @@ export function fillCluster(data: CaseFile['data'], manifests: readonly KubeObje
   const own = (data['cluster'] ?? []) as readonly KubeObject[]
   const replaced = new Set(own.map((object) => printRef(refOf(object))))
   const given = [...manifests.filter((object) => !replaced.has(printRef(refOf(object)))), ...own]
+  // Without manifests, the scenario's objects are used as they are, and nothing is inferred.
   const cluster =
     manifests.length === 0
       ? own

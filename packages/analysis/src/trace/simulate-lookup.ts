@@ -51,6 +51,7 @@ export async function simulateLookup(
     throw new ArgumentError(`expected a record type such as A or SRV, found ${JSON.stringify(question.type)}`)
   checkName(question.name)
   const { address, pod } = clientOf(question.client, snapshot)
+  // The client's port is arbitrary.
   const extra = address === undefined ? {} : { client: { address, port: 53_000 } }
   const spec = pod === undefined ? {} : podSpecOf(objects, pod.namespace, pod.name)
   const resolver = pod && podResolver(spec, pod.namespace)

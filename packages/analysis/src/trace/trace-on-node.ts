@@ -39,12 +39,15 @@ export function traceOnNode(
 ): { readonly trace: Trace; readonly explanation: Explanation } {
   const { rules, nodeAddresses = [], ipSets = '' } = details
   const { packet, localAddresses: own } = packetOnNode(sent, node, details)
+  // Saved rules may test conditions that the packet does not determine, such as a rate limit. Assume the usual case for
+  // each.
   const presumes = rules === undefined ? [] : [...presumptions.keys()]
   const machine: Machine = { localAddresses: own, ipSets: parseIpSets(ipSets), presumes }
   const trace = simulatePacket(ruleset, packet, machine)
   const explanation = explainPacket(trace)
   if (rules === undefined) return { trace, explanation }
   const parts = [explanation.what]
+  // The node's addresses are not known, so also trace the case in which the destination is one of them.
   if (node === undefined && nodeAddresses.length === 0) {
     const { text } = packet.destination
     const { what } = explainPacket(
@@ -52,7 +55,7 @@ export function traceOnNode(
     )
     if (what !== explanation.what) parts.push(`or, if ${text} is an address of this node (--node-address), ${what}`)
   }
-  // Mention an assumption only if the result changes without it.
+  // Mention an assumption only if the result changes without it. `without()` drops all of them.
   const without = (name?: string): string =>
     explainPacket(
       simulatePacket(ruleset, packet, {
@@ -69,6 +72,7 @@ export function traceOnNode(
   if (/^# Warning: ip6?tables-legacy tables present/m.test(rules.text))
     parts.push('assuming that the iptables-legacy rules of this node do not apply')
   if (problems.length > 0) parts.push('assuming that the unreadable lines do not apply')
+  // The input is `iptables -S` output, which may cover only some tables.
   if (listingToSave(rules.text) !== undefined)
     parts.push(`assuming no tables other than ${Object.keys(ruleset.tables).join(', ')}`)
   return { trace, explanation: { ...explanation, what: parts.join('; ') } }

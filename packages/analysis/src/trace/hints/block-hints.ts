@@ -50,6 +50,7 @@ function zoneOf({ plan }: RunningBlock, { scheme, port }: Listener, { name }: Qu
   return containing.sort((a, b) => b.length - a.length)[0]
 }
 
+/** Runs the query against a temporary server that has only this block. */
 async function queryBlock(
   { plan }: RunningBlock,
   { scheme, port }: Listener,

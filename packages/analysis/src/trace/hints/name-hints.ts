@@ -44,6 +44,7 @@ export async function nameHints(
   return [{ where: 'hint', what: `did you mean ${names.join(' or ')}?${walk}` }]
 }
 
+/** Runs the DNS step of the `explain` engine for a hypothetical Pod, and returns the cause that it finds. */
 async function whyNoAddress(context: ExplainContext, name: string): Promise<readonly Explanation[]> {
   const from = { kind: 'unseen', name: 'a Pod', ip: undefined } as const
   const lookup = await lookUp(context, from, name, 'default')

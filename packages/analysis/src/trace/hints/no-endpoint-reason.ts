@@ -22,6 +22,8 @@ export function noEndpointReason(
     backend.service ?? (ingress && { kind: 'Service', namespace: ingress.namespace ?? '', name: serviceName })
   if (service === undefined) return []
   const port = /^\d+$/.test(backend.port) ? Number(backend.port) : backend.port
+  // Run the `explain` engine from its `backend` step to find the cause. A peer of kind `unseen` is a Pod that is not in
+  // the input.
   const from = { kind: 'unseen', name: 'the controller', ip: undefined } as const
   const reference = { owner: ingress ?? service, field: '', service, port }
   return why(follow(context, [next('backend', { from, reference })]), 'service', 'backend')

@@ -30,8 +30,10 @@ export function packetHints(input: Input, settings: ProxySettings, packet: Packe
   if (call === undefined) return []
   const port = portOf(call.service, call.port, call.protocol)
   const backends = port === undefined ? [] : endpointsOf(context, slicesFor(context, call.service), port)
+  // The other nodes that have an endpoint.
   const others = [...new Set(backends.flatMap(({ nodeName }) => nodeName ?? []))].filter((name) => name !== node)
   return [
+    // Run the `explain` engine from its `service` step, and print the cause of its failure.
     ...why(
       follow(context, [next('service', { ...call, node })]),
       'service',
@@ -66,6 +68,7 @@ function callOf(
   return { ...call, service, port, via: externalAddresses(service).includes(ip.text) ? 'loadBalancer' : 'clusterIP' }
 }
 
+/** Returns a step if the packet would always reach an endpoint on the node in `settings`, and none otherwise. */
 function elsewhere(snapshot: ClusterSnapshot, settings: ProxySettings, packet: Packet): Explanation[] {
   const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, settings, packet.destination.family))
   const trace = simulatePacket(ruleset, packet, { localAddresses: localAddresses(nodeOf(snapshot, settings)) })

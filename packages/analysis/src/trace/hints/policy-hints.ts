@@ -14,11 +14,13 @@ import type { Input } from '../../input/input.ts'
  * @param arrived - The packet after NAT, for each outcome that the rules accept.
  */
 export function policyHints(input: Input, sent: Packet, arrived: readonly Outcome['packet'][]): readonly Explanation[] {
+  // Nothing can deny the packet if the input has no policies and RBAC hides nothing (`partial`).
   if (input.partial === undefined && !input.objects.some(({ kind }) => kind?.endsWith('Policy'))) return []
   const context = createExplainContext(input, {})
   const [service] = servicesAt(context, sent.destination.text)
   const paths = arrived.map(({ destination: ip, destinationPort = 0, protocol, isDnat }) => {
     const found = peerAt(context, ip)
+    // An unknown address after DNAT is probably a Pod that is not in the input (`unseen`).
     const to =
       found.kind === 'address' && isDnat ? ({ kind: 'unseen', name: `the endpoint ${ip.text}`, ip } as const) : found
     const flow = { from: peerAt(context, sent.source), to, port: destinationPort, protocol: protocol.toUpperCase() }

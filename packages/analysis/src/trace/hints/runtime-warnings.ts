@@ -30,6 +30,10 @@ export function runtimeWarnings(
   ]
 }
 
+/**
+ * Warns that the Ingress has a snippet. The simulation does not run `nginx -t`, and the controller quarantines (stops
+ * serving) an Ingress whose snippet fails that test.
+ */
 function untestedSnippet({ ingresses }: GatewaySnapshot, { variables }: Trace): readonly Explanation[] {
   const ingress = ingresses.get(variables['ingress_name'] ?? '', variables['namespace'])
   if (!ingress || !Object.keys(ingress.metadata?.annotations ?? {}).some((key) => key.endsWith('-snippet'))) return []

@@ -44,6 +44,7 @@ export function unservedHost(
 function lostClaim(ingress: Ingress, host: string, prefix: string, problems: readonly Problem[]): Problem | undefined {
   const key = printRef(refOf(ingress, 'Ingress'))
   const paths = claimsOf(ingress, prefix)
+    // `unclaimed` is the match type of a rule without a host.
     .filter((claim) => claim.source !== 'tls' && claim.match !== 'unclaimed' && matchesHost(claim, host))
     .map(({ path }) => path)
   return problems.find(
