@@ -80,8 +80,8 @@ export function unhandledParents(
   return (object.spec?.parentRefs ?? []).flatMap((parentRef, at) => {
     const { kind = 'Gateway', name, namespace = ref.namespace } = parentRef
     const key = parentKey(ref, parentRef)
-    // An empty key means that the parent is neither a Gateway nor a ListenerSet. `parents` has the parents that the
-    // controller handles.
+    // An empty key means that the parent is in another API group. `parents` has the parents that the controller
+    // handles.
     if (key === '' || parents.some((one) => one.parentRef === parentRef)) return []
     const gateway = kind === 'Gateway' ? snapshot.gateways?.get(name, namespace) : undefined
     const isMissing = (kind === 'ListenerSet' ? snapshot.listenerSets?.get(name, namespace) : gateway) === undefined

@@ -16,7 +16,7 @@ export function readInstalledRules(text: string, family: IpFamily, fileName: str
     throw new InputError(
       `${fileName}: table ${unprinted} is missing because iptables-save could not print it; the packet cannot be traced`,
     )
-  // The text may also be an `iptables -L` listing, which is converted first.
+  // The text may also be the output of `iptables -S`, which is converted first.
   const read = parseSave(listingToSave(text) ?? partOf(text, family), { family, fileName })
   const tables = Object.values(read.value.tables)
   if (tables.length === 0) {

@@ -80,7 +80,7 @@ export function classify(old: AccessAnswer, now: AccessAnswer, context: Classify
     return [finding('doubtful')]
   if (old.outcome === now.outcome) {
     if (kind !== 'entry') return []
-    // From here to the end of the block, only the same outcome of an external client is compared in detail.
+    // An external client with the same outcome on both sides may still get other guards, backends or responses.
     if (mayBeAdmitted(now)) return classifyAdmitted(old, now, context)
     if (hasLostRedirect(old, now)) return cut()
     const isSameKind = old.status === now.status && old.redirect === now.redirect

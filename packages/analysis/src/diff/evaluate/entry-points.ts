@@ -74,8 +74,9 @@ export function createEvaluator(
   if (!hasAllControllers) return (request) => new Map([['', defaultEntryPoint(withPassword(request)).paths]])
 
   const unserved = unservedObjects(side)
-  // An object that the other side serves was really broken by the change. Any other rejected object is assumed to work
-  // in the real cluster, and is evaluated from the specification under a name that ends in `as written`.
+  // If the other side serves an object that this side rejects, the rejection is taken to be real. Any other rejected
+  // object is assumed to work in the cluster, and is evaluated from the specification under a name that ends in `as
+  // written`.
   const meantToBeServed = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
   const specifiedClasses = createClassEvaluator(side, meantToBeServed)
   const gateways = specifiedGateways(side)

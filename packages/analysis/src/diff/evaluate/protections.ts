@@ -17,7 +17,9 @@ interface Proxied {
   readonly request: SimulatedRequest
   readonly trace: Trace
   readonly protections: Protections
-  /** The value of `auth-tls-verify-client`, such as `on` or `optional`. */
+  /**
+   * How client certificates are verified, in the terms of `auth-tls-verify-client`, such as `on`, `optional` or `off`.
+   */
   readonly certificateMode: string
   readonly hasDefaultBodyLimit?: boolean
 }

@@ -102,7 +102,8 @@ export function hostnameOf(name: string): string {
 export function writtenSamples(ingress: Ingress): readonly Sample[] {
   const hasTls = (ingress.spec?.tls ?? []).length > 0
   return rulesIn([ingress]).map(({ host, path }) =>
-    // A path with regex syntax is treated as a regex, except for a trailing `/*`, which is treated as a prefix.
+    // The controller is unknown, so any path with regex syntax is treated as a regex. The `*` of a trailing `/*` is
+    // dropped.
     pathSample(host, path.replace(/\/\*$/, '/') || '/', /[\^$*+?([|\\]/.test(path), hasTls),
   )
 }

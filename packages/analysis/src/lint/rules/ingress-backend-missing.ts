@@ -64,7 +64,7 @@ function similarServices({
 }: ClusterSnapshot): (namespace: string | undefined, name: string) => string | undefined {
   const stem = (name: string): string => name.replaceAll(/\d+|\b[a-z]\b/g, '')
   const names = [...services].map(({ metadata }) => ({ namespace: metadata?.namespace, name: metadata?.name ?? '' }))
-  // Only one name is kept for each stem, so that many numbered Services do not slow down the search.
+  // The stem is a name without its numbers and one-letter words. Only one Service of each stem is a candidate.
   const byNamespace = groupBy(
     new Map(names.map((one) => [`${one.namespace}/${stem(one.name)}`, one])).values(),
     ({ namespace }) => namespace,
