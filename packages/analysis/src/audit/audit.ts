@@ -38,7 +38,7 @@ export function audit(source: Source, options: IngressOptions = {}): AuditResult
           ]),
       ...describeSkipped(
         (input.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest'),
-        // The maximum number of items to list.
+        // The maximum number of names to list for each reason.
         50,
       ),
     ],

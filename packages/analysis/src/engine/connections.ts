@@ -8,7 +8,6 @@ import { type ExplainContext, peerOf } from './explain-context.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
 /** A destination of connections: a Service port, the cluster DNS or the internet. */
-/** - */
 export interface Callee {
   readonly subject: string
   /** The protocol and port, for example `TCP 80`. */

@@ -56,7 +56,7 @@ function unseenHops(context: ExplainContext, { to }: Flow, { service }: ServiceC
 }
 
 /**
- * Judges whether the Pod is likely to listen on the port. Manifests cannot prove that it does not, so the verdict is
+ * Checks whether the Pod is likely to listen on the port. Manifests cannot prove that it does not, so the verdict is
  * never `fails`.
  */
 function podHop(

@@ -69,7 +69,6 @@ async function walk(
   corefile: ReturnType<typeof corefileOf>,
   from: Peer,
 ): Promise<Walk> {
-  // -
   const snapshot = withNamespaces(context.snapshot)
   let dns: ReturnType<typeof startClusterDns>
   try {

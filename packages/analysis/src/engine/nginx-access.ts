@@ -40,7 +40,7 @@ export function accessHops(
   const ofAuthService = isUncertain ? undefined : authServiceHop(context, model, access, request, { url, signIn })
   // nginx checks the client's address before it sends the auth subrequest.
   if (ofAuthService) return [...hops.filter(({ ranges }) => ranges !== undefined), ofAuthService]
-  // If the client's credentials are known, `clientHops` has already judged them.
+  // If the client's credentials are known, `clientHops` has already checked them.
   if (hops.length > 0 || (decision.kind === 'needs-credentials' && request.credentials)) return hops
   return [decisionHop(model, ingress, decision) ?? []].flat()
 }

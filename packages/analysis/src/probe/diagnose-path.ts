@@ -131,7 +131,7 @@ function diagnoseConnection(
     // client.
     return certificate && verdictOf([...hops, ...backendHops]) === 'reaches' ? [certificate] : hops
   }
-  // If the name did not resolve, judge the connection to the Service's cluster IP instead.
+  // If the name did not resolve, check the connection to the Service's cluster IP instead.
   const byAddress = clientPath.clusterIp && seen.clusterIp && { check: clientPath.clusterIp, reply: seen.clusterIp }
   const attempt = name?.verdict === 'fails' ? byAddress : last
   const { check, name: controller, pod } = clientPath.front ?? {}
