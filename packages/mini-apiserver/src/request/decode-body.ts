@@ -43,8 +43,10 @@ export function decodeBody(
       `the body of the request was in an unknown format - accepted media types include: ${bodyTypes}`,
     )
   }
+  // Parse first: the search for duplicate fields assumes valid JSON.
+  const raw = parseJsonBody(text, kind)
   const duplicates = validation === 'Ignore' ? [] : duplicatesOf(text)
-  return decodeRaw(parseJsonBody(text, kind), duplicates, kind, validation)
+  return decodeRaw(raw, duplicates, kind, validation)
 }
 
 /**
