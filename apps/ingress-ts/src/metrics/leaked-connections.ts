@@ -45,7 +45,7 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
 }
 
 /**
- * Returns the leak of each gauge, given the `realConnections` number of connections. The kernel does not know nginx's connection
+ * Returns the leak of each gauge, given the real number of connections (`realConnections`). The kernel does not know nginx's connection
  * states, so the leak is split proportionally. The status request itself is one active, writing connection, and is
  * excluded.
  */

@@ -166,7 +166,7 @@ function createListener(
   const server = `${scheme}://${bind[0] ?? ''}:${port}`
   const entries = zoneBlocksOf(group, server, ports)
   const longestFirst = entries.toSorted((a, b) => b.zone.length - a.zone.length)
-  // The metric labels of queries that reach no server block. CoreDNS counts them under the zone `noBlockLabels`.
+  // The metric labels of queries that reach no server block. CoreDNS counts them under the zone `dropped`.
   const noBlockLabels: ServerFacts = { server, zone: 'dropped', view: '', isMeasured: true }
   const refused: Answer = {
     kind: 'reply',

@@ -120,7 +120,7 @@ function outcomeOf(result: LookupResult, zoneLookup: ZoneLookup, config: Kuberne
   }
 }
 
-/** Returns the domains of the last `hostSearchDomains` line of a resolv.conf, as absolute names. */
+/** Returns the domains of the last `search` line of a resolv.conf, as absolute names. */
 function searchDomains(resolvConf: string): Name[] {
   const lines = resolvConf.split('\n').map((line) => line.trim().split(/\s+/))
   const last = lines.filter(([keyword]) => keyword === 'search').pop() ?? []

@@ -1,6 +1,6 @@
 // The last stages of the pipeline (../graph/graph.ts explains stages and tables). They render the *base configuration*:
 // nginx.conf without its settings classes. A settings class is a named location that all paths with equal settings
-// share. A change to the base configuration needs a reload. The stage and its table are named `baseConfig`.
+// share. A change to the base configuration needs a reload. The stage and its table are named `frame`.
 
 import { compareText } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -51,7 +51,7 @@ export interface BaseConfigStages {
   model(): Model
 }
 
-/** Adds the stages `flag-services`, `backends`, `baseConfig` and `stream-nginx` to the graph. */
+/** Adds the stages `flag-services`, `backends`, `frame` and `stream-nginx` to the graph. */
 export function addBaseConfigStages(
   parts: StageParts,
   { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
