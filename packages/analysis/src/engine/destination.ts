@@ -20,7 +20,7 @@ import {
   publishedNames,
   servicesAt,
 } from './explain-context.ts'
-import { unmatchedRank as noClaim } from './gateway-hop.ts'
+import { unmatchedRank } from './gateway-hop.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import type { EntryPoint, ServiceCall } from './plan.ts'
 import { after, next, oneOf, type Plan, type StepInputs, toEndpoint } from './plan.ts'
@@ -160,8 +160,8 @@ function throughPortMapping(context: ExplainContext, { from, target }: StepInput
     fix: "check the cluster's port mappings or your port-forward, and ask for what they lead to",
   })
   const exposed = atNodePort(context, request)
-  // Keep the entry points that match the host at all; `noClaim` is the rank of those that do not.
-  const entryPoints = entryPointsFor(context, request).filter(({ rank }) => rank < noClaim)
+  // Keep the entry points that match the host at all.
+  const entryPoints = entryPointsFor(context, request).filter(({ rank }) => rank < unmatchedRank)
   const plan = exposed
     ? toService(context, target, { from, ...exposed })
     : [throughBest(entryPoints, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
@@ -215,7 +215,7 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
   // not sent to the controller, so such rules are not considered for it.
   const isAnyName = from.kind === 'address' && published === undefined && addressed.length === 0
   // Ranks 0 and 1 mean an exact or wildcard host, and 2 a rule without a host.
-  const entryPoints = all.filter((one) => one.rank < (isAnyName ? noClaim : 2) || addressed.includes(one))
+  const entryPoints = all.filter((one) => one.rank < (isAnyName ? unmatchedRank : 2) || addressed.includes(one))
   // A TCP or UDP listener accepts any name. If an Ingress or route elsewhere lists this name, DNS probably points there
   // instead.
   if (

@@ -8,11 +8,11 @@ import { entryPointsFor } from './web-hops.ts'
 
 /** What Service `web` gets, as a URL. */
 function sent(objects, to) {
-  const scene = createExplainContext(toInput([...app('other'), ...app('web'), ...objects]), {})
+  const context = createExplainContext(toInput([...app('other'), ...app('web'), ...objects]), {})
   const client = { kind: 'address' }
   const request = requestTo(client, readTarget({ to }))
-  const [entrance] = entryPointsFor(scene, request)
-  const { kind, host, path } = entrance.route(client, request).sends(scene.snapshot.services.get('web', 'default'))
+  const [entrance] = entryPointsFor(context, request)
+  const { kind, host, path } = entrance.route(client, request).sends(context.snapshot.services.get('web', 'default'))
   return `${kind}://${host}${path}`
 }
 

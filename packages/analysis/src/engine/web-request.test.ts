@@ -26,6 +26,6 @@ it.each([
   ['has it for TCP', [own('a', { ports: [{ port: 80, protocol: 'UDP' }] })], undefined],
   ['is not that of its webhook or metrics', [own('edge-admission'), own('edge-metrics')], undefined],
 ])('the Service in front of a controller %s', (_, services, name) => {
-  const scene = createExplainContext(toInput([deployment('edge'), deployment('old-edge'), ...services]), {})
-  expect(frontService(scene, scene.pods.all, 80)?.metadata.name).toBe(name)
+  const context = createExplainContext(toInput([deployment('edge'), deployment('old-edge'), ...services]), {})
+  expect(frontService(context, context.pods.all, 80)?.metadata.name).toBe(name)
 })
