@@ -5,11 +5,18 @@ import { expect, it } from 'vitest'
 import { DemoError } from './netns.ts'
 import { withProxyLog } from './proxy-failure.ts'
 
-it.each([
+/** What iptables-restore 1.8.9 prints for a rule with `-m nonexistent`. */
+const stderrOf = (program, variant) =>
   [
-    "iptables-restore v1.8.9 (legacy): Couldn't load match `recent':No such file or directory",
-    /lacks the extension "recent"/,
-  ],
+    `${program} v1.8.9 (${variant}): Couldn't load match \`nonexistent':No such file or directory`,
+    '',
+    'Error occurred at line: 3',
+    `Try \`${program} -h' or '${program} --help' for more information.`,
+  ].join('\n')
+
+it.each([
+  [stderrOf('iptables-restore', 'legacy'), /lacks the extension "nonexistent"/],
+  [stderrOf('iptables-nft-restore', 'nf_tables'), /lacks the extension "nonexistent"/],
   ['Warning: Extension recent revision 0 not supported, missing kernel module?', /lacks the extension "recent"/],
   ['Synced', /^no name resolves/],
 ])('names the cause and keeps the log: %s', async (log, cause) => {
