@@ -7,9 +7,10 @@ import { type Config, type Environment, pathOfSource } from './config.ts'
 import type { Settings, Source } from './config-schema.ts'
 import { indexFiles } from './environment-files.ts'
 import { otherValuesFiles, walk } from './find-files.ts'
-import { isInside, readKustomization, repositoryRoot } from './kustomizations.ts'
+import { isInside, kustomizationFile, readKustomization, repositoryRoot } from './kustomizations.ts'
 import { checkedWhole, loadEnvironment } from './load-environment.ts'
 import { isChart, readFileText } from './read-file.ts'
+import type { Release } from './release.ts'
 import { mentionsRelease, releasesIn } from './releases.ts'
 import { sourcePath } from './start-release.ts'
 import { fitOf, valueKeysOf } from './values-files.ts'
@@ -59,8 +60,8 @@ export function proposeEnvironments(
     kustomizations.some(({ file, uses }) => !isInside(resolve(file), path) && uses.includes(resolve(manifest)))
   const bootstrapped = manifests.flatMap(({ text, name }) =>
     releasesIn(text, name)
-      .flatMap((release) => sourcePath({ root }, release) ?? [])
-      .filter((path) => isInside(resolve(name), path) && !isChart(path) && !isDeployedFromOutside(name, path)),
+      .flatMap((release) => bootstrappedPath(root, release, name) ?? [])
+      .filter((path) => !isDeployedFromOutside(name, path)),
   )
   for (const path of new Set(bootstrapped)) choose({ directory: local(path) }, [])
 
@@ -106,6 +107,17 @@ export function proposeEnvironments(
     for (const { name } of files) choose({ ...defaults, values: [local(name)] }, [name])
   }
   return withNames(chosen.map(({ source }) => source))
+}
+
+/**
+ * Returns the directory of a release that deploys its own manifest. Without `recurse` or a kustomization, Argo CD reads
+ * no subdirectory, so an Application in one does not deploy itself.
+ */
+function bootstrappedPath(root: string, release: Release, manifest: string): string | undefined {
+  const path = sourcePath({ root }, release)
+  if (path === undefined || !isInside(resolve(manifest), path) || isChart(path)) return undefined
+  const readsSubdirectories = release.isRecursive || kustomizationFile(path) !== undefined
+  return readsSubdirectories || dirname(resolve(manifest)) === path ? path : undefined
 }
 
 /** A source that does not render deploys nothing else. It is still proposed, and `init` says what is wrong with it. */

@@ -204,8 +204,7 @@ function tryRendering(environment: Environment, render: Render): Rendered & { re
     const line = `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`
     return { environment, input, lines: [line, ...adviceOnVariables(environment, input)] }
   } catch (error) {
-    if (error instanceof InputError)
-      return { environment, lines: [`environment ${environment.name} needs an edit: ${error.message}`] }
+    if (error instanceof InputError) return { environment, lines: [`needs an edit: ${error.message}`] }
     throw error
   }
 }
