@@ -1,7 +1,8 @@
 // From the output of `helm template` back to the chart's files. Helm starts each document with `# Source: CHART/PATH`.
 import { existsSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { basename, join, relative } from 'node:path'
 import type { Input, ManifestFile } from '@kubewire/analysis'
+import { groupBy } from '@kubewire/kube-model'
 import { isInside } from './kustomizations.ts'
 import { filesAt, isDirectory, readFileText } from './read-file.ts'
 
@@ -16,13 +17,39 @@ export function templatesOf(chart: string, root: string, output: string): NonNul
       .filter((document) => /^\s*[^#\s]/m.test(document))
       .map((document) => sourceLine.exec(document.split('\n', 1)[0] ?? '')?.[1]),
   )
-  return filesAt(chart)
-    .filter((file) => /(?:^|\/)templates\/(?!tests\/)(?:.*\/)?(?!NOTES\.txt)[^_/][^/]*$/.test(relative(chart, file)))
-    .map((file) => ({
-      id: relative(root, file),
-      text: readFileText(file),
-      hasOutput: rendered.has(relative(chart, file)),
-    }))
+  const files = filesAt(chart)
+    .map((file) => ({ file, path: relative(chart, file) }))
+    .filter(({ path }) => /(?:^|\/)templates\/(?!tests\/)/.test(path))
+    .map(({ file, path }) => ({ path, id: relative(root, file), text: readFileText(file) }))
+  const definitions = groupBy(files.flatMap(definitionsIn), ({ name }) => name)
+  return files
+    .filter(({ path }) => !/^(?:_|NOTES\.txt)/.test(basename(path)))
+    .map(({ path, id, text }) => ({ id, text, hasOutput: rendered.has(path), includes: includedBy(text, definitions) }))
+}
+
+/** A named template, with the ID of the file that defines it. */
+interface Definition {
+  readonly id: string
+  readonly name: string
+  readonly text: string
+}
+
+/** Returns the named templates of a file. Each is taken to extend to the next `define`. */
+function definitionsIn({ id, text }: Omit<Definition, 'name'>): readonly Definition[] {
+  return text.split(/(?=\{\{-?\s*define\s)/).flatMap((part) => {
+    const [, name] = /^\{\{-?\s*define\s+"([^"]+)"/.exec(part) ?? []
+    return name === undefined ? [] : { id, name, text: part }
+  })
+}
+
+/** Returns the named templates that `text` includes by a literal name, directly or indirectly. */
+function includedBy(text: string, definitions: ReadonlyMap<string, readonly Definition[]>): readonly Definition[] {
+  const direct = (source: string): readonly Definition[] =>
+    [...source.matchAll(/\b(?:include|template)\s+"([^"]+)"/g)].flatMap(([, name = '']) => definitions.get(name) ?? [])
+  const found = new Set(direct(text))
+  // Iterating over a Set also visits the entries that are added on the way.
+  for (const definition of found) for (const next of direct(definition.text)) found.add(next)
+  return [...found]
 }
 
 /** The template of each line, and in it the only line with that key, or else the first. */

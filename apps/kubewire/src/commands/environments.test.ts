@@ -116,6 +116,33 @@ describe.skipIf(!hasGit || !hasHelm)('a chart', () => {
     expect(await run('init --dry-run', publish)).not.toContain('nothing renders')
   })
 
+  const helpers = ({ range = '10.0.0.0/8', name = 'web', unused = 'a' }) => ({
+    'c/templates/_helpers.tpl': [
+      `{{- define "range" }}${range}{{ end }}`,
+      '{{- define "access" }}allowlist-source-range: {{ template "range" }}{{ end }}',
+      `{{- define "name" }}${name}{{ end }}`,
+      `{{- define "unused" }}${unused}{{ end }}`,
+    ].join('\n'),
+  })
+
+  it('fails on a changed named template only if disabled networking templates alone include it', async () => {
+    commit({
+      ...chart,
+      ...helpers({}),
+      ...optional('{{ include "access" . }} # {{ include "name" . }}'),
+      'c/templates/s.yaml': `${service}# {{ include "name" . }}\n`,
+      'kubewire.yaml': `environments: {a: {sources: [{chart: c}]}}\n${gate}`,
+    })
+    expect(await run('diff HEAD .', helpers({ name: 'api', unused: 'b' }))).toMatch(/^0 /)
+    expect(await run('diff HEAD .', helpers({ range: '10.0.0.0/7' }))).toMatch(
+      /^1 .*nothing renders: 1 \(c\/templates\/i\.yaml/s,
+    )
+    await run('init --accept HEAD')
+    const check = 'diff HEAD . --accepted kubewire-accepted.yaml'
+    expect(await run(check)).toMatch(/^0 /)
+    expect(await run(check, helpers({ range: '0.0.0.0/0' }))).toMatch(/^1 /)
+  })
+
   it('may change an excluded template only while it is off', async () => {
     const environments = 'environments: {a: {sources: [{chart: c, values: [envs/prod.yaml]}]}}'
     commit({ ...chart, 'kubewire.yaml': `${environments}\nexclude: [c/templates/i.yaml]` })
@@ -586,4 +613,15 @@ it.skipIf(!hasGit || !isInstalled('kubectl'))('an .argocd-source file may set im
   expect(await run('dns render')).toContain('web.default')
   expect(await run('diff HEAD .', overrides('images: [a:2]'))).toMatch(/^0 /)
   expect(await run('diff HEAD .', overrides('images: [a:2], namePrefix: b-'))).toMatch(/^1 .*argocd-source overrides/s)
+})
+
+it.skipIf(!hasGit).each([
+  ['', 'apps/web/prod'],
+  [', directory: {recurse: true}', 'apps/web'],
+])('init proposes the directory of an Application only if it deploys itself: "%s"', async (more, directory) => {
+  commit({
+    'apps/web/argo/a.yaml': `apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: a}\nspec: {source: {path: apps/web${more}}}`,
+    'apps/web/prod/s.yaml': service,
+  })
+  expect(await run('init --dry-run')).toContain(`- directory: ${directory}\n`)
 })

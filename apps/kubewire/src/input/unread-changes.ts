@@ -6,6 +6,7 @@ import {
   type ChangedValues,
   changedTemplates,
   changedValues,
+  digestOf,
   type EditedField,
   editedValues,
   leafDigests,
@@ -40,8 +41,8 @@ export function unreadChanges(old: SideFiles, now: SideFiles, settings: Settings
     [...old.unread, ...now.unread].filter((one) => differs(one) && one.isValues()).map(({ id }) => id),
   )
   const templatesOf = ({ templates, unread }: SideFiles): Input['templates'] =>
-    [...templates, ...unread.map(({ id, text }) => ({ id, text, hasOutput: false }))].filter(
-      (one) => differs(one) && !valuesFiles.has(one.id),
+    [...templates, ...unread.map(({ id, text }) => ({ id, text, hasOutput: false, includes: [] }))].filter(
+      (one) => (differs(one) || one.includes?.some(differs)) && !valuesFiles.has(one.id),
     )
   const valuesOf = ({ unread }: SideFiles): Parameters<typeof changedValues>[0] =>
     unread.filter(({ id }) => valuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(parseOrText(text))])
@@ -60,8 +61,8 @@ export function unreadChanges(old: SideFiles, now: SideFiles, settings: Settings
       ...changedTemplates(templatesOf(old), templatesOf(now)).differing.map((id) => ({
         name: id,
         path: '',
-        before: old.index.hashOf(id),
-        after: now.index.hashOf(id),
+        before: digestWithIncludes(old, id),
+        after: digestWithIncludes(now, id),
       })),
       ...editedValues(valuesOf(old), valuesOf(now), settings?.harmlessValues),
     ],
@@ -79,4 +80,10 @@ function isRemovedLeftover(file: UnreadFile, old: SideFiles, now: SideFiles): bo
   if (old.isBorrowed || !isRemoved(file.id)) return false
   if (networkingKindsIn(file.text).some((kind) => kind !== 'Service')) return false
   return isInRemovedChart(file.id) || !file.isValues()
+}
+
+/** Returns a digest of a file and the named templates that it includes, or `undefined` if the side lacks the file. */
+function digestWithIncludes({ index, templates }: SideFiles, id: string): string | undefined {
+  const hash = index.hashOf(id)
+  return hash && digestOf([hash, templates.find((one) => one.id === id)?.includes ?? []])
 }

@@ -59,7 +59,13 @@ export interface Input {
   /** For an environment: the Flux variables in its networking objects that have no value. */
   readonly unresolvedVariables?: readonly string[]
   /** The templates of the charts that were rendered. */
-  readonly templates?: readonly { readonly id: string; readonly text: string; readonly hasOutput: boolean }[]
+  readonly templates?: readonly {
+    readonly id: string
+    readonly text: string
+    readonly hasOutput: boolean
+    /** The named templates that it includes, directly or indirectly. `id` is the file that defines one. */
+    readonly includes?: readonly { readonly id: string; readonly name: string; readonly text: string }[]
+  }[]
   /**
    * Set if `-n` or `-l` narrowed the input. `whole` is the full input, and `holds` reports whether an object was
    * selected.

@@ -38,9 +38,10 @@ function unmodelledKind(text: string): string | undefined {
  */
 export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
   const [old, now] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
+  const textOf = textWithUnrenderedIncludes(after)
   const result = { differing: [] as string[], harmless: [] as string[], paths: [] }
   for (const [id, uses] of new Map([...old, ...now])) {
-    const [was, is] = [old.get(id)?.[0]?.text, now.get(id)?.[0]?.text]
+    const [was, is] = [textOf(old.get(id)?.[0]), textOf(now.get(id)?.[0])]
     if (was === is || uses.some(({ hasOutput }) => hasOutput)) continue
     const both = `${was}\n---\n${is}`
     const isProxyFile = proxies.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(both)
@@ -49,6 +50,22 @@ export function changedTemplates(before: Input['templates'] = [], after: Input['
     result[mayMatter ? 'differing' : 'harmless'].push(id)
   }
   return result
+}
+
+type Template = NonNullable<Input['templates']>[number]
+
+/**
+ * Returns a function that gives a template's text followed by the named templates that it includes. It omits those that
+ * one of `all` renders, because their changes show in that output.
+ */
+function textWithUnrenderedIncludes(all: readonly Template[]): (template: Template | undefined) => string | undefined {
+  const keyOf = ({ id, name }: { readonly id: string; readonly name: string }): string => `${id} ${name}`
+  const rendered = new Set(all.flatMap(({ hasOutput, includes = [] }) => (hasOutput ? includes.map(keyOf) : [])))
+  return (template) => {
+    if (template === undefined) return undefined
+    const unrendered = template.includes?.filter((one) => !rendered.has(keyOf(one))) ?? []
+    return [template, ...unrendered].map(({ text }) => text).join('\n')
+  }
 }
 
 /** Removes comments, blank lines and `image:` lines from a template. */
