@@ -1,4 +1,5 @@
-// From the output of `helm template` back to the chart's files. Helm starts each document with `# Source: CHART/PATH`.
+// Maps the output of `helm template` back to the chart's template files, for the positions of findings and for diffs.
+// Helm starts each document with `# Source: CHART/PATH`.
 import { existsSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import type { Input, ManifestFile } from '@kubewire/analysis'
@@ -8,7 +9,10 @@ import { filesAt, isDirectory, readFileText } from './read-file.ts'
 
 const sourceLine = /^# Source: [^/]+\/(.+)$/
 
-/** Each template that can have output of its own. Their ids count from `root`. */
+/**
+ * Returns the chart's templates, each with whether it produced an object in `output`. Partials (`_*`), tests and
+ * NOTES.txt are omitted. The ids are paths relative to `root`.
+ */
 export function templatesOf(chart: string, root: string, output: string): NonNullable<Input['templates']> {
   if (!isDirectory(chart)) return []
   const rendered = new Set(
@@ -52,12 +56,15 @@ function includedBy(text: string, definitions: ReadonlyMap<string, readonly Defi
   return [...found]
 }
 
-/** The template of each line, and in it the only line with that key, or else the first. */
+/**
+ * Returns a function that maps a line of `output` to a position in its template. That is the template's only line with
+ * the same YAML key, or else line 1.
+ */
 export function templateLocator(chart: string, output: string): NonNullable<ManifestFile['locate']> {
   if (!isDirectory(chart)) return () => ({ file: chart, line: 1 })
   const keyOf = (line = ''): string | undefined => /^[\s-]*([^\s:]+):/.exec(line)?.[1]
   const lines = output.split('\n')
-  // Read now: the files of a revision are gone when a finding asks.
+  // Read the templates now. The temporary checkout of a git revision is removed before positions are looked up.
   const documents = lines.flatMap((line, start) => {
     const [, path] = sourceLine.exec(line) ?? []
     if (path === undefined) return []
@@ -66,7 +73,7 @@ export function templateLocator(chart: string, output: string): NonNullable<Mani
     return { start, file: isThere ? file : undefined, keys: isThere ? readFileText(file).split('\n').map(keyOf) : [] }
   })
   return (line) => {
-    // A document starts at its `---`, above the comment.
+    // `start` is the 0-based index of the `# Source` comment, which equals the 1-based line of the `---` above it.
     const { file = join(chart, 'Chart.yaml'), keys = [] } = documents.findLast(({ start }) => start <= line) ?? {}
     const key = keyOf(lines[line - 1])
     const at = keys.indexOf(key)

@@ -1,4 +1,5 @@
-// For `kubewire init`: the environments that a repository seems to have. A person reads the result, so it may guess.
+// Guesses the environments of a repository for `kubewire init`. Heuristics are acceptable here, because the user
+// reviews the proposed kubewire.yaml.
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
 import { isRejection } from '@kubewire/analysis/internal'
@@ -15,7 +16,10 @@ import { mentionsRelease, releasesIn } from './releases.ts'
 import { sourcePath } from './start-release.ts'
 import { fitOf, valueKeysOf } from './values-files.ts'
 
-/** One for each Flux cluster, overlay, directory of manifests, and chart with its defaults or one of its values files. */
+/**
+ * Proposes one environment for each Flux cluster, kustomize overlay and directory of manifests, and for each chart with
+ * its defaults or with one of its values files.
+ */
 export function proposeEnvironments(
   directory: string,
   render: (environment: Environment) => Input = loadEnvironment,
@@ -43,7 +47,10 @@ export function proposeEnvironments(
   const filesOf = (source: Source): ReadonlySet<string> => index.filesOf({ name: '', config, sources: [source] })
   let chosen: readonly { readonly source: Source; readonly own: readonly string[] }[] = []
   const used = new Set<string>()
-  /** A source is a root unless rendering another one reads its own files. */
+  /**
+   * Adds a source, unless the sources that are already chosen read all of its `own` files. Chosen sources that the new
+   * one covers in the same way are removed.
+   */
   const choose = (source: Source, own: readonly string[]): void => {
     const isIn = (paths: ReadonlySet<string>, files: readonly string[]): boolean =>
       files.length > 0 && files.every((file) => paths.has(resolve(file)))
@@ -58,6 +65,7 @@ export function proposeEnvironments(
   const kustomizations = tree.kustomizations.flatMap((one) => readKustomization(one) ?? [])
   const isDeployedFromOutside = (manifest: string, path: string): boolean =>
     kustomizations.some(({ file, uses }) => !isInside(resolve(file), path) && uses.includes(resolve(manifest)))
+  // A Flux or Argo CD object that deploys the directory that contains it bootstraps a cluster.
   const bootstrapped = manifests.flatMap(({ text, name }) =>
     releasesIn(text, name)
       .flatMap((release) => bootstrappedPath(root, release, name) ?? [])
@@ -79,13 +87,14 @@ export function proposeEnvironments(
       .map(({ file }) => ({ own: [file], source: { kustomization: local(dirname(file)) } })),
     ...[...groupBy(loose, ({ name }) => dirname(name))].flatMap(
       ([path, files]): readonly { own: string[]; source: Source }[] =>
-        // A directory is read with all below it.
+        // A directory source includes its subdirectories, so list the files individually if a chart or kustomization is
+        // below it.
         [...tree.kustomizations, ...tree.charts].some((one) => isInside(one, path))
           ? files.map(({ name }) => ({ own: [name], source: { file: local(name) } }))
           : [{ own: files.map(({ name }) => name), source: { directory: local(path) } }],
     ),
   ].map((one) => ({ ...one, size: filesOf(one.source).size }))
-  // What deploys another candidate may read more files, so this order saves rendering that one.
+  // Try the largest candidates first. They may include smaller ones, which then need not be rendered.
   for (const { own, source } of candidates.sort((a, b) => b.size - a.size)) choose(source, own)
 
   const others = tree.files.filter(
@@ -101,7 +110,7 @@ export function proposeEnvironments(
     const files = [...otherValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart)), ...outside]
     const defaults = { chart: local(chart) }
     if (files.length === 0) choose(defaults, [chart])
-    // Every values file reads the chart too, so the defaults own no file.
+    // Pass no `own` files. Each values file's source reads the chart too, and would otherwise replace the defaults.
     else if (!used.has(resolve(chart)) && isDeployable({ name: '', config, sources: [defaults] }, render))
       choose(defaults, [])
     for (const { name } of files) choose({ ...defaults, values: [local(name)] }, [name])
@@ -120,7 +129,10 @@ function bootstrappedPath(root: string, release: Release, manifest: string): str
   return readsSubdirectories || dirname(resolve(manifest)) === path ? path : undefined
 }
 
-/** A source that does not render deploys nothing else. It is still proposed, and `init` says what is wrong with it. */
+/**
+ * Returns the paths that rendering reads, or none if it fails. A failing source is still proposed, and `init` reports
+ * its error.
+ */
 function pathsReadBy(environment: Environment, render: (environment: Environment) => Input): ReadonlySet<string> {
   try {
     return new Set(render(environment).readPaths?.map((path) => resolve(environment.config.root, path)))
@@ -130,7 +142,7 @@ function pathsReadBy(environment: Environment, render: (environment: Environment
   }
 }
 
-/** Whether it renders objects that the API server would accept. */
+/** Reports whether an environment renders objects that the API server would accept. */
 function isDeployable(environment: Environment, render: (environment: Environment) => Input): boolean {
   try {
     return !checkedWhole(environment, render(environment)).problems.some(isRejection)
@@ -145,7 +157,10 @@ function isInInnerChart(path: string, chart: string): boolean {
   return parent !== resolve(chart) && (isChart(parent) || isInInnerChart(parent, chart))
 }
 
-/** Of the charts that a file fits, the one that its path names, or else the one that it fits better than any other. */
+/**
+ * Guesses which chart a values file is for. Among the charts that know most of its keys, it prefers one whose name is
+ * in the file's path, and otherwise the one that knows the most. A tie gives `undefined`.
+ */
 function chartOfValues(
   { name, text }: ManifestFile,
   keysByChart: ReadonlyMap<string, ReadonlySet<string>>,
@@ -158,12 +173,15 @@ function chartOfValues(
   const named = fitting.find(({ chart }) => name.includes(basename(resolve(chart))))
   if (named !== undefined) return named.chart
   if (best === undefined || best.fit === second?.fit) return undefined
-  // Where each application has a directory, one with values alone is for a remote chart.
+  // If each application has its own directory, a directory with only a values.yaml is probably for a remote chart.
   const neighbours = [...keysByChart.keys()].filter((chart) => resolve(chart, '..') === resolve(name, '../..'))
   return basename(name) === 'values.yaml' && neighbours.length > 1 ? undefined : best.chart
 }
 
-/** Each is named by the shortest end of its path that no other has. The manifests beside a values.yaml join its chart. */
+/**
+ * Turns sources into environments, each named by the shortest unique suffix of its path. A directory of manifests that
+ * contains a chart's values.yaml joins that chart's environment.
+ */
 function withNames(all: readonly Source[]): Settings['environments'] {
   const beside = ({ values }: Source): readonly Source[] =>
     all.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
