@@ -1,4 +1,5 @@
-// What differs outside every environment: templates without output, and files that no environment reads.
+// Finds the edits that `kubewire diff` cannot see in the rendered objects: Helm templates without output, and files
+// that no environment of kubewire.yaml reads. read-sides.ts reports them as not compared.
 
 import { dirname, join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
@@ -17,24 +18,28 @@ import {
 } from '@kubewire/analysis/internal'
 import type { FileIndex, Settings, UnreadFile } from '@kubewire/manifests/internal'
 
-/** The files of one side. */
+/** The files of the old or the new side. */
 export interface SideFiles {
   readonly index: Pick<FileIndex, 'hashOf'>
   readonly unread: readonly UnreadFile[]
   readonly templates: NonNullable<Input['templates']>
-  /** It takes the environments of the other side, so it may have deployed more than they do. */
+  /**
+   * Whether this side has no kubewire.yaml and uses the other side's environments. It may then have deployed files that
+   * those environments do not read.
+   */
   readonly isBorrowed: boolean
 }
 
-/** What differs outside the compared objects, and its edited fields. */
+/** The differences outside the compared objects. `edits` has the details, for the digests of accepted changes. */
 export interface OutsideChanges extends ChangedValues {
   readonly edits?: readonly EditedField[]
 }
 
-/** Names each such file that differs. */
+/** Lists the templates without output and the unread files that differ between the sides. */
 export function unreadChanges(old: SideFiles, now: SideFiles, settings: Settings['diff']): OutsideChanges {
   const leftovers = new Set(old.unread.filter((file) => isRemovedLeftover(file, old, now)).map(({ id }) => id))
-  // A file that only one side lists is not changed by that: an environment has begun or ceased to read it.
+  // Compare content, not membership of `unread`. A file may be unread on one side only because an environment started
+  // or stopped reading it.
   const differs = ({ id }: { readonly id: string }): boolean =>
     old.index.hashOf(id) !== now.index.hashOf(id) && !leftovers.has(id)
   const valuesFiles = new Set(
@@ -70,8 +75,10 @@ export function unreadChanges(old: SideFiles, now: SideFiles, settings: Settings
 }
 
 /**
- * Whether a file is removed, and that admits nobody even if something else deployed it. Without a policy, or a route
- * that guards a part of a host, more clients may get in; so they may when a chart falls back to its defaults.
+ * Reports whether a file was removed and its removal cannot open access, even if some other tool deployed it.
+ *
+ * Removing a policy, or a route that guards part of a host, may let more clients in. So may removing a values file,
+ * because the chart falls back to its defaults, unless the chart is removed too.
  */
 function isRemovedLeftover(file: UnreadFile, old: SideFiles, now: SideFiles): boolean {
   const isRemoved = (id: string): boolean => old.index.hashOf(id) !== undefined && now.index.hashOf(id) === undefined
