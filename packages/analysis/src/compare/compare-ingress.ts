@@ -13,7 +13,7 @@ import {
   sourceTree,
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
-import { judgeHost } from '../diff/classify/compare-host.ts'
+import { classifyHost } from '../diff/classify/compare-host.ts'
 import { printRequest } from '../diff/classify/witness.ts'
 import type { RequestEvaluator } from '../diff/evaluate/entry-points.ts'
 import { type HostRequests, sampleRequests, serverSamples } from '../diff/samples/sample-requests.ts'
@@ -151,7 +151,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
   const subject = samples.hostname
   const describeRequest = (request: SimulatedRequest, address = request.clientAddress): string =>
     `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
-  // `judgeHost` is the comparison of `diff`. It decides which requests to send, but returns only the differences. So
+  // `classifyHost` is the comparison of `diff`. It decides which requests to send, but returns only the differences. So
   // record every request with its two results: first the running side's, then Kubewire's.
   const sent = new Map<string, ConfigResult[]>()
   const recording =
@@ -163,7 +163,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
       return new Map([['', [found.way]]])
     }
   const findings = groupBy(
-    judgeHost(samples, [recording(simulators[0]), recording(simulators[1])], { isExact: true }),
+    classifyHost(samples, [recording(simulators[0]), recording(simulators[1])], { isExact: true }),
     ({ request, client }) => describeRequest(request, client.address),
   )
   // Caches the directive differences, which are the same for all requests that reach the same locations.

@@ -28,13 +28,13 @@ const improvements = 'docs/compat/ingress-nginx.md#improvements'
 
 /** Determines why the two controllers handle a request differently. */
 export function explainRequestDifference(
-  judged: RequestFinding,
+  requestFinding: RequestFinding,
   theirs: ConfigResult,
   ours: ConfigResult,
   context: IngressCompareContext,
 ): SampleResult {
   const { owner } = theirs
-  const { hostname, request, client, old, now, finding } = judged
+  const { hostname, request, client, old, now, finding } = requestFinding
   const { value: model, problems } = context.translation
   const isPlainClient = client.address === outsideAddress && client.credentials.length === 0
   const question = `${printRequest(request).request}${isPlainClient ? '' : ` from ${printClient(client)}`}`
@@ -64,7 +64,7 @@ export function explainRequestDifference(
     return explainDirectiveDifference({ name: 'redirect port', running, kubewire }, witness, context)
   return {
     verdict: 'different',
-    cause: causeOf(judged, theirs, ours),
+    cause: causeOf(requestFinding, theirs, ours),
     ...knownAs(changesAffecting(owner, context.changes)),
     witness,
   }

@@ -12,7 +12,7 @@ import { oncePer } from '../../input/completeness.ts'
 import { controllerConfigMaps } from '../../input/find-controller.ts'
 import { servedRules } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
-import { judgeHost, type RequestFinding } from '../classify/compare-host.ts'
+import { classifyHost, type RequestFinding } from '../classify/compare-host.ts'
 import { addressToExplain, printRequest, witnessOf } from '../classify/witness.ts'
 import type { AccessAnswer } from '../evaluate/answer.ts'
 import { portsOfWorkloads, printBackend } from '../evaluate/backends.ts'
@@ -111,7 +111,7 @@ export function compareRequests(
       return isServedElsewhere
     }
     return firstOfEach(
-      judgeHost(hostRequests, evaluators, { oldWorkloads: () => portsOfWorkloads(old.input), mayBeServedUnseen }),
+      classifyHost(hostRequests, evaluators, { oldWorkloads: () => portsOfWorkloads(old.input), mayBeServedUnseen }),
       dedupKeyOf,
     )
   })

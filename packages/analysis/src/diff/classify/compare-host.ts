@@ -38,7 +38,7 @@ interface SentRequest {
  * Returns all findings for one host. Each request is sent from every client that the protections distinguish. The
  * simplest requests and clients come first.
  */
-export function judgeHost(
+export function classifyHost(
   { hostname, sockets, requests }: HostRequests,
   [evaluateOld, evaluateNew]: readonly [RequestEvaluator, RequestEvaluator],
   known: Pick<ClassifyContext, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
