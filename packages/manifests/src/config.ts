@@ -33,12 +33,12 @@ export function configAt(path: string): Config | undefined {
   const file = join(directory, configName)
   // A Kubernetes manifest, such as the one that installs Kubewire, may also be called kubewire.yaml.
   if (!existsSync(file) || /^apiVersion:|^\s*\{[^{]*"apiVersion"/m.test(readFileText(file))) return undefined
-  const place = { directory, root: repositoryRoot(directory) }
+  const location = { directory, root: repositoryRoot(directory) }
   const outside = (settings: Settings): readonly Misfit[] =>
     namedPaths(settings)
-      .filter(({ text }) => !staysInside(place, text))
+      .filter(({ text }) => !staysInside(location, text))
       .map(({ path, text }) => ({ path, message: `expected a path in the repository, found ${quoteFound(text)}` }))
-  return { ...place, settings: readYamlFile(configSchema, file, outside) }
+  return { ...location, settings: readYamlFile(configSchema, file, outside) }
 }
 
 /** Reads the kubewire.yaml in `start`, or the nearest one above it within the repository. */
@@ -55,15 +55,15 @@ export function configAbove(start: string): Config | undefined {
  * values files that do not exist there are dropped.
  */
 export function borrowedConfig({ settings: { environments, exclude = [] } }: Config, directory: string): Config {
-  const place = { directory, root: repositoryRoot(directory) }
-  const isThere = (path: string): boolean => existsSync(join(directory, path)) && staysInside(place, path)
+  const location = { directory, root: repositoryRoot(directory) }
+  const isThere = (path: string): boolean => existsSync(join(directory, path)) && staysInside(location, path)
   const entries = Object.entries(environments).map(([name, environment]) => {
     const sources = environment.sources
       .filter((one) => isThere(pathOfSource(one)))
       .map((one) => (one.values ? { ...one, values: one.values.filter(isThere) } : one))
     return [name, { ...environment, sources }]
   })
-  return { ...place, settings: { environments: Object.fromEntries(entries), exclude } }
+  return { ...location, settings: { environments: Object.fromEntries(entries), exclude } }
 }
 
 /** Returns the environments in the order of their declaration. */

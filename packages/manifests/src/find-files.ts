@@ -11,7 +11,7 @@ import { templateLocator, templatesOf } from './chart-output.ts'
 import { substituted } from './flux.ts'
 import { generatorSources } from './generator-sources.ts'
 import { kustomizationFile, repositoryRoot } from './kustomizations.ts'
-import { createKustomizer, placesOf } from './kustomizer.ts'
+import { createKustomizer, sourcePositionsOf } from './kustomizer.ts'
 import { isChart, isDirectory, readFileText, unreadable } from './read-file.ts'
 import { releasesIn } from './releases.ts'
 import { type ChartValues, startChart } from './render.ts'
@@ -91,7 +91,7 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
         repositoryRoot(path),
         values['allow-downloads'] !== false,
       ).start(path)
-      add({ name: join(path, '(rendered)'), text: text(), ...placesOf({ resources }, path) })
+      add({ name: join(path, '(rendered)'), text: text(), ...sourcePositionsOf({ resources }, path) })
       for (const { part, digest } of omitted)
         found.skipped.push({ name: `${part} in ${path}`, id: part, reason: 'remote', digest })
     }

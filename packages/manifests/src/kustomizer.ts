@@ -208,7 +208,7 @@ function once(text: Rendering): Rendering {
  * Returns the source positions for a kustomization's objects: the files that define them, or else the kustomization
  * file.
  */
-export function placesOf(
+export function sourcePositionsOf(
   { resources }: Pick<Kustomized, 'resources'>,
   directory: string,
 ): Pick<ManifestFile, 'sources' | 'locate'> {

@@ -11,7 +11,7 @@ import { absentDependencies, dependencyValues, offlineChart } from './chart-depe
 import { templateLocator, templatesOf } from './chart-output.ts'
 import { type Fields, stringsOf } from './fields.ts'
 import { isInside } from './kustomizations.ts'
-import { type Kustomizer, placesOf } from './kustomizer.ts'
+import { type Kustomizer, sourcePositionsOf } from './kustomizer.ts'
 import { isChart, isDirectory, readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
 import { mergedValues } from './release-values.ts'
@@ -151,7 +151,7 @@ export function kustomizationPart(repository: Repository, directory: string, rel
     reads: roots.flatMap((path) => (isDirectory(path) ? repository.kustomizer.pathsOf(path) : path)),
     file: () => ({
       ...renderedFile(repository, directory, text()),
-      ...placesOf({ resources }, shownPath(repository, directory)),
+      ...sourcePositionsOf({ resources }, shownPath(repository, directory)),
     }),
     skipped: omitted.map(({ part, digest, settings }) => ({
       name: `${part} in ${shownPath(repository, directory)}`,

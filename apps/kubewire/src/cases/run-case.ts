@@ -30,8 +30,8 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
   noteLines(output, describeSkipped(input?.skipped ?? []))
   const unread = input?.problems.find(isUnreadable)
   if (unread !== undefined) {
-    const place = unread.position === undefined ? file.path : `${unread.position.file}:${unread.position.line}`
-    throw new InputError(`${place}: ${unread.message}`)
+    const location = unread.position === undefined ? file.path : `${unread.position.file}:${unread.position.line}`
+    throw new InputError(`${location}: ${unread.message}`)
   }
   const done = (probes: CaseResult['probes']): CaseResult => ({
     path: file.path,

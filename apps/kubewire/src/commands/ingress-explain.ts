@@ -2,7 +2,7 @@
 // an existing nginx.conf (`--config`).
 
 import { explainIngress } from '@kubewire/analysis'
-import { explainAnswer, parsePlace, requestOf } from '@kubewire/analysis/internal'
+import { explainAnswer, parseConnectionEnd, requestOf } from '@kubewire/analysis/internal'
 import { type ClusterSnapshot, emptySnapshot, type Problem, printProblem } from '@kubewire/kube-model'
 import { type ConfigTree, checkConfig, parseConfig, simulateRequest } from '@kubewire/nginx-gen'
 import { type Command, defineCommand } from '../command.ts'
@@ -52,7 +52,7 @@ export const command: Command = defineCommand({
 })
 
 function clientOf(from: string, snapshot: ClusterSnapshot): string {
-  return parsePlace(from, snapshot).ip.text
+  return parseConnectionEnd(from, snapshot).ip.text
 }
 
 /**

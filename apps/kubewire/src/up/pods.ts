@@ -18,20 +18,20 @@ export interface DemoPods {
 }
 
 /** Where the mock Pods listen. */
-export interface PodPlace {
+export interface PodNetwork {
   /** The network namespace. If absent, they listen on the host, and no addresses are assigned. */
   readonly namespace?: string
   listeners(slices: Iterable<EndpointSlice>): PodEndpoints
 }
 
 /** Places the mock Pods in a network namespace, at their own addresses. */
-export function podsIn(namespace: string): PodPlace {
+export function podsIn(namespace: string): PodNetwork {
   return { namespace, listeners: (slices) => podEndpoints(hasIpv6 ? slices : [...slices].filter(isIpv4)) }
 }
 
 /** Starts the mock Pods and keeps them in sync. Resolves when the initial endpoints listen, or when `signal` aborts. */
 export async function startPods(
-  { namespace, listeners }: PodPlace,
+  { namespace, listeners }: PodNetwork,
   cluster: Cluster,
   note: (text: string) => void,
   signal: AbortSignal,

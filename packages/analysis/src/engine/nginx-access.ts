@@ -33,9 +33,9 @@ export function accessHops(
   noteReplacedAddress(context, model, access)
   // An unevaluated regex location may take the request instead, so this location's access checks may not apply.
   const isUncertain = decision.kind === 'unknown' && decision.by === 'regex'
-  const placeOf = fieldLocatorFor(model, ingress)
-  const hops = isUncertain ? [] : clientHops(access, decision, request, placeOf)
-  const url = placeOf('external authentication')
+  const fieldOf = fieldLocatorFor(model, ingress)
+  const hops = isUncertain ? [] : clientHops(access, decision, request, fieldOf)
+  const url = fieldOf('external authentication')
   const signIn = { ...url, field: url.field?.replace('auth-url', 'auth-signin') ?? '' }
   const ofAuthService = isUncertain ? undefined : authServiceHop(context, model, access, request, { url, signIn })
   // nginx checks the client's address before it sends the auth subrequest.

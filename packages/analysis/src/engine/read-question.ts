@@ -6,7 +6,7 @@ import { closestNamed, printObjectName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { requestOf } from '../layers/http-request.ts'
-import { parsePlace } from '../layers/proxy-place.ts'
+import { parseConnectionEnd } from '../layers/proxy-place.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { type Credential, parseCredentials } from './client.ts'
 import { type ExplainContext, missing, peerAt, peerOf } from './explain-context.ts'
@@ -148,7 +148,7 @@ export function readClients(
       throw new ArgumentError(
         `expected --from pod/NAMESPACE/NAME, deploy/NAMESPACE/NAME or an address, found ${quoteFound(from)}`,
       )
-    const { ip } = parsePlace(from, context.snapshot)
+    const { ip } = parseConnectionEnd(from, context.snapshot)
     const peer = peerAt(context, ip)
     // If credentials are given, treat the address as an external visitor, although an unknown Pod might have it.
     return [peer.kind === 'unseen' && credentials ? { kind: 'address', ip } : peer]

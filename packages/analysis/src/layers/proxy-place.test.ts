@@ -1,7 +1,7 @@
 import { type EndpointSlice, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, node, pod, service } from '@kubewire/kube-model/testing'
 import { describe, expect, test } from 'vitest'
-import { firstPortNote, parsePlace } from './proxy-place.ts'
+import { firstPortNote, parseConnectionEnd } from './proxy-place.ts'
 
 const ports = [
   { name: 'http', port: 80 },
@@ -26,7 +26,7 @@ describe('a place is read', () => {
     ['pod/shop/toolbox', '10.244.1.200', undefined, undefined],
     ['node/node-1:30080', '192.0.2.11', 30080, undefined],
   ])('%s', (text, address, port, protocol) => {
-    const place = parsePlace(text, snapshot)
+    const place = parseConnectionEnd(text, snapshot)
     expect([place.ip.text, place.port, place.protocol]).toEqual([address, port, protocol])
   })
 })
@@ -47,18 +47,18 @@ describe('a pod that has no address yet', () => {
   const bares = snapshotOf([pod('shop/cup', []), slice])
 
   test('has the one under which a Service knows it, be it of a workload', () => {
-    expect(parsePlace('pod/shop/tea-0', bares)).toMatchObject({ ip: { text: '10.244.200.7' }, isAssumed: true })
+    expect(parseConnectionEnd('pod/shop/tea-0', bares)).toMatchObject({ ip: { text: '10.244.200.7' }, isAssumed: true })
   })
 
   test('else the one that it would have as an endpoint', () => {
-    expect(parsePlace('pod/shop/cup', bares)).toMatchObject({
+    expect(parseConnectionEnd('pod/shop/cup', bares)).toMatchObject({
       ip: { text: expect.stringMatching(/^10\.244\./) },
       isAssumed: true,
     })
   })
 
   test('is among those that are named where a name is none', () => {
-    expect(() => parsePlace('pod/shop/tea-1', bares)).toThrow(/there is shop\/tea-0/)
+    expect(() => parseConnectionEnd('pod/shop/tea-1', bares)).toThrow(/there is shop\/tea-0/)
   })
 })
 
@@ -76,6 +76,6 @@ describe('a place that is none says what was expected', () => {
     ['pod/shop/nobody', /^Pod shop\/nobody is not in the input/],
     ['node/node-9', /^Node node-9 .*there is node-1; you can also specify an IP address$/],
   ])('%s', (text, message) => {
-    expect(() => parsePlace(text, snapshot)).toThrow(message)
+    expect(() => parseConnectionEnd(text, snapshot)).toThrow(message)
   })
 })

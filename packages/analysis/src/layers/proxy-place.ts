@@ -19,13 +19,13 @@ export function asArgument<T>(read: () => T): T {
  *
  * @throws ArgumentError when the text is malformed, or names an object that is not in the snapshot
  */
-export function parsePlace(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
+export function parseConnectionEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   return asArgument(() => parse(text, snapshot))
 }
 
 /** Returns a note if the named object has no address in the input and one was assumed. */
 export function assumedAddressNote(text: string, snapshot: ClusterSnapshot): readonly string[] {
-  const { ip, isAssumed = false } = parsePlace(text, snapshot)
+  const { ip, isAssumed = false } = parseConnectionEnd(text, snapshot)
   return isAssumed ? [`${text} has no address yet; ${ip.text} is assumed`] : []
 }
 

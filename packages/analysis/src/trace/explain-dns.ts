@@ -8,7 +8,7 @@ import { assumedAddressNote } from '../layers/proxy-place.ts'
 import type { Explained } from './explained.ts'
 import { blockHints } from './hints/block-hints.ts'
 import { aliasHints, nameHints } from './hints/name-hints.ts'
-import { resolvePlace } from './resolve-place.ts'
+import { resolveClientOrDestination } from './resolve-place.ts'
 import { explainNameAnswer, simulateLookup } from './simulate-lookup.ts'
 
 /** The DNS lookup that `explainDns` traces. */
@@ -36,7 +36,7 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
     text: client,
     snapshot,
     notes,
-  } = resolvePlace(lookup.client ?? '', input, lookup.namespace || input.namespace)
+  } = resolveClientOrDestination(lookup.client ?? '', input, lookup.namespace || input.namespace)
   const { server, problems } = startClusterDns(snapshot, lookup.corefile ?? corefileOf(snapshot))
   try {
     const listener = plainListener(server)

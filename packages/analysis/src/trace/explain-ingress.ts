@@ -10,13 +10,13 @@ import { findController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { explainAnswer, requestOf } from '../layers/http-request.ts'
-import { parsePlace } from '../layers/proxy-place.ts'
+import { parseConnectionEnd } from '../layers/proxy-place.ts'
 import { explainGateway, routeHints } from './explain-gateway.ts'
 import type { Explained } from './explained.ts'
 import { noEndpointReason } from './hints/no-endpoint-reason.ts'
 import { runtimeWarnings } from './hints/runtime-warnings.ts'
 import { unservedHost } from './hints/unserved-host.ts'
-import { resolvePlace } from './resolve-place.ts'
+import { resolveClientOrDestination } from './resolve-place.ts'
 
 /** The HTTP request that `explainIngress` traces. */
 export interface HttpRequest {
@@ -46,11 +46,11 @@ export function explainIngress(
   options: IngressOptions = {},
 ): Explained & { readonly trace: Trace } {
   const input = toInput(source)
-  const client = resolvePlace(asked.from ?? '192.0.2.99', input, asked.namespace || input.namespace)
+  const client = resolveClientOrDestination(asked.from ?? '192.0.2.99', input, asked.namespace || input.namespace)
   const request = requestOf(
     [asked.method ?? 'GET', asked.url],
     asked.headers ?? [],
-    parsePlace(client.text, client.snapshot).ip.text,
+    parseConnectionEnd(client.text, client.snapshot).ip.text,
   )
   const { snapshot, translation } = findController(input, options)
   const { value: model, problems } = translation

@@ -11,7 +11,7 @@ import type { Explained } from './explained.ts'
 import { packetHints } from './hints/packet-hints.ts'
 import { policyHints } from './hints/policy-hints.ts'
 import { nodeForPacket, packetOf } from './packet-of.ts'
-import { resolvePlace } from './resolve-place.ts'
+import { resolveClientOrDestination } from './resolve-place.ts'
 import { traceNftOnNode } from './trace-nft-on-node.ts'
 import { type NodeDetails, traceOnNode } from './trace-on-node.ts'
 
@@ -35,8 +35,8 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   const input = toInput(source)
   const { protocol = '', rules } = connection
   const namespace = connection.namespace || input.namespace
-  const from = resolvePlace(connection.from, input, namespace)
-  const to = resolvePlace(connection.to, { ...input, snapshot: from.snapshot }, namespace)
+  const from = resolveClientOrDestination(connection.from, input, namespace)
+  const to = resolveClientOrDestination(connection.to, { ...input, snapshot: from.snapshot }, namespace)
   const { snapshot } = to
   const ends = { from: from.text, to: to.text, protocol }
   checkNode([snapshot], connection)

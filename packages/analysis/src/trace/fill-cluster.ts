@@ -6,7 +6,7 @@ import { type ClusterSnapshot, joinHostPort, type KubeObject, printRef, refOf, s
 import type { CaseFile } from '@kubewire/kube-model/cases'
 import { manifestObjects } from '@kubewire/kube-model/infer'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
-import { parsePlace } from '../layers/proxy-place.ts'
+import { parseConnectionEnd } from '../layers/proxy-place.ts'
 
 /**
  * Returns the scenario's data with the complete `cluster`, and with all placeholders replaced.
@@ -32,7 +32,7 @@ const addressPlaceholder = /\{\{((?:service|pod|node)\/[^}]+)\}\}/g
 
 function fillPlaceholders(value: unknown, snapshot: ClusterSnapshot): unknown {
   if (typeof value === 'string')
-    return value.replace(addressPlaceholder, (_, reference: string) => parsePlace(reference, snapshot).ip.text)
+    return value.replace(addressPlaceholder, (_, reference: string) => parseConnectionEnd(reference, snapshot).ip.text)
   if (Array.isArray(value)) return value.flatMap((item) => fillElement(item, snapshot))
   if (typeof value !== 'object' || value === null) return value
   return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, fillPlaceholders(inner, snapshot)]))

@@ -5,9 +5,9 @@ import type { Packet } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, contains, type Ip, type Node, parseCidr, sortedObjects } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
 import { localAddresses, nodeNetworks } from '../input/proxy-input.ts'
-import { parsePlace } from '../layers/proxy-place.ts'
+import { parseConnectionEnd } from '../layers/proxy-place.ts'
 
-/** The source and destination of a packet, in the syntax of `parsePlace`, such as `pod/shop/tea` or `10.0.0.1:80`. */
+/** The source and destination of a packet, in the syntax of `parseConnectionEnd`, such as `pod/shop/tea` or `10.0.0.1:80`. */
 export interface PacketEnds {
   readonly from: string
   readonly to: string
@@ -32,8 +32,8 @@ export function packetOf(ends: PacketEnds, snapshot: ClusterSnapshot, node: Node
   if (!['', 'tcp', 'udp', 'sctp'].includes(protocol)) {
     throw new ArgumentError(`expected --protocol tcp, udp or sctp, found ${JSON.stringify(ends.protocol)}`)
   }
-  const from = parsePlace(ends.from, snapshot)
-  const to = parsePlace(ends.to, snapshot)
+  const from = parseConnectionEnd(ends.from, snapshot)
+  const to = parseConnectionEnd(ends.to, snapshot)
   if (from.ip.family !== to.ip.family) {
     throw new ArgumentError(`expected two addresses of one family, found ${from.ip.text} and ${to.ip.text}`)
   }
@@ -60,7 +60,7 @@ export function nodeForPacket({ from, to }: PacketEnds, snapshot: ClusterSnapsho
   const [, namespace = '', pod = ''] = /^pod\/([^/]+)\/(.+)$/.exec(from) ?? []
   const { nodeName = '' } = pods.get(pod, namespace)?.spec ?? {}
   if (nodes.get(nodeName) !== undefined) return nodeName
-  const source = parsePlace(from, snapshot).ip
+  const source = parseConnectionEnd(from, snapshot).ip
   const owner = sortedObjects(nodes).find((node) => isOnNode(source, node))
   return owner?.metadata?.name ?? ''
 }

@@ -11,7 +11,7 @@ import { asArgument } from '../layers/proxy-place.ts'
  *
  * @throws ArgumentError if the name is ambiguous, or the workload is not in the input
  */
-export function resolvePlace(
+export function resolveClientOrDestination(
   text: string,
   { objects, snapshot }: Pick<Input, 'objects' | 'snapshot'>,
   preferred?: string,

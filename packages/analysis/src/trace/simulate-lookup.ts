@@ -5,7 +5,7 @@ import { explainQuery, type Listener, type Query, type QueryExplanation, queryOf
 import type { ClusterSnapshot, Explanation, KubeObject } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
 import { podResolver, podSpecOf, usesClusterDns } from '../layers/pod-resolver.ts'
-import { parsePlace } from '../layers/proxy-place.ts'
+import { parseConnectionEnd } from '../layers/proxy-place.ts'
 import { searchNames } from '../layers/search-list.ts'
 
 /** The name, record type and client of a lookup. */
@@ -88,7 +88,7 @@ function clientOf(
   snapshot: ClusterSnapshot,
 ): { readonly address?: string; readonly pod?: { readonly namespace: string; readonly name: string } } {
   if (text === '') return {}
-  const address = parsePlace(text, snapshot).ip.text
+  const address = parseConnectionEnd(text, snapshot).ip.text
   const [, namespace, name] = /^pod\/([^/]+)\/(.+)$/.exec(text) ?? []
   return namespace === undefined || name === undefined ? { address } : { address, pod: { namespace, name } }
 }

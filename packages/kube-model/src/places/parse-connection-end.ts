@@ -22,7 +22,7 @@ export interface ConnectionEnd {
 /**
  * Parses `192.0.2.9`, `192.0.2.9:80`, `[2001:db8::9]:80`, `pod/NAMESPACE/NAME[:PORT]`, `service/NAMESPACE/NAME[:PORT]`
  * or `node/NAME[:PORT]`. A Service's port is given by name or number, and defaults to its first. For short forms such
- * as `svc/tea`, call `resolvePlace` first.
+ * as `svc/tea`, call `resolveClientOrDestination` first.
  *
  * @throws PlaceError if the text has none of these forms, or names an object that is not in the snapshot
  */

@@ -58,9 +58,9 @@ export function find(files: Files, values: Partial<FileValues> = {}, missing: re
 }
 
 function servicesIn({ text, name, cluster, namespace }: FoundFiles['files'][number]): readonly string[] {
-  const place = `${cluster === undefined ? '' : `${cluster}:`}${namespace === undefined ? '' : `${namespace}/`}`
+  const prefix = `${cluster === undefined ? '' : `${cluster}:`}${namespace === undefined ? '' : `${namespace}/`}`
   return parseManifests(text, name).objects.flatMap(({ kind, metadata }) =>
-    kind === 'Service' ? place + metadata?.name : [],
+    kind === 'Service' ? prefix + metadata?.name : [],
   )
 }
 

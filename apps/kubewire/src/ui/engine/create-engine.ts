@@ -21,8 +21,8 @@ import {
   proxyOptionsOf,
   readTarget,
   requestOf,
+  resolveClientOrDestination,
   resolveOtherGateways,
-  resolvePlace,
   routeHints,
   routesOf,
   servedPaths,
@@ -104,8 +104,8 @@ export function createEngine(document: ClusterDocument): Engine {
   const rulesets = new Map<string, Ruleset>()
 
   const askConnection = (asked: ConnectionAsked): PathAnswer => {
-    const from = resolvePlace(asked.from, input)
-    const to = resolvePlace(asked.to, { objects, snapshot: from.snapshot })
+    const from = resolveClientOrDestination(asked.from, input)
+    const to = resolveClientOrDestination(asked.to, { objects, snapshot: from.snapshot })
     const ends = { ...asked, from: from.text, to: to.text }
     const values = {
       clusterCidrs: flags['cluster-cidr'],
@@ -140,7 +140,7 @@ export function createEngine(document: ClusterDocument): Engine {
   const askForName = async (asked: NameAsked): Promise<PathAnswer> => {
     const { server } = dns()
     const listener = plainListener(server)
-    const client = resolvePlace(asked.client, input)
+    const client = resolveClientOrDestination(asked.client, input)
     const answer = await simulateLookup(listener, client.snapshot, { ...asked, client: client.text })
     if (answer.tried.length === 0)
       throw new ArgumentError(`this Pod does not use the cluster DNS (${answer.notes.join('; ')})`)

@@ -16,7 +16,7 @@ const start = 'question'
 export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectIndex): PathAnswer {
   const walk = walkChains(trace.outcomes, start, endId)
   const explanation = explainPacket(trace)
-  const steps = stepsByPlace(explanation)
+  const steps = stepsByLocation(explanation)
   const ends = new Map(trace.outcomes.map((outcome) => [endId(outcome), endCard(outcome, index)]))
   const dim = dimChains(ruleset, walk)
   const drafts: readonly CardDraft[] = [
@@ -145,7 +145,7 @@ function endCard(outcome: Outcome, index: ObjectIndex): CardDraft {
 }
 
 function summary({ outcomes, isCut }: Trace, index: ObjectIndex): Pick<PathAnswer, 'headline' | 'tone' | 'remarks'> {
-  const places = [
+  const endpointNames = [
     ...new Set(
       outcomes
         .filter(isTranslated)
@@ -153,12 +153,13 @@ function summary({ outcomes, isCut }: Trace, index: ObjectIndex): Pick<PathAnswe
     ),
   ]
   const others = [...new Set(outcomes.filter((outcome) => !isTranslated(outcome)).map(tellOther))]
-  const reaches = places.length === 1 ? `reaches ${places[0]}` : `reaches one of ${places.length} endpoints`
-  const text = [...(places.length === 0 ? [] : [reaches]), ...others].join(', or ')
+  const reaches =
+    endpointNames.length === 1 ? `reaches ${endpointNames[0]}` : `reaches one of ${endpointNames.length} endpoints`
+  const text = [...(endpointNames.length === 0 ? [] : [reaches]), ...others].join(', or ')
   const assumptions = [...new Set(outcomes.flatMap((outcome) => outcome.assumptions))]
   return {
     headline: text === '' ? 'Result unknown' : `${text.charAt(0).toUpperCase()}${text.slice(1)}`,
-    tone: outcomes.some(({ verdict }) => verdict !== 'accept') ? 'bad' : places.length > 0 ? 'good' : 'plain',
+    tone: outcomes.some(({ verdict }) => verdict !== 'accept') ? 'bad' : endpointNames.length > 0 ? 'good' : 'plain',
     remarks: [
       ...sourceRemark(outcomes),
       ...(assumptions.length === 0 ? [] : [`assuming ${assumptions.join(' and ')}`]),
@@ -170,7 +171,7 @@ function summary({ outcomes, isCut }: Trace, index: ObjectIndex): Pick<PathAnswe
 function tellOther({ verdict, rejectsWith, packet }: Outcome): string {
   if (verdict === 'drop') return 'is dropped'
   if (verdict === 'reject') return `is rejected${rejectsWith === undefined ? '' : ` with ${rejectsWith}`}`
-  return `continues to ${placeOf(packet)} without DNAT`
+  return `continues to ${destinationOf(packet)} without DNAT`
 }
 
 function sourceRemark(outcomes: readonly Outcome[]): readonly string[] {
@@ -185,14 +186,14 @@ function isTranslated({ verdict, packet }: Outcome): boolean {
   return verdict === 'accept' && packet.isDnat
 }
 
-function placeOf({ destination, destinationPort }: Outcome['packet']): string {
+function destinationOf({ destination, destinationPort }: Outcome['packet']): string {
   return hostPort(destination.text, destinationPort)
 }
 
 /** Indexes the steps of an explanation by their location, such as `nat PREROUTING rule 1`. */
-function stepsByPlace(explanation: Explanation, into = new Map<string, Explanation>()): Map<string, Explanation> {
+function stepsByLocation(explanation: Explanation, into = new Map<string, Explanation>()): Map<string, Explanation> {
   if (!into.has(explanation.where)) into.set(explanation.where, explanation)
-  for (const step of explanation.steps ?? []) stepsByPlace(step, into)
+  for (const step of explanation.steps ?? []) stepsByLocation(step, into)
   return into
 }
 

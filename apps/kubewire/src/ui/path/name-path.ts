@@ -64,7 +64,7 @@ function pluginCard(
   plugin: string,
   step: Explanation | undefined,
   isAnswering: boolean,
-  place: Pick<Card, 'id' | 'row' | 'layer'>,
+  position: Pick<Card, 'id' | 'row' | 'layer'>,
 ): Card {
   const note =
     step === undefined
@@ -76,7 +76,7 @@ function pluginCard(
           : 'calls the next plugin'
   return {
     ...plainCard,
-    ...place,
+    ...position,
     kind: 'plugin',
     label: 'plugin',
     title: plugin,
@@ -93,7 +93,7 @@ function pluginCard(
 function outcomeCard(
   explanation: QueryExplanation,
   index: ObjectIndex,
-  place: Pick<Card, 'id' | 'row' | 'layer'>,
+  position: Pick<Card, 'id' | 'row' | 'layer'>,
 ): Card {
   const { code, records } = readReply(explanation)
   const objects = uniqueRefs(records.flatMap((record) => index.ofAddress(record.split(/\s+/).at(-1) ?? '')))
@@ -102,7 +102,7 @@ function outcomeCard(
     records.length > 1 ? records.map(dataOf).join(', ') : behind === undefined ? noteOf(code) : printRef(behind)
   return {
     ...plainCard,
-    ...place,
+    ...position,
     kind: 'outcome',
     label: records.length > 0 ? 'answer' : 'no answer',
     title: records.length === 1 ? dataOf(records[0] ?? '') : records.length > 1 ? `${records.length} records` : code,

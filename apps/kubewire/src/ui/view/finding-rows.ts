@@ -52,7 +52,7 @@ function rowOfFinding({ severity, message, object, path, rule, position, suppres
     object,
     path,
     code: rule,
-    place: placeOf(position),
+    place: printPosition(position),
     suppression: suppression === undefined ? undefined : `until ${suppression.until}: ${suppression.reason}`,
   }
 }
@@ -65,12 +65,12 @@ function rowOfProblem({ severity, message, fallback, object, path, code, positio
     object,
     path,
     code,
-    place: placeOf(position),
+    place: printPosition(position),
     suppression: undefined,
   }
 }
 
-function placeOf(position: Position | undefined): string {
+function printPosition(position: Position | undefined): string {
   if (position === undefined) return ''
   const { file, line, column } = position
   return `${file}:${line}${column === undefined ? '' : `:${column}`}`

@@ -69,7 +69,7 @@ function across(path: Path, width: number, layers: number): PathLayout {
     ? Math.max(...path.cards.map(({ row = 0 }) => row)) + 1
     : Math.max(1, ...columns.map(({ length }) => length))
   const height = rows * cardHeight + (rows - 1) * rowGap + 2 * margin
-  const places = new Map<string, PlacedCard>()
+  const placedCards = new Map<string, PlacedCard>()
   for (const [layer, column] of columns.entries()) {
     const own = column.length * cardHeight + (column.length - 1) * rowGap
     for (const [at, card] of column.entries()) {
@@ -78,15 +78,15 @@ function across(path: Path, width: number, layers: number): PathLayout {
         : (height - own) / 2 + at * (cardHeight + rowGap)
       const x = margin + layer * (cardWidth + gap)
       const share = shareOf(path, card.id)
-      places.set(card.id, { card, x, y: Math.round(top), width: cardWidth, height: cardHeight, share })
+      placedCards.set(card.id, { card, x, y: Math.round(top), width: cardWidth, height: cardHeight, share })
     }
   }
   const used = margin * 2 + layers * cardWidth + (layers - 1) * gap
-  return { flow: 'across', width: used, height, ...joined(path, places, lineAcross) }
+  return { flow: 'across', width: used, height, ...joined(path, placedCards, lineAcross) }
 }
 
 function down(path: Path, width: number): PathLayout {
-  const places = new Map<string, PlacedCard>()
+  const placedCards = new Map<string, PlacedCard>()
   // Sort by row first, so that the cards of each query of a DNS search list stay together.
   const ordered = path.cards
     .map((card, at) => ({ card, at }))
@@ -94,10 +94,17 @@ function down(path: Path, width: number): PathLayout {
   let y = margin
   for (const { card } of ordered) {
     const height = (card.isLit ? leastHeight : dimHeight) + wrappedHeight(card, width - gutter - margin)
-    places.set(card.id, { card, x: gutter, y, width: width - gutter - margin, height, share: shareOf(path, card.id) })
+    placedCards.set(card.id, {
+      card,
+      x: gutter,
+      y,
+      width: width - gutter - margin,
+      height,
+      share: shareOf(path, card.id),
+    })
     y += height + stackGap
   }
-  return { flow: 'down', width, height: Math.max(0, y - stackGap + margin), ...joined(path, places, lineDown) }
+  return { flow: 'down', width, height: Math.max(0, y - stackGap + margin), ...joined(path, placedCards, lineDown) }
 }
 
 /** Returns the extra height that a title needs beyond its first line. */
@@ -141,17 +148,17 @@ type Line = (from: PlacedCard, to: PlacedCard) => string
 
 function joined(
   path: Path,
-  places: ReadonlyMap<string, PlacedCard>,
+  placedCards: ReadonlyMap<string, PlacedCard>,
   lineOf: Line,
 ): Pick<PathLayout, 'cards' | 'wires'> {
   const wires = path.wires.flatMap((wire): PlacedWire[] => {
-    const from = places.get(wire.from)
-    const to = places.get(wire.to)
+    const from = placedCards.get(wire.from)
+    const to = placedCards.get(wire.to)
     if (from === undefined || to === undefined) return []
     return [{ id: `${wire.from}→${wire.to}`, isLit: wire.isLit, line: lineOf(from, to), layer: to.card.layer }]
   })
   // Lit wires come last, so that they are drawn on top.
-  return { cards: [...places.values()], wires: wires.sort((a, b) => Number(a.isLit) - Number(b.isLit)) }
+  return { cards: [...placedCards.values()], wires: wires.sort((a, b) => Number(a.isLit) - Number(b.isLit)) }
 }
 
 const lineAcross: Line = (from, to) => {

@@ -22,7 +22,7 @@ function certificatePath(world: DemoWorld): string {
 }
 
 // Prints the status and the redirect URL. `-k` skips certificate verification, which only the first check tests.
-const statusAndPlace = ['-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}'] as const
+const statusAndLocation = ['-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}'] as const
 
 export const ingressChecks: readonly Check[] = [
   {
@@ -40,7 +40,7 @@ export const ingressChecks: readonly Check[] = [
   programCheck(
     'HTTP is redirected to HTTPS',
     'outside',
-    curlHost('http://shop.example.org/cup', ...statusAndPlace),
+    curlHost('http://shop.example.org/cup', ...statusAndLocation),
     /^308 https:\/\/shop\.example\.org(?::[0-9]+)?\/cup$/,
     { isInTour: true },
   ),
@@ -93,7 +93,7 @@ export const ingressChecks: readonly Check[] = [
   programCheck(
     'a permanent redirect returns its target',
     'outside',
-    curlHost('http://old.example.org/', ...statusAndPlace),
+    curlHost('http://old.example.org/', ...statusAndLocation),
     '301 https://shop.example.org/',
   ),
   programCheck(
@@ -106,7 +106,7 @@ export const ingressChecks: readonly Check[] = [
   programCheck(
     'an unknown host returns 404',
     'outside',
-    curlHost('http://nobody.example.org/', ...statusAndPlace),
+    curlHost('http://nobody.example.org/', ...statusAndLocation),
     '404',
   ),
   programCheck(

@@ -4,7 +4,7 @@
 import {
   localAddresses,
   nodeOf,
-  parsePlace,
+  parseConnectionEnd,
   proxyOptionsOf,
   summarizeOutcomes,
   translateInput,
@@ -114,8 +114,8 @@ function packetCheck([from, to, expected, name]: PacketRow): Check<ClusterSnapsh
     expected,
     asked: () => `[simulated] packet from ${from} to ${to}`,
     ask: async (snapshot) => {
-      const source = parsePlace(from, snapshot)
-      const target = parsePlace(to, snapshot)
+      const source = parseConnectionEnd(from, snapshot)
+      const target = parseConnectionEnd(to, snapshot)
       const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, noFlags, target.ip.family))
       const machine = { localAddresses: localAddresses(nodeOf(snapshot, noFlags)) }
       const isLocal = machine.localAddresses.some((cidr) => contains(cidr, source.ip))

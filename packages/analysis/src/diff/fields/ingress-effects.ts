@@ -60,9 +60,9 @@ function hostEffects(snapshot: ClusterSnapshot, model: Model): readonly Observed
 
 function routeEffects({ host, locations }: Server): readonly ObservedEffect[] {
   const routes = locations.map(({ route }) => route)
-  return [...groupBy(routes, ({ rulePath }) => rulePath)].map(([place, ofPath]) => ({
+  return [...groupBy(routes, ({ rulePath }) => rulePath)].map(([rulePath, ofPath]) => ({
     subject: `host ${host}`,
-    place,
+    place: rulePath,
     question: 'backend',
     answer: [...groupBy(ofPath, ({ backend }) => backend)]
       .map(([backend, own]) => `${backend} (${own.map(({ match, path }) => `${match} ${path}`).join(', ')})`)

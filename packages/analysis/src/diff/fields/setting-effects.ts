@@ -46,11 +46,11 @@ function locationReader(snapshot: ClusterSnapshot, model: Model, causesOf: Annot
     const leaves = known.get(features) ?? settingLeaves(features)
     known.set(features, leaves)
     const subject = `host ${host}`
-    const place = route.pathType === 'Exact' ? `= ${route.rulePath}` : route.rulePath
+    const pathLabel = route.pathType === 'Exact' ? `= ${route.rulePath}` : route.rulePath
     const effects = [...leaves].map(
       ([leaf, answer]): ObservedEffect => ({
         subject,
-        place,
+        place: pathLabel,
         question: leaf,
         ...(leaf.includes('.') ? { family: leaf.slice(0, leaf.indexOf('.')) } : {}),
         answer,
@@ -59,11 +59,12 @@ function locationReader(snapshot: ClusterSnapshot, model: Model, causesOf: Annot
       }),
     )
     // `denied` is the reason why the location rejects every request.
-    if (denied !== undefined) effects.push({ subject, place, question: 'every request', answer: `503: ${denied}` })
+    if (denied !== undefined)
+      effects.push({ subject, place: pathLabel, question: 'every request', answer: `503: ${denied}` })
     const canary = canaries.get(route.backend)
     for (const [leaf, answer] of canary?.leaves ?? []) {
       const because = (): readonly string[] => canary?.ingresses().flatMap((ref) => causesOf(ref, leaf)) ?? []
-      effects.push({ subject, place, question: leaf, answer, because })
+      effects.push({ subject, place: pathLabel, question: leaf, answer, because })
     }
     return effects
   }

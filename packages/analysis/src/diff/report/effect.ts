@@ -94,8 +94,8 @@ export function diffEffects(
     if (effect.place !== undefined) group.parts.push(effect.place)
   }
   return sortedChanges(
-    foldFamilies([...byChange.values()]).map(({ change, parts: places }) =>
-      places.length === 0 ? change : { ...change, question: withParts(change, places) },
+    foldFamilies([...byChange.values()]).map(({ change, parts: subjectParts }) =>
+      subjectParts.length === 0 ? change : { ...change, question: withParts(change, subjectParts) },
     ),
   )
 }
@@ -115,11 +115,11 @@ interface Group {
 function foldFamilies(groups: readonly Group[]): readonly Group[] {
   const folded = new Map<string, Group[]>()
   for (const group of groups) {
-    const { change, parts: places, family } = group
+    const { change, parts: subjectParts, family } = group
     const isSwitched = family !== undefined && (change.before === undefined || change.after === undefined)
     const direction = change.before === undefined ? 'on' : 'off'
     const key = isSwitched
-      ? JSON.stringify([change.subject, places, family, direction, change.because])
+      ? JSON.stringify([change.subject, subjectParts, family, direction, change.because])
       : JSON.stringify(change)
     folded.set(key, [...(folded.get(key) ?? []), group])
   }
@@ -148,8 +148,8 @@ function changeOf(
   }
 }
 
-function withParts({ question }: EffectChange, places: readonly string[]): string {
-  return `${[...places].sort(compareText).join(', ')}: ${question}`
+function withParts({ question }: EffectChange, subjectParts: readonly string[]): string {
+  return `${[...subjectParts].sort(compareText).join(', ')}: ${question}`
 }
 
 function isSame(a: ObservedEffect | undefined, b: ObservedEffect | undefined): boolean {
