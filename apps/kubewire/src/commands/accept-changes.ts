@@ -38,8 +38,8 @@ export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: Sides
     ...sectionNames.flatMap((section) =>
       result[section].map((finding) => {
         const { environment, subject, question, before, after } = finding
-        const facts = [subject, question, before, after].map((text) => withoutSides(` ${text}`))
-        const digest = sha256([facts, byEnvironment.get(environment)])
+        const findingTexts = [subject, question, before, after].map((text) => withoutSides(` ${text}`))
+        const digest = sha256([findingTexts, byEnvironment.get(environment)])
         const change = withoutSides(describeChange(finding))
         return { finding, entry: { section, ...(environment !== undefined && { environment }), change, digest } }
       }),

@@ -185,9 +185,9 @@ const fieldNames: { readonly [setting: string]: string } = {
   healthCheckNodePort: 'spec.healthCheckNodePort',
 }
 
-function policyEffects({ facts }: PortView, family: IpFamily): readonly ObservedEffect[] {
+function policyEffects({ facts: servicePort }: PortView, family: IpFamily): readonly ObservedEffect[] {
   // Omits the names and addresses, which the effects of the packets already cover.
-  const { id, key, service, namespace, serviceName, portName, protocol, ...others } = facts
+  const { id, key, service, namespace, serviceName, portName, protocol, ...others } = servicePort
   const { clusterIp, externalIps, vips, port, nodePort, sourceRanges, ...policies } = others
   const ranges = sourceRanges.map(({ text }) => text)
   const name = portName === '' ? `port ${port}` : `port ${portName}`

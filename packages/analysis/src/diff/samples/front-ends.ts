@@ -16,10 +16,10 @@ export interface ServiceAddress {
  * `node`.
  */
 export function frontEnds(
-  { facts }: PortView,
+  { facts: servicePort }: PortView,
   node: { readonly ip: Ip | undefined; readonly name: string },
 ): readonly ServiceAddress[] {
-  const { clusterIp, externalIps, vips, port, nodePort } = facts
+  const { clusterIp, externalIps, vips, port, nodePort } = servicePort
   const atPort = [clusterIp, ...externalIps, ...vips].map((ip) => ({ ip, port, name: joinHostPort(ip.text, port) }))
   if (nodePort === undefined || node.ip === undefined) return atPort
   return [...atPort, { ip: node.ip, port: nodePort, name: `node port ${nodePort} of ${node.name}` }]
