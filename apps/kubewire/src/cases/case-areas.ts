@@ -56,12 +56,12 @@ export const caseAreas: readonly CaseArea[] = [
 
 async function runProxy(file: CaseFile): Promise<readonly ProbeResult[]> {
   const data = parse(proxySchema, file.data)
-  const unasked = (data.steps ?? []).flatMap((step, at) =>
+  const skippedProbes = (data.steps ?? []).flatMap((step, at) =>
     hasContent([step.restoreContains, step.restoreLacks])
       ? skipped(`steps[${at}] restoreContains and restoreLacks`, 'need a running kube-proxy')
       : [],
   )
-  return [...(await runProxyCase(createLibraryDriver(configureCase), data)), ...unasked]
+  return [...(await runProxyCase(createLibraryDriver(configureCase), data)), ...skippedProbes]
 }
 
 async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
@@ -91,11 +91,11 @@ async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
     ])
   )
     return []
-  const unasked = isMapping(admission)
+  const skippedProbes = isMapping(admission)
     ? [skipped('admission', 'needs the webhook server; a list of objects does not')]
     : []
   // `'data'` simulates the requests against dynamic routing (the Lua routing table), not one server block per host.
-  return [...runIngressCase(file, await makePairs(certificates), 'data'), ...unasked]
+  return [...runIngressCase(file, await makePairs(certificates), 'data'), ...skippedProbes]
 }
 
 const skipped = (probe: string, detail: string): ProbeResult => ({ probe, outcome: 'skipped', detail })

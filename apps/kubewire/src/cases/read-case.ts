@@ -29,7 +29,7 @@ export function readCase(path: string, text: string): ReadableCase | CaseFaults 
   const { value } = parsed
   if (!isMapping(value)) return { faults: [`${path}:1: expected a mapping of keys`] }
   const area = caseAreas.find(({ claims }) => claims(withCluster(value)))
-  if (area === undefined) return { faults: [`${path}:1: ${whatIsAsked}, found ${keysOf(value)}`] }
+  if (area === undefined) return { faults: [`${path}:1: ${expectedKeysMessage}, found ${keysOf(value)}`] }
   const decoded = decodeValue(area.schema, value)
   if ('misfits' in decoded)
     return {
@@ -44,7 +44,7 @@ export function readCase(path: string, text: string): ReadableCase | CaseFaults 
   return { file, area, manifests, environment }
 }
 
-const whatIsAsked =
+const expectedKeysMessage =
   'expected connections, queries (dns), config with a nodeName (proxy), or requests and a cluster or manifests (ingress)'
 
 // Adds an empty `cluster` key for area detection. An ingress scenario is recognized by that key, but may omit it when

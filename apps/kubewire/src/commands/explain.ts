@@ -75,21 +75,28 @@ export const command: Command = defineCommand({
     if (to === undefined || more.length > 0 || !/^[A-Za-z]+$/.test(method))
       throw new UsageError('expected [METHOD] URL, or HOST:PORT')
     const credentials = given.has('credentials') ? values.credentials : undefined
-    const asked = { to, method, credentials, from: values.from, headers: values.header, resolve: values.resolve }
+    const targetRequest = {
+      to,
+      method,
+      credentials,
+      from: values.from,
+      headers: values.header,
+      resolve: values.resolve,
+    }
     // Validate the target now, because reading a cluster takes time.
-    readTarget(asked)
+    readTarget(targetRequest)
     const stray = (['probe-image', 'insecure', 'dry-run'] as const).find((name) => values[name] && !values.probe)
     if (stray !== undefined) throw new UsageError(`--${stray} needs --probe`)
     if (values.probe) {
       if (pathsOf(values).length > 0) throw new UsageError('--probe needs a cluster, found files')
       if (credentials) throw new UsageError('--probe sends only real credentials; pass them with -H')
-      checkProbe(asked)
+      checkProbe(targetRequest)
       // Called only to reject an unknown output format before any probe is sent.
       printTextOrJson(values.output, String, String)
     }
     const { input, namespace } = await read({ ...values, selector: '' }, [values.from, to], output)
     output.progress?.('following the connection', input.objects.length > manyObjects)
-    const question = { ...asked, namespace }
+    const question = { ...targetRequest, namespace }
     const options = {
       isComplete: values.complete,
       ingress: ingressOptionsOf(values, given),

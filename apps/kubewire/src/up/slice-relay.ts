@@ -14,11 +14,11 @@ type Move = (slice: EndpointSlice) => EndpointSlice
 
 /** Starts the proxy on a free loopback port. `move` rewrites one slice. */
 export async function startSliceRelay(api: DemoApi, move: Move): Promise<{ url: string; close(): Promise<void> }> {
-  const server = createServer(api.certificate, (asked, response) => {
-    const { method, url: path = '' } = asked
+  const server = createServer(api.certificate, (incoming, response) => {
+    const { method, url: path = '' } = incoming
     const hasSlices = path.includes('/endpointslices')
     const headers = {
-      ...asked.headers,
+      ...incoming.headers,
       ...(hasSlices && { accept: 'application/json', 'accept-encoding': 'identity' }),
     }
     const forwarded = request({ host: '127.0.0.1', port: api.port, ca: api.certificate.cert, method, path, headers })
@@ -29,7 +29,7 @@ export async function startSliceRelay(api: DemoApi, move: Move): Promise<{ url: 
     })
     forwarded.on('error', () => response.destroy())
     response.once('close', () => forwarded.destroy())
-    asked.pipe(forwarded)
+    incoming.pipe(forwarded)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return {

@@ -42,22 +42,26 @@ export interface HttpRequest {
  */
 export function explainIngress(
   source: Source,
-  asked: HttpRequest,
+  httpRequest: HttpRequest,
   options: IngressOptions = {},
 ): Explained & { readonly trace: Trace } {
   const input = toInput(source)
-  const client = resolveClientOrDestination(asked.from ?? '192.0.2.99', input, asked.namespace || input.namespace)
+  const client = resolveClientOrDestination(
+    httpRequest.from ?? '192.0.2.99',
+    input,
+    httpRequest.namespace || input.namespace,
+  )
   const request = requestOf(
-    [asked.method ?? 'GET', asked.url],
-    asked.headers ?? [],
+    [httpRequest.method ?? 'GET', httpRequest.url],
+    httpRequest.headers ?? [],
     parseConnectionEnd(client.text, client.snapshot).ip.text,
   )
   const { snapshot, translation } = findController(input, options)
   const { value: model, problems } = translation
-  const { gateway: traced, branches } = simulateController(model, request, asked.gateway || undefined)
-  if (asked.gateway && traced === undefined)
+  const { gateway: traced, branches } = simulateController(model, request, httpRequest.gateway || undefined)
+  if (httpRequest.gateway && traced === undefined)
     throw new ArgumentError(
-      `no handled Gateway ${asked.gateway} (namespace/name) has a valid listener for ${asked.url}`,
+      `no handled Gateway ${httpRequest.gateway} (namespace/name) has a valid listener for ${httpRequest.url}`,
     )
   const [{ trace, decision }] = branches
   const explanation =

@@ -56,12 +56,12 @@ import type { PathAnswer } from '../path/path.ts'
 import { gatewayPath, urlPath } from '../path/url-path.ts'
 import { assumedAddresses, withoutAddresses } from './assumed-addresses.ts'
 import {
-  type ConnectionAsked,
+  type ConnectionTraceRequest,
   clientName,
-  type ExplainAsked,
-  type NameAsked,
+  type ExplainTraceRequest,
+  type NameTraceRequest,
   type Question,
-  type UrlAsked,
+  type UrlTraceRequest,
 } from './question.ts'
 import { type ClusterSummary, type MapService, summarizeCluster } from './summarize-cluster.ts'
 import { type ServiceSurvey, surveyService } from './survey-service.ts'
@@ -103,7 +103,7 @@ export function createEngine(document: ClusterDocument): Engine {
   const ingress = once(() => findController(input, flags.ingressOptions).translation)
   const rulesets = new Map<string, Ruleset>()
 
-  const askConnection = (asked: ConnectionAsked): PathAnswer => {
+  const traceConnection = (asked: ConnectionTraceRequest): PathAnswer => {
     const from = resolveClientOrDestination(asked.from, input)
     const to = resolveClientOrDestination(asked.to, { objects, snapshot: from.snapshot })
     const ends = { ...asked, from: from.text, to: to.text }
@@ -121,7 +121,7 @@ export function createEngine(document: ClusterDocument): Engine {
     const trace = simulatePacket(ruleset, packet, { localAddresses: localAddresses(node) })
     return connectionPath(ruleset, trace, index())
   }
-  const askUrl = (asked: UrlAsked): PathAnswer => {
+  const traceUrl = (asked: UrlTraceRequest): PathAnswer => {
     // The client is 192.0.2.99, a documentation address that represents the internet.
     const request = requestOf([asked.method, asked.url], asked.headers, '192.0.2.99')
     const { value: model } = ingress()
@@ -137,7 +137,7 @@ export function createEngine(document: ClusterDocument): Engine {
       remarks: [...routeHints(snapshot, model, request, traced).map(({ what }) => what), ...answer.remarks],
     }
   }
-  const askForName = async (asked: NameAsked): Promise<PathAnswer> => {
+  const traceName = async (asked: NameTraceRequest): Promise<PathAnswer> => {
     const { server } = dns()
     const listener = plainListener(server)
     const client = resolveClientOrDestination(asked.client, input)
@@ -147,7 +147,7 @@ export function createEngine(document: ClusterDocument): Engine {
     return namePath(listener, asked.type, answer, index())
   }
   const options = { ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
-  const diagnose = ({ from, to: words }: ExplainAsked): Promise<Diagnosis> => {
+  const diagnose = ({ from, to: words }: ExplainTraceRequest): Promise<Diagnosis> => {
     // The text is `[METHOD] URL`, so the URL is the last word.
     const [to = '', method = 'GET'] = words.split(/\s+/).reverse()
     return explain(input, { from, to, method }, options)
@@ -157,11 +157,11 @@ export function createEngine(document: ClusterDocument): Engine {
       case 'explain':
         return hopPath(question.from, question.to, await diagnose(question))
       case 'name':
-        return askForName(question)
+        return traceName(question)
       case 'connection':
-        return askConnection(question)
+        return traceConnection(question)
       case 'url':
-        return askUrl(question)
+        return traceUrl(question)
     }
   }
   // Returns the HTTP rules and the TCP/UDP/TLS ports of all Gateways, including those of other controllers.

@@ -4,7 +4,7 @@
 import type { ObjectRef } from '@kubewire/kube-model'
 
 /** A DNS query to trace. */
-export interface NameAsked {
+export interface NameTraceRequest {
   readonly kind: 'name'
   readonly name: string
   readonly type: string
@@ -13,7 +13,7 @@ export interface NameAsked {
 }
 
 /** A packet to trace through the rules of a node. */
-export interface ConnectionAsked {
+export interface ConnectionTraceRequest {
   readonly kind: 'connection'
   readonly from: string
   readonly to: string
@@ -24,7 +24,7 @@ export interface ConnectionAsked {
 }
 
 /** An HTTP request to trace through the nginx configuration. */
-export interface UrlAsked {
+export interface UrlTraceRequest {
   readonly kind: 'url'
   readonly method: string
   readonly url: string
@@ -33,7 +33,7 @@ export interface UrlAsked {
 }
 
 /** A connection to trace end to end, as `kubewire explain` does. */
-export interface ExplainAsked {
+export interface ExplainTraceRequest {
   readonly kind: 'explain'
   /** The client. If empty, a client on the internet. */
   readonly from: string
@@ -42,7 +42,7 @@ export interface ExplainAsked {
 }
 
 /** Any trace that the user can request. */
-export type Question = ExplainAsked | NameAsked | ConnectionAsked | UrlAsked
+export type Question = ExplainTraceRequest | NameTraceRequest | ConnectionTraceRequest | UrlTraceRequest
 
 export type QuestionKind = Question['kind']
 

@@ -1,13 +1,19 @@
 // The input fields of the web UI's four trace forms, which ask-form.ts combines.
 
-import type { ConnectionAsked, ExplainAsked, NameAsked, Question, UrlAsked } from '../engine/question.ts'
+import type {
+  ConnectionTraceRequest,
+  ExplainTraceRequest,
+  NameTraceRequest,
+  Question,
+  UrlTraceRequest,
+} from '../engine/question.ts'
 import type { Drafts } from '../view/page-state.ts'
 import type { SuggestField } from '../view/suggest.ts'
 import type { Combobox } from './combobox.ts'
 import { h } from './element.ts'
 
 /** The fields of one form. */
-export interface AskFields<Q extends Question = Question> {
+export interface TraceFields<Q extends Question = Question> {
   readonly element: HTMLElement
   /** The field that gets the focus. */
   readonly first: HTMLInputElement
@@ -23,7 +29,7 @@ export interface AskFields<Q extends Question = Question> {
 export type MakeCombobox = (id: SuggestField, label: string, placeholder: string, isRequired?: boolean) => Combobox
 
 /** Creates the fields for an end-to-end trace: client and destination. */
-export function createExplainFields(combobox: MakeCombobox): AskFields<ExplainAsked> {
+export function createExplainFields(combobox: MakeCombobox): TraceFields<ExplainTraceRequest> {
   const from = combobox('source', 'Client', 'deploy/shop/web; empty: the internet')
   const to = combobox('target', 'Destination', 'http://api/cups or db.data:5432', true)
   const arrow = h('span', { class: 'arrow', 'aria-hidden': 'true' }, '→')
@@ -39,7 +45,7 @@ export function createExplainFields(combobox: MakeCombobox): AskFields<ExplainAs
 }
 
 /** Creates the fields for a DNS query: name, type and client. */
-export function createNameFields(combobox: MakeCombobox, onChange: () => void): AskFields<NameAsked> {
+export function createNameFields(combobox: MakeCombobox, onChange: () => void): TraceFields<NameTraceRequest> {
   const name = combobox('name', 'Name', 'tea.shop.svc.cluster.local', true)
   const type = createSelect('ask-type', 'Type', ['A', 'AAAA', 'SRV', 'CNAME', 'PTR', 'TXT', 'SOA', 'NS'], onChange)
   const client = combobox('client', 'Client', 'optional, e.g. pod/shop/toolbox')
@@ -61,7 +67,10 @@ export function createNameFields(combobox: MakeCombobox, onChange: () => void): 
 }
 
 /** Creates the fields for a packet: source, destination, protocol, and the node whose rules apply. */
-export function createConnectionFields(combobox: MakeCombobox, onChange: () => void): AskFields<ConnectionAsked> {
+export function createConnectionFields(
+  combobox: MakeCombobox,
+  onChange: () => void,
+): TraceFields<ConnectionTraceRequest> {
   const from = combobox('from', 'From', '192.0.2.99 or pod/shop/toolbox', true)
   const to = combobox('to', 'To', 'service/shop/tea or 10.96.10.1:80', true)
   const protocol = createSelect('ask-protocol', 'Protocol', ['', 'tcp', 'udp', 'sctp'], onChange)
@@ -95,7 +104,7 @@ export function createConnectionFields(combobox: MakeCombobox, onChange: () => v
 }
 
 /** Creates the fields for an HTTP request: method, URL and one header. */
-export function createUrlFields(combobox: MakeCombobox, onChange: () => void): AskFields<UrlAsked> {
+export function createUrlFields(combobox: MakeCombobox, onChange: () => void): TraceFields<UrlTraceRequest> {
   const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
   const method = createSelect('ask-method', 'Method', methods, onChange)
   const url = combobox('url', 'URL', 'https://shop.example.org/', true)

@@ -6,18 +6,18 @@ import type { PageEvent, PageState } from '../view/page-state.ts'
 import { readTyped } from '../view/read-typed.ts'
 import { suggestions } from '../view/suggest.ts'
 import {
-  type AskFields,
   createConnectionFields,
   createExplainFields,
   createNameFields,
   createUrlFields,
   type MakeCombobox,
+  type TraceFields,
 } from './ask-fields.ts'
 import { createCombobox } from './combobox.ts'
 import { h } from './element.ts'
 
 /** The form with its tabs. */
-export interface AskForm {
+export interface TraceForm {
   readonly element: HTMLElement
   /** Updates the tabs and fields from the page state, without disturbing typing. */
   show(state: PageState): void
@@ -33,7 +33,7 @@ const kinds: readonly (readonly [kind: QuestionKind, label: string, key: string]
 ]
 
 /** Creates the form. `state` returns the current page state, from which suggestions are taken. */
-export function createAskForm(state: () => PageState, emit: (event: PageEvent) => void): AskForm {
+export function createTraceForm(state: () => PageState, emit: (event: PageEvent) => void): TraceForm {
   let kind: QuestionKind = 'explain'
   const onChange = (): void => emit({ kind: 'drafted', question: fields[kind].read() })
   const combobox: MakeCombobox = (id, label, placeholder, isRequired = false) =>
@@ -48,7 +48,7 @@ export function createAskForm(state: () => PageState, emit: (event: PageEvent) =
       },
       onChange,
     })
-  const fields: Readonly<Record<QuestionKind, AskFields>> = {
+  const fields: Readonly<Record<QuestionKind, TraceFields>> = {
     explain: createExplainFields(combobox),
     name: createNameFields(combobox, onChange),
     connection: createConnectionFields(combobox, onChange),

@@ -5,7 +5,7 @@ import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
 import type { QuestionKind } from '../engine/question.ts'
 import { parseAddress } from '../view/address.ts'
 import { emptyPage, type PageEffect, type PageEvent, type PageState, stepPage } from '../view/page-state.ts'
-import { createAskForm } from './ask-form.ts'
+import { createTraceForm } from './ask-form.ts'
 import { byId } from './element.ts'
 import { createFindingsView } from './findings-view.ts'
 import { followChanges } from './follow-changes.ts'
@@ -22,7 +22,7 @@ const worker = new Worker('/worker.js', { type: 'module' })
 const send = (request: EngineRequest): void => worker.postMessage(request)
 
 const head = createPageHead()
-const form = createAskForm(() => state, emit)
+const form = createTraceForm(() => state, emit)
 const views = { map: createMapView(emit), path: createPathView(emit), findings: createFindingsView(emit) }
 const dialog = createObjectDialog(emit)
 

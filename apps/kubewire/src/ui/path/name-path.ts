@@ -39,15 +39,15 @@ function drawRow(
   row: number,
   index: ObjectIndex,
 ): { readonly cards: Card[]; readonly wires: Wire[] } {
-  const asked = askedPlugins(explanation)
-  const names = [...new Set([...blockPlugins(listener, name), ...asked.keys()])]
+  const reached = reachedPlugins(explanation)
+  const names = [...new Set([...blockPlugins(listener, name), ...reached.keys()])]
   const start = `question ${row}`
   const cards: Card[] = [{ ...plainCard, id: start, kind: 'question', label: type, title: name, layer: 0, row }]
   const wires: Wire[] = []
-  const answering = [...asked].findLast(([, step]) => step.result !== 'next')?.[0]
+  const answering = [...reached].findLast(([, step]) => step.result !== 'next')?.[0]
   let lastLit = start
   for (const [at, plugin] of names.entries()) {
-    const step = asked.get(plugin)
+    const step = reached.get(plugin)
     const id = `plugin ${row} ${plugin}`
     cards.push(pluginCard(plugin, step, plugin === answering, { id, row, layer: at + 1 }))
     const before = at === 0 ? start : `plugin ${row} ${names[at - 1]}`
@@ -114,15 +114,15 @@ function outcomeCard(
 }
 
 /** Returns the first step of each plugin that the query reached, in order. */
-function askedPlugins(explanation: Explanation): ReadonlyMap<string, Explanation> {
-  const asked = new Map<string, Explanation>()
+function reachedPlugins(explanation: Explanation): ReadonlyMap<string, Explanation> {
+  const reached = new Map<string, Explanation>()
   const walk = (step: Explanation): void => {
     const plugin = step.kind === 'plugin' ? step.name : undefined
-    if (plugin !== undefined && !asked.has(plugin)) asked.set(plugin, step)
+    if (plugin !== undefined && !reached.has(plugin)) reached.set(plugin, step)
     for (const inner of step.steps ?? []) walk(inner)
   }
   walk(explanation)
-  return asked
+  return reached
 }
 
 /** Returns the names of the query-handling plugins in the server block whose zone is the longest match for `name`. */

@@ -69,16 +69,16 @@ function guarded(handler: EndpointHandler): EndpointHandler {
 /** Returns the error response for a request that is not allowed, or `undefined` if it is allowed. */
 export function refusal({
   method,
-  headers: asked,
+  headers: requestHeaders,
 }: Pick<EndpointRequest, 'method' | 'headers'>): EndpointReply | undefined {
   if (method !== 'GET' && method !== 'HEAD')
     return { status: 405, headers: { allow: 'GET, HEAD' }, body: 'only GET and HEAD are allowed\n' }
-  const host = (asked.host ?? '').toLowerCase().replace(/:\d+$/, '')
+  const host = (requestHeaders.host ?? '').toLowerCase().replace(/:\d+$/, '')
   if (!loopbackNames.has(host)) return { status: 403, body: 'the Host header must be 127.0.0.1 or localhost\n' }
   // Browsers report a request's origin in Sec-Fetch-Site. Another site may link to this page, but may not fetch from
   // it.
-  const site = asked['sec-fetch-site']
-  const isNavigation = asked['sec-fetch-mode'] === 'navigate'
+  const site = requestHeaders['sec-fetch-site']
+  const isNavigation = requestHeaders['sec-fetch-mode'] === 'navigate'
   if (site !== undefined && site !== 'same-origin' && site !== 'none' && !isNavigation) {
     return { status: 403, body: 'cross-site requests are denied\n' }
   }

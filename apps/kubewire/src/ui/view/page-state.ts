@@ -3,7 +3,14 @@
 
 import type { RuleFinding } from '@kubewire/analysis'
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
-import type { ConnectionAsked, ExplainAsked, NameAsked, Question, QuestionKind, UrlAsked } from '../engine/question.ts'
+import type {
+  ConnectionTraceRequest,
+  ExplainTraceRequest,
+  NameTraceRequest,
+  Question,
+  QuestionKind,
+  UrlTraceRequest,
+} from '../engine/question.ts'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 import type { ServiceSurvey } from '../engine/survey-service.ts'
 import type { PathAnswer } from '../path/path.ts'
@@ -11,10 +18,10 @@ import { type Address, printAddress } from './address.ts'
 
 /** The current input of each trace form. */
 export interface Drafts {
-  readonly explain: ExplainAsked
-  readonly name: NameAsked
-  readonly connection: ConnectionAsked
-  readonly url: UrlAsked
+  readonly explain: ExplainTraceRequest
+  readonly name: NameTraceRequest
+  readonly connection: ConnectionTraceRequest
+  readonly url: UrlTraceRequest
 }
 
 /** The progress of the current trace. While one is running, `last` is the previous result, which stays visible. */

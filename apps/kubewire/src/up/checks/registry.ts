@@ -28,8 +28,8 @@ const checks: readonly Check[] = [
  * daemon cannot run here, examples/shop gets simulated checks in its place.
  */
 export async function checksFor({ world, api }: Demo): Promise<readonly Check[]> {
-  if (!(await isShop(world))) return askable(await anyClusterChecks(world), world)
-  if (world.hasNode) return askable(checks, world)
+  if (!(await isShop(world))) return runnableChecks(await anyClusterChecks(world), world)
+  if (world.hasNode) return runnableChecks(checks, world)
   const { objects } = readDemoInput(world.input)
   const snapshot = snapshotOf([...objects, ...api.secrets.map(({ secret }) => secret)])
   const simulated = [...simulatedPackets, ...(world.hasIngress ? [] : simulatedRequests)].map(
@@ -40,7 +40,7 @@ export async function checksFor({ world, api }: Demo): Promise<readonly Check[]>
       ask: () => ask(snapshot),
     }),
   )
-  return [...askable([...dnsChecks, ...ingressChecks], world), ...simulated]
+  return [...runnableChecks([...dnsChecks, ...ingressChecks], world), ...simulated]
 }
 
 /**
@@ -49,13 +49,13 @@ export async function checksFor({ world, api }: Demo): Promise<readonly Check[]>
  */
 export async function tourChecks(world: DemoWorld): Promise<readonly Check[]> {
   const isCurated = world.hasNode && (await isShop(world))
-  const all = askable(isCurated ? checks : await anyClusterChecks(world), world).filter((one) => one.isInTour)
+  const all = runnableChecks(isCurated ? checks : await anyClusterChecks(world), world).filter((one) => one.isInTour)
   if (world.hasNode) return all
   return [...all.filter((one) => one.isDnsQuery).slice(0, 2), ...all.filter((one) => !one.isDnsQuery).slice(0, 2)]
 }
 
 /** Keeps the checks that can run in this demo. Without root, their commands are rewritten for loopback ports. */
-function askable(list: readonly Check[], world: DemoWorld): readonly Check[] {
+function runnableChecks(list: readonly Check[], world: DemoWorld): readonly Check[] {
   if (world.hasNode) return list.filter(({ needsIngress }) => world.hasIngress || !needsIngress)
   const noCurl = hasProgram('curl') ? undefined : 'curl is not installed'
   return list

@@ -108,11 +108,11 @@ export function configMapName(object: KubeObject): string {
  * Splits an input into the objects that can be compared with a cluster, because their kind and namespace were listed
  * there, and the rest, including everything unrendered.
  */
-function splitByListed(input: Input, wasAskedFor: Input['wasAskedFor']): readonly [asked: Input, rest?: Input] {
-  if (wasAskedFor === undefined) return [input]
+function splitByListed(input: Input, wasListed: Input['wasAskedFor']): readonly [asked: Input, rest?: Input] {
+  if (wasListed === undefined) return [input]
   return [
-    { ...input, objects: input.objects.filter(wasAskedFor), skipped: [] },
-    { ...input, objects: input.objects.filter((object) => !wasAskedFor(object)) },
+    { ...input, objects: input.objects.filter(wasListed), skipped: [] },
+    { ...input, objects: input.objects.filter((object) => !wasListed(object)) },
   ]
 }
 
