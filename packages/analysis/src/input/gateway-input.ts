@@ -30,11 +30,11 @@ export function checkGatewayObject(
   object: KubeObject,
   positionOf: ManifestObject['positionOf'],
 ): { readonly object?: KubeObject; readonly problems: readonly Problem[] } {
-  const refused = { code: 'CLI_REFUSED', severity: 'error', fallback: `the API server rejects this ${kind}` } as const
+  const rejected = { code: 'CLI_REFUSED', severity: 'error', fallback: `the API server rejects this ${kind}` } as const
   const effects = {
     Malformed: { code: 'CLI_OBJECT_SHAPE', severity: 'error', fallback: 'this object is skipped' },
-    InvalidName: refused,
-    TooMany: refused,
+    InvalidName: rejected,
+    TooMany: rejected,
     UnknownField: { code: 'CLI_UNKNOWN_FIELD', severity: 'warning', fallback: 'kubectl apply rejects the object' },
   } as const
   const errors = gatewaySchemaFaults(kind, object)

@@ -99,7 +99,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
 
   async watch(query: WatchOptions, signal: AbortSignal): Promise<AsyncIterable<WatchFrame<T>>> {
     await this.#answer('watch', query, signal)
-    if (query.sendInitialEvents && !this.#hasWatchList) throw refusal('watch', { code: 422, reason: 'Invalid' })
+    if (query.sendInitialEvents && !this.#hasWatchList) throw statusError('watch', { code: 422, reason: 'Invalid' })
     const queue = createFrameQueue<WatchFrame<T>>(signal)
     this.#watches.add(queue)
     void queue.closed.then(() => this.#watches.delete(queue))
@@ -154,7 +154,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   }
 
   refuse(verb: Verb, answered: Status | WatchError, times = 1): void {
-    const error = answered instanceof WatchError ? answered : refusal(verb, answered)
+    const error = answered instanceof WatchError ? answered : statusError(verb, answered)
     for (let i = 0; i < times; i++) this.#refusals.push({ verb, error })
   }
 
@@ -183,13 +183,13 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
     if (this.#stalled.has(verb)) {
       await new Promise((_, reject) => signal.addEventListener('abort', () => reject(aborted(verb))))
     }
-    const at = this.#refusals.findIndex((refused) => refused.verb === verb)
-    const [refused] = at < 0 ? [] : this.#refusals.splice(at, 1)
-    if (refused !== undefined) throw refused.error
+    const at = this.#refusals.findIndex((rejection) => rejection.verb === verb)
+    const [rejection] = at < 0 ? [] : this.#refusals.splice(at, 1)
+    if (rejection !== undefined) throw rejection.error
   }
 }
 
-function refusal(verb: 'list' | 'watch', status: Status): WatchError {
+function statusError(verb: 'list' | 'watch', status: Status): WatchError {
   return errorOfStatus(status, verb, `${verb} of the script`)
 }
 

@@ -13,10 +13,10 @@ const lostConnectionCodes: readonly unknown[] = ['ECONNRESET', 'EPIPE', 'ETIMEDO
 /** The retry delays of one watch. */
 export interface RetryDelays {
   /**
-   * Returns the next delay. `refusal` is the error if the request got no successful response. `atLeastMs` is the
+   * Returns the next delay. `requestError` is the error if the request got no successful response. `atLeastMs` is the
    * server's Retry-After.
    */
-  next(refusal: WatchError | undefined, atLeastMs: number): number
+  next(requestError: WatchError | undefined, atLeastMs: number): number
   /** Forgets past failures. */
   reset(): void
 }
@@ -31,8 +31,9 @@ export function createRetryDelays(customBackoff: Backoff | undefined, clock: Clo
   const withJitter = (ms: number): number => ms * (1 + 0.2 * random())
   let repeats = 0
   return {
-    next(refusal, atLeastMs) {
-      const repeatMs = customBackoff === undefined && refusal !== undefined ? repeatDelayMs(refusal, atLeastMs) : 0
+    next(requestError, atLeastMs) {
+      const repeatMs =
+        customBackoff === undefined && requestError !== undefined ? repeatDelayMs(requestError, atLeastMs) : 0
       if (repeatMs > 0 && repeats < maxRepeats) {
         repeats++
         return withJitter(repeatMs)

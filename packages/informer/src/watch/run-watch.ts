@@ -106,8 +106,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     if (signal.kind === 'opened') this.#hasResponse = true
     // A request that failed before it got a successful response may be retried quickly, without backoff (see
     // retry-delay.ts).
-    const refusal = signal.kind === 'failed' && !this.#hasResponse ? signal.error : undefined
-    const delayMs = this.#delayOf(commands, refusal)
+    const requestError = signal.kind === 'failed' && !this.#hasResponse ? signal.error : undefined
+    const delayMs = this.#delayOf(commands, requestError)
     for (const command of commands) this.#execute(command, delayMs)
     if (state !== before) this.#sink.state?.(state)
     // If the deadline moved earlier, the timer must be set again.
@@ -138,10 +138,10 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     }
   }
 
-  #delayOf(commands: readonly WatchCommand<T>[], refusal: WatchError | undefined): number | undefined {
+  #delayOf(commands: readonly WatchCommand<T>[], requestError: WatchError | undefined): number | undefined {
     const wait = commands.find((command) => command.kind === 'wait')
     if (wait === undefined) return undefined
-    this.#lastDelayMs = this.#delays.next(refusal, wait.atLeastMs)
+    this.#lastDelayMs = this.#delays.next(requestError, wait.atLeastMs)
     return this.#lastDelayMs
   }
 

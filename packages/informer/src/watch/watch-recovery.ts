@@ -89,9 +89,9 @@ function dropVersionAfterTimeout(state: WatchState, outage: Outage): WatchState 
 }
 
 function listFailed<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
-  const isRefusedVersion = error.code === 'INF_EXPIRED' || error.code === 'INF_TOO_LARGE_VERSION'
+  const isRejectedVersion = error.code === 'INF_EXPIRED' || error.code === 'INF_TOO_LARGE_VERSION'
   const { listing } = state
-  if (isRefusedVersion && listing) {
+  if (isRejectedVersion && listing) {
     // The continue token has expired. List again without pagination, which cannot expire midway (client-go
     // `pager.List`).
     if (listing.page > 1 && error.code === 'INF_EXPIRED') return disconnected(beginList(state, context, true))

@@ -66,8 +66,8 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
   const stored = kind.toStorage(object)
   const exists = state.storage.collection(kind.storage).get(keyOfObject(stored)) !== undefined
   if (exists) throw alreadyExists(kind, object.metadata.name ?? '')
-  const refused = kind.rules.allocate?.(object, context) ?? []
-  if (refused.length > 0) throw invalid(kind.checkedAs ?? kind, metadata.name ?? '', refused)
+  const allocationErrors = kind.rules.allocate?.(object, context) ?? []
+  if (allocationErrors.length > 0) throw invalid(kind.checkedAs ?? kind, metadata.name ?? '', allocationErrors)
   if (managedFields.length > 0) object.metadata.managedFields = [...managedFields]
   const complete = inOrder(object, kind)
   if (request.isDryRun) return complete

@@ -68,8 +68,8 @@ export function updateObject(
   ]
   if (causes.length > 0) throw invalid(kind.checkedAs ?? kind, old.metadata.name ?? '', causes)
   if (!isStatus) {
-    const refused = kind.rules.allocate?.(next, context, old) ?? []
-    if (refused.length > 0) throw invalid(kind.checkedAs ?? kind, old.metadata.name ?? '', refused)
+    const allocationErrors = kind.rules.allocate?.(next, context, old) ?? []
+    if (allocationErrors.length > 0) throw invalid(kind.checkedAs ?? kind, old.metadata.name ?? '', allocationErrors)
   }
   next.metadata.managedFields = [...managedFields]
   if (next.metadata.managedFields.length === 0) delete next.metadata.managedFields

@@ -29,14 +29,14 @@ spec:
     const regexHosts = new Set(
       translationOf(snapshot).value.servers.flatMap(({ host, usesRegex }) => (usesRegex ? [host] : [])),
     )
-    return sortedObjects(snapshot.ingresses).flatMap((ingress) => refusedPaths(ingress, regexHosts))
+    return sortedObjects(snapshot.ingresses).flatMap((ingress) => rejectedPaths(ingress, regexHosts))
   },
 }
 
 // The same expression as in ingress-nginx's internal/ingress/inspector.
 const plainPath = /^\/[A-Za-z0-9._\-/]*$/
 
-function refusedPaths(ingress: Ingress, regexHosts: ReadonlySet<string>): readonly LintFinding[] {
+function rejectedPaths(ingress: Ingress, regexHosts: ReadonlySet<string>): readonly LintFinding[] {
   return (ingress.spec?.rules ?? []).flatMap(({ host, http }, r) =>
     (http?.paths ?? []).flatMap(({ path = '/', pathType = '' }, p): LintFinding[] => {
       if (!['Exact', 'Prefix'].includes(pathType) || plainPath.test(path) || !path.startsWith('/')) return []
