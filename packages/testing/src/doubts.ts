@@ -39,17 +39,17 @@ export function servingDoubt(
  * Returns why the simulated reply to a DNS query is inconclusive. The query may be forwarded out of the cluster, depend
  * on a missing status, or name a headless Service whose Pods are not in the files.
  *
- * `question` has the form `NAME [TYPE]`. `isComplete` declares that the files are the whole cluster. `isMet` says
+ * `queryText` has the form `NAME [TYPE]`. `isComplete` declares that the files are the whole cluster. `isMet` says
  * whether the reply matched the expectation, and `namesObject` whether that was an object such as `svc/shop/api`.
  */
 export async function answerDoubt(
   input: Input,
   corefile: string,
   isComplete: boolean,
-  question: string,
+  queryText: string,
   { isMet, namesObject }: { readonly isMet?: boolean; readonly namesObject?: boolean } = {},
 ): Promise<string | undefined> {
-  const [name = '', type = 'A'] = question.trim().split(/\s+/)
+  const [name = '', type = 'A'] = queryText.trim().split(/\s+/)
   const [, service = '', namespace = ''] = /([^.]+)\.([^.]+)\.svc\./.exec(name) ?? []
   if (service !== '') {
     const isHeadless = input.snapshot.services.get(service, namespace)?.spec?.clusterIP === 'None'

@@ -160,7 +160,7 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
     inOtherOrders: ({ host }) => otherCreationOrders(input, host.replace(/:\d+$/, '').toLowerCase()).map(frontOf),
     // `doubt` and `doubtAbout` return why an HTTP or DNS result is inconclusive, if it is (see doubts.ts).
     doubt: (request, trace, isServed) => servingDoubt(input, options, front, request, trace, isServed),
-    doubtAbout: (question, assertion) => answerDoubt(input, corefile, isComplete, question, assertion),
+    doubtAbout: (query, assertion) => answerDoubt(input, corefile, isComplete, query, assertion),
     input,
     objects,
     node,

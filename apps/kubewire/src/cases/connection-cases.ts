@@ -41,35 +41,35 @@ export async function runConnections(
   }
   for (const [at, one] of connections.entries()) {
     const { verdict, cause, backend } = one.expect
-    const question = { ...questionOf(one), credentials: one.credentials }
-    const diagnosis = await explain(source, question, options)
+    const request = { ...requestOf(one), credentials: one.credentials }
+    const diagnosis = await explain(source, request, options)
     const object = diagnosis.cause?.object
     const holds =
       (verdict === undefined || diagnosis.verdict === verdict) &&
       (cause === undefined || (object !== undefined && printRef(object) === cause)) &&
       (backend === undefined || routedServices(diagnosis).includes(backend))
     const wanted = [verdict, backend, cause && `because of ${cause}`].filter(Boolean).join(' ')
-    record(`connections[${at}]`, question, holds, wanted, diagnosis)
+    record(`connections[${at}]`, request, holds, wanted, diagnosis)
   }
-  for (const [at, question] of requireLogin.map(questionOf).entries()) {
-    const { login, diagnosis } = explainAuth(source, question, options)
+  for (const [at, request] of requireLogin.map(requestOf).entries()) {
+    const { login, diagnosis } = explainAuth(source, request, options)
     record(
       `requireLogin[${at}]`,
-      question,
+      request,
       login === 'required',
       'a login',
       diagnosis,
       login === 'absent' && diagnosis.verdict === 'unknown' ? 'none; the rest of the path is ' : '',
     )
   }
-  for (const [at, question] of isolated.map(questionOf).entries()) {
-    const diagnosis = explainAnyPath(source, question, options)
-    record(`isolated[${at}]`, question, diagnosis.verdict === 'fails', 'no way', diagnosis)
+  for (const [at, request] of isolated.map(requestOf).entries()) {
+    const diagnosis = explainAnyPath(source, request, options)
+    record(`isolated[${at}]`, request, diagnosis.verdict === 'fails', 'no way', diagnosis)
   }
   return results
 }
 
-function questionOf({
+function requestOf({
   from = '',
   to,
   method = 'GET',

@@ -96,7 +96,7 @@ export const command: Command = defineCommand({
     }
     const { input, namespace } = await read({ ...values, selector: '' }, [values.from, to], output)
     output.progress?.('following the connection', input.objects.length > manyObjects)
-    const question = { ...targetRequest, namespace }
+    const namespacedRequest = { ...targetRequest, namespace }
     const options = {
       isComplete: values.complete,
       ingress: ingressOptionsOf(values, given),
@@ -106,11 +106,11 @@ export const command: Command = defineCommand({
       ),
       corefile: await readCorefile(values, output),
     }
-    let diagnosis = await explain(input, question, options)
+    let diagnosis = await explain(input, namespacedRequest, options)
     const style = { isVerbose: values.verbose }
     let text = (): string => printDiagnosis(diagnosis, style) + nextStep(diagnosis, input)
     if (values.probe) {
-      const plan = await planProbe(input, question, {
+      const plan = await planProbe(input, namespacedRequest, {
         ...options,
         scripts,
         kubectlFlags: (['kubeconfig', 'context'] as const).flatMap((name) =>

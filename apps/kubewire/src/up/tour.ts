@@ -67,9 +67,9 @@ async function printTrace(world: DemoWorld): Promise<string> {
       '--to',
       `service/${keyOf(one)}:${one.spec?.ports?.[0]?.port}`,
     ])
-  const [question] = [...requests, ...packets]
-  if (question === undefined) return ''
-  const words = [kubewire, ...question, ...inputFlags(world.input)]
+  const [traceArgs] = [...requests, ...packets]
+  if (traceArgs === undefined) return ''
+  const words = [kubewire, ...traceArgs, ...inputFlags(world.input)]
   const { stdout, stderr } = await world.runHere([process.execPath, ...words])
   const command = `${words.map(quoteWord).join(' ')} | head -n ${traceLineCount}`
   return printStep(

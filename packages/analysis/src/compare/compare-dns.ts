@@ -35,7 +35,7 @@ import {
   type SampleResult,
   same,
 } from './comparison.ts'
-import { type DnsQuestion, dnsQuestions, printDnsQuestion } from './dns-questions.ts'
+import { dnsQuestions, printSampleQuery, type SampleQuery } from './dns-questions.ts'
 
 /** The I/O that `compareDns` needs from its caller. */
 export interface DnsComparePorts {
@@ -49,7 +49,7 @@ export interface DnsComparePorts {
 
 /** The result of one query in one round. */
 interface QueryResult {
-  readonly question: DnsQuestion
+  readonly question: SampleQuery
   readonly compared: SampleResult
   /** How long the running server may keep serving this reply from its cache. */
   readonly ttlSeconds: number
@@ -95,7 +95,9 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
   let pending: readonly QueryResult[] | undefined
   for (let round = 1; pending?.length !== 0; round++) {
     // The previous round's result for each query that is repeated.
-    const earlier = new Map(pending?.map(({ question, compared }) => [question, JSON.stringify(compared)]))
+    const earlier = new Map(
+      pending?.map(({ question: sampleQuery, compared }) => [sampleQuery, JSON.stringify(compared)]),
+    )
     const { asked: results, notes } = await runRound(
       ports,
       round === 1 ? first : await ports.read(),
@@ -103,8 +105,8 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
       pending && [...earlier.keys()],
     )
     if (round === 1) read.push(...notes)
-    const isSettled = ({ question, compared }: QueryResult): boolean =>
-      compared.verdict === 'same' || earlier.get(question) === JSON.stringify(compared)
+    const isSettled = ({ question: sampleQuery, compared }: QueryResult): boolean =>
+      compared.verdict === 'same' || earlier.get(sampleQuery) === JSON.stringify(compared)
     pending = round < maxRounds ? results.filter((one) => !isSettled(one)) : []
     for (const one of results) {
       if (isSettled(one)) verdicts.push(one.compared)
@@ -135,7 +137,7 @@ async function runRound(
   ports: DnsComparePorts,
   { input, corefile }: Awaited<ReturnType<DnsComparePorts['read']>>,
   changes: readonly VersionChange[],
-  toRepeat: readonly DnsQuestion[] | undefined,
+  toRepeat: readonly SampleQuery[] | undefined,
 ): Promise<{ readonly asked: readonly QueryResult[]; readonly notes: readonly string[] }> {
   const files = mountedFiles(input.snapshot)
   const { server, unread } = startClusterDns(input.snapshot, corefile, files)
@@ -145,23 +147,23 @@ async function runRound(
     if (zones.length === 0) throw new InputError(`${corefile.fileName}: no kubernetes plugin serves a cluster zone`)
     if (toRepeat === undefined) for (const { zone } of zones) await checkServed(ports, zone)
     const { blocks } = parseCorefile(corefile.text, corefile.fileName, parserEnvironmentOf(files))
-    const questions = toRepeat ?? dnsQuestions(zones, [...input.snapshot.services], blocks, files)
+    const sampleQueries = toRepeat ?? dnsQuestions(zones, [...input.snapshot.services], blocks, files)
     // The Services whose cluster IP or endpoints are not in the input, and were inferred.
     const assumed = assumedServices(input)
     const results: (QueryResult | undefined)[] = []
     // The concurrent workers share this iterator, so each query is sent once.
-    const remaining = questions.entries()
+    const remaining = sampleQueries.entries()
     const sendRemaining = async (): Promise<void> => {
-      for (const [index, question] of remaining) {
-        ports.progress(`asking ${index + 1} of ${questions.length} queries`)
-        const query = queryOf(question.name, question.type, { transport: 'tcp' })
+      for (const [index, sampleQuery] of remaining) {
+        ports.progress(`asking ${index + 1} of ${sampleQueries.length} queries`)
+        const query = queryOf(sampleQuery.name, sampleQuery.type, { transport: 'tcp' })
         const answer = await listener.answer(query)
         // Undefined if Kubewire cannot answer without an upstream server.
-        const ours = answer.kind === 'reply' && !needsUpstream(question, answer.reply) ? answer.reply : undefined
+        const ours = answer.kind === 'reply' && !needsUpstream(sampleQuery, answer.reply) ? answer.reply : undefined
         // Skip such a query. Only a record of a cluster zone (`isListed`) is still reported, as not compared.
-        if (ours === undefined && !question.isListed) continue
+        if (ours === undefined && !sampleQuery.isListed) continue
         const theirs = ours === undefined ? 'not asked' : await ports.ask(query)
-        const replyComparison = compareReplies(question, theirs, ours, assumed.has(question.service ?? ''))
+        const replyComparison = compareReplies(sampleQuery, theirs, ours, assumed.has(sampleQuery.service ?? ''))
         // The known changes between CoreDNS versions that explain this difference.
         const known = changes.filter(
           ({ shows }) =>
@@ -171,13 +173,17 @@ async function runRound(
             shows?.test(symptomOf(theirs, ours)),
         )
         const compared = { ...replyComparison, ...knownAs(known) }
-        results[index] = { question, compared, ttlSeconds: typeof theirs === 'string' ? 0 : longestTtl(theirs) }
+        results[index] = {
+          question: sampleQuery,
+          compared,
+          ttlSeconds: typeof theirs === 'string' ? 0 : longestTtl(theirs),
+        }
       }
     }
     await Promise.all(Array.from({ length: concurrentQueries }, sendRemaining))
     const answered = new Set(results.map((one) => one?.question.name))
     // The names from a Service or the Corefile for which every query was skipped.
-    const forwarded = questions.flatMap(({ name, isWritten }) => (isWritten && !answered.has(name) ? name : []))
+    const forwarded = sampleQueries.flatMap(({ name, isWritten }) => (isWritten && !answered.has(name) ? name : []))
     const notes = [
       ...noteOn('not read, and taken as empty', [...unread]),
       ...noteOn('not asked, because they would be forwarded', forwarded),
@@ -192,7 +198,7 @@ async function runRound(
  * Reports whether the complete answer would need an upstream server. The simulated server does not forward, so such a
  * query gets SERVFAIL or ends at a CNAME.
  */
-function needsUpstream({ type, isListed }: DnsQuestion, reply: Reply): boolean {
+function needsUpstream({ type, isListed }: SampleQuery, reply: Reply): boolean {
   return (
     reply.rcode === rcode.SERVFAIL || (!isListed && type !== rrType.CNAME && reply.answer.at(-1)?.type === rrType.CNAME)
   )
@@ -231,7 +237,7 @@ async function checkServed(ports: DnsComparePorts, zone: string): Promise<void> 
  * answer proves nothing.
  */
 function compareReplies(
-  question: DnsQuestion,
+  sampleQuery: SampleQuery,
   theirs: Reply | string,
   ours: Reply | undefined,
   isAssumed: boolean,
@@ -240,8 +246,8 @@ function compareReplies(
     verdict: kind,
     cause,
     witness: {
-      subject: question.service ?? question.name,
-      question: printDnsQuestion(question),
+      subject: sampleQuery.service ?? sampleQuery.name,
+      question: printSampleQuery(sampleQuery),
       running: ours === undefined ? 'not asked' : typeof theirs === 'string' ? 'no reply' : print(theirs),
       kubewire: ours === undefined ? 'not known' : print(ours),
     },

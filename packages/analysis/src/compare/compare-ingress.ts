@@ -168,15 +168,15 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
   )
   // Caches the directive differences, which are the same for all requests that reach the same locations.
   const differencesAt = new Map<string, readonly DirectiveDifference[]>()
-  return [...sent].flatMap(([question, [theirs, ours]]): SampleResult | SampleResult[] => {
+  return [...sent].flatMap(([requestText, [theirs, ours]]): SampleResult | SampleResult[] => {
     if (theirs === undefined || ours === undefined) throw new Error('both sides are asked')
     const cause = theirs.uncertainty ?? ours.uncertainty
     const [running = '', kubewire = ''] = [theirs, ours].map((one) =>
       one.uncertainty ? 'not known' : one.way.answer.text,
     )
-    const witness = { subject, question, running, kubewire }
+    const witness = { subject, question: requestText, running, kubewire }
     if (cause !== undefined) return { verdict: 'not compared', cause, witness }
-    const [first] = findings.get(question) ?? []
+    const [first] = findings.get(requestText) ?? []
     if (first !== undefined) return explainRequestDifference(first, theirs, ours, context)
     const contextKey = theirs.contextKey + ours.contextKey
     const differences =

@@ -8,7 +8,7 @@ import type { MountedFiles } from '../input/cluster-dns.ts'
 import { regexExample } from '../layers/regex-example.ts'
 
 /** One sample query. */
-export interface DnsQuestion {
+export interface SampleQuery {
   readonly name: string
   readonly type: number
   /** The Service that the name belongs to, formatted by `printRef`. */
@@ -23,7 +23,7 @@ export interface DnsQuestion {
 }
 
 /** Prints a query, for example `A tea.shop.svc.cluster.local.` */
-export function printDnsQuestion({ name, type }: DnsQuestion): string {
+export function printSampleQuery({ name, type }: SampleQuery): string {
   return `${typeName(type)} ${name}`
 }
 
@@ -33,7 +33,7 @@ export function dnsQuestions(
   services: readonly Service[],
   blocks: readonly CorefileBlock[],
   files: MountedFiles,
-): readonly DnsQuestion[] {
+): readonly SampleQuery[] {
   const directives = blocks.flatMap((block) => block.directives)
   // The zones in which `k8s_external` publishes Services: its arguments, or else the zones of its server block.
   const external = blocks.flatMap(({ keys, directives: own }) =>
@@ -41,20 +41,20 @@ export function dnsQuestions(
   )
   const domains = [...zones.map(({ zone }) => `svc.${zone}`), ...external.flatMap(({ text }) => nameIn(text) ?? [])]
   const all = [
-    ...zones.flatMap(zoneQuestions),
-    ...domains.flatMap((domain) => services.map((service) => serviceQuestion(service, domain))),
-    ...blocks.flatMap(({ keys }) => keys.flatMap(({ text }) => tokenQuestions(text, [rrType.A]))),
-    ...directives.flatMap((directive) => directiveQuestions(directive, files)),
+    ...zones.flatMap(zoneQueries),
+    ...domains.flatMap((domain) => services.map((service) => serviceQuery(service, domain))),
+    ...blocks.flatMap(({ keys }) => keys.flatMap(({ text }) => tokenQueries(text, [rrType.A]))),
+    ...directives.flatMap((directive) => directiveQueries(directive, files)),
   ]
-  const questions = new Map<string, DnsQuestion>()
-  for (const question of all) {
-    const key = printDnsQuestion(question)
-    if (question.isListed || !questions.has(key)) questions.set(key, question)
+  const queries = new Map<string, SampleQuery>()
+  for (const query of all) {
+    const key = printSampleQuery(query)
+    if (query.isListed || !queries.has(key)) queries.set(key, query)
   }
-  return [...questions.values()]
+  return [...queries.values()]
 }
 
-function serviceQuestion(service: Service, domain: string): DnsQuestion {
+function serviceQuery(service: Service, domain: string): SampleQuery {
   const ref = refOf(service, 'Service')
   const type =
     service.spec?.type === 'ExternalName'
@@ -74,10 +74,10 @@ function serviceQuestion(service: Service, domain: string): DnsQuestion {
 /**
  * Returns queries for the names in a plugin's arguments. A regular expression is replaced by one name that matches it.
  */
-function directiveQuestions(
+function directiveQueries(
   { name: { text: plugin }, args, block = [] }: Directive,
   files: MountedFiles,
-): readonly DnsQuestion[] {
+): readonly SampleQuery[] {
   const tokens = [...args, ...block.flatMap((line) => [line.name, ...line.args])].map(({ text }) => text)
   const types = [
     rrType.A,
@@ -93,7 +93,7 @@ function directiveQuestions(
     const entries = block.flatMap((line) => (parseIp(line.name.text) ? [line.name, ...line.args] : []))
     return [...inFile, ...entries.map(({ text }) => text)].flatMap((token) => {
       const name = reverseNameOf(token)
-      return name ? { name, type: rrType.PTR, isListed: false } : tokenQuestions(token.replace(/\.?$/, '.'), types)
+      return name ? { name, type: rrType.PTR, isListed: false } : tokenQueries(token.replace(/\.?$/, '.'), types)
     })
   }
   if (!['rewrite', 'template', 'file', 'forward', 'acl'].includes(plugin)) return []
@@ -103,14 +103,14 @@ function directiveQuestions(
         regexExample(token.replaceAll('(?P<', '(?<').replaceAll(/(?<=[.\]])\*/g, '+'))
       : token
     // Also query a subdomain, to test whether the rule matches by suffix.
-    return tokenQuestions(example, types).flatMap((one) => [
+    return tokenQueries(example, types).flatMap((one) => [
       one,
       { ...one, name: `${absentLabel}.${one.name}`, isWritten: false },
     ])
   })
 }
 
-function tokenQuestions(token: string, types: readonly number[]): readonly DnsQuestion[] {
+function tokenQueries(token: string, types: readonly number[]): readonly SampleQuery[] {
   const name = nameIn(token)
   const isWritten = !name?.endsWith('.arpa.')
   return name === undefined ? [] : types.map((type) => ({ name, type, isListed: false, isWritten }))
@@ -131,13 +131,13 @@ function reverseNameOf(address: string): string | undefined {
   return ip && parseZones(`${address}/${ip.family === 4 ? 32 : 128}`)?.[0]
 }
 
-function zoneQuestions({ zone, records }: ListedZone): readonly DnsQuestion[] {
+function zoneQueries({ zone, records }: ListedZone): readonly SampleQuery[] {
   const ofZone = [
     { name: zone, type: rrType.SOA, isListed: true },
     { name: `dns-version.${zone}`, type: rrType.TXT, isListed: false },
     { name: `${absentLabel}.${absentLabel}.svc.${zone}`, type: rrType.A, isListed: false },
   ]
-  return [...ofZone, ...records.flatMap((record) => recordQuestions(record, zone))]
+  return [...ofZone, ...records.flatMap((record) => recordQueries(record, zone))]
 }
 
 /** A label that no real name is expected to contain. */
@@ -147,7 +147,7 @@ const absentLabel = 'kubewire-absent'
  * Returns the query for a Service's record, and queries for related names and types, most of which should have no
  * answer.
  */
-function recordQuestions({ name, type, data }: DnsRecord, zone: string): readonly DnsQuestion[] {
+function recordQueries({ name, type, data }: DnsRecord, zone: string): readonly SampleQuery[] {
   // Read the labels from the right: `[HOST.]SERVICE.NAMESPACE.svc`.
   const [kind, namespace, serviceName, ...below] = name
     .slice(0, -zone.length - 1)
@@ -155,7 +155,7 @@ function recordQuestions({ name, type, data }: DnsRecord, zone: string): readonl
     .reverse()
   if (kind !== 'svc' || namespace === undefined || serviceName === undefined) return []
   const service = printRef({ kind: 'Service', namespace, name: serviceName })
-  const near = (other: string, otherType: number): DnsQuestion => ({
+  const near = (other: string, otherType: number): SampleQuery => ({
     name: other,
     type: otherType,
     service,

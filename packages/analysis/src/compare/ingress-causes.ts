@@ -37,10 +37,10 @@ export function explainRequestDifference(
   const { hostname, request, client, old, now, finding } = requestFinding
   const { value: model, problems } = context.translation
   const isPlainClient = client.address === outsideAddress && client.credentials.length === 0
-  const question = `${printRequest(request).request}${isPlainClient ? '' : ` from ${printClient(client)}`}`
+  const requestText = `${printRequest(request).request}${isPlainClient ? '' : ` from ${printClient(client)}`}`
   // If both answers read the same, print the detail in which they differ instead.
   const [running, kubewire] = old.text === now.text ? [finding.before, finding.after] : [old.text, now.text]
-  const witness = { subject: hostname, question, running, kubewire }
+  const witness = { subject: hostname, question: requestText, running, kubewire }
   const port = request.scheme === 'https' ? model.options.httpsPort : model.options.httpPort
   const { decision } = simulateIngresses(model, { ...request, port, clientAddress: client.address }, problems)
   // The configuration error for which ingress-ts denies this request or, failing that, rejects the whole Ingress.
@@ -216,8 +216,13 @@ export function canaryDifferences(model: Model): readonly SampleResult[] {
       // `alternatives` lists the canary backends, of which nginx uses only the first.
       const canary = backends.get(stable?.alternatives[0] ?? '')
       if (denied !== undefined || stable?.endpoints.length !== 0 || !canary?.endpoints.length) return []
-      const question = `a request for the canary of ${host}${route.path}`
-      const witness = { subject: host, question, running: 'answers 503', kubewire: `goes to ${canary.name}` }
+      const requestText = `a request for the canary of ${host}${route.path}`
+      const witness = {
+        subject: host,
+        question: requestText,
+        running: 'answers 503',
+        kubewire: `goes to ${canary.name}`,
+      }
       return { verdict: 'different', cause: 'only the canary has endpoints', intended: improvements, witness }
     }),
   )

@@ -43,19 +43,19 @@ export interface TriedName {
 export async function simulateLookup(
   listener: Listener,
   snapshot: ClusterSnapshot,
-  question: NameLookup,
+  lookup: NameLookup,
   objects: Iterable<KubeObject> = snapshot.pods,
 ): Promise<NameLookupResult> {
-  const type = typeNumber(question.type)
+  const type = typeNumber(lookup.type)
   if (type === undefined)
-    throw new ArgumentError(`expected a record type such as A or SRV, found ${JSON.stringify(question.type)}`)
-  checkName(question.name)
-  const { address, pod } = clientOf(question.client, snapshot)
+    throw new ArgumentError(`expected a record type such as A or SRV, found ${JSON.stringify(lookup.type)}`)
+  checkName(lookup.name)
+  const { address, pod } = clientOf(lookup.client, snapshot)
   // The client's port is arbitrary.
   const extra = address === undefined ? {} : { client: { address, port: 53_000 } }
   const spec = pod === undefined ? {} : podSpecOf(objects, pod.namespace, pod.name)
   const resolver = pod && podResolver(spec, pod.namespace)
-  const names = resolver === undefined ? [absolute(question.name)] : searchNames(question.name, resolver)
+  const names = resolver === undefined ? [absolute(lookup.name)] : searchNames(lookup.name, resolver)
   if (!usesClusterDns(spec, snapshot))
     return { isWalk: false, tried: [], notes: [...(resolver?.notes ?? []), `it queries ${names.join(', then ')}`] }
   const tried: TriedName[] = []

@@ -3,7 +3,7 @@ import { endpointSlice, ingress, namespace, node, pod, service } from '@kubewire
 import { describe, expect, test } from 'vitest'
 import type { ClusterDocument } from '../cluster-document.ts'
 import { createEngine } from './create-engine.ts'
-import type { Question } from './question.ts'
+import type { TraceRequest } from './question.ts'
 
 const objects: readonly KubeObject[] = [
   namespace('shop'),
@@ -56,7 +56,7 @@ const name = { kind: 'name', type: 'A', client: '' } as const
 const url = { kind: 'url', method: 'GET', headers: [] } as const
 
 describe('a question to the engine', () => {
-  test.each<readonly [string, Question, string, string, readonly string[]]>([
+  test.each<readonly [string, TraceRequest, string, string, readonly string[]]>([
     [
       'a name goes through the plugins to its address',
       { ...name, name: 'tea.shop.svc.cluster.local' },
@@ -171,7 +171,7 @@ describe('a question to the engine', () => {
     ])
   })
 
-  test.each<readonly [Question, string]>([
+  test.each<readonly [TraceRequest, string]>([
     [{ ...name, name: 'tea', type: 'TEA' }, 'expected a record type such as A or SRV, found "TEA"'],
     [
       { ...connection, from: 'pod/shop/nobody', to: '10.96.4.4:80' },

@@ -60,7 +60,7 @@ import {
   clientName,
   type ExplainTraceRequest,
   type NameTraceRequest,
-  type Question,
+  type TraceRequest,
   type UrlTraceRequest,
 } from './question.ts'
 import { type ClusterSummary, type MapService, summarizeCluster } from './summarize-cluster.ts'
@@ -70,7 +70,7 @@ import { type ServiceSurvey, surveyService } from './survey-service.ts'
 export interface Engine {
   readonly summary: ClusterSummary
   /** Traces a request. Rejects if the request is malformed or names something that is not in the input. */
-  ask(question: Question): Promise<PathAnswer>
+  ask(question: TraceRequest): Promise<PathAnswer>
   /**
    * Determines which Pods may call a Service, and the verdict of `explain` for each of its entry points from outside.
    */
@@ -152,7 +152,7 @@ export function createEngine(document: ClusterDocument): Engine {
     const [to = '', method = 'GET'] = words.split(/\s+/).reverse()
     return explain(input, { from, to, method }, options)
   }
-  const answer = async (question: Question): Promise<PathAnswer> => {
+  const answer = async (question: TraceRequest): Promise<PathAnswer> => {
     switch (question.kind) {
       case 'explain':
         return hopPath(question.from, question.to, await diagnose(question))

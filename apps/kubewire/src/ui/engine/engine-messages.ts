@@ -3,7 +3,7 @@
 import type { RuleFinding } from '@kubewire/analysis'
 import type { ObjectRef, Problem } from '@kubewire/kube-model'
 import type { PathAnswer } from '../path/path.ts'
-import type { Question } from './question.ts'
+import type { TraceRequest } from './question.ts'
 import type { ClusterSummary } from './summarize-cluster.ts'
 import type { ServiceSurvey } from './survey-service.ts'
 
@@ -14,7 +14,7 @@ import type { ServiceSurvey } from './survey-service.ts'
 export type EngineRequest =
   /** Fetches the input and creates a new engine for it. */
   | { readonly kind: 'load' }
-  | { readonly kind: 'ask'; readonly turn: number; readonly question: Question }
+  | { readonly kind: 'ask'; readonly turn: number; readonly question: TraceRequest }
   | { readonly kind: 'check' }
   | { readonly kind: 'read-object'; readonly ref: ObjectRef }
 

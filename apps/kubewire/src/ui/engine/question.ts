@@ -42,9 +42,9 @@ export interface ExplainTraceRequest {
 }
 
 /** Any trace that the user can request. */
-export type Question = ExplainTraceRequest | NameTraceRequest | ConnectionTraceRequest | UrlTraceRequest
+export type TraceRequest = ExplainTraceRequest | NameTraceRequest | ConnectionTraceRequest | UrlTraceRequest
 
-export type QuestionKind = Question['kind']
+export type TraceKind = TraceRequest['kind']
 
 /** Formats a Pod or workload for `ExplainAsked.from`, such as `deploy/shop/web`. */
 export function clientName({ kind, namespace, name }: ObjectRef): string {

@@ -4,7 +4,7 @@ import type {
   ConnectionTraceRequest,
   ExplainTraceRequest,
   NameTraceRequest,
-  Question,
+  TraceRequest,
   UrlTraceRequest,
 } from '../engine/question.ts'
 import type { Drafts } from '../view/page-state.ts'
@@ -13,7 +13,7 @@ import type { Combobox } from './combobox.ts'
 import { h } from './element.ts'
 
 /** The fields of one form. */
-export interface TraceFields<Q extends Question = Question> {
+export interface TraceFields<Q extends TraceRequest = TraceRequest> {
   readonly element: HTMLElement
   /** The field that gets the focus. */
   readonly first: HTMLInputElement

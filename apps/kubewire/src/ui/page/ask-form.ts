@@ -1,7 +1,7 @@
 // The web UI's trace form, with one tab each for an end-to-end explanation, a DNS query, a packet and an HTTP request.
 // Each tab keeps its input while another is shown.
 
-import type { QuestionKind } from '../engine/question.ts'
+import type { TraceKind } from '../engine/question.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
 import { readTyped } from '../view/read-typed.ts'
 import { suggestions } from '../view/suggest.ts'
@@ -25,7 +25,7 @@ export interface TraceForm {
   focus(): void
 }
 
-const kinds: readonly (readonly [kind: QuestionKind, label: string, key: string])[] = [
+const kinds: readonly (readonly [kind: TraceKind, label: string, key: string])[] = [
   ['explain', 'Explain', 'e'],
   ['name', 'Name', 'n'],
   ['connection', 'Connection', 'c'],
@@ -34,7 +34,7 @@ const kinds: readonly (readonly [kind: QuestionKind, label: string, key: string]
 
 /** Creates the form. `state` returns the current page state, from which suggestions are taken. */
 export function createTraceForm(state: () => PageState, emit: (event: PageEvent) => void): TraceForm {
-  let kind: QuestionKind = 'explain'
+  let kind: TraceKind = 'explain'
   const onChange = (): void => emit({ kind: 'drafted', question: fields[kind].read() })
   const combobox: MakeCombobox = (id, label, placeholder, isRequired = false) =>
     createCombobox({
@@ -48,7 +48,7 @@ export function createTraceForm(state: () => PageState, emit: (event: PageEvent)
       },
       onChange,
     })
-  const fields: Readonly<Record<QuestionKind, TraceFields>> = {
+  const fields: Readonly<Record<TraceKind, TraceFields>> = {
     explain: createExplainFields(combobox),
     name: createNameFields(combobox, onChange),
     connection: createConnectionFields(combobox, onChange),

@@ -2,7 +2,7 @@
 // returns the next state and the effects to run. Each view then redraws from that state.
 
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
-import type { QuestionKind } from '../engine/question.ts'
+import type { TraceKind } from '../engine/question.ts'
 import { parseAddress } from '../view/address.ts'
 import { emptyPage, type PageEffect, type PageEvent, type PageState, stepPage } from '../view/page-state.ts'
 import { createTraceForm } from './ask-form.ts'
@@ -94,7 +94,7 @@ function draw(): void {
   dialog.show(state)
 }
 
-function choose(kind: QuestionKind): void {
+function choose(kind: TraceKind): void {
   emit({ kind: 'form-chosen', form: kind })
   // Draw now rather than in the next frame, because the field must be visible and focused before the next keystroke.
   draw()

@@ -7,7 +7,7 @@ import type { Card, CardLine, PathAnswer } from '../path/path.ts'
 import { printAddress } from '../view/address.ts'
 import { tellingCard } from '../view/choose-card.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
-import { type SampleQuestion, sampleQuestions } from '../view/sample-questions.ts'
+import { type SampleTrace, sampleTraces } from '../view/sample-questions.ts'
 import { h } from './element.ts'
 import { objectChips } from './object-chip.ts'
 import { createPathPicture, type PathPicture } from './path-picture.ts'
@@ -92,7 +92,7 @@ function drawAssumptions(assumptions: NonNullable<PathAnswer['assumptions']>): H
 }
 
 function drawRefusal(message: string, summary: ClusterSummary | undefined): readonly HTMLElement[] {
-  const samples = summary === undefined ? [] : sampleQuestions(summary)
+  const samples = summary === undefined ? [] : sampleTraces(summary)
   return [
     h(
       'div',
@@ -106,7 +106,7 @@ function drawRefusal(message: string, summary: ClusterSummary | undefined): read
   ]
 }
 
-function drawSample({ text, question }: SampleQuestion): HTMLElement {
+function drawSample({ text, question }: SampleTrace): HTMLElement {
   return h('li', {}, h('a', { class: 'way', href: printAddress({ view: 'path', question, card: '' }) }, text))
 }
 

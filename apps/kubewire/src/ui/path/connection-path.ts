@@ -20,7 +20,7 @@ export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectInde
   const ends = new Map(trace.outcomes.map((outcome) => [endId(outcome), endCard(outcome, index)]))
   const dim = dimChains(ruleset, walk)
   const drafts: readonly CardDraft[] = [
-    questionCard(trace, index),
+    packetCard(trace, index),
     ...[...walk.visits.values()].map((visit) =>
       chainCard(ruleset, visit, leadingComment(ruleset, walk, visit), (place) => steps.get(place)),
     ),
@@ -49,7 +49,7 @@ function startsAtHook(from: string, to: string): boolean {
   return hook !== undefined && hook === chain && to.startsWith(`${table} ${hook} `)
 }
 
-function questionCard({ packet }: Trace, index: ObjectIndex): CardDraft {
+function packetCard({ packet }: Trace, index: ObjectIndex): CardDraft {
   const { source, sourcePort, destination, destinationPort, protocol } = packet
   return {
     ...plainCard,

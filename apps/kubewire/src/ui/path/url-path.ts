@@ -38,7 +38,7 @@ export function urlPath(
   index: ObjectIndex,
 ): PathAnswer {
   const explanation = explainAnswer(request, trace, model)
-  const drawing: Drawing = { cards: [questionCard(request)], wires: [] }
+  const drawing: Drawing = { cards: [requestCard(request)], wires: [] }
   const server = drawServers(drawing, serversAround(model, trace, decision), trace)
   const location = drawLocations(drawing, trace, server)
   if (decision.backends.length > 0) drawBackends(drawing, decision.backends, location, index)
@@ -60,7 +60,7 @@ export function gatewayPath(
   const { listener, rules } = traced
   const explanation = explainGateway(model, request, traced)
   const drawing: Drawing = {
-    cards: [questionCard(request)],
+    cards: [requestCard(request)],
     wires: [{ from: 'question', to: 'listener', isLit: true }],
   }
   drawing.cards.push({
@@ -122,7 +122,7 @@ function inRule(trace: Trace): Trace {
   return { ...trace, steps: trace.steps.slice(last + 1) }
 }
 
-function questionCard({ scheme = 'http', method = 'GET', host, path = '/' }: SimulatedRequest): Card {
+function requestCard({ scheme = 'http', method = 'GET', host, path = '/' }: SimulatedRequest): Card {
   const title = `${host}${path}`
   return { ...plainCard, id: 'question', kind: 'question', label: `${method} ${scheme}`, title, layer: 0 }
 }

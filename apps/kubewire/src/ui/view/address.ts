@@ -1,12 +1,12 @@
 // Converts between the web UI's current view and the URL fragment, so that a trace can be shared as a link.
 
-import type { Question } from '../engine/question.ts'
+import type { TraceRequest } from '../engine/question.ts'
 
 /** A view of the UI. For a trace, `card` is the ID of the selected box in the diagram. */
 export type Address =
   | { readonly view: 'map' }
   | { readonly view: 'findings' }
-  | { readonly view: 'path'; readonly question: Question; readonly card: string }
+  | { readonly view: 'path'; readonly question: TraceRequest; readonly card: string }
 
 /**
  * Returns the fragment, such as `#url?url=https%3A%2F%2Fshop.example.org%2F`. Fields with their default value are

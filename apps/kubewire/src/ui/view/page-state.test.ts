@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import type { Question } from '../engine/question.ts'
+import type { TraceRequest } from '../engine/question.ts'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 import type { PathAnswer } from '../path/path.ts'
 import { emptyPage, type PageEvent, type PageState, type PageStep, stepPage } from './page-state.ts'
 
-const tea: Question = { kind: 'name', name: 'tea.shop', type: 'A', client: '' }
-const milk: Question = { ...tea, name: 'milk.shop' }
+const tea: TraceRequest = { kind: 'name', name: 'tea.shop', type: 'A', client: '' }
+const milk: TraceRequest = { ...tea, name: 'milk.shop' }
 const answer: PathAnswer = {
   headline: 'Answers 10.96.10.1',
   tone: 'good',
@@ -93,7 +93,7 @@ describe('the page', () => {
   })
 
   test('each form keeps what was typed into it', () => {
-    const url: Question = { kind: 'url', method: 'GET', url: 'https://shop.exa', headers: [] }
+    const url: TraceRequest = { kind: 'url', method: 'GET', url: 'https://shop.exa', headers: [] }
     const { state } = play([
       { kind: 'drafted', question: tea },
       { kind: 'drafted', question: url },

@@ -7,8 +7,8 @@ import type {
   ConnectionTraceRequest,
   ExplainTraceRequest,
   NameTraceRequest,
-  Question,
-  QuestionKind,
+  TraceKind,
+  TraceRequest,
   UrlTraceRequest,
 } from '../engine/question.ts'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
@@ -34,10 +34,10 @@ export type AnswerState =
 /** Everything that the page shows. */
 export interface PageState {
   readonly view: Address['view']
-  readonly form: QuestionKind
+  readonly form: TraceKind
   readonly drafts: Drafts
   /** The request whose trace is shown. */
-  readonly asked: Question | undefined
+  readonly asked: TraceRequest | undefined
   /** The sequence number of the latest trace request. Replies with another number are ignored. */
   readonly turn: number
   readonly answer: AnswerState
@@ -65,9 +65,9 @@ export type PageEvent =
   | { readonly kind: 'checked'; readonly problems: readonly Problem[]; readonly findings: readonly RuleFinding[] }
   | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'moved'; readonly address: Address }
-  | { readonly kind: 'drafted'; readonly question: Question }
-  | { readonly kind: 'form-chosen'; readonly form: QuestionKind }
-  | { readonly kind: 'asked'; readonly question: Question }
+  | { readonly kind: 'drafted'; readonly question: TraceRequest }
+  | { readonly kind: 'form-chosen'; readonly form: TraceKind }
+  | { readonly kind: 'asked'; readonly question: TraceRequest }
   | { readonly kind: 'answered'; readonly turn: number; readonly answer: PathAnswer }
   | { readonly kind: 'refused'; readonly turn: number; readonly message: string }
   | { readonly kind: 'card-chosen'; readonly card: string }
@@ -79,7 +79,7 @@ export type PageEvent =
 
 /** A side effect: a request to the worker, or (`go`) an update of the URL fragment. */
 export type PageEffect =
-  | { readonly kind: 'ask'; readonly turn: number; readonly question: Question }
+  | { readonly kind: 'ask'; readonly turn: number; readonly question: TraceRequest }
   | { readonly kind: 'check' }
   | { readonly kind: 'read-object'; readonly ref: ObjectRef }
   | { readonly kind: 'go'; readonly hash: string; readonly isNew: boolean }
@@ -174,7 +174,7 @@ function only(state: PageState): PageStep {
   return { state, effects: [] }
 }
 
-function ask(state: PageState, question: Question): PageStep {
+function ask(state: PageState, question: TraceRequest): PageStep {
   const turn = state.turn + 1
   const last = state.answer.kind === 'answered' ? state.answer.answer : undefined
   return {
@@ -194,7 +194,7 @@ function ask(state: PageState, question: Question): PageStep {
 function move(state: PageState, address: Address): PageStep {
   if (address.view !== 'path') return only({ ...state, view: address.view, object: undefined })
   const shown = { ...state, view: 'path', card: address.card, object: undefined } as const
-  const isSame = state.asked !== undefined && sameQuestion(state.asked, address.question)
+  const isSame = state.asked !== undefined && isSameRequest(state.asked, address.question)
   return isSame ? only(shown) : ask(shown, address.question)
 }
 
@@ -206,10 +206,10 @@ function chooseCard(state: PageState, card: string): PageStep {
   return { state: next, effects: [{ kind: 'go', hash, isNew: false }] }
 }
 
-function draft(drafts: Drafts, question: Question): Drafts {
+function draft(drafts: Drafts, question: TraceRequest): Drafts {
   return { ...drafts, [question.kind]: question }
 }
 
-function sameQuestion(a: Question, b: Question): boolean {
+function isSameRequest(a: TraceRequest, b: TraceRequest): boolean {
   return printAddress({ view: 'path', question: a, card: '' }) === printAddress({ view: 'path', question: b, card: '' })
 }

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import type { Question } from '../engine/question.ts'
+import type { TraceRequest } from '../engine/question.ts'
 import { readTyped } from './read-typed.ts'
 
 describe('one line as it is typed or pasted', () => {
   const connection = { kind: 'connection', protocol: '', node: '' } as const
-  test.each<readonly [string, Question | undefined, string]>([
+  test.each<readonly [string, TraceRequest | undefined, string]>([
     ['', undefined, 'nothing asks nothing'],
     ['tea.shop', { kind: 'name', name: 'tea.shop', type: 'A', client: '' }, 'a word is a name'],
     ['tea.shop aaaa', { kind: 'name', name: 'tea.shop', type: 'AAAA', client: '' }, 'a second word is its type'],

@@ -1,13 +1,13 @@
 // Recognizes which kind of trace a line typed into the web UI describes: a URL, a connection with an arrow, or
 // otherwise a DNS name.
 
-import type { Question } from '../engine/question.ts'
+import type { TraceRequest } from '../engine/question.ts'
 
 /**
  * Parses a line such as `GET https://…`, `pod/shop/tea-1 → service/shop/milk` or `tea.shop AAAA`. Returns `undefined`
  * for an empty line.
  */
-export function readTyped(text: string): Question | undefined {
+export function readTyped(text: string): TraceRequest | undefined {
   const line = text.trim()
   if (line === '') return undefined
   const [, method, url] = /^(?:([A-Za-z]+)\s+)?(https?:\/\/\S*)$/i.exec(line) ?? []

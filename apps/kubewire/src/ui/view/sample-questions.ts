@@ -1,20 +1,20 @@
 // Builds example traces from the current cluster. The web UI offers them when a request cannot be traced.
 
-import type { Question } from '../engine/question.ts'
+import type { TraceRequest } from '../engine/question.ts'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 
 /** An example trace, with the text of its link. */
-export interface SampleQuestion {
+export interface SampleTrace {
   readonly text: string
-  readonly question: Question
+  readonly question: TraceRequest
 }
 
 /**
  * Returns up to three examples: a DNS name, a connection and a URL. The first two prefer a Service with ready
  * endpoints.
  */
-export function sampleQuestions(summary: ClusterSummary): readonly SampleQuestion[] {
-  const samples: SampleQuestion[] = []
+export function sampleTraces(summary: ClusterSummary): readonly SampleTrace[] {
+  const samples: SampleTrace[] = []
   const reachable = summary.services.filter(
     ({ endpoints, isMissing }) => endpoints?.some(({ isReady }) => isReady) ?? !isMissing,
   )
