@@ -1,6 +1,6 @@
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { expect, it, test } from 'vitest'
-import { objectFaults, validateObject } from './object-faults.ts'
+import { validateObject, validationProblems } from './object-faults.ts'
 
 test.each([
   ['one port needs no name', '{port: 80}', []],
@@ -13,20 +13,20 @@ test.each([
 ])('%s', (_, ports, expected) => {
   const text = `apiVersion: v1\nkind: Service\nmetadata: {name: tea}\nspec: {ports: [${ports}]}\n`
   const { placed } = parseManifests(text, 'a.yaml')
-  expect(placed.flatMap(objectFaults).map(({ path }) => path)).toEqual(expected)
+  expect(placed.flatMap(validationProblems).map(({ path }) => path)).toEqual(expected)
 })
 
 it('a workload has to select the pods that it makes', () => {
   const text = (label: string): string =>
     `apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: tea}\nspec: {selector: {matchLabels: {app: tea}}, template: {metadata: {labels: {app: ${label}}}}}\n`
-  const faults = (label: string) => parseManifests(text(label), 'a.yaml').placed.flatMap(objectFaults)
+  const faults = (label: string) => parseManifests(text(label), 'a.yaml').placed.flatMap(validationProblems)
   expect(faults('tea')).toEqual([])
   expect(faults('coffee').map(({ path, message }) => `${path}: ${message}`)).toEqual([
     'spec.template.metadata.labels: Invalid value: {"app":"coffee"}: `selector` does not match template `labels`',
   ])
 })
 
-const faultsOf = (object) => parseManifests(JSON.stringify(object), 'a.yaml').placed.flatMap(objectFaults)
+const faultsOf = (object) => parseManifests(JSON.stringify(object), 'a.yaml').placed.flatMap(validationProblems)
 const workload = (kind, spec) => ({ apiVersion: 'apps/v1', kind, metadata: { name: 'tea' }, spec })
 const selecting = (labels) => ({
   selector: { matchLabels: { app: 'tea', tier: 'web' } },

@@ -13,12 +13,12 @@ export function validateObject(placed: ManifestObject): CheckedObject {
   const { object, problems } = shapeObject(placed)
   return object === undefined
     ? { problems }
-    : { object, problems: [...problems, ...objectFaults({ ...placed, object })] }
+    : { object, problems: [...problems, ...validationProblems({ ...placed, object })] }
 }
 
 /** Returns a problem for each reason why the API server would reject the object, in the API server's wording. */
-export function objectFaults({ object, positionOf }: ManifestObject): readonly Problem[] {
-  return [...metadataFaults(object), ...checkObject(object), ...selectorFaults(object)].map(({ field, message }) => ({
+export function validationProblems({ object, positionOf }: ManifestObject): readonly Problem[] {
+  return [...metadataErrors(object), ...checkObject(object), ...selectorErrors(object)].map(({ field, message }) => ({
     code: 'CLI_REFUSED',
     severity: 'error',
     object: refOf(withDefaultNamespace(object)),
@@ -33,12 +33,12 @@ export function objectFaults({ object, positionOf }: ManifestObject): readonly P
  * Validates the metadata. Errors about values with a variable (`$`, `{{`, `{%`) are dropped, because variables are
  * usually substituted before the object is applied.
  */
-function metadataFaults(object: KubeObject): readonly ObjectFault[] {
+function metadataErrors(object: KubeObject): readonly ObjectFault[] {
   return checkMetadata(object).filter(({ message }) => !/\$|\{[{%]/.test(message))
 }
 
 /** Reports a workload whose `matchLabels` do not match its own Pod template (Kubernetes pkg/apis/apps/validation). */
-function selectorFaults(object: KubeObject): readonly ObjectFault[] {
+function selectorErrors(object: KubeObject): readonly ObjectFault[] {
   if (!['DaemonSet', 'Deployment', 'ReplicaSet', 'StatefulSet'].includes(object.kind ?? '')) return []
   const { spec } = object as { readonly spec?: WorkloadSpec }
   const { labels = {} } = spec?.template?.metadata ?? {}

@@ -18,12 +18,12 @@ export interface ReadableCase {
 }
 
 /** The validation errors of a file. Each message starts with `path:line`. */
-export interface CaseFaults {
+export interface CaseErrors {
   readonly faults: readonly string[]
 }
 
 /** Parses the text of one scenario file. All schema errors are returned together, in line order. */
-export function readCase(path: string, text: string): ReadableCase | CaseFaults {
+export function readCase(path: string, text: string): ReadableCase | CaseErrors {
   const parsed = parseYaml(text)
   if ('error' in parsed) return { faults: [`${path}:${parsed.line}: expected YAML: ${parsed.error}`] }
   const { value } = parsed

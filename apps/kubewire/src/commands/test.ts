@@ -36,18 +36,18 @@ export const command: Command = defineCommand({
     const paths = args.length === 0 ? [defaultFolder] : args
     if (values.init) return writeFirstCases(paths, output)
     const results: CaseResult[] = []
-    let hasFaults = false
+    let hasInvalidFiles = false
     let usesEnv = false
     for (const path of await findCaseFiles(paths)) {
       const result = await runFile(path, values.env, output)
       usesEnv ||= result.usesEnv === true
-      hasFaults ||= result.isFaulty
+      hasInvalidFiles ||= result.isFaulty
       if (result.result !== undefined) results.push(result.result)
     }
-    if (values.env !== '' && !usesEnv && !hasFaults)
+    if (values.env !== '' && !usesEnv && !hasInvalidFiles)
       throw new UsageError('--env applies to no scenario: each names its own manifests or environment')
     output.data(printCases(results, format))
-    if (hasFaults) return exitCode.unreadable
+    if (hasInvalidFiles) return exitCode.unreadable
     const { passed, failed, skipped } = countProbes(results)
     if (passed + failed + skipped === 0)
       throw new InputError(`found no scenario in ${paths.join(', ')}; --init creates example scenarios`)

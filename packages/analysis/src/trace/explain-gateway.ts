@@ -196,9 +196,9 @@ export function routeHints(
   const covering = gateways
     .flatMap(({ listeners }) => listeners)
     .filter(({ hostname }) => coversHostname(hostname, host))
-  const whyUnused = ({ ref, object, fault }: ResolvedListener): string => {
+  const whyUnused = ({ ref, object, fault: failure }: ResolvedListener): string => {
     const listener = `listener ${object.name} of ${printRef(ref)}`
-    if (fault !== undefined) return `is attached to ${listener}, which is invalid: ${fault.message}`
+    if (failure !== undefined) return `is attached to ${listener}, which is invalid: ${failure.message}`
     if (traced !== undefined || object.port !== port || object.protocol.toLowerCase() !== scheme)
       return `is attached to ${listener} (${object.protocol}, port ${object.port}), which does not get this request`
     if (model.gateway?.ports.some((one) => one.port === port && isPassedThrough(model, one, host)))
