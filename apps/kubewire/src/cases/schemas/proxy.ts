@@ -146,7 +146,7 @@ const seededKeys = {
 const flowKeys = { ...trackedKeys, ...seededKeys, ...seededSourceKeys }
 
 /** The expected outcome of one conntrack entry. Without `op`, it asserts that the entry is deleted. */
-const conntrackFate = assertion(
+const conntrackOutcome = assertion(
   settings({}, { op: word(['keep', 'delete']), ...remarks, ...flowKeys }, { assertions: Object.keys(flowKeys) }),
   ({ op, id, origDst }) => hasContent([op, id, origDst]),
 )
@@ -165,7 +165,7 @@ const step = settings(
     largeClusterMode: flag,
     conntrackTable: sequenceOf(withDefaults({ origSrc: '0.0.0.0', origSrcPort: 0 }, mapping(trackedKeys, remarks))),
     seed: withoutBlanks(sequenceOf(settings(seededKeys, { ...remarks, ...seededSourceKeys }))),
-    conntrack: sequenceOf(conntrackFate),
+    conntrack: sequenceOf(conntrackOutcome),
     remaining: listOf(count),
     savedChanges: orBlank(saved),
     tableChanges: orBlank(tables),
