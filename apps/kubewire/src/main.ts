@@ -13,10 +13,10 @@ process.on('uncaughtException', (error) => {
   process.exit(exitCode.internal)
 })
 
-const words = process.argv.slice(2)
-if (words[0]?.startsWith('__')) {
+const args = process.argv.slice(2)
+if (args[0]?.startsWith('__')) {
   const { runHelperProcess } = await import('./up/helper-process.ts')
-  await runHelperProcess(words)
+  await runHelperProcess(args)
 } else {
-  process.exitCode = await runCli(words, processOutput())
+  process.exitCode = await runCli(args, processOutput())
 }

@@ -59,10 +59,10 @@ async function runCommandLine(
   try {
     const [problem] = parsed.problems
     if (problem !== undefined) throw new UsageError(problem.message)
-    const [word] = parsed.args
-    if (word !== undefined && command.takesWords !== true) {
+    const [argument] = parsed.args
+    if (argument !== undefined && command.takesWords !== true) {
       // The usual cause is `-f *.yaml`. After the shell expands it, only the first file belongs to the flag.
-      throw new UsageError(`expected flags only, found ${quoteFound(word)}; each file takes its own -f`)
+      throw new UsageError(`expected flags only, found ${quoteFound(argument)}; each file takes its own -f`)
     }
     const isVerbose = parsed.given.has('verbose')
     return await command.run({
@@ -120,10 +120,10 @@ function refuse(argv: readonly string[], output: Output): ExitCode {
 }
 
 // Returns a "did you mean" hint for a subcommand given without its area (`render`), or for a typo.
-function meantCommands(word: string): string {
+function meantCommands(argument: string): string {
   const meant = commands
     .map(({ name }) => name)
-    .filter((name) => name.split(' ').some((part) => part === word || isOneEditAway(part, word)))
+    .filter((name) => name.split(' ').some((part) => part === argument || isOneEditAway(part, argument)))
   return meant.length === 0 ? '' : `; did you mean ${meant.join(', ')}?`
 }
 

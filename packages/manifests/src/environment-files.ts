@@ -64,11 +64,11 @@ export function indexFiles(config: Config): FileIndex {
       const named = [...files].filter(isYaml).map(pathsIn)
       if (named.some(({ isComputed }) => isComputed)) return new Set([...files, ...below(root)])
       const words = [...new Set(named.flatMap(({ words }) => words))]
-      const sources = words.map((word) => join(root, word)).filter((path) => isInside(path, root))
+      const sources = words.map((candidate) => join(root, candidate)).filter((path) => isInside(path, root))
       // Components and values files are relative to the release's source directory.
       const beside = sources
         .filter(isDirectory)
-        .flatMap((source) => named.flatMap(({ relatives }) => relatives).map((word) => resolve(source, word)))
+        .flatMap((source) => named.flatMap(({ relatives }) => relatives).map((candidate) => resolve(source, candidate)))
       for (const path of [...sources, ...beside]) if (isInside(path, root)) add(resolve(path))
     }
     return files
@@ -118,10 +118,10 @@ function namedPaths(
     ...text.matchAll(
       /\b(?:path|chart|value)[\\"]*: *[\\"']*([\w./-]*\w[\w./-]*)|(?:\$\w+\/)?((?<![\w./-])[\w./-]+\.ya?ml)/g,
     ),
-  ].map(([, word, name]) => word ?? name ?? '')
+  ].map(([, candidate, name]) => candidate ?? name ?? '')
   const components = releases.flatMap(({ edits }) => stringsOf(edits?.['components']))
   return {
-    words: [...exact, ...loose.filter((word) => !/kustomization\.ya?ml$/.test(word))],
+    words: [...exact, ...loose.filter((candidate) => !/kustomization\.ya?ml$/.test(candidate))],
     relatives: [
       ...components,
       ...((isRelease || isPatch) && !/kustomization\.ya?ml$/.test(file) ? (text.match(/\.\.\/[\w./-]+/g) ?? []) : []),

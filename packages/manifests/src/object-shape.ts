@@ -63,7 +63,7 @@ export function shapeObject({ object, positionOf }: ManifestObject): {
     problems: misfits.map(({ path, expected, found }) => {
       // Never print a Secret's value, because problems end up in CI logs.
       const isSecret = object.kind === 'Secret' && /^(?:data|stringData)\b/.test(path) && typeof found !== 'object'
-      return problem(path, `expected ${expected}, found ${isSecret ? `a ${typeof found}` : wordsFor(found)}`)
+      return problem(path, `expected ${expected}, found ${isSecret ? `a ${typeof found}` : describeValue(found)}`)
     }),
   }
 }
@@ -92,7 +92,7 @@ function textsOf(metadata: unknown): { readonly name: string; readonly namespace
 }
 
 // Describes a value with its type, because YAML may have read an intended string such as `8` as a number or boolean.
-function wordsFor(found: unknown): string {
+function describeValue(found: unknown): string {
   if (typeof found === 'string') return quoteFound(found)
   if (Array.isArray(found)) return 'a list'
   if (typeof found === 'object' && found !== null) return 'an object'

@@ -157,7 +157,7 @@ function nextStep({ verdict }: Diagnosis, { isCluster }: Input): string {
  */
 async function read(
   values: InputValues,
-  words: readonly string[],
+  clientAndTarget: readonly string[],
   output: Output,
 ): Promise<{ readonly input: Input; readonly namespace: string }> {
   if (pathsOf(values).length > 0) {
@@ -170,9 +170,11 @@ async function read(
   const { readClusterInput } = await import('../input/read-cluster.ts')
   // Collect the namespaces that the client and target may name, such as `shop` in `deploy/shop/web` or `api.shop.svc`.
   // They are tried if the user may not list objects cluster-wide.
-  const named = words.flatMap(
-    (word) =>
-      /^\w+\/([^/]+)\//.exec(word)?.[1] ?? /^(?:https?:\/\/)?([^/:]+)/.exec(word)?.[1]?.split('.').slice(1, 3) ?? [],
+  const named = clientAndTarget.flatMap(
+    (argument) =>
+      /^\w+\/([^/]+)\//.exec(argument)?.[1] ??
+      /^(?:https?:\/\/)?([^/:]+)/.exec(argument)?.[1]?.split('.').slice(1, 3) ??
+      [],
   )
   const quiet = { ...output, note: output.isVerbose ? output.note : () => {} }
   const fallback = [values.namespace, ...named, 'kube-system'].filter(

@@ -14,15 +14,15 @@ import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
 
 const flags = { ...inputFlags, ...clusterFlags, ...ingressFlags, ...textOrJson } as const
 
-/** Defines a command that prints the model. `word` is its optional positional argument, such as a host. */
+/** Defines a command that prints the model. `argument` is its optional positional argument, such as a host. */
 export function defineModelCommand<const T extends FlagTable>(definition: {
   readonly usage: string
   readonly takesWords?: boolean
   readonly flags: T
-  readonly text: (model: Model, word: string | undefined, values: FlagValues<T>) => string
+  readonly text: (model: Model, argument: string | undefined, values: FlagValues<T>) => string
   /** A message for standard error when `text` returns nothing. */
   readonly none?: string
-  readonly json: (model: Model, word: string | undefined) => unknown
+  readonly json: (model: Model, argument: string | undefined) => unknown
 }): Command {
   const { usage, takesWords = false, text, json, none } = definition
   return defineCommand({
@@ -32,14 +32,14 @@ export function defineModelCommand<const T extends FlagTable>(definition: {
     run: async (invocation: Invocation<FlagTable>) => {
       const values = invocation.values as unknown as FlagValues<typeof flags> & FlagValues<T>
       const { args, output } = invocation
-      const [word, ...more] = args
+      const [argument, ...more] = args
       if (more.length > 0) throw new UsageError(`expected one name, found ${args.join(' ')}`)
       const input = await readInput(values, output)
       const { value: model, problems } = findController(input, ingressOptionsOf(values, invocation.given)).translation
       const data = printTextOrJson(
         values.output,
-        () => text(model, word, values),
-        () => json(model, word),
+        () => text(model, argument, values),
+        () => json(model, argument),
       )
       output.data(data)
       if (data === '' && none !== undefined) output.note(`${none}\n`)

@@ -33,11 +33,11 @@ export async function acceptChanges(
 ): Promise<ExitCode> {
   const { directory, settings } = config
   const name = settings.diff?.accepted ?? defaultAcceptedFile
-  const words = isDirectory(values.accept)
+  const sideArgs = isDirectory(values.accept)
     ? [values.accept, directory]
     : pullRequestSides(values.accept).map((revision) => `${revision}:${directory}`)
   const flags = [`--accepted=${name}`, `--allow-downloads=${values['allow-downloads']}`]
-  const { result, sides } = await compareWith([...flags, '--', ...words], output)
+  const { result, sides } = await compareWith([...flags, '--', ...sideArgs], output)
   if (result.problems.length > 0) return reportProblems(output, result.problems)
   const old = sides.accepted?.old ?? []
   if (old instanceof InputError) throw old

@@ -97,16 +97,16 @@ export interface Side {
   close(): void
 }
 
-function openPath(word: string): Side {
-  const absent = submodulesIn(isDirectory(word) ? git(['ls-files', '--stage', '-z'], word) : '')
-    .map(({ path, commit }) => ({ path: join(word, path), commit }))
+function openPath(argument: string): Side {
+  const absent = submodulesIn(isDirectory(argument) ? git(['ls-files', '--stage', '-z'], argument) : '')
+    .map(({ path, commit }) => ({ path: join(argument, path), commit }))
     .filter(({ path }) => !isDirectory(path) || readdirSync(path).length === 0)
   return {
-    path: word,
-    inWorkTree: word,
+    path: argument,
+    inWorkTree: argument,
     absent,
     own: (file) => file,
-    read: async (load) => withSubmodules(await load(), word, absent),
+    read: async (load) => withSubmodules(await load(), argument, absent),
     shown: (text) => text,
     close: () => {},
   }
@@ -118,14 +118,14 @@ function openPath(word: string): Side {
  *
  * @throws InputError when the revision is not found, cannot be unpacked or lacks the path
  */
-export function openSide(word: string): Side {
+export function openSide(argument: string): Side {
   // An argument that starts with `-` is never passed to git, which would read it as an option.
-  if (word.startsWith('-') || existsSync(word)) return openPath(word)
-  const [, revision = '', path = ''] = /^([^:]*)(?::(.*))?$/s.exec(word) ?? []
+  if (argument.startsWith('-') || existsSync(argument)) return openPath(argument)
+  const [, revision = '', path = ''] = /^([^:]*)(?::(.*))?$/s.exec(argument) ?? []
   const tree = git(['rev-parse', '--verify', '--quiet', `${revision}^{tree}`])
   if (tree === undefined) {
     const why = isInstalled('git') ? 'git has no such revision here (a shallow clone lacks most)' : 'git is not on PATH'
-    throw new InputError(`expected a path or a git revision at ${word}: it does not exist as a path, and ${why}`)
+    throw new InputError(`expected a path or a git revision at ${argument}: it does not exist as a path, and ${why}`)
   }
   const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
   const root = join(scratch, 'tree')

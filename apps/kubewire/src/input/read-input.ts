@@ -123,8 +123,8 @@ export function environmentOptions(
   }
 }
 
-function variablesOf(words: readonly string[] = []): { readonly [name: string]: string } {
-  const pairs = words.map((pair) => {
+function variablesOf(assignments: readonly string[] = []): { readonly [name: string]: string } {
+  const pairs = assignments.map((pair) => {
     const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(pair) ?? []
     if (name === undefined) throw new UsageError('expected --var NAME=VALUE')
     return [name, value] as const

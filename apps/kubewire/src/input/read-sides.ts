@@ -81,7 +81,7 @@ export async function readSides(args: readonly string[], given: SideValues, outp
   if (given.accepted && given.live) throw new UsageError('--accepted needs two sets of files, not --live')
   const sides: Side[] = []
   try {
-    for (const word of args) sides.push(openSide(word))
+    for (const argument of args) sides.push(openSide(argument))
     const own = given.kustomize ? [] : sides.map(({ path }) => configAt(path))
     const name = given.accepted === undefined ? undefined : given.accepted || own[0]?.settings.diff?.accepted
     const accepted = acceptedFileOf(sides, name)

@@ -80,13 +80,13 @@ function nodesOf(tree: ConfigTree, classes: ReadonlySet<string>, own: ReadonlySe
   const servers = inHttp.filter((node) => node.kind === 'block' && node.name === 'server')
   const locations = servers
     .flatMap((node) => (node.kind === 'block' ? node.children : []))
-    .filter((node) => node.kind === 'block' && node.name === 'location' && classes.has(firstWord(node)))
+    .filter((node) => node.kind === 'block' && node.name === 'location' && classes.has(firstArgument(node)))
   return [...locations, ...servers.filter((node) => own.has(serverNameOf(node)))]
 }
 
 function serverNameOf(server: ConfigNode): string {
   const names = server.kind === 'block' ? server.children.find(isServerName) : undefined
-  const text = names === undefined ? '' : firstWord(names)
+  const text = names === undefined ? '' : firstArgument(names)
   // A wildcard host appears as a regular expression in `server_name`. Convert it back to `*.example.org`.
   const wildcard = /^~\^\(\?<subdomain>\[\\w-\]\+\)\\\.(.*)\$$/.exec(text)?.[1]
   return wildcard === undefined ? text : `*.${wildcard.replaceAll('\\.', '.')}`
@@ -96,7 +96,7 @@ function isServerName(node: ConfigNode): boolean {
   return node.kind === 'directive' && node.name === 'server_name'
 }
 
-function firstWord(node: ConfigNode): string {
+function firstArgument(node: ConfigNode): string {
   const arg = node.kind === 'block' || node.kind === 'directive' ? node.args[0] : undefined
   return arg === undefined || arg.kind === 'list' ? '' : arg.text
 }

@@ -15,8 +15,8 @@ export interface DemoChild {
 }
 
 /** Starts kubewire with the given arguments in a network namespace, or on the host if `namespace` is undefined. */
-export function startChild(namespace: string | undefined, words: readonly string[]): DemoChild {
-  const command = [process.execPath, process.argv[1] ?? '', ...words] as const
+export function startChild(namespace: string | undefined, helperArgs: readonly string[]): DemoChild {
+  const command = [process.execPath, process.argv[1] ?? '', ...helperArgs] as const
   const [program, args] = split(namespace === undefined ? command : inside(namespace, ...command))
   const child = spawn(program, args, { stdio: 'pipe' })
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
@@ -24,7 +24,7 @@ export function startChild(namespace: string | undefined, words: readonly string
   const next = async (): Promise<string> => {
     const line = await lines.next()
     if (line.done !== true) return line.value
-    throw new DemoError(`the demo's ${words[0]} process exited: ${errors() || 'no output'}`)
+    throw new DemoError(`the demo's ${helperArgs[0]} process exited: ${errors() || 'no output'}`)
   }
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()))
   child.stdin.on('error', () => {})

@@ -39,8 +39,8 @@ export async function startDaemon(options: DaemonOptions): Promise<DaemonProcess
   const { name, namespace, path, args, env = {}, readyUrl, logPath } = options
   const log = await open(logPath, 'w')
   const command = [process.execPath, path, ...args] as const
-  const [program, words] = split(namespace === undefined ? command : inside(namespace, ...command))
-  const child = spawn(program, words, {
+  const [program, programArgs] = split(namespace === undefined ? command : inside(namespace, ...command))
+  const child = spawn(program, programArgs, {
     stdio: ['ignore', log.fd, log.fd],
     env: { ...process.env, ...env },
     // Use a separate process group, so that Ctrl-C does not reach the daemon and the demo can shut down in order.

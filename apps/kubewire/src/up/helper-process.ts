@@ -6,8 +6,8 @@ import { runRelayChild } from './relay-child.ts'
 import { runUdpAskChild } from './udp-ask-child.ts'
 
 /** Runs `__echo`, `__relay PORT SOCKET` or `__udp-ask ADDRESS PORT COUNT`. Any other command exits with 2. */
-export async function runHelperProcess(words: readonly string[]): Promise<void> {
-  const [name, first = '', second = '', third = ''] = words
+export async function runHelperProcess(args: readonly string[]): Promise<void> {
+  const [name, first = '', second = '', third = ''] = args
   if (name === '__echo') await runEchoChild()
   else if (name === '__relay') runRelayChild(Number(first), second)
   else if (name === '__udp-ask') await runUdpAskChild(first, Number(second), Number(third))

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findHighPorts, highPortWords } from './high-port.ts'
+import { findHighPorts, highPortArgs } from './high-port.ts'
 
 const ports = {
   dns: 10_053,
@@ -23,7 +23,7 @@ test.each([
   ],
   ['HTTP', ['--resolve', 'a.example.org:80:203.0.113.10'], ['--connect-to', 'a.example.org:80:127.0.0.1:10057']],
 ])('%s is asked at a high port', (_name, words, expected) => {
-  expect(highPortWords(words, ports)).toEqual(expected)
+  expect(highPortArgs(words, ports)).toEqual(expected)
 })
 
 test('the ports found are in a row', async () => {

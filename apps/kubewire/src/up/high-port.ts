@@ -56,13 +56,13 @@ export function highPortWorld(world: DemoWorld, ports: HighPorts, hasIngress: bo
     dnsAddress: `127.0.0.1:${ports.dns}`,
     hasNode: false,
     hasIngress,
-    commandLine: (asked) => highPortWords(asked.replace(/^\[\w+\] /, '').split(' '), ports).join(' '),
-    run: (_namespace, [program, ...args]) => runCommand(program, highPortWords(args, ports), { timeoutMs: 20_000 }),
+    commandLine: (asked) => highPortArgs(asked.replace(/^\[\w+\] /, '').split(' '), ports).join(' '),
+    run: (_namespace, [program, ...args]) => runCommand(program, highPortArgs(args, ports), { timeoutMs: 20_000 }),
   }
 }
 
 /** Rewrites the arguments of dig or curl, replacing the DNS Service and load balancer addresses with loopback ports. */
-export function highPortWords(words: readonly string[], ports: HighPorts): string[] {
+export function highPortArgs(words: readonly string[], ports: HighPorts): string[] {
   return words.flatMap((word, i) => {
     if (word === `@${demoNetwork.dnsService}`) return ['@127.0.0.1', '-p', String(ports.dns)]
     if (word === '--resolve') return ['--connect-to']

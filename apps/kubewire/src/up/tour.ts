@@ -9,7 +9,7 @@ import { tourChecks } from './checks/registry.ts'
 import type { Demo } from './demo.ts'
 import type { DemoInput } from './follow-input.ts'
 import { hasProgram } from './why-no-demo.ts'
-import { type DemoWorld, quoteWord, sudoPrefix } from './world.ts'
+import { type DemoWorld, shellQuote, sudoPrefix } from './world.ts'
 
 const kubewire = process.argv[1] ?? ''
 const traceLineCount = 4
@@ -34,11 +34,11 @@ export async function printTour({ world, api }: Demo, output: Output, remedy: st
     output.data(
       printStep(
         'the objects; apply, edit and delete work too',
-        `kubectl --kubeconfig ${quoteWord(api.kubeconfig)} get svc,ing -A`,
+        `kubectl --kubeconfig ${shellQuote(api.kubeconfig)} get svc,ing -A`,
       ),
     )
   const ui = [kubewire, 'ui', ...inputFlags(world.input)]
-  output.data(printStep('who may call whom, in a browser', ui.map(quoteWord).join(' ')))
+  output.data(printStep('who may call whom, in a browser', ui.map(shellQuote).join(' ')))
   if (world.dnsAddress !== undefined) output.data(`DNS listens on ${world.dnsAddress}.\n`)
   if (remedy !== undefined) output.data(`${remedy}\n\n`)
   output.data(`Logs and the kubeconfig are in ${world.plan.stateFolder}. Ctrl-C stops the demo and removes them.\n`)
@@ -69,9 +69,9 @@ async function printTrace(world: DemoWorld): Promise<string> {
     ])
   const [traceArgs] = [...requests, ...packets]
   if (traceArgs === undefined) return ''
-  const words = [kubewire, ...traceArgs, ...inputFlags(world.input)]
-  const { stdout, stderr } = await world.runHere([process.execPath, ...words])
-  const command = `${words.map(quoteWord).join(' ')} | head -n ${traceLineCount}`
+  const args = [kubewire, ...traceArgs, ...inputFlags(world.input)]
+  const { stdout, stderr } = await world.runHere([process.execPath, ...args])
+  const command = `${args.map(shellQuote).join(' ')} | head -n ${traceLineCount}`
   return printStep(
     'a trace through the files, without a cluster',
     command,

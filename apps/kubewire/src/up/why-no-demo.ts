@@ -3,14 +3,14 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { installHint } from './install-hint.ts'
-import { quoteWord, sudoPrefix } from './world.ts'
+import { shellQuote, sudoPrefix } from './world.ts'
 
 /** Returns why the full demo cannot run and how to fix that, or `undefined` if it can run. */
 export function whyNoDemo(): string | undefined {
   if (process.platform !== 'linux') return 'The proxy and the ingress run only on Linux.'
   if (process.getuid?.() !== 0) {
     // `npm run demo` sets this variable to its own script, which also installs missing programs.
-    const command = process.env['KUBEWIRE_DEMO_AS_ROOT'] ?? `sudo ${process.argv.map(quoteWord).join(' ')}`
+    const command = process.env['KUBEWIRE_DEMO_AS_ROOT'] ?? `sudo ${process.argv.map(shellQuote).join(' ')}`
     return `The whole cluster needs root. To run it instead:\n  ${command}`
   }
   const missing = [...needed].filter(([program]) => !hasProgram(program)).map(([, name]) => name)
@@ -30,7 +30,7 @@ export function whyNoIngress(): string | undefined {
 }
 
 function howToInstall(packages: readonly string[]): string {
-  return `On Debian:\n  ${sudoPrefix()}sh -c ${quoteWord(installHint(packages))}`
+  return `On Debian:\n  ${sudoPrefix()}sh -c ${shellQuote(installHint(packages))}`
 }
 
 /** Reports whether nginx is installed, with the modules that ingress-ts loads. */

@@ -51,7 +51,7 @@ export function demoWorld(plan: DemoPlan, cluster: Cluster, input: DemoInput): D
 }
 
 /** Quotes an argument for a POSIX shell, if it needs quoting. */
-export function quoteWord(word: string): string {
+export function shellQuote(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
 }
 

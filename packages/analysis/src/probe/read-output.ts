@@ -171,11 +171,11 @@ export function parseSockets(text: string): readonly ListeningSocket[] | undefin
     [...rows]
       // State 0A is a listening TCP socket, and 07 an unconnected UDP socket.
       .filter(([, protocol, , , state]) => state === (protocol === 'tcp' ? '0A' : '07'))
-      .map(([, protocol = '', words = '', port = '']) => {
+      .map(([, protocol = '', hexAddress = '', port = '']) => {
         // The kernel prints each 32-bit word in host byte order, which is assumed to be little-endian.
-        const value = BigInt(`0x${words.replaceAll(/(..)(..)(..)(..)/g, '$4$3$2$1')}`)
+        const value = BigInt(`0x${hexAddress.replaceAll(/(..)(..)(..)(..)/g, '$4$3$2$1')}`)
         // Treat an IPv4-mapped IPv6 address as IPv4.
-        const isIpv4 = words.length === 8 || value >> 32n === 0xffffn
+        const isIpv4 = hexAddress.length === 8 || value >> 32n === 0xffffn
         const ip = isIpv4 ? ipOf(4, value & 0xffff_ffffn) : ipOf(6, value)
         return { protocol: protocol.toUpperCase(), ip, port: Number.parseInt(port, 16) }
       })

@@ -24,10 +24,13 @@ export function assumedAddresses(
 }
 
 /** Returns a copy of JSON data in which the assumed addresses are replaced by their placeholders. */
-export function withoutAddresses<T>(value: T, words: ReadonlyMap<string, string>): T {
-  if (words.size === 0) return value
+export function withoutAddresses<T>(value: T, placeholders: ReadonlyMap<string, string>): T {
+  if (placeholders.size === 0) return value
   const replace = (text: string): string =>
-    text.replaceAll(/\b\d+(?:\.\d+){3}\b|\b[\da-f]+(?::[\da-f]*){2,7}/g, (address) => words.get(address) ?? address)
+    text.replaceAll(
+      /\b\d+(?:\.\d+){3}\b|\b[\da-f]+(?::[\da-f]*){2,7}/g,
+      (address) => placeholders.get(address) ?? address,
+    )
   // Leave the IDs that link the diagram's cards unchanged. They may contain addresses, and two addresses may have the
   // same placeholder.
   return JSON.parse(JSON.stringify(value), (key, part) =>

@@ -147,9 +147,9 @@ export function createEngine(document: ClusterDocument): Engine {
     return namePath(listener, asked.type, answer, index())
   }
   const options = { ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
-  const diagnose = ({ from, to: words }: ExplainTraceRequest): Promise<Diagnosis> => {
+  const diagnose = ({ from, to: target }: ExplainTraceRequest): Promise<Diagnosis> => {
     // The text is `[METHOD] URL`, so the URL is the last word.
-    const [to = '', method = 'GET'] = words.split(/\s+/).reverse()
+    const [to = '', method = 'GET'] = target.split(/\s+/).reverse()
     return explain(input, { from, to, method }, options)
   }
   const answer = async (question: TraceRequest): Promise<PathAnswer> => {

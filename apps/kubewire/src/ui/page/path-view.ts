@@ -67,14 +67,14 @@ export function createPathView(emit: (event: PageEvent) => void): PathView {
 }
 
 const marks = { good: '✓', bad: '✕', plain: '→' } as const
-const toneWords = { good: 'Succeeded', bad: 'Failed', plain: 'Result' } as const
+const toneLabels = { good: 'Succeeded', bad: 'Failed', plain: 'Result' } as const
 
 function drawVerdict({ tone, headline, remarks, assumptions = [] }: PathAnswer): readonly HTMLElement[] {
   return [
     h(
       'div',
       { class: `verdict-line is-${tone}` },
-      h('span', { class: 'verdict-mark', role: 'img', 'aria-label': toneWords[tone] }, marks[tone]),
+      h('span', { class: 'verdict-mark', role: 'img', 'aria-label': toneLabels[tone] }, marks[tone]),
       h('h1', {}, headline),
     ),
     ...(remarks.length === 0 ? [] : [h('ul', { class: 'remarks' }, ...remarks.map((remark) => h('li', {}, remark)))]),

@@ -15,7 +15,7 @@ const stages: { readonly [stage in Hop['stage']]: readonly [kind: CardKind, labe
   route: ['location', 'route'],
   backend: ['endpoint', 'backend'],
 }
-const words = { reaches: 'Reaches', fails: 'Fails', partly: 'Partly reaches', unknown: 'Not known' } as const
+const verdictLabels = { reaches: 'Reaches', fails: 'Fails', partly: 'Partly reaches', unknown: 'Not known' } as const
 const tones: { readonly [verdict in Hop['verdict']]: Tone } = {
   reaches: 'good',
   fails: 'bad',
@@ -40,7 +40,9 @@ export function hopPath(
       id: `hop-${at}`,
       isHop: true,
       kind: isPassed ? kind : 'outcome',
-      label: isPassed ? label : `${label}: ${hop.needsLogin ? 'needs a login' : words[hop.verdict].toLowerCase()}`,
+      label: isPassed
+        ? label
+        : `${label}: ${hop.needsLogin ? 'needs a login' : verdictLabels[hop.verdict].toLowerCase()}`,
       title: object === undefined ? '' : printRef(object),
       note: hop.what,
       tone: isPassed && (at < hops.length - 1 || verdict !== 'reaches') ? 'plain' : tones[hop.verdict],
@@ -68,7 +70,7 @@ export function hopPath(
   const subject = cause?.object === undefined ? '' : `${printRef(cause.object)} ${cause.field}`.trim()
   const because = [subject, summary.endsWith(`: ${cause?.message}`) ? '' : cause?.message].filter(Boolean).join(': ')
   return {
-    headline: `${verdict === 'reaches' ? 'The configuration allows it' : words[verdict]}: ${summary.slice(summary.indexOf(': ') + 2)}`,
+    headline: `${verdict === 'reaches' ? 'The configuration allows it' : verdictLabels[verdict]}: ${summary.slice(summary.indexOf(': ') + 2)}`,
     tone: tones[verdict],
     remarks: [
       ...(because === '' ? [] : [`Cause: ${because}`]),

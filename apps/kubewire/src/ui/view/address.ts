@@ -46,11 +46,11 @@ export function printAddress(address: Address): string {
 
 /** Parses a fragment. An empty or unknown fragment gives the map view. */
 export function parseAddress(hash: string): Address {
-  const [, word = '', query = ''] = /^#?([a-z]*)(?:\?(.*))?$/s.exec(hash) ?? []
+  const [, viewName = '', query = ''] = /^#?([a-z]*)(?:\?(.*))?$/s.exec(hash) ?? []
   const fields = new URLSearchParams(query)
   const get = (name: string, usual = ''): string => fields.get(name) ?? usual
   const card = get('at')
-  switch (word) {
+  switch (viewName) {
     case 'findings':
       return { view: 'findings' }
     case 'explain':

@@ -44,8 +44,8 @@ export function suggestions(summary: ClusterSummary, field: SuggestField): reado
         .filter(({ address, type }) => address !== 'headless' && type !== 'ExternalName')
         .flatMap(({ ref, ports }) =>
           ports.map((port) => {
-            const [word = ''] = port.split(/[ /]/)
-            const value = `service/${ref.namespace}/${ref.name}${ports.length > 1 ? `:${word}` : ''}`
+            const [portName = ''] = port.split(/[ /]/)
+            const value = `service/${ref.namespace}/${ref.name}${ports.length > 1 ? `:${portName}` : ''}`
             return { value, hint: port }
           }),
         )

@@ -3,7 +3,7 @@
 
 import { hasIpv6 } from '../netns.ts'
 import type { DemoNamespace } from '../plan.ts'
-import { type DemoWorld, quoteWord } from '../world.ts'
+import { type DemoWorld, shellQuote } from '../world.ts'
 
 /** One check. `World` is what it runs against: the running demo, or a snapshot for a simulation. */
 export interface Check<World = DemoWorld> {
@@ -78,7 +78,7 @@ export function programCheck(
     isInTour,
     needsNode,
     whyNot: async () => (needsIpv6 && !hasIpv6 ? 'this kernel has no IPv6' : undefined),
-    asked: () => `[${namespace}] ${[...command.map(quoteWord), ...(pipe === undefined ? [] : ['|', pipe])].join(' ')}`,
+    asked: () => `[${namespace}] ${[...command.map(shellQuote), ...(pipe === undefined ? [] : ['|', pipe])].join(' ')}`,
     ask: async (world) => {
       const { stdout, stderr, exitCode = -1 } = await world.run(namespace, command)
       const output = stdout.trim()

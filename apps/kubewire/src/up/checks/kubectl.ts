@@ -20,12 +20,12 @@ export const kubectlChecks: readonly Check[] = [
   kubectlCheck('kubectl explain works', ['explain', 'service.spec.clusterIP'], /^KIND: +Service/),
 ]
 
-function kubectlCheck(name: string, words: readonly string[], expected: RegExp, isInTour = false): Check {
+function kubectlCheck(name: string, args: readonly string[], expected: RegExp, isInTour = false): Check {
   const command = (world: DemoWorld): readonly [string, ...string[]] => [
     'kubectl',
     '--kubeconfig',
     join(world.plan.stateFolder, 'kubeconfig'),
-    ...words,
+    ...args,
   ]
   return {
     name,
