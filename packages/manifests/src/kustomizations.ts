@@ -31,8 +31,8 @@ export function kustomizationFile(directory: string): string | undefined {
 
 /** Reports whether `path` is `directory` or is below it. */
 export function isInside(path: string, directory: string): boolean {
-  const way = relative(directory, path)
-  return way !== '..' && !way.startsWith('../') && !isAbsolute(way)
+  const relativePath = relative(directory, path)
+  return relativePath !== '..' && !relativePath.startsWith('../') && !isAbsolute(relativePath)
 }
 
 /** Returns the root of the git work tree that contains a directory, or the directory itself if there is none. */

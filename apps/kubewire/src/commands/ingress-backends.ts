@@ -34,8 +34,8 @@ function backendsOf({ backends }: Model, name: string | undefined): readonly Bac
 }
 
 function balancingOf({ balancing, affinity }: Backend): string {
-  const way = balancing.kind === 'hash' ? `hash of ${balancing.key}` : balancing.kind
-  return affinity === undefined ? way : `${way}, cookie ${affinity.cookieName}`
+  const algorithm = balancing.kind === 'hash' ? `hash of ${balancing.key}` : balancing.kind
+  return affinity === undefined ? algorithm : `${algorithm}, cookie ${affinity.cookieName}`
 }
 
 /** Returns the `canary` column: for a canary, what selects it; for a main backend, the name of its canary. */

@@ -11,7 +11,7 @@ export function shortenExplanation(explanation: Explanation): Explanation {
   const steps = (explanation.steps ?? []).map(shortenExplanation)
   const passed = passedOn(explanation, steps)
   if (passed !== undefined) return passed
-  return { ...explanation, steps: sayOnce(explanation, shortenWays(steps)) }
+  return { ...explanation, steps: sayOnce(explanation, shortenBranches(steps)) }
 }
 
 /** Merges a plugin step with its only child if both have the same result. Otherwise returns `undefined`. */
@@ -32,9 +32,9 @@ function sayOnce({ what }: Explanation, steps: readonly Explanation[]): readonly
   )
 }
 
-function shortenWays(steps: readonly Explanation[]): readonly Explanation[] {
-  const ways = steps.filter(({ probability = 1, steps: inside = [] }) => probability < 1 && inside.length > 0)
-  if (ways.length === 0) return steps
+function shortenBranches(steps: readonly Explanation[]): readonly Explanation[] {
+  const branches = steps.filter(({ probability = 1, steps: inside = [] }) => probability < 1 && inside.length > 0)
+  if (branches.length === 0) return steps
   const [first] = steps.filter(({ steps: inside = [] }) => inside.length > 0)
   return steps.map((step) => (step === first ? step : { ...step, steps: endsOf(step.steps ?? []) }))
 }

@@ -86,7 +86,7 @@ export function configSimulator(
       effectiveDirectives([rules], name).flatMap(({ args }) => args.filter((range) => range !== 'all'))
     const simulatedFilter = { allowed: ranges('allow'), denied: ranges('deny') }
     const satisfiesAny = argumentOf(levels, 'satisfy') === 'any'
-    const way = {
+    const accessPath = {
       answer: answerOf(request, trace, levels),
       requirements: [...certificateRequirements(request, levels), ...authRequirements(trace, levels, satisfiesAny)],
       simulatedFilter,
@@ -95,7 +95,7 @@ export function configSimulator(
     const { namespace = '', ingress_name: name } = trace.variables
     const owner = name ? { kind: 'Ingress', namespace, name } : undefined
     return {
-      way,
+      way: accessPath,
       outcome: trace.outcome,
       uncertainty: uncertaintyOf(trace, levels),
       owner,

@@ -70,8 +70,8 @@ export function explainRequestDifference(
   }
 }
 
-function authUrlOf({ way }: ConfigResult): string | undefined {
-  return way.requirements?.find(({ kind }) => kind === 'external authentication')?.accepts[0]
+function authUrlOf({ way: accessPath }: ConfigResult): string | undefined {
+  return accessPath.requirements?.find(({ kind }) => kind === 'external authentication')?.accepts[0]
 }
 
 function onlyAddsRootPath(theirs: string | undefined, ours: string | undefined): boolean {
@@ -96,8 +96,13 @@ function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Infer
  * Reports whether a directive differs because of a documented improvement of ingress-ts. These concern a canary's
  * settings, error pages that ingress-nginx loses when there is a sign-in page, and a header that it sets twice.
  */
-function isImprovement(name: string, { owner, way, directives }: ConfigResult, context: InferredController): boolean {
-  if (name.startsWith('error_page')) return Boolean(way.answer.details?.['sign-in page']) && !directives().has(name)
+function isImprovement(
+  name: string,
+  { owner, way: accessPath, directives }: ConfigResult,
+  context: InferredController,
+): boolean {
+  if (name.startsWith('error_page'))
+    return Boolean(accessPath.answer.details?.['sign-in page']) && !directives().has(name)
   const isGlobalHeader = context.translation.value.global.requestHeaders.some(
     ([header]) => name === `proxy_set_header ${header.toLowerCase()}`,
   )

@@ -34,7 +34,7 @@ export interface MapService {
   readonly ports: readonly string[]
   readonly firstPort: number | undefined
   /** The Service's entry points from outside the cluster. */
-  readonly ways: readonly MapWay[]
+  readonly ways: readonly MapEntryPoint[]
   /** Absent if the input has no EndpointSlice or running Pod for it. */
   readonly endpoints?: readonly MapEndpoint[]
   /** Whether an Ingress or route refers to the Service, but the input does not contain it. */
@@ -45,7 +45,7 @@ export interface MapService {
  * An entry point from outside the cluster to a Service: a host and path, a load balancer, a node port or an external
  * IP.
  */
-export interface MapWay {
+export interface MapEntryPoint {
   readonly url: string
   readonly host: string
   readonly path: string
@@ -97,14 +97,14 @@ export function summarizeCluster(
   const slices = slicesByService(snapshot)
   const routes = groupBy(rules, (rule) => backendKey(snapshot, rule))
   const ports = groupBy(streams, ({ backend }) => `${backend.namespace}/${backend.name}`)
-  const waysOf = (key: string): readonly MapWay[] =>
-    distinctWays([
-      ...(ways.get(key) ?? []).map(ingressWay),
-      ...(routes.get(key) ?? []).map(routeWay),
-      ...(ports.get(key) ?? []).map(streamWay),
+  const entryPointsOf = (key: string): readonly MapEntryPoint[] =>
+    distinctEntryPoints([
+      ...(ways.get(key) ?? []).map(ingressEntryPoint),
+      ...(routes.get(key) ?? []).map(routeEntryPoint),
+      ...(ports.get(key) ?? []).map(streamEntryPoint),
     ])
   const services = sortedObjects(snapshot.services).map((service) => {
-    const known = mapService(service, waysOf(keyOf(service)), slices.get(keyOf(service)) ?? [])
+    const known = mapService(service, entryPointsOf(keyOf(service)), slices.get(keyOf(service)) ?? [])
     const { endpoints = [], ...rest } = known
     const isRead = document.isCluster || endpoints.some(({ address }) => !assumed.has(address))
     return { ...(isRead ? known : rest), address: assumed.has(known.address) ? '' : known.address }
@@ -114,7 +114,7 @@ export function summarizeCluster(
     if (key === undefined || name === undefined || snapshot.services.get(name, namespace) !== undefined) return []
     const type = document.isCluster ? 'not found' : 'not in the files'
     const ref = { kind: 'Service', namespace, name }
-    return [{ ref, type, address: '', ports: [], firstPort: undefined, ways: waysOf(key), isMissing: true }]
+    return [{ ref, type, address: '', ports: [], firstPort: undefined, ways: entryPointsOf(key), isMissing: true }]
   })
   const all = [...services, ...missing].sort(
     (a, b) => compareText(a.ref.namespace ?? '', b.ref.namespace ?? '') || compareText(a.ref.name, b.ref.name),
@@ -153,7 +153,7 @@ export function summarizeCluster(
   }
 }
 
-function mapService(service: Service, ways: readonly MapWay[], slices: readonly EndpointSlice[]): MapService {
+function mapService(service: Service, ways: readonly MapEntryPoint[], slices: readonly EndpointSlice[]): MapService {
   const { type = 'ClusterIP', clusterIP = '', externalName = '', ports = [] } = service.spec ?? {}
   return {
     ref: refOf(service, 'Service'),
@@ -163,20 +163,20 @@ function mapService(service: Service, ways: readonly MapWay[], slices: readonly 
       ({ name, port, protocol = 'TCP' }) => `${name === undefined ? '' : `${name} `}${port}/${protocol}`,
     ),
     firstPort: ports[0]?.port,
-    ways: [...ways, ...ownWays(service)],
+    ways: [...ways, ...serviceEntryPoints(service)],
     endpoints: endpointsOf(slices),
   }
 }
 
 /** Keeps one entry point per host and path, preferring HTTPS, because several listeners may serve the same path. */
-function distinctWays(ways: readonly MapWay[]): readonly MapWay[] {
+function distinctEntryPoints(ways: readonly MapEntryPoint[]): readonly MapEntryPoint[] {
   return [...groupBy(ways, ({ host, path }) => host + path).values()].flatMap(
     (alike) => alike.find(({ url }) => url.startsWith('https:')) ?? alike.slice(0, 1),
   )
 }
 
 /** Returns the entry points that the Service's own spec creates: its load balancer, node ports or external IPs. */
-function ownWays(service: Service): readonly MapWay[] {
+function serviceEntryPoints(service: Service): readonly MapEntryPoint[] {
   const { type, ports = [], externalIPs = [] } = service.spec ?? {}
   const balancer = isInternalBalancer(service) ? 'internal load balancer' : 'load balancer'
   const host = type === 'LoadBalancer' ? balancer : type === 'NodePort' ? 'node port' : externalIPs[0]
@@ -221,7 +221,7 @@ function slicesByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonl
   return slices
 }
 
-function ingressWay({ ingress, host, path, isCanary }: ServedPath): MapWay {
+function ingressEntryPoint({ ingress, host, path, isCanary }: ServedPath): MapEntryPoint {
   const isSecured = ingress.spec?.tls?.some(({ hosts }) => hosts?.includes(host))
   const named = host === '' ? 'any-host.example.org' : host.replace(/^\*/, 'any')
   const url = `${isSecured ? 'https' : 'http'}://${named}${path.startsWith('/') ? literalStart(path) : '/'}`
@@ -239,7 +239,7 @@ function backendKey(snapshot: GatewaySnapshot, { route, index, target }: ServedR
   return kind === 'Service' && name !== undefined ? `${namespace}/${name}` : undefined
 }
 
-function routeWay({ listener: { object }, hostname, match }: ServedRule): MapWay {
+function routeEntryPoint({ listener: { object }, hostname, match }: ServedRule): MapEntryPoint {
   const host = hostname === anyHostname ? '' : hostname
   // Omit the default port. Also omit ports below 80, which are made up for the listeners of a Gateway that is not in
   // the input.
@@ -253,7 +253,7 @@ function routeWay({ listener: { object }, hostname, match }: ServedRule): MapWay
   return { url, host, path: path + query, isCanary: false }
 }
 
-function streamWay({ listener: { object }, hostname, port }: ServedStream): MapWay {
+function streamEntryPoint({ listener: { object }, hostname, port }: ServedStream): MapEntryPoint {
   const host = hostname === anyHostname ? '' : hostname
   const { protocol } = object
   const url = `${host.replace(/^\*/, 'any') || 'any-host.example.org'}:${port ?? 443}${protocol === 'UDP' ? '/udp' : ''}`

@@ -10,12 +10,12 @@ import type { MapService } from './summarize-cluster.ts'
  * The verdict for an entry point. `login` means that the client needs credentials, and `restricted` that the result
  * depends on source ranges.
  */
-export type WayVerdict = Diagnosis['verdict'] | 'login' | 'restricted'
+export type EntryPointVerdict = Diagnosis['verdict'] | 'login' | 'restricted'
 
 /** The callers of a Service, and the verdicts for its entry points from outside. */
 export interface ServiceSurvey extends ServiceCallers {
   /** The verdicts by `MapWay.url`. */
-  readonly verdicts: { readonly [url: string]: { readonly verdict: WayVerdict; readonly summary: string } }
+  readonly verdicts: { readonly [url: string]: { readonly verdict: EntryPointVerdict; readonly summary: string } }
 }
 
 type Conclusion = ServiceSurvey['verdicts'][string] & Pick<Diagnosis, 'backends'>

@@ -4,7 +4,7 @@
 import type { CalledPorts, Callers } from '@kubewire/analysis/internal'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import { clientName, serviceAddress } from '../engine/question.ts'
-import type { MapService, MapWay } from '../engine/summarize-cluster.ts'
+import type { MapEntryPoint, MapService } from '../engine/summarize-cluster.ts'
 import type { ServiceSurvey } from '../engine/survey-service.ts'
 import { printAddress } from '../view/address.ts'
 import type { FindingRow } from '../view/finding-rows.ts'
@@ -52,7 +52,7 @@ export function createMapRow(service: MapService, found: readonly FindingRow[], 
       if (survey === drawn) return
       drawn = survey
       backends.textContent = printBackends(service, survey)
-      outside.replaceChildren(drawList(ways.map((way) => drawWay(way, survey))))
+      outside.replaceChildren(drawList(ways.map((entryPoint) => drawEntryPoint(entryPoint, survey))))
       const called = survey?.called ?? []
       callers.replaceChildren(...called.map((one) => drawCalled(ref, one, called.length > 1)))
       if (called.length === 0) callers.append(h('span', { class: 'quiet' }, survey === undefined ? '…' : 'not known'))
@@ -72,7 +72,7 @@ function printBackends({ endpoints, isMissing }: MapService, survey: ServiceSurv
   return workloads.length === 0 ? '' : ` → ${workloads.join(', ')}`
 }
 
-function drawWay({ host, path, url, isCanary }: MapWay, survey: ServiceSurvey | undefined): HTMLElement {
+function drawEntryPoint({ host, path, url, isCanary }: MapEntryPoint, survey: ServiceSurvey | undefined): HTMLElement {
   const { verdict, summary = `Explain ${url}` } = survey?.verdicts[url] ?? {}
   return h(
     'a',

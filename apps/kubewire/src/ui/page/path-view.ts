@@ -133,8 +133,8 @@ function drawLine({ text, note, isLit }: CardLine): HTMLElement {
 
 function drawSteps(steps: readonly Explanation[], openObject: (ref: ObjectRef) => void): HTMLElement {
   // Expand only the first branch, because the others are mostly the same.
-  const firstWay = steps.findIndex(({ steps: inner = [] }) => inner.length > 0)
-  const items = steps.map((step, at) => drawStep(step, at === firstWay, openObject))
+  const firstBranch = steps.findIndex(({ steps: inner = [] }) => inner.length > 0)
+  const items = steps.map((step, at) => drawStep(step, at === firstBranch, openObject))
   return h('ol', { class: 'step-list' }, ...items)
 }
 

@@ -14,7 +14,7 @@ export interface ChainVisit {
 }
 
 /** A transition from a chain to another chain or to the packet's outcome. */
-export interface ChainWay {
+export interface ChainTransition {
   readonly from: string
   readonly to: string
   /** The probability that a packet takes this transition. */
@@ -24,7 +24,7 @@ export interface ChainWay {
 /** The visited chains by `chainId`, and the transitions. */
 export interface ChainWalk {
   readonly visits: ReadonlyMap<string, ChainVisit>
-  readonly ways: readonly ChainWay[]
+  readonly ways: readonly ChainTransition[]
 }
 
 /** Returns the ID of a chain's card in the diagram. */
@@ -42,11 +42,11 @@ export function walkChains(
   endOf: (outcome: Outcome) => string,
 ): ChainWalk {
   const visits = new Map<string, ChainVisit>()
-  const ways = new Map<string, ChainWay>()
+  const ways = new Map<string, ChainTransition>()
   const go = (from: string, to: string, share: number): void => {
-    const way = ways.get(`${from}\0${to}`)
-    if (way === undefined) ways.set(`${from}\0${to}`, { from, to, share })
-    else way.share += share
+    const transition = ways.get(`${from}\0${to}`)
+    if (transition === undefined) ways.set(`${from}\0${to}`, { from, to, share })
+    else transition.share += share
   }
   for (const outcome of outcomes) {
     let before = start

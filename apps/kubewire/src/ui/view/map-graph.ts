@@ -3,7 +3,7 @@
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { clientName, serviceAddress } from '../engine/question.ts'
 import type { MapService } from '../engine/summarize-cluster.ts'
-import type { ServiceSurvey, WayVerdict } from '../engine/survey-service.ts'
+import type { EntryPointVerdict, ServiceSurvey } from '../engine/survey-service.ts'
 
 /** The client and destination of the trace that a click opens. An empty `from` is an external client. */
 export interface Connection {
@@ -16,7 +16,7 @@ export interface BoxLine {
   readonly text: string
   readonly connection?: Connection | undefined
   /** Set only for an entry point. */
-  readonly verdict?: WayVerdict
+  readonly verdict?: EntryPointVerdict
 }
 
 /** A box of the map: external clients, client Pods, a group of similar Services, or a collapsed namespace. */
@@ -32,7 +32,7 @@ export interface Arrow {
   readonly from: string
   readonly to: string
   /** The verdict of the most permissive of those connections. */
-  readonly verdict: WayVerdict
+  readonly verdict: EntryPointVerdict
   readonly connection: Connection | undefined
 }
 
@@ -50,13 +50,13 @@ interface Call {
   readonly client: Box
   /** The client's `printRef`, if the client is a single workload. */
   readonly workload?: string | undefined
-  readonly verdict: WayVerdict
+  readonly verdict: EntryPointVerdict
   readonly connection: Connection | undefined
 }
 
 const mostLines = 10
 const verdictOfAccess = { allowed: 'reaches', 'partly allowed': 'partly', 'not known': 'unknown' } as const
-const mostOpenFirst: readonly WayVerdict[] = ['reaches', 'partly', 'unknown', 'restricted', 'login', 'fails']
+const mostOpenFirst: readonly EntryPointVerdict[] = ['reaches', 'partly', 'unknown', 'restricted', 'login', 'fails']
 
 /**
  * Builds the graph. Services of a namespace share a box if they have the same callers, and their Pods may call the same

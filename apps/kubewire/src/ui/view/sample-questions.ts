@@ -30,9 +30,12 @@ export function sampleTraces(summary: ClusterSummary): readonly SampleTrace[] {
     const to = `service/${connected.ref.namespace}/${connected.ref.name}`
     samples.push({ text: `${from} → ${to}`, question: { kind: 'connection', from, to, protocol: '', node: '' } })
   }
-  const [way] = summary.services.flatMap(({ ways }) => ways).filter(({ isStream }) => !isStream)
-  if (way !== undefined) {
-    samples.push({ text: `GET ${way.url}`, question: { kind: 'url', method: 'GET', url: way.url, headers: [] } })
+  const [entryPoint] = summary.services.flatMap(({ ways }) => ways).filter(({ isStream }) => !isStream)
+  if (entryPoint !== undefined) {
+    samples.push({
+      text: `GET ${entryPoint.url}`,
+      question: { kind: 'url', method: 'GET', url: entryPoint.url, headers: [] },
+    })
   }
   return samples
 }
