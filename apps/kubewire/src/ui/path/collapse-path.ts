@@ -10,7 +10,7 @@ import type { Card, Path, Wire } from './path.ts'
 export function collapsePath(path: Path, most = 8): Path {
   const columns = new Map<number, Card[]>()
   for (const card of path.cards) columns.set(card.layer, [...(columns.get(card.layer) ?? []), card])
-  const standIns = new Map<string, string>()
+  const replacements = new Map<string, string>()
   const cards: Card[] = []
   for (const [layer, members] of columns) {
     if (members.length <= most || members.some(({ row }) => row !== undefined)) {
@@ -21,10 +21,10 @@ export function collapsePath(path: Path, most = 8): Path {
     const kept = new Set(ordered.slice(0, most - 1))
     const rest = members.filter((card) => !kept.has(card))
     const more = moreCard(layer, rest)
-    for (const { id } of rest) standIns.set(id, more.id)
+    for (const { id } of rest) replacements.set(id, more.id)
     cards.push(...members.filter((card) => kept.has(card)), more)
   }
-  return standIns.size === 0 ? path : { cards, wires: rewire(path.wires, standIns) }
+  return replacements.size === 0 ? path : { cards, wires: rewire(path.wires, replacements) }
 }
 
 function moreCard(layer: number, rest: readonly Card[]): Card {
@@ -44,11 +44,11 @@ function moreCard(layer: number, rest: readonly Card[]): Card {
 }
 
 /** Redirects the wires of collapsed cards to the card that replaces them, and merges duplicates. */
-function rewire(wires: readonly Wire[], standIns: ReadonlyMap<string, string>): readonly Wire[] {
+function rewire(wires: readonly Wire[], replacements: ReadonlyMap<string, string>): readonly Wire[] {
   const byEnds = new Map<string, Wire>()
   for (const wire of wires) {
-    const from = standIns.get(wire.from) ?? wire.from
-    const to = standIns.get(wire.to) ?? wire.to
+    const from = replacements.get(wire.from) ?? wire.from
+    const to = replacements.get(wire.to) ?? wire.to
     if (from === to) continue
     const key = `${from}\0${to}`
     const known = byEnds.get(key)
