@@ -5,7 +5,7 @@ import { type Explanation, type ObjectRef, printPercent } from '@kubewire/kube-m
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 import type { Card, CardLine, PathAnswer } from '../path/path.ts'
 import { printAddress } from '../view/address.ts'
-import { tellingCard } from '../view/choose-card.ts'
+import { defaultCard } from '../view/choose-card.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
 import { type SampleTrace, sampleTraces } from '../view/sample-questions.ts'
 import { h } from './element.ts'
@@ -58,7 +58,7 @@ export function createPathView(emit: (event: PageEvent) => void): PathView {
         verdict.replaceChildren(...drawVerdict(shown))
         drawAnswer(shown)
       }
-      const chosen = shown.path.cards.find(({ id }) => id === card) ?? tellingCard(shown.path)
+      const chosen = shown.path.cards.find(({ id }) => id === card) ?? defaultCard(shown.path)
       picture?.choose(chosen?.id ?? '')
       picture?.resize()
       inspector.replaceChildren(...(chosen === undefined ? [] : drawInspector(chosen, openObject)))

@@ -152,7 +152,7 @@ function summary({ outcomes, isCut }: Trace, index: ObjectIndex): Pick<PathAnswe
         .map(({ packet }) => index.endpoint(packet.destination.text, packet.destinationPort).name),
     ),
   ]
-  const others = [...new Set(outcomes.filter((outcome) => !isTranslated(outcome)).map(tellOther))]
+  const others = [...new Set(outcomes.filter((outcome) => !isTranslated(outcome)).map(describeUntranslated))]
   const reaches =
     endpointNames.length === 1 ? `reaches ${endpointNames[0]}` : `reaches one of ${endpointNames.length} endpoints`
   const text = [...(endpointNames.length === 0 ? [] : [reaches]), ...others].join(', or ')
@@ -168,7 +168,7 @@ function summary({ outcomes, isCut }: Trace, index: ObjectIndex): Pick<PathAnswe
   }
 }
 
-function tellOther({ verdict, rejectsWith, packet }: Outcome): string {
+function describeUntranslated({ verdict, rejectsWith, packet }: Outcome): string {
   if (verdict === 'drop') return 'is dropped'
   if (verdict === 'reject') return `is rejected${rejectsWith === undefined ? '' : ` with ${rejectsWith}`}`
   return `continues to ${destinationOf(packet)} without DNAT`

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { type Card, type Path, plainCard } from '../path/path.ts'
-import { type Arrow, cardTowards, tellingCard } from './choose-card.ts'
+import { type Arrow, cardTowards, defaultCard } from './choose-card.ts'
 import { layoutPath } from './layout-path.ts'
 
 const lines = [{ text: 'a rule', isLit: true }]
@@ -33,7 +33,7 @@ describe('the card that is looked at when nobody has chosen one', () => {
     ['is a chain at all where none was', [card('base', 1, { lines })], 'base'],
     ['is none where no card holds anything', [card('base', 1)], undefined],
   ])('%s', (_, cards, id) => {
-    expect(tellingCard({ cards, wires: [] })?.id).toBe(id)
+    expect(defaultCard({ cards, wires: [] })?.id).toBe(id)
   })
 })
 

@@ -7,7 +7,7 @@ import type { PathLayout, PlacedCard } from './layout-path.ts'
  * Returns the card that best explains the result, for the initial selection. That is the failing or last hop, the
  * plugin that answers, the chosen location, or the first chain that belongs to an object.
  */
-export function tellingCard(path: Path): Card | undefined {
+export function defaultCard(path: Path): Card | undefined {
   const hops = path.cards.filter(({ id }) => id.startsWith('hop-'))
   const lit = path.cards.filter(({ isLit, lines }) => isLit && lines.length > 0)
   return (
