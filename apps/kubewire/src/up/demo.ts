@@ -13,7 +13,7 @@ import { createNetwork, removeNetwork } from './network.ts'
 import { type DemoPlan, demoNetwork } from './plan.ts'
 import { podsIn, startPods } from './pods.ts'
 import { withProxyLog } from './proxy-failure.ts'
-import { claimStateFolder, releaseStateFolder } from './state-folder.ts'
+import { acquireStateDirectory, releaseStateFolder } from './state-folder.ts'
 import { hasNginx } from './why-no-demo.ts'
 import { startWorkloads } from './workloads.ts'
 import { type DemoWorld, demoWorld } from './world.ts'
@@ -36,7 +36,7 @@ export function startDemo(
   signal: AbortSignal,
 ): Promise<Demo> {
   return startInOrder(async (closers) => {
-    if (await claimStateFolder(plan)) say('cleaned up after an earlier demo')
+    if (await acquireStateDirectory(plan)) say('cleaned up after an earlier demo')
     closers.push(() => releaseStateFolder(plan))
     say('network: namespaces for a node, its Pods, a client Pod and an external client')
     closers.push(() => removeNetwork(plan))

@@ -13,7 +13,7 @@ import type { DemoPlan } from './plan.ts'
  * @returns whether an earlier demo had left its state behind
  * @throws DemoError when a demo of the same name is running
  */
-export async function claimStateFolder(plan: DemoPlan): Promise<boolean> {
+export async function acquireStateDirectory(plan: DemoPlan): Promise<boolean> {
   const pidPath = join(plan.stateFolder, 'pid')
   const owner = Number(await readFile(pidPath, 'utf8').catch(() => ''))
   if (owner > 0 && owner !== process.pid && (await isDemo(owner))) {

@@ -32,8 +32,10 @@ export function ingressEntryPoints(
 ): readonly EntryPoint[] {
   const index = ingressesByName(context.snapshot.ingresses)
   const candidates = [host, undefined].flatMap((name) => index.get(name) ?? []).sort((a, b) => a.order - b.order)
-  const claims = [...new Set(candidates.map(({ ingress }) => ingress))].filter((one) => rankOf(one, host) !== undefined)
-  return [...groupBy(claims, (ingress) => classOf(ingress) ?? '')].map(([name, ingresses]) => {
+  const matching = [...new Set(candidates.map(({ ingress }) => ingress))].filter(
+    (one) => rankOf(one, host) !== undefined,
+  )
+  return [...groupBy(matching, (ingress) => classOf(ingress) ?? '')].map(([name, ingresses]) => {
     const controller = nginxController(context, main, name, ingresses)
     const pods = controllerPods(context, name, controller !== undefined)
     const rank = Math.min(...ingresses.map((ingress) => rankOf(ingress, host) ?? 2))

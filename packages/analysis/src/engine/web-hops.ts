@@ -190,7 +190,7 @@ export function closerClaimHop({ input }: ExplainContext, host: string): Hop | u
 export function unclaimedHost(context: ExplainContext, host: string, isCertain: boolean): Hop {
   const vendor = vendorHop(context, host) ?? closerClaimHop(context, host)
   if (vendor !== undefined) return vendor
-  const claims = [
+  const hostRules = [
     ...[...context.snapshot.ingresses].flatMap((object) =>
       (object.spec?.rules ?? []).map((rule) => ({ object, field: 'spec.rules', name: rule.host ?? '' })),
     ),
@@ -198,7 +198,7 @@ export function unclaimedHost(context: ExplainContext, host: string, isCertain: 
       (object.spec?.hostnames ?? []).map((name) => ({ object, field: 'spec.hostnames', name })),
     ),
   ]
-  const orphan = claims.find(({ name }) => name === host)
+  const orphan = hostRules.find(({ name }) => name === host)
   if (orphan !== undefined)
     return fails('route', {
       what: `${printRef(refOf(orphan.object))} names the host, but no Gateway`,
@@ -206,7 +206,7 @@ export function unclaimedHost(context: ExplainContext, host: string, isCertain: 
       field: 'spec.parentRefs',
       fix: 'name a Gateway',
     })
-  const close = claims.find(({ name }) => isOneEditAway(name, host))
+  const close = hostRules.find(({ name }) => isOneEditAway(name, host))
   const trouble = {
     what: `no Ingress or route in the input serves ${host}${close ? `; there is ${close.name}` : ''}`,
     object: close && refOf(close.object),
