@@ -9,7 +9,7 @@ import { actAtOnce, actsAtOnce, type FaultOutput, watchFault } from '../faults/w
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ResponseFormat } from '../request/negotiate.ts'
 import type { ApiResponse } from '../verbs/api-response.ts'
-import { frameObject, type WatchEvent } from '../verbs/watch.ts'
+import { eventObject, type WatchEvent } from '../verbs/watch.ts'
 import { serialise } from './serialise.ts'
 import { type IncludeObject, metadataOf, tableOf } from './table.ts'
 
@@ -73,7 +73,7 @@ function frameEncoder(
 ): (frame: WatchEvent) => string {
   let hasColumns = true
   return (frame) => {
-    const object = frameObject(frame)
+    const object = eventObject(frame)
     if (!object || form.as === 'object') return frameLine(frame.type, serialise(frame.object))
     if (form.as === 'Table') {
       const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' }

@@ -49,7 +49,7 @@ export function watchObjects(
     sink.end()
   }
   const timeoutMs = timeoutOf(state, options) * 1000
-  const run = (): void => startFrames(state, kind, selection, options, sink, stops, timeoutMs, end)
+  const run = (): void => startEvents(state, kind, selection, options, sink, stops, timeoutMs, end)
   stops.push(state.clock.after(timeoutMs, end))
   const requested = Number(options.resourceVersion || '0')
   // Only a watch with `sendInitialEvents` waits for a version that the server has not reached, and fails if it does not
@@ -63,7 +63,7 @@ export function watchObjects(
  * Sends the existing objects or replays the history, and then subscribes to later changes. Cleanup functions are
  * appended to `stops`.
  */
-function startFrames(
+function startEvents(
   state: ServerState,
   kind: ApiKind,
   selection: ObjectSelection,
@@ -193,6 +193,6 @@ function timeoutOf({ random }: ServerState, { timeoutSeconds }: ListQuery): numb
 }
 
 /** Returns the API object of an event, or `undefined` for an ERROR event. */
-export function frameObject(frame: WatchEvent): ApiObject | undefined {
+export function eventObject(frame: WatchEvent): ApiObject | undefined {
   return frame.type === 'ERROR' ? undefined : (frame.object as ApiObject)
 }
