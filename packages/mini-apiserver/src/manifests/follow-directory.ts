@@ -43,7 +43,7 @@ export async function followDirectory(
   const { started, close } = followDirectories({
     pollMs,
     settleMs,
-    watch: (folder, onChange) => watch(folder, { persistent: false }, onChange),
+    watch: (watchedDirectory, onChange) => watch(watchedDirectory, { persistent: false }, onChange),
     schedule(run, delayMs) {
       const timer = setTimeout(run, delayMs).unref()
       return () => clearTimeout(timer)
