@@ -90,7 +90,7 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
     printVersion('CoreDNS', version),
     ...noteOn('files from its ConfigMap and coredns-custom', Object.keys(files)),
   ]
-  const verdicts: SampleResult[] = []
+  const sampleResults: SampleResult[] = []
   // The differences that the next round must confirm. Undefined before the first round.
   let pending: readonly QueryResult[] | undefined
   for (let round = 1; pending?.length !== 0; round++) {
@@ -109,16 +109,16 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
       compared.verdict === 'same' || earlier.get(sampleQuery) === JSON.stringify(compared)
     pending = round < maxRounds ? results.filter((one) => !isSettled(one)) : []
     for (const one of results) {
-      if (isSettled(one)) verdicts.push(one.compared)
+      if (isSettled(one)) sampleResults.push(one.compared)
       else if (round === maxRounds && one.compared.verdict !== 'same')
-        verdicts.push({ ...one.compared, verdict: 'not compared', cause: 'the answers keep changing' })
+        sampleResults.push({ ...one.compared, verdict: 'not compared', cause: 'the answers keep changing' })
     }
     if (pending.length === 0) break
     const seconds = 1 + pending.reduce((max, one) => Math.max(max, Math.min(one.ttlSeconds, maxWaitSeconds)), 0)
     ports.progress(`${pending.length} answers differ; asking again in ${seconds} s`, true)
     await ports.sleep(seconds * 1000)
   }
-  return comparisonOf('queries', verdicts, {
+  return comparisonOf('queries', sampleResults, {
     limits: limitations,
     read,
     changes: version ? changes.map((change) => [change]) : [],
@@ -242,7 +242,7 @@ function compareReplies(
   ours: Reply | undefined,
   isAssumed: boolean,
 ): SampleResult {
-  const verdict = (kind: 'different' | 'not compared', cause: string, print = printReply): SampleResult => ({
+  const disagreement = (kind: 'different' | 'not compared', cause: string, print = printReply): SampleResult => ({
     verdict: kind,
     cause,
     witness: {
@@ -252,17 +252,18 @@ function compareReplies(
       kubewire: ours === undefined ? 'not known' : print(ours),
     },
   })
-  if (ours === undefined) return verdict('not compared', 'the answer depends on another server')
-  if (typeof theirs === 'string') return verdict('not compared', 'the server does not reply')
-  if (theirs.truncated || ours.truncated) return verdict('not compared', 'the answer is too large for DNS', printCode)
+  if (ours === undefined) return disagreement('not compared', 'the answer depends on another server')
+  if (typeof theirs === 'string') return disagreement('not compared', 'the server does not reply')
+  if (theirs.truncated || ours.truncated)
+    return disagreement('not compared', 'the answer is too large for DNS', printCode)
   if (printReply(theirs) !== printReply(ours))
-    return isAssumed ? verdict('not compared', assumedCause) : verdict('different', causeOf(theirs, ours))
+    return isAssumed ? disagreement('not compared', assumedCause) : disagreement('different', causeOf(theirs, ours))
   if (printRest(theirs) !== printRest(ours))
-    return verdict('different', 'other authority or additional records', printRest)
+    return disagreement('different', 'other authority or additional records', printRest)
   // The server's TTL is not printed, because it counts down and the result must be equal in two rounds.
   const printTtl = (reply: Reply): string => (reply === ours ? `TTL ${longestTtl(ours)}` : 'a higher TTL')
   return longestTtl(theirs) > longestTtl(ours)
-    ? verdict('different', 'the TTL is higher on the server', printTtl)
+    ? disagreement('different', 'the TTL is higher on the server', printTtl)
     : same
 }
 

@@ -103,7 +103,7 @@ export function compareIngress(
     ...mapDifferences(running, ours),
     ...(isPartial ? [] : streamDifferences(running, ours, model)),
   ]
-  const verdicts = [
+  const results = [
     ...hosts.flatMap((samples, index) => {
       progress?.(`host ${index + 1} of ${hosts.length}`)
       return compareHost(samples, simulators, context)
@@ -113,7 +113,7 @@ export function compareIngress(
   ]
   const read = [configuration, printVersion('ingress-nginx', exact ?? { ...version, number: possibleVersions.name })]
   if (isPartial) read.push('with -n or -l, TCP and UDP services are not compared')
-  return comparisonOf('requests', verdicts, { limits: limitations, read, changes: context.changes })
+  return comparisonOf('requests', results, { limits: limitations, read, changes: context.changes })
 }
 
 function describeConfigMap(
