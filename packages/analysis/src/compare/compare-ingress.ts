@@ -174,8 +174,8 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
     const [running = '', kubewire = ''] = [theirs, ours].map((one) =>
       one.uncertainty ? 'not known' : one.way.answer.text,
     )
-    const witness = { subject, question: requestText, running, kubewire }
-    if (cause !== undefined) return { verdict: 'not compared', cause, witness }
+    const sample = { subject, question: requestText, running, kubewire }
+    if (cause !== undefined) return { verdict: 'not compared', cause, witness: sample }
     const [first] = findings.get(requestText) ?? []
     if (first !== undefined) return explainRequestDifference(first, theirs, ours, context)
     const contextKey = theirs.contextKey + ours.contextKey
@@ -184,11 +184,11 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
       differingDirectives(theirs.directives(), ours.directives()).filter((one) => isReportable(one, context))
     differencesAt.set(contextKey, differences)
     if (differences.length > 0)
-      return differences.map((one) => explainDirectiveDifference(one, witness, context, theirs))
+      return differences.map((one) => explainDirectiveDifference(one, sample, context, theirs))
     // A snippet's `if` may test something that no sample request satisfies, such as a method or a user agent.
     const rule = theirs.snippetRules.find((one) => !ours.snippetRules.some(({ text }) => text === one.text))
     if (rule === undefined) return same
-    const annotated = { ...witness, running: `also has a condition on ${rule.variable}` }
+    const annotated = { ...sample, running: `also has a condition on ${rule.variable}` }
     return {
       verdict: 'not compared',
       cause: 'only nginx.conf has a rule for some of these requests',

@@ -40,33 +40,43 @@ export function explainRequestDifference(
   const requestText = `${printRequest(request).request}${isPlainClient ? '' : ` from ${printClient(client)}`}`
   // If both answers read the same, print the detail in which they differ instead.
   const [running, kubewire] = old.text === now.text ? [finding.before, finding.after] : [old.text, now.text]
-  const witness = { subject: hostname, question: requestText, running, kubewire }
+  const sample = { subject: hostname, question: requestText, running, kubewire }
   const port = request.scheme === 'https' ? model.options.httpsPort : model.options.httpPort
   const { decision } = simulateIngresses(model, { ...request, port, clientAddress: client.address }, problems)
   // The configuration error for which ingress-ts denies this request or, failing that, rejects the whole Ingress.
   const [problem = rejectionOf(hostname, owner, context)] =
     decision.kind === 'denied' && decision.by === 'problem' ? decision.problems : []
-  if (problem !== undefined) return explainRejection(problem, witness, context)
+  if (problem !== undefined) return explainRejection(problem, sample, context)
   if (now.barrier === 'source ranges' && isListed(model.settings['block-cidrs'], client.address))
-    return { verdict: 'different', cause: 'block-cidrs also applies beside source ranges', intended: stricter, witness }
+    return {
+      verdict: 'different',
+      cause: 'block-cidrs also applies beside source ranges',
+      intended: stricter,
+      witness: sample,
+    }
   const isNotFoundToday = theirs.way.answer === notServed || old.status === 404
   if (isCanary(owner, context) || (isNotFoundToday && decision.targets[0]?.backend.canary !== undefined))
     return {
       verdict: 'different',
       cause: 'a canary shares its Service with another Ingress',
       intended: improvements,
-      witness,
+      witness: sample,
     }
   const bothRequireAuth = [old, now].every(({ barrier }) => barrier === 'external authentication')
   if (bothRequireAuth && onlyAddsRootPath(authUrlOf(theirs), authUrlOf(ours)))
-    return { verdict: 'different', cause: 'an auth-url without a path is asked for /', intended: improvements, witness }
+    return {
+      verdict: 'different',
+      cause: 'an auth-url without a path is asked for /',
+      intended: improvements,
+      witness: sample,
+    }
   if (model.wwwRedirects.some(({ from }) => from === hostname) && differInRedirectPort(theirs, ours))
-    return explainDirectiveDifference({ name: 'redirect port', running, kubewire }, witness, context)
+    return explainDirectiveDifference({ name: 'redirect port', running, kubewire }, sample, context)
   return {
     verdict: 'different',
     cause: causeOf(requestFinding, theirs, ours),
     ...knownAs(changesAffecting(owner, context.changes)),
-    witness,
+    witness: sample,
   }
 }
 
@@ -148,15 +158,19 @@ function explainRejection(
   { input, changes }: IngressCompareContext,
 ): SampleResult {
   const ingress = printRef(problem.object)
-  const witness = { ...plain, kubewire: `${plain.kubewire}: ${ingress} ${problem.path}: ${problem.message}` }
+  const sample = { ...plain, kubewire: `${plain.kubewire}: ${ingress} ${problem.path}: ${problem.message}` }
   if (problem.missing?.kind === 'Secret' && !input.objects.some(({ kind }) => kind === 'Secret'))
-    return { verdict: 'not compared', cause: 'the input has no Secrets; read the cluster with --context', witness }
+    return {
+      verdict: 'not compared',
+      cause: 'the input has no Secrets; read the cluster with --context',
+      witness: sample,
+    }
   const relevantChanges = changesAffecting(problem.object, changes)
   const cause =
     relevantChanges.length > 0
       ? { cause: 'ingress-ts refuses an Ingress by default', ...knownAs(relevantChanges) }
       : { cause: 'ingress-ts refuses where a setting is invalid', intended: stricter, fix: 'correct the Ingress' }
-  return { verdict: 'different', ...cause, witness }
+  return { verdict: 'different', ...cause, witness: sample }
 }
 
 function causeOf(
@@ -222,13 +236,13 @@ export function canaryDifferences(model: Model): readonly SampleResult[] {
       const canary = backends.get(stable?.alternatives[0] ?? '')
       if (denied !== undefined || stable?.endpoints.length !== 0 || !canary?.endpoints.length) return []
       const requestText = `a request for the canary of ${host}${route.path}`
-      const witness = {
+      const sample = {
         subject: host,
         question: requestText,
         running: 'answers 503',
         kubewire: `goes to ${canary.name}`,
       }
-      return { verdict: 'different', cause: 'only the canary has endpoints', intended: improvements, witness }
+      return { verdict: 'different', cause: 'only the canary has endpoints', intended: improvements, witness: sample }
     }),
   )
 }
