@@ -41,16 +41,23 @@ export function readAccessRequirements(
   const isExempt = settings['no-auth-locations'].some((prefix) => path.startsWith(prefix))
   // Only the presence of basic authentication matters here, so the password file is not read.
   const rule: ProtectedRule = { settings, isExempt, readFile: () => '' }
-  const logins: AuthKind[] = []
-  if (basicAuth.protections(featureOf(features, basicAuth), rule).basicAuth !== undefined) logins.push('basic')
-  if (externalAuth.protections(featureOf(features, externalAuth), rule).authUrl !== undefined) logins.push('external')
+  const authKinds: AuthKind[] = []
+  if (basicAuth.protections(featureOf(features, basicAuth), rule).basicAuth !== undefined) authKinds.push('basic')
+  if (externalAuth.protections(featureOf(features, externalAuth), rule).authUrl !== undefined)
+    authKinds.push('external')
   const { allowed, denied, satisfy } = featureOf(features, sourceRanges)
   // As in nginx, the location's setting overrides that of the `server` and `http` blocks.
   const effectiveSatisfy =
     satisfy ??
     satisfyIn([featureOf(features, snippets).location, settings['location-snippet']]) ??
     satisfyIn([serverSnippet, settings['server-snippet'], settings['http-snippet']])
-  return { allowed, denied, blocked: settings['block-cidrs'], logins, satisfiesAny: effectiveSatisfy === 'any' }
+  return {
+    allowed,
+    denied,
+    blocked: settings['block-cidrs'],
+    logins: authKinds,
+    satisfiesAny: effectiveSatisfy === 'any',
+  }
 }
 
 function satisfyIn(texts: readonly (string | undefined)[]): string | undefined {
