@@ -1,7 +1,7 @@
 // Channels that carry events to the sync controller. `serve` creates the name resolver, the informers and the nginx
 // process handle before that controller, so they cannot call it directly.
 
-import type { ClusterChange } from '@kubewire/nginx-gen/internal'
+import type { PipelineChange } from '@kubewire/nginx-gen/internal'
 import { ReplaySubject, Subject } from 'rxjs'
 
 /**
@@ -10,7 +10,7 @@ import { ReplaySubject, Subject } from 'rxjs'
  */
 export interface Feedback {
   /** Emits when the addresses of a DNS name change, or a TCP or UDP port becomes free or busy. */
-  readonly changes$: Subject<ClusterChange>
+  readonly changes$: Subject<PipelineChange>
   /** Emits when nginx has exited, or has rejected an update of its dynamic data. */
   readonly losses$: Subject<'exited' | 'data-lost'>
   /** Emits when RBAC starts to allow listing IngressClasses. */

@@ -8,7 +8,7 @@ interface Watcher {
 }
 
 /** The options of `followDirectories`. */
-export interface FollowOptions<T> {
+export interface FollowDirectoriesOptions<T> {
   /** Reads the files, and returns the directories to watch until the next read. Calls never overlap. */
   read(): Promise<{ readonly value: T; readonly directories: readonly string[] }>
   /** Receives the result of each read. It is not called after `close`. */
@@ -23,7 +23,10 @@ export interface FollowOptions<T> {
 }
 
 /** Starts the read loop. `started` settles after the first read. */
-export function followDirectories<T>(options: FollowOptions<T>): { readonly started: Promise<void>; close(): void } {
+export function followDirectories<T>(options: FollowDirectoriesOptions<T>): {
+  readonly started: Promise<void>
+  close(): void
+} {
   const { pollMs, settleMs } = options
   const watchers = new Map<string, Watcher>()
   let cancel: (() => void) | undefined

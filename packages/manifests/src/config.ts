@@ -7,7 +7,7 @@ import { quoteFound } from '@kubewire/kube-model'
 import { configSchema, type Settings, type Source } from './config-schema.ts'
 import { isInside, repositoryRoot } from './kustomizations.ts'
 import { isDirectory, readFileText } from './read-file.ts'
-import { type Misfit, readYamlFile } from './schema.ts'
+import { readYamlFile, type SchemaError } from './schema.ts'
 
 export const configName = 'kubewire.yaml'
 
@@ -34,7 +34,7 @@ export function configAt(path: string): Config | undefined {
   // A Kubernetes manifest, such as the one that installs Kubewire, may also be called kubewire.yaml.
   if (!existsSync(file) || /^apiVersion:|^\s*\{[^{]*"apiVersion"/m.test(readFileText(file))) return undefined
   const location = { directory, root: repositoryRoot(directory) }
-  const outside = (settings: Settings): readonly Misfit[] =>
+  const outside = (settings: Settings): readonly SchemaError[] =>
     namedPaths(settings)
       .filter(({ text }) => !staysInside(location, text))
       .map(({ path, text }) => ({ path, message: `expected a path in the repository, found ${quoteFound(text)}` }))
@@ -100,7 +100,7 @@ function namedPaths({
   environments,
   diff,
   lint,
-}: Settings): readonly { readonly path: Misfit['path']; readonly text: string }[] {
+}: Settings): readonly { readonly path: SchemaError['path']; readonly text: string }[] {
   return [
     ...Object.entries(environments).flatMap(([name, { sources }]) =>
       sources.flatMap((one, at) =>

@@ -4,10 +4,10 @@
 import { createHash } from 'node:crypto'
 import { parseOrText } from '@kubewire/analysis/internal'
 import { type Fields, fieldsOf, isEmpty, listOf, picked, textOf } from './fields.ts'
-import { escapedValue, isRoot, type Lookup, type Owner, type Release } from './release.ts'
+import { escapedValue, isRoot, type ObjectLookup, type Owner, type Release } from './release.ts'
 
 /** Returns the release of a Flux Kustomization. `find` looks up the objects that it refers to. */
-export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find: Lookup): Release {
+export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find: ObjectLookup): Release {
   const { targetNamespace, patches, components, namePrefix, nameSuffix, postBuild, commonMetadata } = spec
   const { substitute, substituteFrom, substituteStrategy } = fieldsOf(postBuild)
   // If no variable is configured, Flux skips substitution altogether, so `${name:=default}` stays as it is.
@@ -41,7 +41,7 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
 }
 
 /** Returns the release of a HelmRelease. `find` looks up the objects that it refers to. */
-export function helmRelease(owner: Owner, spec: Fields, find: Lookup): Release {
+export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Release {
   const chart = fieldsOf(fieldsOf(spec['chart'])['spec'])
   const { kind, name, namespace = owner.namespace } = fieldsOf(spec['chartRef'] ?? chart['sourceRef'])
   const chartName = textOf(chart['chart']) ?? ''
@@ -108,7 +108,7 @@ function remoteChart(name: string, written: unknown, source: Fields): Release['r
 function valuesLayer(
   { kind, name, valuesKey = 'values.yaml', targetPath, optional }: Fields,
   { namespace }: Owner,
-  find: Lookup,
+  find: ObjectLookup,
 ): {
   readonly text: string | undefined
   readonly targetPath: string | undefined

@@ -3,7 +3,7 @@
 import type { ManifestFile } from '@kubewire/analysis'
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
-import type { Lookup, Release } from './release.ts'
+import type { ObjectLookup, Release } from './release.ts'
 import { mentionsRelease, releasesOf } from './releases.ts'
 
 /** A release that is ready to render, with the absolute path of the file or directory that defines it. */
@@ -52,7 +52,7 @@ export class ReleaseQueue {
     const ranked = this.#waiting.flatMap((entry) => {
       const { object, file, origin } = entry
       let lacking = 0
-      const find: Lookup = (kind, name, namespace) => {
+      const find: ObjectLookup = (kind, name, namespace) => {
         const found = this.#find(`${kind} ${namespace}/${name}`, file.cluster)
         // A missing ConfigMap weighs more than a missing Secret, so a release that lacks one waits longer.
         if (found === undefined && (kind === 'ConfigMap' || kind === 'Secret')) lacking += kind === 'Secret' ? 1 : 10

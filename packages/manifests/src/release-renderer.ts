@@ -19,7 +19,7 @@ import {
   idOf,
   ignoredBy,
   kustomizationPart,
-  type Part,
+  type ReleasePart,
   type Repository,
   shownPath,
   sourcePath,
@@ -44,7 +44,7 @@ export interface RenderedTree {
 }
 
 /** How a repository is rendered. */
-export interface RenderOptions {
+export interface RepositoryRenderOptions {
   readonly allowsDownloads: boolean
   readonly namespace?: string | undefined
   readonly variables?: Release['variables']
@@ -99,11 +99,11 @@ export class ReleaseRenderer {
    */
   readonly #bootstraps = new Set<string>()
   readonly #repository: Repository
-  readonly #options: RenderOptions
+  readonly #options: RepositoryRenderOptions
   /** Whether kustomizations can be rendered. Without kubectl, their files are read as plain manifests. */
   readonly hasKubectl: boolean
 
-  constructor(repository: Repository, options: RenderOptions) {
+  constructor(repository: Repository, options: RepositoryRenderOptions) {
     this.#repository = repository
     this.#options = options
     this.hasKubectl = repository.tree.kustomizations.length === 0 || repository.workspace.isInstalled('kubectl')
@@ -199,7 +199,7 @@ export class ReleaseRenderer {
     }
   }
 
-  #start({ release, path, reason, isDeclared }: Job): readonly Part[] {
+  #start({ release, path, reason, isDeclared }: Job): readonly ReleasePart[] {
     if (this.#releases.size > mostReleases) throw new InputError(`there are more than ${mostReleases} releases`)
     if (path === undefined) return startRelease(this.#repository, release, path)
     if (isDeclared && !release.isChart && !isDirectory(path))
@@ -260,7 +260,7 @@ export class ReleaseRenderer {
   }
 
   #add(
-    { origin, reads = [origin], file: wait, skipped = [], templates }: Part,
+    { origin, reads = [origin], file: wait, skipped = [], templates }: ReleasePart,
     { variables, namespace, cluster }: Release,
     isAlone: boolean,
   ): ManifestFile {

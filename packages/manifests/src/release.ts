@@ -63,7 +63,7 @@ export interface Release {
 }
 
 /** Finds an object that has been read or rendered so far. */
-export type Lookup = (
+export type ObjectLookup = (
   kind: unknown,
   name: unknown,
   namespace: unknown,

@@ -4,7 +4,7 @@ import { parseManifests } from '@kubewire/kube-model/manifest'
 import { argoReleases } from './argo.ts'
 import { fieldsOf } from './fields.ts'
 import { fluxKustomization, helmRelease } from './flux.ts'
-import type { Lookup, Release } from './release.ts'
+import type { ObjectLookup, Release } from './release.ts'
 import { sortFields } from './release-fields.ts'
 
 /** A quick test of whether a text may contain a Flux or Argo CD object. */
@@ -17,7 +17,7 @@ export function releasesIn(text: string, name: string): readonly Release[] {
 }
 
 /** Returns the releases of a Flux Kustomization, HelmRelease or Argo CD Application. Any other kind gives none. */
-export function releasesOf(object: KubeObject, find: Lookup): readonly Release[] {
+export function releasesOf(object: KubeObject, find: ObjectLookup): readonly Release[] {
   const { apiVersion = '', kind = '' } = object
   const ref = refOf(withDefaultNamespace(object))
   const owner = { ref: printRef(ref), name: ref.name, namespace: ref.namespace ?? 'default' }

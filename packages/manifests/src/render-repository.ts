@@ -8,7 +8,7 @@ import { isInside, repositoryRoot } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
 import { readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
-import { type Job, ReleaseRenderer, type RenderedTree, type RenderOptions } from './release-renderer.ts'
+import { type Job, ReleaseRenderer, type RenderedTree, type RepositoryRenderOptions } from './release-renderer.ts'
 import { releasesIn } from './releases.ts'
 import { idOf, localPath, type Repository, shownPath, sourcePath, type Tree } from './start-release.ts'
 import type { Workspace } from './workspace.ts'
@@ -17,7 +17,7 @@ import type { Workspace } from './workspace.ts'
  * Renders everything that no other part of the repository includes. A part that fails is recorded as skipped, with the
  * reason.
  */
-export function renderTree(workspace: Workspace, tree: Tree, options: RenderOptions): RenderedTree {
+export function renderTree(workspace: Workspace, tree: Tree, options: RepositoryRenderOptions): RenderedTree {
   const root = repositoryRoot(tree.directory)
   const { allowsDownloads, namespace } = options
   const kustomizer = createKustomizer(workspace, root, allowsDownloads)
@@ -33,7 +33,7 @@ export function renderTree(workspace: Workspace, tree: Tree, options: RenderOpti
 export function renderSources(
   repository: Repository,
   sources: readonly Release[],
-  options: RenderOptions,
+  options: RepositoryRenderOptions,
 ): RenderedTree {
   const renderer = new ReleaseRenderer(repository, options)
   renderer.render(
@@ -61,7 +61,7 @@ class Discovery {
   readonly #besideSource: ReadonlySet<string>
   readonly #clusters: readonly string[]
 
-  constructor(repository: Repository, options: RenderOptions) {
+  constructor(repository: Repository, options: RepositoryRenderOptions) {
     this.#repository = repository
     this.#renderer = new ReleaseRenderer(repository, options)
     const written = [...repository.files].flatMap(([file, { text }]) =>

@@ -14,7 +14,7 @@ export interface Exit {
 }
 
 /** Runs programs in parallel. */
-export interface Runner {
+export interface ProgramRunner {
   /** Schedules a program, and returns a function that blocks until it has exited. */
   start(program: string, args: readonly string[], env?: object): () => Exit
   close(): void
@@ -56,7 +56,7 @@ port.on('message', (job) => { waiting.push(job); next() })
  *
  * @param limit - the maximum number of programs that run at once
  */
-export function createRunner(limit: number = availableParallelism()): Runner {
+export function createRunner(limit: number = availableParallelism()): ProgramRunner {
   const exits = new Map<number, Exit>()
   // The worker increments this counter after each result, which wakes the caller from `Atomics.wait`.
   const finished = new Int32Array(new SharedArrayBuffer(4))

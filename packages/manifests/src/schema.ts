@@ -65,7 +65,7 @@ export const scalar: v.GenericSchema<unknown, string> = v.pipe(
 )
 
 /** A validation error at a path in the document. */
-export interface Misfit {
+export interface SchemaError {
   readonly path: FieldPath
   readonly message: string
 }
@@ -74,7 +74,7 @@ export interface Misfit {
 export function decodeValue<T>(
   schema: v.GenericSchema<unknown, T>,
   value: unknown,
-): { readonly value: T } | { readonly misfits: readonly Misfit[] } {
+): { readonly value: T } | { readonly misfits: readonly SchemaError[] } {
   const result = v.safeParse(schema, value, {
     abortPipeEarly: true,
     message: ({ type, expected }) => typeNames[type] ?? expected ?? type,
@@ -89,7 +89,7 @@ const typeNames: { readonly [type: string]: string } = {
   boolean: 'true or false',
 }
 
-function misfitsOf(issue: v.BaseIssue<unknown>, above: FieldPath): readonly Misfit[] {
+function misfitsOf(issue: v.BaseIssue<unknown>, above: FieldPath): readonly SchemaError[] {
   const path = [...above, ...(issue.path ?? []).map(({ key }) => (typeof key === 'number' ? key : String(key)))]
   // For a union, report the errors of the alternatives whose outer type matched, because one of those was meant.
   const inner = issue.issues?.filter((one) => one.path !== undefined) ?? []
@@ -106,7 +106,7 @@ function misfitsOf(issue: v.BaseIssue<unknown>, above: FieldPath): readonly Misf
 }
 
 /** Formats a validation error, such as `a.yaml:4: queries[0].expect: expected …`. */
-export function printMisfit(file: string, { lineOf }: YamlDocument, { path, message }: Misfit): string {
+export function printMisfit(file: string, { lineOf }: YamlDocument, { path, message }: SchemaError): string {
   return `${file}:${lineOf(path)}: ${path.length === 0 ? '' : `${printCasePath(path)}: `}${message}`
 }
 
@@ -118,7 +118,7 @@ export function printMisfit(file: string, { lineOf }: YamlDocument, { path, mess
 export function readYamlFile<T>(
   schema: v.GenericSchema<unknown, T>,
   file: string,
-  check: (value: T) => readonly Misfit[] = () => [],
+  check: (value: T) => readonly SchemaError[] = () => [],
 ): T {
   const parsed = parseYaml(readFileText(file))
   if ('error' in parsed) throw new InputError(`${file}:${parsed.line}: expected YAML: ${parsed.error}`)

@@ -46,7 +46,7 @@ export interface Repository {
 }
 
 /** One file, kustomization or chart of a release, whose rendering has started. */
-export interface Part {
+export interface ReleasePart {
   /** The absolute path of the source. */
   readonly origin: string
   /** The files and charts that it is rendered from; default: `origin`. */
@@ -117,7 +117,11 @@ export function ignoredBy(repository: Repository, { sourceIgnore }: Release): (p
  * @param path - the release's `sourcePath`
  * @throws InputError when the release cannot be rendered as it would be deployed
  */
-export function startRelease(repository: Repository, release: Release, path: string | undefined): readonly Part[] {
+export function startRelease(
+  repository: Repository,
+  release: Release,
+  path: string | undefined,
+): readonly ReleasePart[] {
   if (release.obstacle !== undefined) throw new InputError(release.obstacle)
   if (release.remote !== undefined && !repository.allowsDownloads)
     throw new InputError('its chart is remote (see --allow-downloads)')
@@ -134,7 +138,12 @@ export function startRelease(repository: Repository, release: Release, path: str
 /**
  * Starts rendering a kustomization. For a directory without one, `more` has the fields of the generated kustomization.
  */
-export function kustomizationPart(repository: Repository, directory: string, release: Release, more?: Fields): Part {
+export function kustomizationPart(
+  repository: Repository,
+  directory: string,
+  release: Release,
+  more?: Fields,
+): ReleasePart {
   const { ignoresMissing, edits = more } = release
   const components = stringsOf(edits?.['components']).filter(
     (one) => !ignoresMissing || existsSync(resolve(directory, one)),
@@ -169,7 +178,7 @@ export function kustomizationPart(repository: Repository, directory: string, rel
 }
 
 /** Starts rendering a chart. `directory` is undefined for a remote chart. */
-export function chartPart(repository: Repository, directory: string | undefined, release: Release): Part {
+export function chartPart(repository: Repository, directory: string | undefined, release: Release): ReleasePart {
   const { workspace, kustomizer, allowsDownloads, tree } = repository
   const { helm, remote, postRenderers = [] } = release
   const files = (helm?.files ?? []).flatMap((path) => {
@@ -235,7 +244,7 @@ export function chartPart(repository: Repository, directory: string | undefined,
 }
 
 /** Starts the parts of a directory without a kustomization: its files, and the kustomizations below it. */
-function plainParts(repository: Repository, path: string, release: Release): readonly Part[] {
+function plainParts(repository: Repository, path: string, release: Release): readonly ReleasePart[] {
   const { tree, files } = repository
   if (!isInside(path, resolve(tree.directory)))
     throw new InputError(`${release.path} is outside the directory that was named`)

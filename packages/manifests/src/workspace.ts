@@ -3,10 +3,10 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, delimiter, join, resolve } from 'node:path'
-import { createRunner, type Runner } from './runner.ts'
+import { createRunner, type ProgramRunner } from './runner.ts'
 
 /** The program runner and temporary files of one load. */
-export interface Workspace extends Runner {
+export interface Workspace extends ProgramRunner {
   /** Reports whether a program is on `PATH`. */
   isInstalled(program: string): boolean
   /** Creates an empty temporary directory, and returns its path. */

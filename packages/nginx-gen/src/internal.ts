@@ -4,7 +4,7 @@
 export { admitAmong, strictPathError } from './control/admission/admit-ingress.ts'
 export { admitRoute } from './control/admission/admit-route.ts'
 export { planClassFinalizers } from './control/gateway/finalizer.ts'
-export type { ClusterChange, ClusterView } from './control/graph/inputs.ts'
+export type { ClusterView, PipelineChange } from './control/graph/inputs.ts'
 export { Pipeline } from './control/pipeline/pipeline.ts'
 export type { WantedStreams } from './control/pipeline/stream-stage.ts'
 export type { Quarantined } from './control/quarantine/quarantine.ts'

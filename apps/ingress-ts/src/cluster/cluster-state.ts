@@ -33,7 +33,7 @@ import {
   objectKey,
   serviceNameLabel,
 } from '@kubewire/kube-model'
-import type { ClusterChange } from '@kubewire/nginx-gen/internal'
+import type { PipelineChange } from '@kubewire/nginx-gen/internal'
 import { isSameIngress } from '@kubewire/nginx-gen/quarantine'
 import { EMPTY, map, merge, mergeMap, type Observable, Subject } from 'rxjs'
 import type { GatewayObjects } from './gateway-objects.ts'
@@ -57,7 +57,7 @@ export interface ClusterStateOptions {
  * Identifies a changed object. `previous` is set only for an update that cannot affect the nginx configuration, such as
  * a status update.
  */
-export interface StateChange extends ClusterChange {
+export interface StateChange extends PipelineChange {
   readonly previous?: KubeObject
 }
 
@@ -166,7 +166,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
 }
 
 function changesOf<T extends KubeObject>(
-  kind: ClusterChange['kind'],
+  kind: PipelineChange['kind'],
   { changes$ }: Informer<T>,
 ): Observable<StateChange> {
   return changes$.pipe(map(({ object }) => ({ kind, key: keyOf(object) })))

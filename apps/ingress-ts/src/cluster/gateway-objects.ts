@@ -23,11 +23,11 @@ import {
   gatewayKinds,
 } from '@kubewire/kube-model/gateway'
 import { isStreamKind } from '@kubewire/kube-model/internal/gateway'
-import type { ClusterChange } from '@kubewire/nginx-gen/internal'
+import type { PipelineChange } from '@kubewire/nginx-gen/internal'
 import { firstValueFrom, type Observable, Subject } from 'rxjs'
 
 /** Identifies a changed object. `previous` is set only if the spec is unchanged, as in a status update. */
-type GatewayChange = ClusterChange & { readonly previous?: KubeObject }
+type GatewayChange = PipelineChange & { readonly previous?: KubeObject }
 
 /** The watched Gateway API objects. */
 export interface GatewayObjects {

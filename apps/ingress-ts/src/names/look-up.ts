@@ -7,7 +7,7 @@ import { readText } from '@kubewire/daemon-kit/internal'
 import { parseSearchList, type SearchList, searchNames } from '@kubewire/nginx-gen/internal'
 
 /** The result of a lookup. */
-export interface LookupResult {
+export interface HostLookupResult {
   /** The addresses, sorted. Empty if none was found. */
   readonly addresses: readonly string[]
   readonly ttlSeconds: number
@@ -19,7 +19,7 @@ export interface LookupResult {
  * Looks up a name and never rejects. With `isAbsoluteFirst`, the name is tried as given before the search list is
  * applied.
  */
-export type LookUp = (host: string, isAbsoluteFirst: boolean) => Promise<LookupResult>
+export type LookUp = (host: string, isAbsoluteFirst: boolean) => Promise<HostLookupResult>
 
 /** The TTL for a name without addresses, and for an entry of /etc/hosts. */
 const negativeTtlSeconds = 2

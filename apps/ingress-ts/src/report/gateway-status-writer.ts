@@ -11,7 +11,7 @@ import { planGatewayStatuses } from '@kubewire/nginx-gen/gateway'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import { createWriteLoop } from './write-loop.ts'
 
-export interface StatusWriterParts {
+export interface GatewayStatusWriterParts {
   readonly cluster: Cluster
   readonly log: Log
   readonly pipeline: Pipeline
@@ -35,7 +35,7 @@ export function createGatewayStatusWriter({
   log,
   pipeline,
   isLeader,
-}: StatusWriterParts): GatewayStatusWriter {
+}: GatewayStatusWriterParts): GatewayStatusWriter {
   let addresses: readonly LoadBalancerIngress[] | undefined
   /** The routes whose status may be out of date, as `KIND namespace/name`. `undefined` means all routes. */
   let routes: Set<string> | undefined

@@ -5,8 +5,8 @@
 import { availableParallelism } from 'node:os'
 import { systemClock } from '@kubewire/daemon-kit'
 import {
-  type ClusterChange,
   type Pipeline,
+  type PipelineChange,
   Synchronizer,
   type SyncPort,
   type SyncReport,
@@ -31,7 +31,7 @@ export interface ControllerParts extends NginxParts {
 export interface SyncController {
   readonly synchronizer: Synchronizer
   /** Records a changed object, and starts a sync if the configuration depends on it. */
-  note(change: ClusterChange): void
+  note(change: PipelineChange): void
   /** Returns the body of `/syncz`. */
   progress(): object
   /** Stops syncing, after the operation in progress has finished. */

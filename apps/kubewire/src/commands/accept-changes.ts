@@ -6,7 +6,7 @@ import type { EffectChange, NetworkDiff } from '@kubewire/analysis'
 import { describeChange, type EditedField, editedFields, sectionNames } from '@kubewire/analysis/internal'
 import { type AcceptedEntry, keyOfEntry } from '../input/accepted-file.ts'
 import { matchEntries } from '../input/entry-files.ts'
-import type { Sides } from '../input/read-sides.ts'
+import type { DiffSides } from '../input/read-sides.ts'
 
 /** A finding (a change, or a line of `uncomparedChanges`), with the entry that would accept it. */
 export interface Acceptable {
@@ -21,7 +21,7 @@ export interface Acceptable {
  * therefore also covers every edited field in the finding's environment that can affect access. For a change that was
  * not compared, the digest covers the edited fields of all environments.
  */
-export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: Sides): readonly Acceptable[] {
+export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: DiffSides): readonly Acceptable[] {
   // File names in messages start with the side's revision or directory. Strip that prefix, because `init --accept` and
   // CI compare different revisions and must get the same entry.
   const prefixes = (accepted?.prefixes ?? []).toSorted((a, b) => b.length - a.length)
@@ -58,7 +58,7 @@ const sha256 = (value: unknown): string => createHash('sha256').update(JSON.stri
  */
 export function withAccepted(
   result: NetworkDiff,
-  sides: Sides,
+  sides: DiffSides,
 ): { readonly result: NetworkDiff; readonly unused: number } {
   const added = sides.accepted?.added ?? []
   if (added.length === 0) return { result, unused: 0 }

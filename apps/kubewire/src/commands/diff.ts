@@ -13,7 +13,7 @@ import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags, readCorefile } from '../input/dns-input.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
-import type { Sides } from '../input/read-sides.ts'
+import type { DiffSides } from '../input/read-sides.ts'
 import { noteLines, type Output, reportProblems } from '../output/output.ts'
 import { withAccepted } from './accept-changes.ts'
 import { compareSides, diffFlags } from './run-diff.ts'
@@ -61,7 +61,7 @@ export const command: Command = defineCommand({
 
 interface Comparison {
   readonly format: 'text' | 'markdown' | 'json'
-  readonly sides: Sides
+  readonly sides: DiffSides
   /** The findings of all environments, before accepted changes are marked. */
   readonly result: NetworkDiff
 }

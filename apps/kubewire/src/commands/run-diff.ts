@@ -8,7 +8,7 @@ import { groupBy, printRef } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { inEnvironment } from '../input/environment-values.ts'
 import { directoryFlags } from '../input/read-input.ts'
-import { readSides, type Sides, type SideValues } from '../input/read-sides.ts'
+import { type DiffSides, readSides, type SideValues } from '../input/read-sides.ts'
 import { noteLines, type Output, reportProblems } from '../output/output.ts'
 
 const ownFlags = {
@@ -37,7 +37,7 @@ interface DiffInvocation<Values> {
 
 /** The merged results of all environments. */
 interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>> {
-  readonly sides: Sides
+  readonly sides: DiffSides
   readonly format: 'text' | 'markdown' | 'json'
   /** The paths of edited Helm values whose effect could not be compared. See `NetworkDiff`. */
   readonly uncomparedValues: readonly string[]

@@ -8,7 +8,7 @@ import { diffSections, isDirectory, mapping, readYamlFile, sequenceOf } from '@k
 import * as v from 'valibot'
 import { InputError, UsageError } from '../exit-code.ts'
 import { matchEntries, sortedEntries, writeEntryFile } from './entry-files.ts'
-import type { Side } from './git-revision.ts'
+import type { DiffSide } from './git-revision.ts'
 
 /** The file name that the generated workflow uses. */
 export const defaultAcceptedFile = 'kubewire-accepted.yaml'
@@ -49,7 +49,7 @@ export const keyOfEntry = ({ environment, section, change, digest }: AcceptedEnt
  *
  * @throws InputError when the file of the new side is invalid
  */
-export function acceptedFileOf(sides: readonly Side[], written: string | undefined): AcceptedFile | undefined {
+export function acceptedFileOf(sides: readonly DiffSide[], written: string | undefined): AcceptedFile | undefined {
   const [before, after] = sides.map(({ path }) => (isDirectory(path) ? path : dirname(path)))
   if (written === undefined || before === undefined || after === undefined) return undefined
   // With an absolute path, both sides would read the same file, and no entry would count as added.

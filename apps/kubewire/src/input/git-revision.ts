@@ -74,7 +74,7 @@ function withSubmodules(input: Input, directory: string, absent: readonly Submod
 }
 
 /** The old or the new side of a diff, as files on disk. */
-export interface Side {
+export interface DiffSide {
   /** The path to read: the given path, or its location in the temporary checkout. */
   readonly path: string
   /** The corresponding path in the work tree. */
@@ -97,7 +97,7 @@ export interface Side {
   close(): void
 }
 
-function openPath(argument: string): Side {
+function openPath(argument: string): DiffSide {
   const absent = submodulesIn(isDirectory(argument) ? git(['ls-files', '--stage', '-z'], argument) : '')
     .map(({ path, commit }) => ({ path: join(argument, path), commit }))
     .filter(({ path }) => !isDirectory(path) || readdirSync(path).length === 0)
@@ -118,7 +118,7 @@ function openPath(argument: string): Side {
  *
  * @throws InputError when the revision is not found, cannot be unpacked or lacks the path
  */
-export function openSide(argument: string): Side {
+export function openSide(argument: string): DiffSide {
   // An argument that starts with `-` is never passed to git, which would read it as an option.
   if (argument.startsWith('-') || existsSync(argument)) return openPath(argument)
   const [, revision = '', path = ''] = /^([^:]*)(?::(.*))?$/s.exec(argument) ?? []
@@ -188,7 +188,7 @@ export function pullRequestSides(target: string): readonly [string, string] {
   }
 }
 
-function withShownNames(input: Input, shown: Side['shown']): Input {
+function withShownNames(input: Input, shown: DiffSide['shown']): Input {
   const { directories } = input
   return {
     ...input,

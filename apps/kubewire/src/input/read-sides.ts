@@ -38,7 +38,7 @@ import { InputError, UsageError } from '../exit-code.ts'
 import { noteLines, type Output } from '../output/output.ts'
 import { type AcceptedFile, acceptedFileOf } from './accepted-file.ts'
 import { type ClusterValues, namesCluster } from './cluster-flags.ts'
-import { openSide, type Side } from './git-revision.ts'
+import { type DiffSide, openSide } from './git-revision.ts'
 import { maskedChanges } from './masked-changes.ts'
 import { environmentOptions, type InputValues, readFiles } from './read-input.ts'
 import { type OutsideChanges, type SideFiles, unreadChanges } from './unread-changes.ts'
@@ -56,7 +56,7 @@ export interface SideValues extends Omit<InputValues, 'filename' | 'kustomize'> 
 }
 
 /** The old and the new input of one environment. */
-export interface Pair {
+export interface InputPair {
   readonly before: Input
   readonly after: Input
   /** The environment as the old side declares it, or as the new side does if it was added. */
@@ -64,8 +64,8 @@ export interface Pair {
 }
 
 /** Everything that a diff compares. */
-export interface Sides {
-  readonly pairs: readonly Pair[]
+export interface DiffSides {
+  readonly pairs: readonly InputPair[]
   /** The differences that no pair shows, such as edits of files that no environment reads. */
   readonly rest?: OutsideChanges
   readonly accepted?: AcceptedFile | undefined
@@ -74,12 +74,12 @@ export interface Sides {
 }
 
 /** Reads OLD and NEW, each a path or git revision. With `--live`, `args` has only NEW, and OLD is the cluster. */
-export async function readSides(args: readonly string[], given: SideValues, output: Output): Promise<Sides> {
+export async function readSides(args: readonly string[], given: SideValues, output: Output): Promise<DiffSides> {
   if (args.length !== (given.live ? 1 : 2))
     throw new UsageError(given.live ? 'expected only NEW: with --live, OLD is the cluster' : 'expected OLD and NEW')
   if (namesCluster(given) && !given.live) throw new UsageError('expected --live with a cluster')
   if (given.accepted && given.live) throw new UsageError('--accepted needs two sets of files, not --live')
-  const sides: Side[] = []
+  const sides: DiffSide[] = []
   try {
     for (const argument of args) sides.push(openSide(argument))
     const own = given.kustomize ? [] : sides.map(({ path }) => configAt(path))
@@ -99,7 +99,7 @@ export async function readSides(args: readonly string[], given: SideValues, outp
       const environment = config && chooseEnvironment(config, values.env)
       return { ...(await readOnePair(sides, values, environment, output)), settings: config?.settings.diff, accepted }
     }
-    const declared = (side: Side, at: 0 | 1): DeclaredSide => ({
+    const declared = (side: DiffSide, at: 0 | 1): DeclaredSide => ({
       side,
       config: configs[at] ?? borrowedConfig(config, side.path),
       written: own[at]?.settings,
@@ -122,7 +122,7 @@ export async function readSides(args: readonly string[], given: SideValues, outp
  * Returns the work tree's kubewire.yaml for both sides. It is used when neither side has its own, so that a team can
  * try kubewire on older revisions.
  */
-function configsOfWorkTree(sides: readonly Side[], output: Output): readonly Config[] {
+function configsOfWorkTree(sides: readonly DiffSide[], output: Output): readonly Config[] {
   const current = configAt(sides.at(-1)?.inWorkTree ?? '')
   if (current === undefined) return []
   const sources = new Set(environmentsOf(current).flatMap((one) => one.sources.map(pathOfSource)))
@@ -140,11 +140,11 @@ function configsOfWorkTree(sides: readonly Side[], output: Output): readonly Con
 }
 
 async function readOnePair(
-  sides: readonly Side[],
+  sides: readonly DiffSide[],
   values: SideValues,
   environment: Environment | undefined,
   output: Output,
-): Promise<Sides> {
+): Promise<DiffSides> {
   const { values: valuesFiles = [] } = values
   const nowhere = valuesFiles.find((file) => sides.every(({ own }) => own(file) === undefined))
   if (nowhere !== undefined) throw new InputError(`the values file ${nowhere} is in neither revision`)
@@ -178,14 +178,14 @@ async function readOnePair(
   return { pairs: [pairOf(values.live ? await liveInputs(files, values, output) : files, values, environment)] }
 }
 
-function pairOf(inputs: readonly Input[], values: SideValues, environment: Environment | undefined): Pair {
+function pairOf(inputs: readonly Input[], values: SideValues, environment: Environment | undefined): InputPair {
   const [before, after] = selectInputs(inputs, values)
   if (before === undefined || after === undefined) throw new Error('two inputs are compared')
   return { before, after, environment }
 }
 
 interface DeclaredSide {
-  readonly side: Side
+  readonly side: DiffSide
   readonly config: Config
   /** The content of this side's own kubewire.yaml, if it has one. */
   readonly written: Settings | undefined
@@ -194,7 +194,7 @@ interface DeclaredSide {
 }
 
 interface IndexedSide extends Omit<SideFiles, 'unread'> {
-  readonly side: Side
+  readonly side: DiffSide
   readonly config: Config
   readonly index: FileIndex
   /** The paths and commits of the submodules that are not checked out, as one string to compare. */
@@ -224,7 +224,7 @@ async function readEnvironments(
   now: DeclaredSide,
   values: SideValues,
   output: Output,
-): Promise<Sides> {
+): Promise<DiffSides> {
   const sides = [indexSide(old), indexSide(now)] as const
   const all = [...new Set(sides.flatMap(({ byName }) => [...byName.keys()]))]
   const names =
@@ -252,7 +252,7 @@ async function readEnvironments(
     readPaths.push(...(input.readPaths ?? []), ...(comparedByValues ?? []))
     return input
   }
-  const pairs: Pair[] = []
+  const pairs: InputPair[] = []
   const repaired: string[] = []
   const edits: EditedField[] = []
   for (const name of changed) {
@@ -301,7 +301,7 @@ async function readEnvironments(
  * Describes a rendering error of the old side as a repair, which is reported as not compared. Rethrows any error other
  * than an InputError.
  */
-function repairOf(old: Side, error: unknown): string {
+function repairOf(old: DiffSide, error: unknown): string {
   if (!(error instanceof InputError)) throw error
   return `what only the new side renders: ${old.shown(error.message)}`
 }

@@ -7,7 +7,7 @@ import { digestOf } from '@kubewire/analysis/internal'
 import { Document, isMap, isNode, isScalar, isSeq, parseDocument, visit } from 'yaml'
 
 /** The assertions of one environment, by their top-level key in the scenario file. */
-export type Assertions = { readonly [list in (typeof lists)[number]]: readonly object[] }
+export type GeneratedAssertions = { readonly [list in (typeof lists)[number]]: readonly object[] }
 
 /** A scenario file after an update. */
 export interface UpdatedTests {
@@ -49,7 +49,7 @@ function printLine(list: string, assertion: object, indent: string): string {
  */
 export function updateTests(
   environment: string,
-  wanted: Assertions,
+  wanted: GeneratedAssertions,
   old: string | undefined,
 ): UpdatedTests | undefined {
   const empty = header + new Document({ environment }).toString()

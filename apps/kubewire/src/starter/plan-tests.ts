@@ -13,7 +13,7 @@ import {
   readFileText,
   severities,
 } from '@kubewire/manifests/internal'
-import { type Assertions, type UpdatedTests, updateTests } from './generated-tests.ts'
+import { type GeneratedAssertions, type UpdatedTests, updateTests } from './generated-tests.ts'
 
 /** An environment of kubewire.yaml. `input` is absent if it failed to render. */
 export interface Rendered {
@@ -45,7 +45,7 @@ export async function planTests(
   rendered: readonly Rendered[],
 ): Promise<{ readonly files: readonly PlannedTests[]; readonly notes: readonly string[] }> {
   const directory = testsDirectory(config)
-  const plan = (file: string, name: string, assertions: Assertions): PlannedTests => {
+  const plan = (file: string, name: string, assertions: GeneratedAssertions): PlannedTests => {
     const path = join(directory, file)
     const old = existsSync(path) ? readFileText(path) : undefined
     return { path, old, updated: updateTests(name, assertions, old) }

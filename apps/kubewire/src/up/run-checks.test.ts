@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import type { Output } from '../output/output.ts'
-import type { Check } from './checks/check.ts'
+import type { DemoCheck } from './checks/check.ts'
 import { runChecks } from './run-checks.ts'
 
-const check = (name: string, expected: string | RegExp, more: Partial<Check<string>> = {}): Check<string> => ({
+const check = (name: string, expected: string | RegExp, more: Partial<DemoCheck<string>> = {}): DemoCheck<string> => ({
   name,
   expected,
   asked: (world) => `ask ${world}`,
@@ -11,7 +11,7 @@ const check = (name: string, expected: string | RegExp, more: Partial<Check<stri
   ...more,
 })
 
-async function run(list: readonly Check<string>[], stopped: Promise<string> = new Promise(() => {})) {
+async function run(list: readonly DemoCheck<string>[], stopped: Promise<string> = new Promise(() => {})) {
   let text = ''
   const output: Output = {
     data: (more) => {

@@ -2,14 +2,14 @@
 
 import { type ExitCode, exitCode } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
-import { type Check, runCheck } from './checks/check.ts'
+import { type DemoCheck, runCheck } from './checks/check.ts'
 
 /**
  * Prints the TAP plan, a line per check, and the totals. If `stopped` resolves (a daemon exited or a signal arrived),
  * the current check fails and the run ends.
  */
 export async function runChecks<World>(
-  list: readonly Check<World>[],
+  list: readonly DemoCheck<World>[],
   world: World,
   output: Output,
   stopped: Promise<string>,

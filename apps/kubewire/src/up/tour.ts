@@ -4,7 +4,7 @@
 import { keyOf } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'
 import { ownObjects, urlsOf } from './checks/any-cluster.ts'
-import { type Check, isExpected } from './checks/check.ts'
+import { type DemoCheck, isExpected } from './checks/check.ts'
 import { tourChecks } from './checks/registry.ts'
 import type { Demo } from './demo.ts'
 import type { DemoInput } from './follow-input.ts'
@@ -44,7 +44,7 @@ export async function printTour({ world, api }: Demo, output: Output, remedy: st
   output.data(`Logs and the kubeconfig are in ${world.plan.stateFolder}. Ctrl-C stops the demo and removes them.\n`)
 }
 
-async function printCheck(check: Check, world: DemoWorld): Promise<string> {
+async function printCheck(check: DemoCheck, world: DemoWorld): Promise<string> {
   if ((await check.whyNot?.(world)) !== undefined) return ''
   const answer = await check.ask(world).catch(String)
   const title = isExpected(check, answer) ? check.name : `not as expected: ${check.name}`

@@ -5,7 +5,7 @@ import type { Name } from '../message/name.ts'
 import type { RecordFamily } from './go-ip.ts'
 
 /** One host and port that a name resolves to. */
-export interface HostEntry {
+export interface EndpointHostEntry {
   /** An IP address, or a host name such as a Service's `externalName`. */
   readonly host: string
   readonly family: RecordFamily
@@ -16,7 +16,7 @@ export interface HostEntry {
 
 /** The entries of a name. `missing` means NXDOMAIN, and an empty `entries` list means NODATA. */
 export type EntryLookup =
-  | { readonly kind: 'entries'; readonly entries: readonly HostEntry[] }
+  | { readonly kind: 'entries'; readonly entries: readonly EndpointHostEntry[] }
   | { readonly kind: 'missing' }
 
 /** The name does not exist. */
@@ -26,6 +26,6 @@ export const missing: EntryLookup = { kind: 'missing' }
 export const noEntries: EntryLookup = { kind: 'entries', entries: [] }
 
 /** Wraps the entries, or returns `missing` if there are none. */
-export function foundOrMissing(entries: readonly HostEntry[]): EntryLookup {
+export function foundOrMissing(entries: readonly EndpointHostEntry[]): EntryLookup {
   return entries.length === 0 ? missing : { kind: 'entries', entries }
 }

@@ -9,7 +9,7 @@ import { addressRecord, type DnsRecord, nameRecord, srvRecord, textRecord } from
 import { rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
 import { noPort } from './cluster-objects.ts'
-import { type EntryLookup, type HostEntry, missing, noEntries } from './entries.ts'
+import { type EndpointHostEntry, type EntryLookup, missing, noEntries } from './entries.ts'
 import { nameServers } from './name-servers.ts'
 import { podEntries } from './pod-records.ts'
 import { parseRequestName } from './request-name.ts'
@@ -97,9 +97,11 @@ export function lookupZone(zoneLookup: ZoneLookup, query: Query): Eventually<Loo
 function findEntries(zoneLookup: ZoneLookup, name: Name): EntryLookup {
   const { index, options, zone, queryZone } = zoneLookup
   if (isDefaultNameServer(zoneLookup, name)) {
-    const entries = nameServers(index, options, queryZone, zoneLookup.localAddresses).map(({ address }): HostEntry => {
-      return { host: address, family: address.includes(':') ? 'AAAA' : 'A', port: noPort, target: name }
-    })
+    const entries = nameServers(index, options, queryZone, zoneLookup.localAddresses).map(
+      ({ address }): EndpointHostEntry => {
+        return { host: address, family: address.includes(':') ? 'AAAA' : 'A', port: noPort, target: name }
+      },
+    )
     return { kind: 'entries', entries }
   }
   const request = parseRequestName(name, zone, {
@@ -153,7 +155,7 @@ function chainResult({ records, truncated }: ChainRecords): LookupResult {
 function addressesOf(
   zoneLookup: ZoneLookup,
   query: Query,
-  entries: readonly HostEntry[],
+  entries: readonly EndpointHostEntry[],
   previous: readonly DnsRecord[],
 ): Eventually<ChainRecords> {
   const wantedFamily = query.type === rrType.A ? 'A' : 'AAAA'

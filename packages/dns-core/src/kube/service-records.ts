@@ -5,7 +5,7 @@ import type { Name } from '../message/name.ts'
 import { joinName } from '../message/name.ts'
 import type { ClusterPort, ClusterService, ClusterSlice, EndpointAddress } from './cluster-objects.ts'
 import { endpointName } from './endpoint-name.ts'
-import { type EntryLookup, foundOrMissing, type HostEntry, missing } from './entries.ts'
+import { type EndpointHostEntry, type EntryLookup, foundOrMissing, missing } from './entries.ts'
 import { recordFamily } from './go-ip.ts'
 import type { ServiceRequest, ZonalRequest } from './request-name.ts'
 import type { ZoneIndex } from './zone-index.ts'
@@ -44,7 +44,7 @@ export function serviceTarget(service: Pick<ClusterService, 'name' | 'namespace'
   return joinName(`${service.name}.${service.namespace}.svc`, zone)
 }
 
-function clusterIpEntries(service: ClusterService, request: ServiceRequest, target: Name): HostEntry[] {
+function clusterIpEntries(service: ClusterService, request: ServiceRequest, target: Name): EndpointHostEntry[] {
   return service.ports
     .filter((port) => matchesPort(request, port))
     .flatMap(({ port }) => service.addresses.map((host) => ({ host, family: recordFamily(host), port, target })))
@@ -65,13 +65,13 @@ interface EndpointNaming {
   readonly isMulticluster: boolean
 }
 
-function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: EndpointNaming): HostEntry[] {
+function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: EndpointNaming): EndpointHostEntry[] {
   const { options, target, isMulticluster } = naming
   // In a multi-cluster zone, the name of an endpoint must include the label of its cluster.
   const wantedCluster = request.cluster.toLowerCase()
   if (isMulticluster && request.endpoint !== '' && slice.cluster.toLowerCase() !== wantedCluster) return []
   const ports = slice.ports.filter((port) => matchesPort(request, port))
-  const entries: HostEntry[] = []
+  const entries: EndpointHostEntry[] = []
   for (const address of slice.addresses) {
     const label = endpointName(address, options.usesPodNames)
     if (request.endpoint !== '' && label.toLowerCase() !== request.endpoint) continue
@@ -106,7 +106,7 @@ function zonalEntries(
   return { kind: 'entries', entries: chosen.map(({ entry }) => entry) }
 }
 
-function endpointEntry({ address, family }: EndpointAddress, port: number, target: Name): HostEntry {
+function endpointEntry({ address, family }: EndpointAddress, port: number, target: Name): EndpointHostEntry {
   return { host: address, family, port, target }
 }
 

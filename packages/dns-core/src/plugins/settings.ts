@@ -18,7 +18,7 @@ export interface TlsConfig {
   readonly key: string
   readonly ca?: string
   /** The policy for client certificates (ClientAuthType in Go's crypto/tls). If absent, none is requested. */
-  readonly clientAuth?: ClientAuth
+  readonly clientAuth?: TlsClientAuthMode
   /** File to which TLS session secrets are appended, for debugging. */
   readonly keyLog?: string
 }
@@ -27,7 +27,7 @@ export interface TlsConfig {
  * The `client_auth` modes. `request` asks for a certificate, and `require` needs one, without verifying it.
  * `verify_if_given` verifies an optional certificate against `ca`, and `require_and_verify` a mandatory one.
  */
-export type ClientAuth = 'request' | 'require' | 'verify_if_given' | 'require_and_verify'
+export type TlsClientAuthMode = 'request' | 'require' | 'verify_if_given' | 'require_and_verify'
 
 /** Settings of the timeouts plugin, in milliseconds. */
 export interface TimeoutsConfig {
@@ -38,7 +38,7 @@ export interface TimeoutsConfig {
   readonly maxQueries?: number
 }
 
-const clientAuths: readonly ClientAuth[] = ['request', 'require', 'verify_if_given', 'require_and_verify']
+const clientAuths: readonly TlsClientAuthMode[] = ['request', 'require', 'verify_if_given', 'require_and_verify']
 
 const unlimited = Number.POSITIVE_INFINITY
 

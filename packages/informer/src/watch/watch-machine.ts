@@ -19,9 +19,9 @@ import { isSameObject, landmarkOf } from './landmark.ts'
 import { beginFullSync, beginPage, beginProbe, beginWatch, stay, streamingIdleMs } from './watch-begin.ts'
 import { recover, relistAfterLostHistory } from './watch-recovery.ts'
 import type {
-  Connection,
   Landmark,
   WatchCommand,
+  WatchConnection,
   WatchContext,
   WatchSignal,
   WatchState,
@@ -120,7 +120,7 @@ function watchDeadline(state: WatchState, { nowMs, settings }: WatchContext): Wa
 // allocate as many states.
 function recordActivity(
   state: WatchState,
-  connection: Connection,
+  connection: WatchConnection,
   isBookmark: boolean,
   context: WatchContext,
 ): WatchState {

@@ -17,7 +17,7 @@ export interface WatchSettings {
 }
 
 /** The state of the current watch request. */
-export interface Connection {
+export interface WatchConnection {
   /** When the response headers arrived, or `NaN` before that. */
   readonly openedAtMs: number
   readonly timeoutSeconds: number
@@ -82,7 +82,7 @@ export interface WatchState {
   /** Streamed lists are not attempted until this time. */
   readonly pagedUntilMs: number
   readonly listing: Listing | undefined
-  readonly connection: Connection | undefined
+  readonly connection: WatchConnection | undefined
   /** The time at which the open request is abandoned unless a signal arrives first. */
   readonly deadlineMs: number | undefined
   readonly consecutiveFailures: number

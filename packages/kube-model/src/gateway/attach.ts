@@ -6,14 +6,14 @@ import type { ObjectRef } from '../objects/meta.ts'
 import type { Fault } from './conditions.ts'
 import { hostnamesIntersect } from './hostnames.ts'
 import type { ParentListener } from './parent-listeners.ts'
-import { allowsNamespace, parentKey, type ResolveContext } from './references.ts'
+import { allowsNamespace, parentKey, type ReferenceContext } from './references.ts'
 
 /**
  * Returns the parent's listeners that accept the route. If none does, returns the reason for the route's `Accepted`
  * condition.
  */
 export function attachRoute<L extends ParentListener>(
-  scope: ResolveContext,
+  scope: ReferenceContext,
   route: ObjectRef,
   hostnames: readonly string[],
   parentRef: GatewayReference,

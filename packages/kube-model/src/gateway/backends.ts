@@ -9,7 +9,7 @@ import {
   isCoreKind,
   missing,
   noValidCa,
-  type ResolveContext,
+  type ReferenceContext,
   referent,
   resolveCaBundles,
 } from './references.ts'
@@ -36,7 +36,7 @@ export interface TlsPolicies {
  * Resolves all BackendTLSPolicies. An invalid policy still applies to its targets, as an error, so that they are never
  * contacted in plain text.
  */
-export function resolveTlsPolicies(scope: ResolveContext): TlsPolicies {
+export function resolveTlsPolicies(scope: ReferenceContext): TlsPolicies {
   const byTarget = new Map<string, BackendTls | Fault>()
   const all = wellFormed('BackendTLSPolicy', scope.snapshot.backendTlsPolicies).map((object): TlsPolicy => {
     const ref = refOf(object, 'BackendTLSPolicy')
@@ -82,7 +82,7 @@ export function resolveTlsPolicies(scope: ResolveContext): TlsPolicies {
   return { all, byTarget }
 }
 
-function checkTarget({ snapshot }: ResolveContext, policy: ObjectRef, target: GatewayReference): Fault | undefined {
+function checkTarget({ snapshot }: ReferenceContext, policy: ObjectRef, target: GatewayReference): Fault | undefined {
   const service = snapshot.services.get(target.name, policy.namespace)
   if (service === undefined) return missing('TargetNotFound', referent(policy, target, 'Service'))
   if (target.sectionName === undefined || service.spec?.ports?.some(({ name }) => name === target.sectionName))
@@ -97,7 +97,7 @@ const unverified: BackendTls = { hostname: '', caBundles: [], isUnverified: true
  * BackendTLSPolicy applies; it never weakens a policy.
  */
 export function resolveBackend(
-  scope: ResolveContext,
+  scope: ReferenceContext,
   { byTarget }: TlsPolicies,
   route: ObjectRef,
   reference: GatewayReference,

@@ -11,19 +11,19 @@ import {
   allowsNamespace,
   checkLatestVersion,
   parentKey,
-  type ResolveContext,
+  type ReferenceContext,
   resolveCertificate,
 } from './references.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 import { wellFormed } from './schema.ts'
 
 /** Returns the controller's GatewayClasses and their Gateways. The listeners have no routes yet. */
-export function resolveParents(scope: ResolveContext): Pick<GatewayResolution, 'classes' | 'gateways'> {
+export function resolveParents(scope: ReferenceContext): Pick<GatewayResolution, 'classes' | 'gateways'> {
   const classes = resolveClasses(scope)
   return { classes, gateways: resolveGatewayObjects(scope, classes) }
 }
 
-function resolveClasses({ snapshot, options }: ResolveContext): readonly Resolved<GatewayClass>[] {
+function resolveClasses({ snapshot, options }: ReferenceContext): readonly Resolved<GatewayClass>[] {
   return wellFormed('GatewayClass', snapshot.gatewayClasses)
     .filter(({ spec }) => spec?.controllerName === options.controllerName)
     .map((object) => ({
@@ -38,7 +38,7 @@ function resolveClasses({ snapshot, options }: ResolveContext): readonly Resolve
  * `checkParameters` accepts it.
  */
 function resolveGatewayObjects(
-  scope: ResolveContext,
+  scope: ReferenceContext,
   classes: readonly Resolved<GatewayClass>[],
 ): readonly ResolvedGateway[] {
   const { snapshot, options } = scope
@@ -73,7 +73,7 @@ function resolveGatewayObjects(
 }
 
 function resolveGateway(
-  scope: ResolveContext,
+  scope: ReferenceContext,
   object: Gateway,
   sets: readonly ListenerSet[],
   reservations: SocketReservations,

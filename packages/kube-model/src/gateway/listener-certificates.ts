@@ -5,7 +5,7 @@ import type { FrontendTls, Gateway, Listener } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import { type Fault, isFault } from './conditions.ts'
-import { checkLatestVersion, type ResolveContext, resolveCertificate } from './references.ts'
+import { checkLatestVersion, type ReferenceContext, resolveCertificate } from './references.ts'
 
 /** The result of resolving a listener's `tls.certificateRefs`. */
 export interface ListenerCertificates {
@@ -21,7 +21,7 @@ const reason = 'InvalidCertificateRef'
 
 /** Resolves a listener's certificates. Only those of HTTPS listeners are read. */
 export function readCertificates(
-  scope: ResolveContext,
+  scope: ReferenceContext,
   owner: ObjectRef,
   { protocol, tls }: Listener,
 ): ListenerCertificates {

@@ -9,7 +9,7 @@ import { condition, type Fault, ignoredOptions, isFault, isTrue, notice } from '
 import { anyHostname, hostnamesIntersect } from './hostnames.ts'
 import { frontendValidation, readCertificates } from './listener-certificates.ts'
 import { listenerId } from './parent-listeners.ts'
-import { noValidCa, type ResolveContext, resolveCaBundles } from './references.ts'
+import { noValidCa, type ReferenceContext, resolveCaBundles } from './references.ts'
 import type { ResolvedListener } from './resolution.ts'
 import { isStreamListener } from './route-kinds.ts'
 
@@ -33,7 +33,7 @@ const isHttp = ({ protocol }: Listener): boolean => protocol === 'HTTP' || proto
  * `reservations`.
  */
 export function resolveListeners(
-  scope: ResolveContext,
+  scope: ReferenceContext,
   gateway: Gateway,
   owner: ObjectRef,
   listeners: readonly Listener[],
@@ -109,7 +109,7 @@ export function ownSocket(gateway: Gateway, { port, protocol }: Pick<Listener, '
   return `${keyOf(gateway)}:${port}${protocol === 'UDP' ? '/UDP' : ''}`
 }
 
-function validateProtocol({ options }: ResolveContext, listener: Listener): Fault | undefined {
+function validateProtocol({ options }: ReferenceContext, listener: Listener): Fault | undefined {
   const { protocol, port, tls, filters } = listener
   if (!isHttp(listener) && !(options.servesStreams && isStreamListener(listener)))
     return {
@@ -131,7 +131,7 @@ function validateProtocol({ options }: ResolveContext, listener: Listener): Faul
  * wins.
  */
 function conflictOf(
-  { options }: ResolveContext,
+  { options }: ReferenceContext,
   listener: Listener,
   siblings: readonly Listener[],
   reservation: SocketReservation | undefined,
@@ -163,7 +163,7 @@ function conflictOf(
 /**
  * Returns a conflict if the listener would take a host from an older route, or if the controller rejects its hostname.
  */
-function olderRouteConflict({ taken }: ResolveContext, ref: ObjectRef, object: Listener): Fault | undefined {
+function olderRouteConflict({ taken }: ReferenceContext, ref: ObjectRef, object: Listener): Fault | undefined {
   // Sort the messages, so that every replica writes the same status.
   const [message] = taken(listenerId({ ref, object }))
     .map((one) => one.message)
@@ -211,7 +211,7 @@ function overlapOf(listener: Listener, siblings: readonly Listener[]): Fault | u
  * cannot serve.
  */
 function kindsOf(
-  { options }: ResolveContext,
+  { options }: ReferenceContext,
   listener: Listener,
 ): { readonly supported: readonly string[]; readonly fault?: Fault } {
   const { protocol, tls } = listener

@@ -20,7 +20,7 @@ export interface TakenListener {
 }
 
 /** The objects and options with which references are resolved. */
-export interface ResolveContext {
+export interface ReferenceContext {
   /** Returns the hostname conflicts for which a listener is rejected, given its `listenerId`. */
   readonly taken: (id: string) => readonly TakenListener[]
   readonly snapshot: GatewaySnapshot
@@ -47,7 +47,7 @@ export function isCoreKind(reference: GatewayReference, kind: string): boolean {
  * Returns an error if `from` refers to a core object in another namespace without a ReferenceGrant. Check this before
  * looking the object up, so that status does not reveal what another namespace contains.
  */
-export function checkReferenceGrant({ grants }: ResolveContext, from: ObjectRef, to: ObjectRef): Fault | undefined {
+export function checkReferenceGrant({ grants }: ReferenceContext, from: ObjectRef, to: ObjectRef): Fault | undefined {
   const permits = ({ spec }: ReferenceGrant): boolean | undefined =>
     spec?.from.some(
       ({ group, kind, namespace }) => group === gatewayGroup && kind === from.kind && namespace === from.namespace,
@@ -62,7 +62,7 @@ export function checkReferenceGrant({ grants }: ResolveContext, from: ObjectRef,
 
 /** Reports whether objects in `namespace` may attach to `owner`. */
 export function allowsNamespace(
-  { snapshot }: ResolveContext,
+  { snapshot }: ReferenceContext,
   { from, selector }: AllowedNamespaces,
   owner: ObjectRef,
   namespace = '',
@@ -82,7 +82,7 @@ export function missing(reason: string, object: ObjectRef): Fault {
 
 /** Returns the TLS Secret that a reference points to, or an error with the given reason. */
 export function resolveCertificate(
-  scope: ResolveContext,
+  scope: ReferenceContext,
   from: ObjectRef,
   reference: GatewayReference,
   reason: string,
@@ -98,7 +98,7 @@ export function resolveCertificate(
 }
 
 /** Returns an error if a Secret's latest version is invalid while an earlier version is still being served. */
-export function checkLatestVersion({ options }: ResolveContext, secret: Secret, reason: string): Fault | undefined {
+export function checkLatestVersion({ options }: ReferenceContext, secret: Secret, reason: string): Fault | undefined {
   const why = options.checkRenewal?.(secret)
   if (why === undefined) return undefined
   const name = printRef(refOf(secret, 'Secret'))
@@ -110,7 +110,7 @@ export function checkLatestVersion({ options }: ResolveContext, secret: Secret, 
  * report for a reference to another kind.
  */
 export function resolveCaBundles(
-  scope: ResolveContext,
+  scope: ReferenceContext,
   from: ObjectRef,
   references: readonly GatewayReference[],
   wrongKind: string,

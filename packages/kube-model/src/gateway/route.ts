@@ -8,13 +8,13 @@ import { resolveBackend, type TlsPolicies } from './backends.ts'
 import { condition, isFault, notice, unsupported } from './conditions.ts'
 import { anyHostname, servedHostnames } from './hostnames.ts'
 import type { ParentListener } from './parent-listeners.ts'
-import { parentKey, type ResolveContext, referent } from './references.ts'
+import { parentKey, type ReferenceContext, referent } from './references.ts'
 import type { ResolvedRoute } from './resolution.ts'
 import { isStreamKind } from './route-kinds.ts'
 import { type RuleLookups, resolveRules, resolveStreamRules } from './rules.ts'
 
 /** The objects and options with which a route is resolved, including the BackendTLSPolicies. */
-export interface RouteScope extends ResolveContext {
+export interface RouteScope extends ReferenceContext {
   readonly policies: TlsPolicies
 }
 

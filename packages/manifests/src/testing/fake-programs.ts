@@ -10,7 +10,7 @@ import { createWorkspace, type Workspace } from '../workspace.ts'
 import { type Files, inRepository } from './repository.ts'
 
 /** A recorded invocation of a fake program. */
-export interface Run {
+export interface ProgramRun {
   readonly program: string
   readonly args: readonly string[]
   /** For kubectl, the fields of the kustomization that it rendered. */
@@ -20,8 +20,8 @@ export interface Run {
 }
 
 /** The result of `findFiles` with summaries for assertions. Paths are relative to the repository root. */
-export interface Found extends FoundFiles {
-  readonly runs: readonly Run[]
+export interface FindResult extends FoundFiles {
+  readonly runs: readonly ProgramRun[]
   readonly progress: readonly string[]
   /**
    * The Services found, sorted and separated by spaces. Each is `cluster:namespace/name`, without the parts that it
@@ -36,9 +36,9 @@ export interface Found extends FoundFiles {
  * Reads a repository as `-R -f .` does, unless `values` override that. The programs in `missing` act as if not
  * installed.
  */
-export function find(files: Files, values: Partial<FileValues> = {}, missing: readonly string[] = []): Found {
+export function find(files: Files, values: Partial<FileValues> = {}, missing: readonly string[] = []): FindResult {
   return inRepository(files, (root) => {
-    const runs: Run[] = []
+    const runs: ProgramRun[] = []
     const progress: string[] = []
     const { filename = ['.'], kustomize = [] } = values
     const inRoot = (path: string): string => join(root, path)
@@ -64,7 +64,7 @@ function servicesIn({ text, name, cluster, namespace }: FoundFiles['files'][numb
   )
 }
 
-function starter(runs: Run[], missing: readonly string[]): Workspace['start'] {
+function starter(runs: ProgramRun[], missing: readonly string[]): Workspace['start'] {
   return (program, args) => {
     const [release = '', target = ''] = args.slice(-2)
     try {

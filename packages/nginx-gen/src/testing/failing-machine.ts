@@ -4,7 +4,7 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Rejection } from '../control/quarantine/isolate.ts'
 import type { CandidateConfig } from '../control/sync/sync-port.ts'
-import { rejectionOf, Simulation } from './sync-simulation.ts'
+import { rejectionOf, SyncSimulation } from './sync-simulation.ts'
 
 /**
  * The kinds of outage. With `names`, no `*.example.test` name resolves. With `memory`, every `nginx -t` exits with 1.
@@ -13,10 +13,10 @@ import { rejectionOf, Simulation } from './sync-simulation.ts'
 export const outages = ['names', 'memory', 'fork', 'disk', 'socket'] as const
 
 /**
- * A `Simulation` with the outages in `failing`. Each `nginx -t` takes one step, so an outage can begin or end at any
+ * A `SyncSimulation` with the outages in `failing`. Each `nginx -t` takes one step, so an outage can begin or end at any
  * point of the search for an invalid object.
  */
-export class FailingMachine extends Simulation {
+export class FailingMachine extends SyncSimulation {
   readonly failing: Set<(typeof outages)[number]> = new Set()
   tests = 0
   #wakeMs = 0

@@ -12,9 +12,9 @@ import { translateCluster } from '../generate/translate-cluster.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import type { Model } from '../read/model/model.ts'
 import type { SimulatedCluster } from './sync-cluster.ts'
-import type { Simulation } from './sync-simulation.ts'
+import type { SyncSimulation } from './sync-simulation.ts'
 
-type Running = Pick<Simulation, 'nginx'>
+type Running = Pick<SyncSimulation, 'nginx'>
 
 /** Returns the nginx.conf and shared memory that the pipeline currently wants nginx to have. */
 export function wantedBy(cluster: SimulatedCluster): Running {

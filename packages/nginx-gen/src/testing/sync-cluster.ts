@@ -10,7 +10,7 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
-import type { ClusterChange } from '../control/graph/inputs.ts'
+import type { PipelineChange } from '../control/graph/inputs.ts'
 import { Pipeline, type PipelineOptions } from '../control/pipeline/pipeline.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 
@@ -24,7 +24,7 @@ export const simulatedOptions: Partial<ControllerOptions> = {
   gateway: { controllerName: 'kubewire/ingress-ts', shared: ['*'] },
 }
 
-const collections: { readonly [kind: string]: ClusterChange['kind'] } = {
+const collections: { readonly [kind: string]: PipelineChange['kind'] } = {
   ...gatewayKinds,
   Ingress: 'ingresses',
   IngressClass: 'ingressClasses',
@@ -83,7 +83,7 @@ export class SimulatedCluster {
     return this.#changed(objects)
   }
 
-  note(change: ClusterChange): this {
+  note(change: PipelineChange): this {
     this.pipeline.note(change)
     return this
   }

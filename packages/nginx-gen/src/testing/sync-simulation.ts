@@ -3,7 +3,7 @@
 // package.
 
 import type { KubeObject } from '@kubewire/kube-model'
-import type { ClusterChange } from '../control/graph/inputs.ts'
+import type { PipelineChange } from '../control/graph/inputs.ts'
 import type { Rejection } from '../control/quarantine/isolate.ts'
 import type { CandidateConfig, ReloadRequest, SyncPort, SyncReport } from '../control/sync/sync-port.ts'
 import { Synchronizer } from '../control/sync/synchronizer.ts'
@@ -48,7 +48,7 @@ async function flush(): Promise<void> {
 }
 
 /** A `SimulatedCluster` with a `Synchronizer` and a fake nginx, which checks invariants after every call. */
-export class Simulation extends SimulatedCluster {
+export class SyncSimulation extends SimulatedCluster {
   nginx: { text: string; data: Data } | undefined
   /** The invariants that were broken: states in which a real nginx would answer wrongly, and false reports. */
   readonly violations: string[] = []
@@ -78,7 +78,7 @@ export class Simulation extends SimulatedCluster {
     this.#start()
   }
 
-  override note(change: ClusterChange): this {
+  override note(change: PipelineChange): this {
     if (this.pipeline.note(change)) this.synchronizer.dispatch({ kind: 'changed' })
     return this
   }

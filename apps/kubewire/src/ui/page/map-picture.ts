@@ -3,7 +3,7 @@
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import { boxSizes, layoutMap, type MapLayout, type PlacedBox } from '../view/layout-map.ts'
-import { buildMapGraph, type Connection, type Surveyed } from '../view/map-graph.ts'
+import { buildMapGraph, type MapConnection, type Surveyed } from '../view/map-graph.ts'
 import type { PageState } from '../view/page-state.ts'
 import { h, s, styled } from './element.ts'
 import { explainLink, marks } from './map-row.ts'
@@ -137,7 +137,11 @@ function drawBox(
   )
 }
 
-function linked(connection: Connection | undefined, classes: string, ...children: readonly SVGElement[]): SVGElement {
+function linked(
+  connection: MapConnection | undefined,
+  classes: string,
+  ...children: readonly SVGElement[]
+): SVGElement {
   if (connection === undefined) return s('g', { class: classes }, ...children)
   const { from, to } = connection
   return s(

@@ -2,7 +2,7 @@
 // (connecting lines). The arrow keys move between cards.
 
 import type { Path } from '../path/path.ts'
-import { type Arrow, cardTowards } from '../view/choose-card.ts'
+import { type ArrowKey, cardTowards } from '../view/choose-card.ts'
 import { layoutPath, type PathLayout, type PlacedCard, type PlacedWire } from '../view/layout-path.ts'
 import { h, s, styled } from './element.ts'
 
@@ -43,7 +43,7 @@ export function createPathPicture(path: Path, onChoose: (card: string) => void):
     const id = (event.target as HTMLElement).dataset['id']
     if (id === undefined) return
     event.preventDefault()
-    const next = cardTowards(layout, id, event.key as Arrow)
+    const next = cardTowards(layout, id, event.key as ArrowKey)
     element.querySelector<HTMLButtonElement>(`[data-id="${CSS.escape(next)}"]`)?.focus()
     if (next !== id) onChoose(next)
   }

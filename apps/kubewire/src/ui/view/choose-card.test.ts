@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { type Card, type Path, plainCard } from '../path/path.ts'
-import { type Arrow, cardTowards, defaultCard } from './choose-card.ts'
+import { type ArrowKey, cardTowards, defaultCard } from './choose-card.ts'
 import { layoutPath } from './layout-path.ts'
 
 const lines = [{ text: 'a rule', isLit: true }]
@@ -39,7 +39,7 @@ describe('the card that is looked at when nobody has chosen one', () => {
 
 describe('where an arrow key leads', () => {
   const path: Path = { cards: [card('a', 0), card('b', 1), card('c', 1), card('d', 2)], wires: [] }
-  test.each<readonly [string, Arrow, string]>([
+  test.each<readonly [string, ArrowKey, string]>([
     ['a', 'ArrowRight', 'b'],
     ['b', 'ArrowDown', 'c'],
     ['c', 'ArrowUp', 'b'],

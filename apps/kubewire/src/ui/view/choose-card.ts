@@ -22,10 +22,10 @@ export function defaultCard(path: Path): Card | undefined {
 }
 
 /** The `KeyboardEvent.key` of an arrow key. */
-export type Arrow = 'ArrowLeft' | 'ArrowRight' | 'ArrowUp' | 'ArrowDown'
+export type ArrowKey = 'ArrowLeft' | 'ArrowRight' | 'ArrowUp' | 'ArrowDown'
 
 /** Returns the ID of the nearest card in the arrow's direction, or `id` itself if there is none. */
-export function cardTowards(layout: PathLayout, id: string, arrow: Arrow): string {
+export function cardTowards(layout: PathLayout, id: string, arrow: ArrowKey): string {
   const from = layout.cards.find(({ card }) => card.id === id)
   if (from === undefined) return layout.cards[0]?.card.id ?? id
   const isSideways = arrow === 'ArrowLeft' || arrow === 'ArrowRight'

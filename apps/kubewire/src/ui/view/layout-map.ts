@@ -1,7 +1,7 @@
 // Computes the positions of the boxes and arrows in the web UI's map, which flows from left to right. The text is
 // monospaced, so its width follows from its length.
 import { Graph, layout } from '@dagrejs/dagre'
-import type { Arrow, Box, MapGraph } from './map-graph.ts'
+import type { Box, MapArrow, MapGraph } from './map-graph.ts'
 
 /** Sizes in pixels. */
 export const boxSizes = { character: 7.9, line: 20, padding: 10, caption: 14 } as const
@@ -20,7 +20,7 @@ export interface MapLayout {
   readonly height: number
   readonly boxes: readonly PlacedBox[]
   /** The arrows, each with the `d` attribute of its SVG path. */
-  readonly arrows: readonly (Arrow & { readonly path: string })[]
+  readonly arrows: readonly (MapArrow & { readonly path: string })[]
 }
 
 /** Lays the graph out with dagre. */
@@ -52,7 +52,7 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
       return [box.id, { ...box, ...size, x: x - size.width / 2, y: y - size.height / 2 }]
     }),
   )
-  const pathOf = ({ from, to }: Arrow): string => {
+  const pathOf = ({ from, to }: MapArrow): string => {
     const [start, end] = [graph.node(from), graph.node(to)]
     const points: readonly Point[] = isOneColumn ? [] : graph.edge(from, to).points.slice(1, -1)
     const bends = points.flatMap(({ x, y }) => {

@@ -6,7 +6,7 @@ import type { MapService } from '../engine/summarize-cluster.ts'
 import type { EntryPointVerdict, ServiceSurvey } from '../engine/survey-service.ts'
 
 /** The client and destination of the trace that a click opens. An empty `from` is an external client. */
-export interface Connection {
+export interface MapConnection {
   readonly from: string
   readonly to: string
 }
@@ -14,7 +14,7 @@ export interface Connection {
 /** A line of text in a box: a Service, or one of its entry points from outside. */
 export interface BoxLine {
   readonly text: string
-  readonly connection?: Connection | undefined
+  readonly connection?: MapConnection | undefined
   /** Set only for an entry point. */
   readonly verdict?: EntryPointVerdict
 }
@@ -28,18 +28,18 @@ export interface Box {
 }
 
 /** An arrow that represents all connections between two boxes. A click opens the trace of `connection`. */
-export interface Arrow {
+export interface MapArrow {
   readonly from: string
   readonly to: string
   /** The verdict of the most permissive of those connections. */
   readonly verdict: EntryPointVerdict
-  readonly connection: Connection | undefined
+  readonly connection: MapConnection | undefined
 }
 
 /** The map before layout. */
 export interface MapGraph {
   readonly boxes: readonly Box[]
-  readonly arrows: readonly Arrow[]
+  readonly arrows: readonly MapArrow[]
 }
 
 /** A Service with its survey: its callers, and the verdicts of its entry points. */
@@ -51,7 +51,7 @@ interface Call {
   /** The client's `printRef`, if the client is a single workload. */
   readonly workload?: string | undefined
   readonly verdict: EntryPointVerdict
-  readonly connection: Connection | undefined
+  readonly connection: MapConnection | undefined
 }
 
 const mostLines = 10
@@ -92,7 +92,7 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
     boxes.set(box.id, box)
     for (const ref of alike.flatMap((one) => [one.ref, ...one.workloads])) homes.set(printRef(ref), box)
   }
-  const arrows = new Map<string, Arrow>()
+  const arrows = new Map<string, MapArrow>()
   for (const { service, client, workload, verdict, connection } of calls.toSorted(
     (a, b) => mostOpenFirst.indexOf(a.verdict) - mostOpenFirst.indexOf(b.verdict),
   )) {

@@ -15,7 +15,7 @@ import {
   sortedObjects,
 } from '@kubewire/kube-model'
 import type { DemoWorld } from '../world.ts'
-import { type Check, programCheck } from './check.ts'
+import { type DemoCheck, programCheck } from './check.ts'
 import { dnsCheck } from './dns-check.ts'
 import { curlHost } from './ingress.ts'
 
@@ -26,7 +26,7 @@ const ownNamespaces = new Set(['default/kubernetes', 'kube-system/kube-dns', 'in
 const maxOfEach = 15
 
 /** Returns checks for the Services and Ingresses of the running cluster, up to `maxOfEach` of each. */
-export async function anyClusterChecks(world: DemoWorld): Promise<readonly Check[]> {
+export async function anyClusterChecks(world: DemoWorld): Promise<readonly DemoCheck[]> {
   const { snapshot, services, ingresses } = await ownObjects(world)
   const settings = snapshot.configMaps.get('ingress-nginx-controller', 'ingress-nginx')?.data
   return [
@@ -69,7 +69,7 @@ async function listed<T extends KubeObject>(cluster: Cluster, resource: Resource
  * Returns the checks for one Service: its name resolves, and its first TCP port responds, or refuses connections if no
  * endpoint is ready.
  */
-export function serviceChecks(snapshot: ClusterSnapshot, service: Service): readonly Check[] {
+export function serviceChecks(snapshot: ClusterSnapshot, service: Service): readonly DemoCheck[] {
   const { type, clusterIP = '', ports = [] } = service.spec ?? {}
   const { name = '', namespace = '' } = service.metadata ?? {}
   const dnsName = `${name}.${namespace}.svc.cluster.local`
@@ -139,7 +139,7 @@ function statusesOf({ metadata }: Ingress, settings: Settings): readonly number[
  * Returns a check for each path of an Ingress. It accepts 200, any status that the annotations or ConfigMap `settings`
  * can cause, and a redirect to HTTPS.
  */
-export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): readonly Check[] {
+export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): readonly DemoCheck[] {
   const statuses = [...new Set([200, ...statusesOf(ingress, settings)])].join('|')
   return urlsOf(ingress).map((url) => {
     const command = curlHost(url, '-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}\\n')

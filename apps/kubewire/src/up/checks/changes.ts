@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { writeAtomic } from '@kubewire/daemon-kit'
 import { demoNetwork } from '../plan.ts'
 import type { DemoWorld } from '../world.ts'
-import { type Check, endpointsOf, eventually } from './check.ts'
+import { type DemoCheck, endpointsOf, eventually } from './check.ts'
 import { curlHost } from './ingress.ts'
 
 const slicePath = '/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices/tea-a'
@@ -17,7 +17,7 @@ const ingressesPath = '/apis/networking.k8s.io/v1/namespaces/shop/ingresses'
 const added = '10.244.1.13'
 
 /** The order matters, because a check may depend on the changes that earlier ones made. */
-export const changeChecks: readonly Check[] = [
+export const changeChecks: readonly DemoCheck[] = [
   {
     name: 'a new endpoint gets connections',
     expected: /10\.244\.1\.13[\s\S]* after /,

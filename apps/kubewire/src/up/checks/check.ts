@@ -6,7 +6,7 @@ import type { DemoNamespace } from '../plan.ts'
 import { type DemoWorld, shellQuote } from '../world.ts'
 
 /** One check. `World` is what it runs against: the running demo, or a snapshot for a simulation. */
-export interface Check<World = DemoWorld> {
+export interface DemoCheck<World = DemoWorld> {
   /** The behaviour that is checked, as a sentence. */
   readonly name: string
   /** Returns the command or action for display. A prefix such as `[client]` names the network namespace. */
@@ -33,7 +33,7 @@ export interface CheckResult {
 }
 
 /** Runs one check. An error thrown by its action counts as its output. */
-export async function runCheck<World>(check: Check<World>, world: World, number: number): Promise<CheckResult> {
+export async function runCheck<World>(check: DemoCheck<World>, world: World, number: number): Promise<CheckResult> {
   const why = await check.whyNot?.(world)
   if (why !== undefined) return { verdict: 'skipped', line: `ok ${number} - ${check.name} # SKIP ${why}` }
   const answer = await check.ask(world).catch((error: unknown) => `error: ${(error as Error).message}`)
@@ -45,7 +45,7 @@ export async function runCheck<World>(check: Check<World>, world: World, number:
 }
 
 /** Reports whether an output equals the expected string or matches the expected pattern. */
-export function isExpected({ expected }: Pick<Check, 'expected'>, answer: string): boolean {
+export function isExpected({ expected }: Pick<DemoCheck, 'expected'>, answer: string): boolean {
   return typeof expected === 'string' ? answer === expected : expected.test(answer)
 }
 
@@ -70,7 +70,7 @@ export function programCheck(
   command: readonly [string, ...string[]],
   expected: string | RegExp,
   options: ProgramCheckOptions = {},
-): Check {
+): DemoCheck {
   const { isInTour = false, needsNode = false, needsIpv6 = false, digest, pipe } = options
   return {
     name,

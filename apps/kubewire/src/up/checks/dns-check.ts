@@ -2,7 +2,7 @@
 
 import { printRecord, queryOf, rcodeName, rrType } from '@kubewire/dns-core'
 import { demoNetwork } from '../plan.ts'
-import { type Check, type ProgramCheckOptions, programCheck } from './check.ts'
+import { type DemoCheck, type ProgramCheckOptions, programCheck } from './check.ts'
 
 /** How the query is sent, and what is compared. */
 export interface DnsCheckOptions extends ProgramCheckOptions {
@@ -19,7 +19,7 @@ export function dnsCheck(
   question: Question,
   expected: string | RegExp,
   options: DnsCheckOptions = {},
-): Check {
+): DemoCheck {
   const [dnsName, type = 'A'] = question
   const { usesTcp = false, showsStatus = false, digest } = options
   const flags = [...(showsStatus ? ['+noall', '+comments'] : ['+short']), ...(usesTcp ? ['+tcp'] : [])]

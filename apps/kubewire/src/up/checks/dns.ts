@@ -1,13 +1,13 @@
 // The DNS checks of `kubewire up` for examples/shop. In the full demo, the client Pod queries the DNS Service's cluster
 // IP, so each check also exercises the proxy rules.
 
-import { type Check, sortedLines } from './check.ts'
+import { type DemoCheck, sortedLines } from './check.ts'
 import { dnsCheck } from './dns-check.ts'
 
 const zone = 'cluster.local'
 const status = { showsStatus: true }
 
-export const dnsChecks: readonly Check[] = [
+export const dnsChecks: readonly DemoCheck[] = [
   dnsCheck('a Service resolves to its cluster IP', [`tea.shop.svc.${zone}`, 'A'], '10.96.10.1', { isInTour: true }),
   dnsCheck('a dual-stack Service has an IPv6 address too', [`coffee.shop.svc.${zone}`, 'AAAA'], 'fd00:10:96::1003'),
   dnsCheck(

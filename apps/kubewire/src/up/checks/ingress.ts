@@ -4,7 +4,7 @@
 import type { Ingress } from '@kubewire/kube-model'
 import { demoNetwork } from '../plan.ts'
 import type { DemoWorld } from '../world.ts'
-import { answeringEndpoints, type Check, eventually, programCheck } from './check.ts'
+import { answeringEndpoints, type DemoCheck, eventually, programCheck } from './check.ts'
 
 /**
  * Returns a curl command for `url` that connects to the ingress controller's load balancer address. The URL may contain
@@ -24,7 +24,7 @@ function certificatePath(world: DemoWorld): string {
 // Prints the status and the redirect URL. `-k` skips certificate verification, which only the first check tests.
 const statusAndLocation = ['-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}'] as const
 
-export const ingressChecks: readonly Check[] = [
+export const ingressChecks: readonly DemoCheck[] = [
   {
     name: 'HTTPS is served with the certificate of the Secret',
     isInTour: true,

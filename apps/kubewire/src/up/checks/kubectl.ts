@@ -3,9 +3,9 @@
 
 import { join } from 'node:path'
 import type { DemoWorld } from '../world.ts'
-import type { Check } from './check.ts'
+import type { DemoCheck } from './check.ts'
 
-export const kubectlChecks: readonly Check[] = [
+export const kubectlChecks: readonly DemoCheck[] = [
   kubectlCheck(
     'kubectl lists the Services',
     ['get', 'services', '-n', 'shop', '-o', 'name'],
@@ -20,7 +20,7 @@ export const kubectlChecks: readonly Check[] = [
   kubectlCheck('kubectl explain works', ['explain', 'service.spec.clusterIP'], /^KIND: +Service/),
 ]
 
-function kubectlCheck(name: string, args: readonly string[], expected: RegExp, isInTour = false): Check {
+function kubectlCheck(name: string, args: readonly string[], expected: RegExp, isInTour = false): DemoCheck {
   const command = (world: DemoWorld): readonly [string, ...string[]] => [
     'kubectl',
     '--kubeconfig',

@@ -2,7 +2,7 @@
 // rules that kube-proxy-ts installed.
 
 import { demoNetwork } from '../plan.ts'
-import { answeringEndpoints, type Check, endpointsOf, programCheck } from './check.ts'
+import { answeringEndpoints, type DemoCheck, endpointsOf, programCheck } from './check.ts'
 
 // A curl range for forty requests. They miss one of three endpoints only about once in four million runs.
 const many = '[1-40]'
@@ -18,7 +18,7 @@ function curlMany(url: string): readonly [string, ...string[]] {
 
 const node = '192.0.2.11'
 
-export const proxyChecks: readonly Check[] = [
+export const proxyChecks: readonly DemoCheck[] = [
   programCheck(
     'the API server answers at its Service address',
     'client',

@@ -8,14 +8,14 @@ import { hasProgram } from '../why-no-demo.ts'
 import type { DemoWorld } from '../world.ts'
 import { anyClusterChecks } from './any-cluster.ts'
 import { changeChecks } from './changes.ts'
-import type { Check } from './check.ts'
+import type { DemoCheck } from './check.ts'
 import { dnsChecks } from './dns.ts'
 import { ingressChecks } from './ingress.ts'
 import { kubectlChecks } from './kubectl.ts'
 import { proxyChecks } from './proxy.ts'
 import { simulatedPackets, simulatedRequests } from './simulated.ts'
 
-const checks: readonly Check[] = [
+const checks: readonly DemoCheck[] = [
   ...dnsChecks,
   ...proxyChecks,
   ...ingressChecks.map((check) => ({ ...check, needsIngress: true })),
@@ -27,13 +27,13 @@ const checks: readonly Check[] = [
  * Returns the checks for `--once`: the fixed list for `examples/shop`, or generated checks for any other input. If a
  * daemon cannot run here, examples/shop gets simulated checks in its place.
  */
-export async function checksFor({ world, api }: Demo): Promise<readonly Check[]> {
+export async function checksFor({ world, api }: Demo): Promise<readonly DemoCheck[]> {
   if (!(await isShop(world))) return runnableChecks(await anyClusterChecks(world), world)
   if (world.hasNode) return runnableChecks(checks, world)
   const { objects } = readDemoInput(world.input)
   const snapshot = snapshotOf([...objects, ...api.secrets.map(({ secret }) => secret)])
   const simulated = [...simulatedPackets, ...(world.hasIngress ? [] : simulatedRequests)].map(
-    ({ name, expected, asked, ask }): Check => ({
+    ({ name, expected, asked, ask }): DemoCheck => ({
       name,
       expected,
       asked: () => asked(snapshot),
@@ -47,7 +47,7 @@ export async function checksFor({ world, api }: Demo): Promise<readonly Check[]>
  * Returns the checks that `kubewire up` prints as commands to try. Without root, these are two DNS queries and two
  * requests, which fit on one screen.
  */
-export async function tourChecks(world: DemoWorld): Promise<readonly Check[]> {
+export async function tourChecks(world: DemoWorld): Promise<readonly DemoCheck[]> {
   const isCurated = world.hasNode && (await isShop(world))
   const all = runnableChecks(isCurated ? checks : await anyClusterChecks(world), world).filter((one) => one.isInTour)
   if (world.hasNode) return all
@@ -55,7 +55,7 @@ export async function tourChecks(world: DemoWorld): Promise<readonly Check[]> {
 }
 
 /** Keeps the checks that can run in this demo. Without root, their commands are rewritten for loopback ports. */
-function runnableChecks(list: readonly Check[], world: DemoWorld): readonly Check[] {
+function runnableChecks(list: readonly DemoCheck[], world: DemoWorld): readonly DemoCheck[] {
   if (world.hasNode) return list.filter(({ needsIngress }) => world.hasIngress || !needsIngress)
   const noCurl = hasProgram('curl') ? undefined : 'curl is not installed'
   return list

@@ -13,7 +13,7 @@ import { buildRuleset, simulatePacket } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, contains } from '@kubewire/kube-model'
 import { printOutcome } from '@kubewire/nginx-gen'
 import { simulateIngresses } from '@kubewire/nginx-gen/internal'
-import type { Check } from './check.ts'
+import type { DemoCheck } from './check.ts'
 
 /** A packet, its expected outcome, and the name of the check. */
 type PacketRow = readonly [from: string, to: string, expected: string, name: string]
@@ -101,14 +101,14 @@ const requestRows: readonly RequestRow[] = [
 ]
 
 /** The replacement for the Service checks, when kube-proxy-ts cannot run. */
-export const simulatedPackets: readonly Check<ClusterSnapshot>[] = packetRows.map(packetCheck)
+export const simulatedPackets: readonly DemoCheck<ClusterSnapshot>[] = packetRows.map(packetCheck)
 
 /** The replacement for the HTTP checks, when nginx is not installed either. */
-export const simulatedRequests: readonly Check<ClusterSnapshot>[] = requestRows.map(requestCheck)
+export const simulatedRequests: readonly DemoCheck<ClusterSnapshot>[] = requestRows.map(requestCheck)
 
 const noFlags = { node: 'node-1', 'cluster-cidr': ['10.244.0.0/16', 'fd00:10:244::/48'], 'masquerade-all': false }
 
-function packetCheck([from, to, expected, name]: PacketRow): Check<ClusterSnapshot> {
+function packetCheck([from, to, expected, name]: PacketRow): DemoCheck<ClusterSnapshot> {
   return {
     name,
     expected,
@@ -131,7 +131,7 @@ function packetCheck([from, to, expected, name]: PacketRow): Check<ClusterSnapsh
   }
 }
 
-function requestCheck([url, headers, expected, name]: RequestRow): Check<ClusterSnapshot> {
+function requestCheck([url, headers, expected, name]: RequestRow): DemoCheck<ClusterSnapshot> {
   return {
     name,
     expected,

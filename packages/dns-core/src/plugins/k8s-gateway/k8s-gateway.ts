@@ -15,7 +15,7 @@ import { fallsThrough } from '../shared/zone-arguments.ts'
 import { configureGateway, type GatewayBlock, type GatewayConfig, gatewayProperties } from './gateway-config.ts'
 import { gatewayWatches } from './gateway-objects.ts'
 import { type HostnameSource, type HostnameTarget, sourceKinds } from './gateway-sources.ts'
-import { allReady, type ResolveContext, resolveTargets } from './resolve-targets.ts'
+import { allReady, type DnsTargetContext, resolveTargets } from './resolve-targets.ts'
 
 export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBlock>({
   name: 'k8s_gateway',
@@ -56,7 +56,7 @@ interface ServedZone {
   readonly zone: Name
 }
 
-type GatewayQuery = ServedZone & ResolveContext
+type GatewayQuery = ServedZone & DnsTargetContext
 
 /** The TTL of SOA and NS records and of the name servers' addresses, regardless of the `ttl` setting. */
 const apexTtlSeconds = 60

@@ -10,7 +10,7 @@ import type { Reply } from '../../message/reply.ts'
 import type { HostnameTarget } from './gateway-sources.ts'
 
 /** An A or AAAA query, and the functions with which its targets are resolved. */
-export interface ResolveContext {
+export interface DnsTargetContext {
   readonly query: Query
   readonly context: PluginContext
   readonly resolveHost: PluginPorts['resolveHost']
@@ -34,7 +34,7 @@ const maxHostnames = 4
 
 /** Resolves targets to addresses. The result is a promise only if a lookup has to wait. */
 export function resolveTargets(
-  resolving: ResolveContext,
+  resolving: DnsTargetContext,
   targets: readonly HostnameTarget[],
 ): Eventually<ResolvedTargets> {
   const literalAddresses = targets.filter(({ kind }) => kind === 'address').map(({ value }) => value)
@@ -65,7 +65,7 @@ export function allReady<T>(values: readonly Eventually<T>[]): Eventually<readon
  * Resolves one hostname. Returns `undefined` if it is unknown, and an empty list if it has no address of the query's
  * type.
  */
-function resolveHostname(resolving: ResolveContext, name: Name): Eventually<readonly string[] | undefined> {
+function resolveHostname(resolving: DnsTargetContext, name: Name): Eventually<readonly string[] | undefined> {
   const { context, resolveHost, ownTargets } = resolving
   // Desktop clusters report `localhost` as the load balancer's hostname. It is always loopback (RFC 6761 §6.3).
   if (isUnder('localhost.', name)) return ['127.0.0.1', '::1']

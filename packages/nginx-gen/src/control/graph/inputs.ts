@@ -18,7 +18,7 @@ import type { Graph } from './graph.ts'
 export interface ClusterView {
   /**
    * Returns the current objects. The collections may change in place. When a kind is added, the pipeline must be given
-   * a `ClusterChange` of kind `kinds`.
+   * a `PipelineChange` of kind `kinds`.
    */
   snapshot(): GatewaySnapshot
   slicesOf(service: ObjectKey): readonly EndpointSlice[]
@@ -27,7 +27,7 @@ export interface ClusterView {
   readonly resolve: ResolveName
   /**
    * Reports whether nginx cannot open a port, such as `TCP 5432`. When the answer changes, the pipeline must be given a
-   * `ClusterChange` of kind `busyPorts`.
+   * `PipelineChange` of kind `busyPorts`.
    */
   readonly isPortBusy?: (port: string) => boolean
 }
@@ -36,7 +36,7 @@ export interface ClusterView {
  * Identifies something that changed. `key` is usually the object's `namespace/name`. For `endpointSlices` it is that of
  * their Service, and for `names` it is a DNS name whose addresses changed.
  */
-export interface ClusterChange {
+export interface PipelineChange {
   readonly kind: keyof GatewaySnapshot | 'names' | 'kinds' | 'busyPorts'
   readonly key: string
 }
@@ -49,7 +49,7 @@ export interface Inputs {
 }
 
 /** Returns the name under which the graph records reads of an object, such as `secrets shop/tls`. */
-export function inputName({ kind, key }: ClusterChange): string {
+export function inputName({ kind, key }: PipelineChange): string {
   return `${kind} ${key}`
 }
 
@@ -59,7 +59,7 @@ export function inputName({ kind, key }: ClusterChange): string {
  */
 export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
   const recorded = (
-    kind: ClusterChange['kind'],
+    kind: PipelineChange['kind'],
     objects: ObjectCollection<KubeObject>,
   ): ObjectCollection<KubeObject> => ({
     get size() {
@@ -77,7 +77,7 @@ export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
   })
   const kinds = Object.entries(view.snapshot()).map(([kind, objects]) => [
     kind,
-    recorded(kind as ClusterChange['kind'], objects),
+    recorded(kind as PipelineChange['kind'], objects),
   ])
   return {
     snapshot: Object.fromEntries(kinds),

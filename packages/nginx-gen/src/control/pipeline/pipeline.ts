@@ -29,7 +29,7 @@ import { translateBase } from '../../read/translate/model-parts.ts'
 import { createSelector } from '../../read/translate/select.ts'
 import { gainsProtection } from '../access/host-changes.ts'
 import { Graph, type PipelineStage, type PipelineTable } from '../graph/graph.ts'
-import { type ClusterChange, type ClusterView, inputName, objectOf, recordedInputs } from '../graph/inputs.ts'
+import { type ClusterView, inputName, objectOf, type PipelineChange, recordedInputs } from '../graph/inputs.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import { renewalErrorOf, withLastGoodPairs } from '../quarantine/last-good-pairs.ts'
 import { Quarantine, type Quarantined } from '../quarantine/quarantine.ts'
@@ -111,7 +111,7 @@ export class Pipeline {
   }
 
   /** Marks the cells that a change affects. Returns false if there are none, so that no sync is needed. */
-  note(change: ClusterChange): boolean {
+  note(change: PipelineChange): boolean {
     const { kind, key } = change
     if (kind !== 'endpointSlices' && kind !== 'names') {
       this.#hasNewObjects = true
@@ -212,7 +212,7 @@ export class Pipeline {
   }
 
   /** Reports whether any cell depends on an object. */
-  references(object: ClusterChange): boolean {
+  references(object: PipelineChange): boolean {
     return this.#graph.isRead(inputName(object))
   }
 

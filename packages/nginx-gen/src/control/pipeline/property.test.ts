@@ -18,7 +18,7 @@ import {
   site,
   tea,
 } from '../../testing/sync-objects.ts'
-import { faults, Simulation } from '../../testing/sync-simulation.ts'
+import { faults, SyncSimulation } from '../../testing/sync-simulation.ts'
 import { planGatewayStatuses } from '../status/gateway-status.ts'
 import { wholeData } from '../sync/pending.ts'
 
@@ -205,7 +205,7 @@ const step = fc.oneof(
 
 it('nginx ends in the same state as after a fresh start, after random changes, rejections and crashes', async () => {
   const property = fc.asyncProperty(fc.array(step, { minLength: 15, maxLength: 50 }), async (steps) => {
-    const world = await new Simulation(gatewayBasics).settled()
+    const world = await new SyncSimulation(gatewayBasics).settled()
     for (const one of steps) {
       if (one.calls) await world.run(one.calls)
       else if (one.pushes) await world.runPushes()
@@ -216,7 +216,7 @@ it('nginx ends in the same state as after a fresh start, after random changes, r
     expect(world.violations).toEqual([])
     const { outputs, settings: used } = world.pipeline
     const served = new Map(outputs.served.entries())
-    const fresh = await new Simulation(world.objects()).settled()
+    const fresh = await new SyncSimulation(world.objects()).settled()
     const isFaulty = (one) => /"13"|\$tier|REJECTED/.test(JSON.stringify(one))
     for (const [key, { ingress }] of fresh.pipeline.outputs.served.entries())
       if (!isFaulty(ingress)) expect(served.get(key)?.ingress, key).toBe(ingress)
@@ -224,7 +224,7 @@ it('nginx ends in the same state as after a fresh start, after random changes, r
       if (one.kind === 'Ingress') return outputs.translated.get(keyOf(one))?.reading.ingress ?? []
       return keyOf(one) === 'shop/settings' ? settings(used.texts) : one
     })
-    const wanted = await new Simulation(lastGood).settled()
+    const wanted = await new SyncSimulation(lastGood).settled()
     expect(world.nginx.data).toEqual(wholeData(outputs))
     expect(world.nginx.data).toEqual(wanted.nginx.data)
     expect(world.synchronizer.state.loaded.frame).toBe(wanted.pipeline.frame.id)
@@ -243,10 +243,10 @@ it.each(faults)('a crash of the %s at any step loses no update', async (fault) =
     site('b', { 'use-regex': 'true' }, { path: '/x' }),
     site('c', { 'proxy-next-upstream-timeout': '13' }),
   ]
-  const wanted = await new Simulation([...tea, ...after]).settled()
+  const wanted = await new SyncSimulation([...tea, ...after]).settled()
   const stride = process.env.KUBEWIRE_THOROUGH ? 1 : 36
   for (let calls = 1, isBusy = true; isBusy; calls += stride) {
-    const world = await new Simulation([...tea, ...before]).settled()
+    const world = await new SyncSimulation([...tea, ...before]).settled()
     isBusy = await world.put(...after).run(calls)
     await world.suffer(fault)
     await world.settled()

@@ -4,11 +4,11 @@ import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { answerOf, hostsIn } from '../../testing/sync-checks.ts'
 import { gateway, httpRoute, settings, site, tlsPolicy, withBasics, withSnippets } from '../../testing/sync-objects.ts'
-import { Simulation } from '../../testing/sync-simulation.ts'
+import { SyncSimulation } from '../../testing/sync-simulation.ts'
 import { Graph } from '../graph/graph.ts'
 import { Quarantine } from './quarantine.ts'
 
-const started = (...objects) => new Simulation(withBasics(objects)).settled()
+const started = (...objects) => new SyncSimulation(withBasics(objects)).settled()
 const timeout = (name, seconds, more = {}, options = {}) =>
   site(name, { 'proxy-next-upstream-timeout': String(seconds), ...more }, options)
 const sites = ['b', 'c', 'd'].map((name) => timeout(name, 60))

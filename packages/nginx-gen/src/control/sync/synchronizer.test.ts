@@ -13,10 +13,10 @@ import {
   tea,
   withBasics,
 } from '../../testing/sync-objects.ts'
-import { Simulation } from '../../testing/sync-simulation.ts'
+import { SyncSimulation } from '../../testing/sync-simulation.ts'
 import { wholeData } from './pending.ts'
 
-const started = (...objects) => new Simulation(withBasics(objects)).settled()
+const started = (...objects) => new SyncSimulation(withBasics(objects)).settled()
 const timeout = (name, seconds, options = {}) => site(name, { 'proxy-next-upstream-timeout': String(seconds) }, options)
 const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
 const password = { 'auth-type': 'basic', 'auth-secret': 'users' }
@@ -150,7 +150,7 @@ describe('a change during a pending reload', () => {
 
 describe('a controller that finds nginx running', () => {
   it.each(['data', 'static'])('takes it over without a reload, with --routes=%s', async (routes) => {
-    const world = await new Simulation([...tea, site('a')], {}, routes).settled()
+    const world = await new SyncSimulation([...tea, site('a')], {}, routes).settled()
     await world.suffer('controller')
     expect(await costOf(world, () => world)).toEqual(['take over', 'push all'])
     expect(reportsOf(world, 'adopted')).toEqual([{ kind: 'adopted', text: world.nginx.text }])
@@ -239,7 +239,7 @@ describe('the reports of the synchronizer', () => {
   })
 
   it('include failures, and Secrets that delay the start', async () => {
-    const world = new Simulation([...tea, site('a')])
+    const world = new SyncSimulation([...tea, site('a')])
     world.unread.add('shop/cert')
     expect([(await world.settled()).reports, world.nginx]).toEqual([[{ kind: 'unread-secrets', count: 1 }], undefined])
     world.unread.clear()
@@ -254,7 +254,7 @@ describe('the reports of the synchronizer', () => {
 
 describe('a push', () => {
   it('of all data includes the routes after a data loss, but not after a reload', async () => {
-    const world = new Simulation([...tea, site('a')])
+    const world = new SyncSimulation([...tea, site('a')])
     const { pushAll } = world.port
     const hadRoutes = []
     world.port.pushAll = (data) => hadRoutes.push('routes' in data) && pushAll(data)
@@ -324,7 +324,7 @@ it.each([
   [1, 2],
   [Number.POSITIVE_INFINITY, 4],
 ])('if Secrets arrive %d times during a sync, the sync reads the cluster %i times', async (arrivals, readings) => {
-  const world = new Simulation(tea)
+  const world = new SyncSimulation(tea)
   let count = 0
   world.port.beforeUpdate = () => count++
   world.port.settle = async () => count <= arrivals

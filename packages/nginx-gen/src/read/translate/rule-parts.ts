@@ -11,7 +11,7 @@ import { catchAllHost } from '../model/server.ts'
 export const defaultBackendField = 'spec.defaultBackend'
 
 /** A reference from an Ingress to a backend. `path` is the field that contains it. */
-export interface BackendReference {
+export interface IngressBackendReference {
   readonly backend: IngressBackend
   readonly path: string
   /** The backend's name in the model. `undefined` if the backend is not a Service. */
@@ -47,7 +47,7 @@ export interface RuleParts {
    * The backend references in order of appearance. Repeated Service ports are listed once; other backends are all
    * listed.
    */
-  readonly backendRefs: readonly BackendReference[]
+  readonly backendRefs: readonly IngressBackendReference[]
   /** The paths in rule order. */
   readonly paths: readonly PlannedPath[]
 }
@@ -56,7 +56,7 @@ export interface RuleParts {
 export function ruleParts({ spec }: Ingress, reading: LocationSource): RuleParts {
   const { ref, denied, features } = reading
   const hosts: string[] = []
-  const mentions: BackendReference[] = []
+  const mentions: IngressBackendReference[] = []
   const paths: PlannedPath[] = []
   const seen = new Set<string>()
   let last: NamedBackend | undefined
