@@ -28,7 +28,7 @@ export async function runCli(argv: readonly string[], output: Output): Promise<E
   }
   if (first === 'completion') return runCompletion(second, output)
   const entry = commands.find(({ name }) => name === first || name === `${first} ${second}`)
-  if (entry === undefined) return refuse(argv, output)
+  if (entry === undefined) return handleUnknownCommand(argv, output)
   const { command } = await entry.load()
   return runCommandLine(entry, command, argv.slice(entry.name.split(' ').length), output)
 }
@@ -103,11 +103,11 @@ async function valuesFor(command: Command, parsed: object, given: ReadonlySet<st
 }
 
 /** Handles a command line that matches no command. For an area such as `dns`, it lists the subcommands. */
-function refuse(argv: readonly string[], output: Output): ExitCode {
+function handleUnknownCommand(argv: readonly string[], output: Output): ExitCode {
   const [first = ''] = argv
   const inArea = commands.filter(({ name }) => name.startsWith(`${first} `))
   if (inArea.length === 0) {
-    output.note(`kubewire: unknown command ${quoteFound(first)}${meantCommands(first)}\nSee 'kubewire --help'.\n`)
+    output.note(`kubewire: unknown command ${quoteFound(first)}${suggestCommands(first)}\nSee 'kubewire --help'.\n`)
     return exitCode.usage
   }
   const isHelp = argv.includes('--help') || argv.includes('-h')
@@ -120,11 +120,11 @@ function refuse(argv: readonly string[], output: Output): ExitCode {
 }
 
 // Returns a "did you mean" hint for a subcommand given without its area (`render`), or for a typo.
-function meantCommands(argument: string): string {
-  const meant = commands
+function suggestCommands(argument: string): string {
+  const similar = commands
     .map(({ name }) => name)
     .filter((name) => name.split(' ').some((part) => part === argument || isOneEditAway(part, argument)))
-  return meant.length === 0 ? '' : `; did you mean ${meant.join(', ')}?`
+  return similar.length === 0 ? '' : `; did you mean ${similar.join(', ')}?`
 }
 
 function printOverview(entries: readonly CommandEntry[]): string {

@@ -24,7 +24,7 @@ export async function discoverGatewayKinds(cluster: Cluster): Promise<ReadonlyMa
     // version.
     for (const kind of Object.keys(gatewayKinds) as GatewayKind[])
       if (
-        list?.resources?.some((one) => one.kind === kind) &&
+        list?.resources?.some((resource) => resource.kind === kind) &&
         (version !== 'v1alpha2' || /^(?:TLS|TCP|UDP)Route$/.test(kind))
       )
         versions.set(kind, version)

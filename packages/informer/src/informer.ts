@@ -92,9 +92,9 @@ export function createInformer<T extends KubeObject, Index extends string = neve
   const { clock = systemClock, resyncPeriodMs = 0 } = options
   const errors = new Subject<WatchError>()
   // Drops repeated transform and index errors, which every relist would report again.
-  const reported = createReportFilter()
+  const reportFilter = createReportFilter()
   const reportError = (error: WatchError): void => {
-    if (!reported.isNew(error)) return
+    if (!reportFilter.isNew(error)) return
     errors.next(error)
     options.onError?.(error)
   }
@@ -140,8 +140,8 @@ export function createInformer<T extends KubeObject, Index extends string = neve
       }
       signal?.addEventListener('abort', () => void informer.close(), { once: true, signal: lifetime.signal })
       // Closing the cluster closes the informer. The registration is removed if the informer closes first.
-      const forget = source.onClose?.(informer.close)
-      lifetime.signal.addEventListener('abort', () => forget?.())
+      const unregister = source.onClose?.(informer.close)
+      lifetime.signal.addEventListener('abort', () => unregister?.())
       running = runWatch(source, options, {
         event: (event) => {
           const events = writer.apply(event)

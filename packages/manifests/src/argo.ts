@@ -40,7 +40,7 @@ export function hasSyncOption(spec: Fields, name: string): boolean {
 }
 
 /** Returns why a source cannot be rendered as Argo CD would render it, or `undefined` if it can. */
-function obstacleOf(source: Fields, inline: string | undefined): string | undefined {
+function whyNotRenderable(source: Fields, inline: string | undefined): string | undefined {
   const { parameters, valueFiles } = fieldsOf(source['helm'])
   if (source['plugin'] !== undefined) return 'it uses a plugin'
   if (![...decodeDocuments(inline ?? '')].every((document) => 'value' in document)) return 'its values do not parse'
@@ -80,7 +80,7 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
     ignoresMissing: helm['ignoreMissingValueFiles'] === true || kustomize['ignoreMissingComponents'] === true,
     obstacle: mayBeElsewhere
       ? 'its path is the root, which may be that of another repository'
-      : obstacleOf(source, inline),
+      : whyNotRenderable(source, inline),
     helm: {
       release: textOf(helm['releaseName']) ?? name,
       namespace: textOf(helm['namespace']),

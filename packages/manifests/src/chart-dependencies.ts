@@ -22,9 +22,11 @@ const metadataOf = (chart: string): Fields => fieldsOf(parseOrText(readFileText(
 /** Returns the dependencies that are not in the chart's `charts` directory. `root` is the repository root. */
 export function absentDependencies(chart: string, root: string): readonly Dependency[] {
   if (!isChart(chart)) return []
-  const home = join(chart, 'charts')
-  const present = (isDirectory(home) ? readdirSync(home) : []).map((entry) =>
-    isChart(join(home, entry)) ? metadataOf(join(home, entry))['name'] : entry.replace(/-v?\d+\.\d+.*\.tgz$/, ''),
+  const chartsDirectory = join(chart, 'charts')
+  const present = (isDirectory(chartsDirectory) ? readdirSync(chartsDirectory) : []).map((entry) =>
+    isChart(join(chartsDirectory, entry))
+      ? metadataOf(join(chartsDirectory, entry))['name']
+      : entry.replace(/-v?\d+\.\d+.*\.tgz$/, ''),
   )
   return listOf(metadataOf(chart)['dependencies'])
     .map(fieldsOf)

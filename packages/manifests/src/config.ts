@@ -34,11 +34,11 @@ export function configAt(path: string): Config | undefined {
   // A Kubernetes manifest, such as the one that installs Kubewire, may also be called kubewire.yaml.
   if (!existsSync(file) || /^apiVersion:|^\s*\{[^{]*"apiVersion"/m.test(readFileText(file))) return undefined
   const location = { directory, root: repositoryRoot(directory) }
-  const outside = (settings: Settings): readonly SchemaError[] =>
+  const checkPathsInside = (settings: Settings): readonly SchemaError[] =>
     namedPaths(settings)
       .filter(({ text }) => !staysInside(location, text))
       .map(({ path, text }) => ({ path, message: `expected a path in the repository, found ${quoteFound(text)}` }))
-  return { ...location, settings: readYamlFile(configSchema, file, outside) }
+  return { ...location, settings: readYamlFile(configSchema, file, checkPathsInside) }
 }
 
 /** Reads the kubewire.yaml in `start`, or the nearest one above it within the repository. */
@@ -56,11 +56,11 @@ export function configAbove(start: string): Config | undefined {
  */
 export function borrowedConfig({ settings: { environments, exclude = [] } }: Config, directory: string): Config {
   const location = { directory, root: repositoryRoot(directory) }
-  const isThere = (path: string): boolean => existsSync(join(directory, path)) && staysInside(location, path)
+  const existsInCheckout = (path: string): boolean => existsSync(join(directory, path)) && staysInside(location, path)
   const entries = Object.entries(environments).map(([name, environment]) => {
     const sources = environment.sources
-      .filter((one) => isThere(pathOfSource(one)))
-      .map((one) => (one.values ? { ...one, values: one.values.filter(isThere) } : one))
+      .filter((one) => existsInCheckout(pathOfSource(one)))
+      .map((one) => (one.values ? { ...one, values: one.values.filter(existsInCheckout) } : one))
     return [name, { ...environment, sources }]
   })
   return { ...location, settings: { environments: Object.fromEntries(entries), exclude } }

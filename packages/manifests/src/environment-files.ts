@@ -55,7 +55,7 @@ export function indexFiles(config: Config): FileIndex {
     }
     for (const path of declaredPaths(environment)) add(resolve(path))
     const isYaml = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test(file)
-    if (![...files].some((file) => isYaml(file) && holdsRelease.test(textAt(file)))) return files
+    if (![...files].some((file) => isYaml(file) && releasePattern.test(textAt(file)))) return files
     add(join(root, '.sourceignore'))
     // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path is computed at
     // deployment, any file of the repository may be used.
@@ -66,10 +66,10 @@ export function indexFiles(config: Config): FileIndex {
       const words = [...new Set(named.flatMap(({ words }) => words))]
       const sources = words.map((candidate) => join(root, candidate)).filter((path) => isInside(path, root))
       // Components and values files are relative to the release's source directory.
-      const beside = sources
+      const relativeToSources = sources
         .filter(isDirectory)
         .flatMap((source) => named.flatMap(({ relatives }) => relatives).map((candidate) => resolve(source, candidate)))
-      for (const path of [...sources, ...beside]) if (isInside(path, root)) add(resolve(path))
+      for (const path of [...sources, ...relativeToSources]) if (isInside(path, root)) add(resolve(path))
     }
     return files
   }
@@ -90,7 +90,7 @@ export function indexFiles(config: Config): FileIndex {
   }
 }
 
-const holdsRelease = /(?:kustomize|helm)\.toolkit\.fluxcd\.io\/v|\bkind"?: *["']?Application\b/
+const releasePattern = /(?:kustomize|helm)\.toolkit\.fluxcd\.io\/v|\bkind"?: *["']?Application\b/
 
 /**
  * Reports whether a kustomization uses generator or transformer plugins, whose configuration may name any file next to
@@ -109,7 +109,7 @@ function namedPaths(
   text: string,
   file: string,
 ): { readonly words: readonly string[]; readonly relatives: readonly string[]; readonly isComputed: boolean } {
-  const isRelease = holdsRelease.test(text) && !/^kind: CustomResourceDefinition/m.test(text)
+  const isRelease = releasePattern.test(text) && !/^kind: CustomResourceDefinition/m.test(text)
   const isPatch =
     /spec[/.](?:path|chart|sources?|components)\b/.test(text) && !/^kind: CustomResourceDefinition/m.test(text)
   const releases = isRelease ? releasesIn(text, file) : []

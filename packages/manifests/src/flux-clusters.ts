@@ -19,12 +19,12 @@ export function clusterDirectories(
     return below === undefined ? [] : root + below
   })
   if (new Set(conventional).size > 1) return [...new Set(conventional)]
-  const parting = [...groupBy(entries, ({ name }) => name).values()].flatMap((namesakes) => {
-    const paths = namesakes.map(({ file }) => dirname(file).split(sep))
+  const diverging = [...groupBy(entries, ({ name }) => name).values()].flatMap((sameName) => {
+    const paths = sameName.map(({ file }) => dirname(file).split(sep))
     const at = (paths[0] ?? []).findIndex((part, index) => paths.some((other) => other[index] !== part))
     return at < 0 || paths.some(({ length }) => length <= at)
       ? []
       : paths.map((parts) => parts.slice(0, at + 1).join(sep))
   })
-  return [...new Set(parting)].sort((a, b) => a.length - b.length)
+  return [...new Set(diverging)].sort((a, b) => a.length - b.length)
 }

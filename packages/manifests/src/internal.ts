@@ -30,6 +30,15 @@ export { loadPaths } from './load-manifests.ts'
 export { validateObject } from './object-faults.ts'
 export { proposeEnvironments } from './propose-environments.ts'
 export { checkSize, isChart, isDirectory, readFileText, unreadable } from './read-file.ts'
-export { decodeValue, isMapping, mapping, mappingOf, printMisfit, readYamlFile, scalar, sequenceOf } from './schema.ts'
+export {
+  decodeValue,
+  isMapping,
+  mapping,
+  mappingOf,
+  printSchemaError,
+  readYamlFile,
+  scalar,
+  sequenceOf,
+} from './schema.ts'
 export type { UnreadFile } from './unread-files.ts'
 export { isInstalled } from './workspace.ts'

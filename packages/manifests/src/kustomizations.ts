@@ -93,10 +93,10 @@ export function kustomizationOf(file: string, fields: Fields): Kustomization {
     typeof path === 'string' &&
     /:\/\/|^git(?:@|::)|^[\w-]+(?:\.[\w-]+)+[:/]/.test(path) &&
     !existsSync(resolve(directory, path))
-  const home = resolve(directory, String((fields['helmGlobals'] as Fields | undefined)?.['chartHome'] ?? 'charts'))
+  const chartHome = resolve(directory, String((fields['helmGlobals'] as Fields | undefined)?.['chartHome'] ?? 'charts'))
   const charts = listOf(fields['helmCharts']).map((entry) => {
     const { name, version, repo } = (entry ?? {}) as Fields
-    const path = join(home, repo && version ? `${name}-${version}/${name}` : String(name))
+    const path = join(chartHome, repo && version ? `${name}-${version}/${name}` : String(name))
     return { entry, path, name: `chart ${name}`, isRemote: Boolean(repo) && !existsSync(path) }
   })
   const remoteResources = resourceFields.flatMap((key) => stringsOf(fields[key])).filter(isRemote)

@@ -16,7 +16,7 @@ import {
   readKustomization,
 } from './kustomizations.ts'
 import { filesAt, isDirectory, readFileText, textsAt } from './read-file.ts'
-import { meaningOfFiles } from './release-values.ts'
+import { parsedFiles } from './release-values.ts'
 import { type Rendering, startKustomize } from './render.ts'
 import { withTargetedPatches } from './targeted-patches.ts'
 import { copyInto, type Workspace } from './workspace.ts'
@@ -85,8 +85,8 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       : written
     const all = closure(top)
     const omitting = allowsDownloads ? [] : all.filter(({ remote }) => remote.length > 0)
-    const needed = omitting.find(({ offline }) => offline === undefined)
-    if (needed !== undefined) throw new InputError(`it needs ${needed.remote[0]} (see --allow-downloads)`)
+    const needsDownload = omitting.find(({ offline }) => offline === undefined)
+    if (needsDownload !== undefined) throw new InputError(`it needs ${needsDownload.remote[0]} (see --allow-downloads)`)
     const staysInside = all.every(({ uses }) => uses.every((path) => isInside(realpathSync(path), realpathSync(root))))
     const hasPlugins = all.some(
       ({ fields }) => fields['generators'] !== undefined || fields['transformers'] !== undefined,
@@ -107,7 +107,7 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       // Only the kustomizations that include the remote part, and components, can modify it.
       const above = all.filter((one) => one.fields['kind'] === 'Component' || closure(one).includes(owner))
       const fields = above.map(({ file, fields }) => [relative(directory, file), { ...fields, resources: undefined }])
-      const files = meaningOfFiles(
+      const files = parsedFiles(
         leavesOf(above)
           .filter((path) => settings.includes(path))
           .flatMap(filesAt),
@@ -124,7 +124,8 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       const copy = workspace.directory()
       for (const one of all) {
         // With plugins, copy whole directories, because a plugin's configuration may name any file next to it.
-        for (const path of hasPlugins ? one.uses : leavesOf([one])) copyInto(copy, checked(path, one, root))
+        for (const path of hasPlugins ? one.uses : leavesOf([one]))
+          copyInto(copy, requireInsideRepository(path, one, root))
         const target = join(copy, one.file)
         mkdirSync(dirname(target), { recursive: true })
         if (closure(one).some((part) => omitting.includes(part))) writeFileSync(target, JSON.stringify(change(one)))
@@ -173,9 +174,9 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
  * Returns `path`, or throws if it is a file that resolves to somewhere outside the repository. Copying turns symbolic
  * links into files, so kustomize can no longer check that itself.
  */
-function checked(path: string, { file }: Kustomization, root: string): string {
-  const homes = [root, dirname(file)].map((home) => realpathSync(home))
-  if (isDirectory(path) || homes.some((home) => isInside(realpathSync(path), home))) return path
+function requireInsideRepository(path: string, { file }: Kustomization, root: string): string {
+  const allowedRoots = [root, dirname(file)].map((home) => realpathSync(home))
+  if (isDirectory(path) || allowedRoots.some((home) => isInside(realpathSync(path), home))) return path
   throw new InputError(`${path} is outside the repository`)
 }
 

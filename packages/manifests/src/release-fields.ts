@@ -97,7 +97,7 @@ export function mayAlter(unread: readonly string[], kind: string): boolean {
  * Classifies a spec's fields. `unread` has the paths of those that are set but neither handled nor harmless. `relevant`
  * is the spec without the harmless fields.
  */
-export function sortFields(
+export function classifyFields(
   kind: string,
   spec: Fields,
 ): { readonly unread: readonly string[]; readonly relevant: unknown } {

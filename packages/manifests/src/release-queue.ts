@@ -69,7 +69,7 @@ export class ReleaseQueue {
       const rank = dues.some(isFirst) ? -1 : object.kind === 'HelmRelease' ? Number.MAX_VALUE : lacking
       return dues.length === 0 ? [] : { entry, dues, rank }
     })
-    const lowest = ranked.reduce((least, { rank }) => Math.min(least, rank), Number.MAX_VALUE)
+    const lowest = ranked.reduce((min, { rank }) => Math.min(min, rank), Number.MAX_VALUE)
     this.#waiting = ranked.filter(({ rank }) => rank > lowest).map(({ entry }) => entry)
     return ranked.filter(({ rank }) => rank === lowest).flatMap(({ dues }) => dues)
   }

@@ -66,7 +66,7 @@ export interface Job {
 }
 
 // Stops releases that generate further releases without end.
-const mostReleases = 5000
+const maxReleases = 5000
 
 /** Renders the releases of one repository, and remembers them so that nothing is rendered twice. */
 export class ReleaseRenderer {
@@ -193,14 +193,14 @@ export class ReleaseRenderer {
         reason: 'field',
         why: `${unread.join(' and ')} ${unread.length > 1 ? 'are' : 'is'} not evaluated`,
         digest: digestOf([release.relevant, path && files.map(({ text }) => text)]),
-        values: doubtedValues(release, path === undefined ? [] : objects),
+        values: unevaluatedDigests(release, path === undefined ? [] : objects),
         alters: [...new Set(objects.map(({ metadata }) => metadata?.namespace ?? namespace))],
       })
     }
   }
 
   #start({ release, path, reason, isDeclared }: Job): readonly ReleasePart[] {
-    if (this.#releases.size > mostReleases) throw new InputError(`there are more than ${mostReleases} releases`)
+    if (this.#releases.size > maxReleases) throw new InputError(`there are more than ${maxReleases} releases`)
     if (path === undefined) return startRelease(this.#repository, release, path)
     if (isDeclared && !release.isChart && !isDirectory(path))
       return [{ origin: path, file: () => ({ name: shownPath(this.#repository, path), text: readFileText(path) }) }]
@@ -286,12 +286,12 @@ export class ReleaseRenderer {
  * Returns the digests that a diff compares for a release with fields that are not evaluated: one of its whole spec, and
  * those of the objects that these fields may change.
  */
-function doubtedValues(
+function unevaluatedDigests(
   { relevant, unread = [] }: Release,
   objects: readonly KubeObject[],
 ): NonNullable<Skipped['values']> {
-  const doubted = objects.filter(({ kind = '' }) => mayAlter(unread, kind))
-  const byName = groupBy(doubted, ({ kind, metadata }) => `${kind}/${metadata?.name}`)
+  const affected = objects.filter(({ kind = '' }) => mayAlter(unread, kind))
+  const byName = groupBy(affected, ({ kind, metadata }) => `${kind}/${metadata?.name}`)
   return { '': digestOf(relevant), ...leafDigests(Object.fromEntries(byName)) }
 }
 

@@ -27,7 +27,7 @@ export function mergedValues(texts: readonly string[]): Fields {
  * Returns the content of files by their paths relative to `root`. YAML and JSON are parsed, so that formatting changes
  * do not count. Templates and other files stay text.
  */
-export function meaningOfFiles(files: readonly string[], root: string): Fields {
+export function parsedFiles(files: readonly string[], root: string): Fields {
   return Object.fromEntries(
     files.map((file) => {
       const text = readFileSync(file, 'latin1')

@@ -5,7 +5,7 @@ import { argoReleases } from './argo.ts'
 import { fieldsOf } from './fields.ts'
 import { fluxKustomization, helmRelease } from './flux.ts'
 import type { ObjectLookup, Release } from './release.ts'
-import { sortFields } from './release-fields.ts'
+import { classifyFields } from './release-fields.ts'
 
 /** A quick test of whether a text may contain a Flux or Argo CD object. */
 export const mentionsRelease: RegExp = /toolkit\.fluxcd\.io|argoproj\.io/
@@ -34,5 +34,5 @@ export function releasesOf(object: KubeObject, find: ObjectLookup): readonly Rel
         return []
     }
   }
-  return releases().map((release) => ({ ...release, ...sortFields(kind, spec) }))
+  return releases().map((release) => ({ ...release, ...classifyFields(kind, spec) }))
 }

@@ -81,12 +81,13 @@ class Discovery {
     const { tree, kustomizer, files } = this.#repository
     const directories = this.#renderer.hasKubectl ? tree.kustomizations : []
     const used = new Set(directories.flatMap((one) => kustomizer.at(one)?.uses ?? []))
-    const homes = new Set(directories.map((one) => resolve(one)))
+    const kustomizationDirectories = new Set(directories.map((one) => resolve(one)))
     const tops = directories.filter(
       (one) => !used.has(resolve(one)) && kustomizer.at(one)?.fields['kind'] !== 'Component',
     )
     const loose = [...files].filter(([path]) => !used.has(path))
-    const isUnlisted = (path: string): boolean => homes.has(dirname(path)) && !this.#besideSource.has(path)
+    const isUnlisted = (path: string): boolean =>
+      kustomizationDirectories.has(dirname(path)) && !this.#besideSource.has(path)
     const isDeploying = (directory: string): boolean =>
       kustomizer.textsOf(directory).some((text) => /kustomize\.toolkit|argoproj/.test(text))
 
@@ -123,7 +124,7 @@ class Discovery {
         !valuesFiles.has(path)
       )
         skipped.push({ name, reason: 'unlisted' })
-    for (const path of [...files.keys(), ...homes, ...tree.charts.map((one) => resolve(one))]) {
+    for (const path of [...files.keys(), ...kustomizationDirectories, ...tree.charts.map((one) => resolve(one))]) {
       if (this.#renderer.standsAlone(path)) origins.set(idOf(this.#repository, path), 'included by nothing')
       else if (used.has(path) || this.#renderer.isDone(path))
         origins.set(idOf(this.#repository, path), 'included by a kustomization or release')

@@ -102,10 +102,10 @@ function start(
       throw new InputError(
         `cannot render ${directory}: ${program} is not on PATH; install it, or pipe rendered manifests to -f -`,
       )
-    const said = stderr
+    const errorText = stderr
       .replaceAll(/^# Warning.*/gm, '')
       .trim()
       .replaceAll(/\s+/g, ' ')
-    throw new InputError(`${program} ${args[0]} failed for ${directory}: ${said || failure.message}`)
+    throw new InputError(`${program} ${args[0]} failed for ${directory}: ${errorText || failure.message}`)
   }
 }

@@ -23,12 +23,12 @@ export function mapping<
   const Needed extends Record<string, v.GenericSchema>,
   const Optional extends Record<string, v.GenericSchema>,
 >(
-  needed: Needed,
+  required: Needed,
   optional: Optional,
   { rejectsNull = false } = {},
 ): v.GenericSchema<unknown, Output<Needed> & Partial<Output<Optional>>> {
   const entries = {
-    ...needed,
+    ...required,
     ...Object.fromEntries(Object.entries(optional).map(([key, schema]) => [key, v.exactOptional(schema)])),
   }
   const keys = Object.keys(entries).join(', ')
@@ -79,7 +79,9 @@ export function decodeValue<T>(
     abortPipeEarly: true,
     message: ({ type, expected }) => typeNames[type] ?? expected ?? type,
   })
-  return result.success ? { value: result.output } : { misfits: result.issues.flatMap((issue) => misfitsOf(issue, [])) }
+  return result.success
+    ? { value: result.output }
+    : { misfits: result.issues.flatMap((issue) => schemaErrorsOf(issue, [])) }
 }
 
 const typeNames: { readonly [type: string]: string } = {
@@ -89,11 +91,11 @@ const typeNames: { readonly [type: string]: string } = {
   boolean: 'true or false',
 }
 
-function misfitsOf(issue: v.BaseIssue<unknown>, above: FieldPath): readonly SchemaError[] {
+function schemaErrorsOf(issue: v.BaseIssue<unknown>, above: FieldPath): readonly SchemaError[] {
   const path = [...above, ...(issue.path ?? []).map(({ key }) => (typeof key === 'number' ? key : String(key)))]
   // For a union, report the errors of the alternatives whose outer type matched, because one of those was meant.
   const inner = issue.issues?.filter((one) => one.path !== undefined) ?? []
-  if (inner.length > 0) return inner.flatMap((one) => misfitsOf(one, path))
+  if (inner.length > 0) return inner.flatMap((one) => schemaErrorsOf(one, path))
   const found = issue.type === 'never' ? path.at(-1) : issue.input
   const shown = Array.isArray(found)
     ? 'a list'
@@ -106,7 +108,7 @@ function misfitsOf(issue: v.BaseIssue<unknown>, above: FieldPath): readonly Sche
 }
 
 /** Formats a validation error, such as `a.yaml:4: queries[0].expect: expected …`. */
-export function printMisfit(file: string, { lineOf }: YamlDocument, { path, message }: SchemaError): string {
+export function printSchemaError(file: string, { lineOf }: YamlDocument, { path, message }: SchemaError): string {
   return `${file}:${lineOf(path)}: ${path.length === 0 ? '' : `${printCasePath(path)}: `}${message}`
 }
 
@@ -125,6 +127,6 @@ export function readYamlFile<T>(
   const decoded = decodeValue(schema, parsed.value)
   const misfits = 'misfits' in decoded ? decoded.misfits : check(decoded.value)
   if ('misfits' in decoded || misfits.length > 0)
-    throw new InputError(misfits.map((one) => printMisfit(file, parsed, one)).join('; '))
+    throw new InputError(misfits.map((one) => printSchemaError(file, parsed, one)).join('; '))
   return decoded.value
 }

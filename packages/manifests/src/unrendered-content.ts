@@ -5,7 +5,7 @@ import type { Skipped } from '@kubewire/analysis'
 import { digestOf, hostsIn } from '@kubewire/analysis/internal'
 import { filesAt, textsAt } from './read-file.ts'
 import type { Release } from './release.ts'
-import { meaningOfFiles, releaseValues } from './release-values.ts'
+import { parsedFiles, releaseValues } from './release-values.ts'
 import { localPath, type Repository } from './start-release.ts'
 
 /**
@@ -38,7 +38,7 @@ export function unrenderedContent(
     values: releaseValues(
       release,
       values,
-      meaningOfFiles(
+      parsedFiles(
         files.filter((file) => !file.endsWith('.md')),
         path ?? '',
       ),

@@ -44,7 +44,7 @@ export function parseCliFlags(argv: readonly string[]): { readonly options: CliO
     const match = /^--?([a-z-]+)(?:=(.*))?$/s.exec(arg)
     const name = match?.[1] ?? ''
     const isSwitch = switches.has(name)
-    if (!match || (!isSwitch && !valued.has(name))) return { error: `unknown flag ${JSON.stringify(arg)}` }
+    if (!match || (!isSwitch && !flagsWithValue.has(name))) return { error: `unknown flag ${JSON.stringify(arg)}` }
     const value = match[2] ?? (isSwitch ? 'true' : argv[++i])
     if (value === undefined) return { error: `flag --${name} needs a value` }
     values.set(name, [...(values.get(name) ?? []), value])
@@ -74,7 +74,7 @@ function splitPair(text: string): [string, string] {
 }
 
 const switches: ReadonlySet<string> = new Set(['http', 'faults', 'endpoint-slices', 'help', 'h'])
-const valued: ReadonlySet<string> = new Set([
+const flagsWithValue: ReadonlySet<string> = new Set([
   'manifests',
   'listen',
   'write-kubeconfig',

@@ -19,9 +19,9 @@ async function main(argv: readonly string[]): Promise<number> {
     return 0
   }
   const faults = parsed.options.faults.map(parseFault)
-  const wrong = faults.find((fault) => 'error' in fault)
-  if (wrong && 'error' in wrong) {
-    process.stderr.write(`mini-apiserver: --fault: ${wrong.error}\n`)
+  const firstInvalid = faults.find((fault) => 'error' in fault)
+  if (firstInvalid && 'error' in firstInvalid) {
+    process.stderr.write(`mini-apiserver: --fault: ${firstInvalid.error}\n`)
     return 2
   }
   await serve(

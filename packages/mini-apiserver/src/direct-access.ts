@@ -18,8 +18,10 @@ export class UnknownKindError extends Error {
 export function kindOfObject(state: ServerState, { apiVersion = 'v1', kind = '' }: KubeObject): ApiKind {
   const found = state.kinds.ofObject(apiVersion, kind)
   if (found) return found
-  const other = state.kinds.all().find((one) => one.kind === kind && one.group === apiVersion.split('/').at(-2))
-  const hint = other === undefined ? '' : ` (use version ${other.version})`
+  const otherVersion = state.kinds
+    .all()
+    .find((candidate) => candidate.kind === kind && candidate.group === apiVersion.split('/').at(-2))
+  const hint = otherVersion === undefined ? '' : ` (use version ${otherVersion.version})`
   throw new UnknownKindError(`no kind ${JSON.stringify(kind)} in ${JSON.stringify(apiVersion)} is served here${hint}`)
 }
 

@@ -100,15 +100,15 @@ export function assertThat(cluster: ClusterUnderTest): Assertions & { readonly n
 }
 
 /**
- * Binds each matcher to the cluster. The methods throw unless the matcher's `pass` equals `expected`, which is false
+ * Binds each matcher to the cluster. The methods throw unless the matcher's `pass` equals `shouldPass`, which is false
  * for `.not`.
  */
-function assertions(cluster: ClusterUnderTest, expected: boolean): Assertions {
+function assertions(cluster: ClusterUnderTest, shouldPass: boolean): Assertions {
   const entries = Object.entries(matchers).map(([name, matcher]) => {
     const assert = (...args: readonly unknown[]): unknown => {
       const check = ({ pass, message }: MatchResult): void => {
         // `stackStartFn` makes the stack trace start in the user's test.
-        if (pass !== expected) throw new AssertionError({ message: message(), stackStartFn: assert })
+        if (pass !== shouldPass) throw new AssertionError({ message: message(), stackStartFn: assert })
       }
       const result = (matcher as (...all: readonly unknown[]) => MatchResult | Promise<MatchResult>)(cluster, ...args)
       return 'then' in result ? result.then(check) : check(result)

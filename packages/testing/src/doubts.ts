@@ -15,23 +15,23 @@ import type { IngressUnderTest } from '@kubewire/nginx-gen/testing'
  * Returns why the simulated response to an HTTP request is inconclusive. Another controller or routing API may serve
  * the host, some input was not rendered, or the response is a 503 because the backend's Pods are not in the files.
  *
- * `front` is the simulated ingress controller, and `isServed` says whether it serves the request.
+ * `controller` is the simulated ingress controller, and `isServed` says whether it serves the request.
  */
 export function servingDoubt(
   input: Input,
   { isComplete, ingress }: Pick<ExplainOptions, 'isComplete' | 'ingress'>,
-  front: IngressUnderTest,
+  controller: IngressUnderTest,
   request: SimulatedRequest,
   trace: Trace,
   isServed: boolean,
 ): string | undefined {
-  const { kind, targets } = decideRequest(front.model, request, trace)
+  const { kind, targets } = decideRequest(controller.model, request, trace)
   const service = targets[0]?.backend.service
   return (
-    front.doubt?.(request, trace, isServed) ??
+    controller.doubt?.(request, trace, isServed) ??
     // A test that names an ingress class is about that controller only, so other routes to the host do not matter.
     (ingress?.ingressClass === undefined ? requestUncertainty(input, request, isServed) : undefined) ??
-    (kind === 'no-endpoints' && service && !isComplete ? absentPods(input, service) : undefined)
+    (kind === 'no-endpoints' && service && !isComplete ? missingPodsDoubt(input, service) : undefined)
   )
 }
 
@@ -54,7 +54,7 @@ export async function answerDoubt(
   if (service !== '') {
     const isHeadless = input.snapshot.services.get(service, namespace)?.spec?.clusterIP === 'None'
     return isHeadless && !isComplete && !isMet
-      ? absentPods(input, { kind: 'Service', namespace, name: service })
+      ? missingPodsDoubt(input, { kind: 'Service', namespace, name: service })
       : undefined
   }
   const { outcome, steps = [] } = await traceQuery(input, corefile, name, type)
@@ -78,7 +78,7 @@ function lacksStatus({ objects }: Input): boolean {
 }
 
 /** Returns a doubt if the Service's selector matches no Pod or workload in the files. */
-function absentPods({ problems }: Input, service: ObjectRef): string | undefined {
+function missingPodsDoubt({ problems }: Input, service: ObjectRef): string | undefined {
   return problems.some(({ code, object }) => code === 'CLI_NO_PODS' && printRef(object) === printRef(service))
     ? `the Pods of ${printRef(service)} are not in the files; pass isComplete if there are none`
     : undefined

@@ -143,23 +143,23 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
   const objects = input.objects.filter(isReadKind)
   const { corefile = corefileOf(snapshot).text } = options
   // Builds the simulated ingress controller for an input, and caches it per input.
-  const frontOf = oncePer((one: Input) =>
+  const controllerOf = oncePer((variant: Input) =>
     ingressOf(
-      one.objects.filter(isReadKind),
+      variant.objects.filter(isReadKind),
       findController(input, options.ingress).options,
       options.ingress?.ingressClass !== undefined,
     ),
   )
-  const front = frontOf(input)
+  const controller = controllerOf(input)
   const isComplete = options.isComplete === true
   return {
     ...dnsOf(objects, { corefile }),
-    ...front,
+    ...controller,
     // The oldest object wins a routing conflict, but manifests have no creation time. This gives a controller for each
     // other creation order that could matter for the host.
-    inOtherOrders: ({ host }) => otherCreationOrders(input, host.replace(/:\d+$/, '').toLowerCase()).map(frontOf),
+    inOtherOrders: ({ host }) => otherCreationOrders(input, host.replace(/:\d+$/, '').toLowerCase()).map(controllerOf),
     // `doubt` and `doubtAbout` return why an HTTP or DNS result is inconclusive, if it is (see doubts.ts).
-    doubt: (request, trace, isServed) => servingDoubt(input, options, front, request, trace, isServed),
+    doubt: (request, trace, isServed) => servingDoubt(input, options, controller, request, trace, isServed),
     doubtAbout: (query, assertion) => answerDoubt(input, corefile, isComplete, query, assertion),
     input,
     objects,
@@ -175,6 +175,6 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
     zone: () => printZones(input, corefile),
     routes: () => printRoutes(input, options.ingress),
     connections: () => printConnections(input, { isComplete }),
-    nginxConfig: ({ host } = {}) => printNginx(front.model, host),
+    nginxConfig: ({ host } = {}) => printNginx(controller.model, host),
   }
 }

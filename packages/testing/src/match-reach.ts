@@ -38,11 +38,11 @@ export async function toReach(
     printDiagnosis({ ...diagnosis, hops: verdict === 'reaches' ? hops : [], notes: [], assumptions: [] }).trimEnd()
   // A connection to a misspelt Service fails too, which would satisfy `.not`. Throw instead. An empty `field` means
   // that the cause of the failure is the Service as a whole.
-  const isAbsent =
+  const isServiceMissing =
     cause?.object?.kind === 'Service' &&
     cause.field === '' &&
     !cluster.input.snapshot.services.get(cause.object.name, cause.object.namespace)
-  if (isAbsent && cause.object) throw new Error(`${printRef(cause.object)} is not in the input`)
+  if (isServiceMissing && cause.object) throw new Error(`${printRef(cause.object)} is not in the input`)
   if (verdict === 'unknown' || verdict === 'partly') throw new Error(`expected a certain verdict, found ${message()}`)
   return { pass: verdict === 'reaches', message }
 }
@@ -56,10 +56,10 @@ export function toRequireLogin(cluster: ClusterUnderTest, url: string, options: 
   if (Object.keys(options).some((key) => !['from', 'method', 'headers'].includes(key)))
     throw new Error(`expected a URL and { from, method, headers }, found ${quoteFound([url, options])}`)
   const { login, diagnosis } = explainAuth(cluster.input, { ...options, to: url }, cluster.explainOptions)
-  const found = printDiagnosis(diagnosis).trimEnd()
-  if (login === 'unknown') throw new Error(`whether it needs a login is not known: ${found}`)
+  const diagnosisText = printDiagnosis(diagnosis).trimEnd()
+  if (login === 'unknown') throw new Error(`whether it needs a login is not known: ${diagnosisText}`)
   const pass = login === 'required'
-  return { pass, message: () => `expected ${pass ? 'no' : 'a'} login; without credentials, found ${found}` }
+  return { pass, message: () => `expected ${pass ? 'no' : 'a'} login; without credentials, found ${diagnosisText}` }
 }
 
 /**

@@ -72,9 +72,9 @@ function manifestFiles(parts: readonly unknown[]): readonly { readonly name: str
  * `InputError` for an invalid object.
  */
 function printObjects(source: ObjectSource): string {
-  const { items, problems: ofSource } = sourceItems(source)
+  const { items, problems: sourceProblems } = sourceItems(source)
   const { objects, problems } = receivedObjects(items.map(typedObject))
-  const errors = [...ofSource, ...problems].filter(({ severity }) => severity === 'error')
+  const errors = [...sourceProblems, ...problems].filter(({ severity }) => severity === 'error')
   if (errors.length > 0) throw new InputError(errors.map(printProblem).join('\n'))
   return objects
     .map((object) =>

@@ -13,7 +13,7 @@ import { type Model, printConfig, renderConfig } from '@kubewire/nginx-gen'
 /** Returns the node's rules in the format of iptables-restore. */
 export function printRules(input: Input, node: string, family: IpFamily): string {
   const { ruleset } = buildRuleset(input.snapshot, proxyOptionsOf(input.snapshot, { node }, family))
-  return withNames(printRestore(ruleset), input)
+  return replaceAssumedAddresses(printRestore(ruleset), input)
 }
 
 /**
@@ -25,7 +25,7 @@ export function printZones(input: Input, corefile: string): string {
   const { server } = startClusterDns(snapshot, { text: corefile, fileName: 'Corefile' })
   try {
     const text = forwardZones(server).map(printZone).join('\n')
-    return withNames(text.replaceAll(/(\sSOA\s+\S+\s+\S+\s+)\d+/g, '$1<serial>'), input)
+    return replaceAssumedAddresses(text.replaceAll(/(\sSOA\s+\S+\s+\S+\s+)\d+/g, '$1<serial>'), input)
   } finally {
     server.close()
   }
@@ -46,7 +46,9 @@ export function printNginx(model: Model, host: string | undefined): string {
     .flatMap((node) => (node.kind === 'block' && node.name === 'http' ? node.children : []))
     .filter((node) => {
       if (node.kind !== 'block' || node.name !== 'server') return false
-      const names = printConfig(node.children.filter((one) => one.kind === 'directive' && one.name === 'server_name'))
+      const names = printConfig(
+        node.children.filter((child) => child.kind === 'directive' && child.name === 'server_name'),
+      )
       return names.split(/[\s;"]+/).some((name) => wanted.includes(name))
     })
   return printConfig(servers)
@@ -56,7 +58,7 @@ export function printNginx(model: Model, host: string | undefined): string {
  * Replaces each assumed Pod or Service address with a name such as `<svc/shop/api>`. Addresses from the manifests are
  * kept.
  */
-function withNames(text: string, { objects, snapshot, problems }: Input): string {
+function replaceAssumedAddresses(text: string, { objects, snapshot, problems }: Input): string {
   const names = new Map<string | undefined, string>()
   for (const pod of assumedPods(appliedObjects(objects.filter(isReadKind))))
     for (const ip of pod.isAddressAssumed ? [pod.ipv4, pod.ipv6] : []) names.set(ip, `pod/${pod.namespace}/${pod.name}`)

@@ -48,7 +48,7 @@ export function createPersistentProcess(
   args: readonly string[],
   { doneLine, probeLine = doneLine, timeoutMs, maxTexts = 1000 }: PersistentProcessOptions,
 ): PersistentProcess {
-  let running: Running | undefined
+  let running: RunningProcess | undefined
   const feed = (text: string, limitMs: number): Promise<FeedResult> =>
     new Promise((resolve, reject) => {
       const current = running ?? start(reject)
@@ -59,7 +59,7 @@ export function createPersistentProcess(
       const input = `${text}${probeLine}\n`
       current.lines += countLines(input)
       current.output = { stdout: '', stderr: '' }
-      hold(current.child, true)
+      setKeepsAlive(current.child, true)
       let timeout: CommandError | undefined
       const timer = setTimeout(() => {
         timeout = new CommandError('KIT_COMMAND_TIMEOUT', `${program} was killed after ${limitMs} ms`, [program])
@@ -68,7 +68,7 @@ export function createPersistentProcess(
       current.settle = (end) => {
         clearTimeout(timer)
         current.settle = undefined
-        hold(current.child, false)
+        setKeepsAlive(current.child, false)
         // Retire the process if it has exited or has handled `maxTexts` inputs. Closing its input makes it exit.
         if (end !== 'done' || current.texts >= maxTexts) running = undefined
         if (running === undefined) current.child.stdin.end()
@@ -87,7 +87,7 @@ export function createPersistentProcess(
       ),
   }
 
-  function start(onFailure: (error: CommandError) => void): Running | undefined {
+  function start(onFailure: (error: CommandError) => void): RunningProcess | undefined {
     const child = startProgram(program, args, { stdio: 'pipe' }, onFailure)
     if (child === undefined) return undefined
     const current = follow(child, doneLine)
@@ -99,9 +99,9 @@ export function createPersistentProcess(
   }
 }
 
-type End = 'done' | Pick<CommandResult, 'exitCode' | 'signal'>
+type InputOutcome = 'done' | Pick<CommandResult, 'exitCode' | 'signal'>
 
-interface Running {
+interface RunningProcess {
   readonly child: ChildProcessWithoutNullStreams
   /** The number of inputs that this process has received. */
   texts: number
@@ -110,14 +110,14 @@ interface Running {
   /** The output for the current input. */
   output: { stdout: string; stderr: string }
   /** Settles the pending `feed` call. Undefined while the process is idle. */
-  settle: ((end: End) => void) | undefined
+  settle: ((end: InputOutcome) => void) | undefined
 }
 
 const maxOutput = 65_536
 
 /** Collects the output of a process, and settles the pending input when `doneLine` appears or the process exits. */
-function follow(child: ChildProcessWithoutNullStreams, doneLine: string): Running {
-  const current: Running = { child, texts: 0, lines: 0, output: { stdout: '', stderr: '' }, settle: undefined }
+function follow(child: ChildProcessWithoutNullStreams, doneLine: string): RunningProcess {
+  const current: RunningProcess = { child, texts: 0, lines: 0, output: { stdout: '', stderr: '' }, settle: undefined }
   child.stdout.on('data', (chunk: Buffer) => {
     const { output } = current
     output.stdout = (output.stdout + chunk.toString('latin1')).slice(-maxOutput)
@@ -134,11 +134,11 @@ function follow(child: ChildProcessWithoutNullStreams, doneLine: string): Runnin
 
 // References or unreferences the child and its pipes, so that it keeps the event loop alive only while a call is
 // pending.
-function hold(child: ChildProcessWithoutNullStreams, isHeld: boolean): void {
-  const how = isHeld ? 'ref' : 'unref'
-  child[how]()
+function setKeepsAlive(child: ChildProcessWithoutNullStreams, isHeld: boolean): void {
+  const method = isHeld ? 'ref' : 'unref'
+  child[method]()
   for (const stream of [child.stdin, child.stdout, child.stderr])
-    if (!stream.destroyed) (stream as unknown as NodeJS.RefCounted)[how]?.()
+    if (!stream.destroyed) (stream as unknown as NodeJS.RefCounted)[method]?.()
 }
 
 function countLines(text: string): number {

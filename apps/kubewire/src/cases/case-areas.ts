@@ -95,14 +95,14 @@ async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
     ? [skipped('admission', 'needs the webhook server; a list of objects does not')]
     : []
   // `'data'` simulates the requests against dynamic routing (the Lua routing table), not one server block per host.
-  return [...runIngressCase(file, await makePairs(certificates), 'data'), ...skippedProbes]
+  return [...runIngressCase(file, await makeKeyPairs(certificates), 'data'), ...skippedProbes]
 }
 
 const skipped = (probe: string, detail: string): ProbeResult => ({ probe, outcome: 'skipped', detail })
 
 // Creates a key pair for each certificate that the scenario declares. Self-signed certificates are enough, because the
 // simulation does not verify the issuer.
-async function makePairs(specs: readonly CertificateSpec[]): Promise<ReadonlyMap<string, KeyPair>> {
+async function makeKeyPairs(specs: readonly CertificateSpec[]): Promise<ReadonlyMap<string, KeyPair>> {
   if (specs.length === 0) return new Map()
   const { makeCertificate } = await import('@kubewire/mini-apiserver')
   const pairs = new Map<string, KeyPair>()

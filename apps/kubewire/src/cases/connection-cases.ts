@@ -15,7 +15,7 @@ import type { ConnectionsCase } from './schemas/connections.ts'
  * @throws ArgumentError when a connection is malformed, or its client is not among the objects
  */
 export async function runConnections(
-  { cluster: own = [], complete, connections = [], requireLogin = [], isolated = [] }: ConnectionsCase,
+  { cluster: inlineObjects = [], complete, connections = [], requireLogin = [], isolated = [] }: ConnectionsCase,
   manifests: Input | undefined,
   environment: Environment | undefined,
 ): Promise<readonly ProbeResult[]> {
@@ -23,12 +23,15 @@ export async function runConnections(
     isComplete: complete ?? environment?.complete ?? false,
     ...(environment && { ingress: controllerOptionsIn(environment) }),
   }
-  const source = manifests !== undefined && own.length === 0 ? manifests : [...(manifests?.objects ?? []), ...own]
+  const source =
+    manifests !== undefined && inlineObjects.length === 0
+      ? manifests
+      : [...(manifests?.objects ?? []), ...inlineObjects]
   const results: ProbeResult[] = []
   const record = (
     name: string,
     { from, to }: Question,
-    holds: boolean,
+    hasPassed: boolean,
     wanted: string,
     found: Diagnosis,
     lead = '',
@@ -36,20 +39,20 @@ export async function runConnections(
     const detail = `expected ${wanted}, found ${lead}${printDiagnosis(found).trimEnd()}`
     results.push({
       probe: `${name} ${from || 'outside'} → ${to}`,
-      ...(holds ? { outcome: 'passed' } : { outcome: 'failed', detail }),
+      ...(hasPassed ? { outcome: 'passed' } : { outcome: 'failed', detail }),
     })
   }
-  for (const [at, one] of connections.entries()) {
-    const { verdict, cause, backend } = one.expect
-    const request = { ...requestOf(one), credentials: one.credentials }
+  for (const [at, connection] of connections.entries()) {
+    const { verdict, cause, backend } = connection.expect
+    const request = { ...requestOf(connection), credentials: connection.credentials }
     const diagnosis = await explain(source, request, options)
     const object = diagnosis.cause?.object
-    const holds =
+    const hasPassed =
       (verdict === undefined || diagnosis.verdict === verdict) &&
       (cause === undefined || (object !== undefined && printRef(object) === cause)) &&
       (backend === undefined || routedServices(diagnosis).includes(backend))
     const wanted = [verdict, backend, cause && `because of ${cause}`].filter(Boolean).join(' ')
-    record(`connections[${at}]`, request, holds, wanted, diagnosis)
+    record(`connections[${at}]`, request, hasPassed, wanted, diagnosis)
   }
   for (const [at, request] of requireLogin.map(requestOf).entries()) {
     const { login, diagnosis } = explainAuth(source, request, options)

@@ -2,7 +2,7 @@
 // queries, packets and HTTP requests.
 
 /** File contents by path, relative to the scenario directory. */
-export const firstCases: { readonly [name: string]: string } = {
+export const exampleFiles: { readonly [name: string]: string } = {
   'manifests/tea.yaml': `# Example manifests. To test your own, list their directory under \`manifests\` in each scenario.
 apiVersion: v1
 kind: Service

@@ -4,7 +4,7 @@
 import { basename, dirname } from 'node:path'
 import type { CaseFile } from '@kubewire/kube-model/cases'
 import { parseYaml } from '@kubewire/kube-model/manifest'
-import { decodeValue, isMapping, printMisfit } from '@kubewire/manifests/internal'
+import { decodeValue, isMapping, printSchemaError } from '@kubewire/manifests/internal'
 import { type CaseArea, caseAreas } from './case-areas.ts'
 
 /** A valid scenario file whose manifests have not been read yet. */
@@ -35,7 +35,7 @@ export function readCase(path: string, text: string): ReadableCase | CaseErrors 
     return {
       faults: decoded.misfits
         .toSorted((a, b) => parsed.lineOf(a.path) - parsed.lineOf(b.path))
-        .map((one) => printMisfit(path, parsed, one)),
+        .map((one) => printSchemaError(path, parsed, one)),
     }
   const { manifests = [], environment, ...data } = decoded.value
   if (environment !== undefined && manifests.length > 0)

@@ -28,12 +28,15 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
       ? undefined
       : await readFiles({ filename: paths, recursive: false, ...(environment && { environment }) }, output)
   noteLines(output, describeSkipped(input?.skipped ?? []))
-  const unread = input?.problems.find(isUnreadable)
-  if (unread !== undefined) {
-    const location = unread.position === undefined ? file.path : `${unread.position.file}:${unread.position.line}`
-    throw new InputError(`${location}: ${unread.message}`)
+  const unreadableProblem = input?.problems.find(isUnreadable)
+  if (unreadableProblem !== undefined) {
+    const location =
+      unreadableProblem.position === undefined
+        ? file.path
+        : `${unreadableProblem.position.file}:${unreadableProblem.position.line}`
+    throw new InputError(`${location}: ${unreadableProblem.message}`)
   }
-  const done = (probes: CaseResult['probes']): CaseResult => ({
+  const resultOf = (probes: CaseResult['probes']): CaseResult => ({
     path: file.path,
     ...(typeof about === 'string' ? { about } : {}),
     probes:
@@ -41,14 +44,16 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
     durationMs: Math.round(performance.now() - startMs),
   })
   try {
-    if (area.name === 'connections') return done(await area.run(file, input, environment))
+    if (area.name === 'connections') return resultOf(await area.run(file, input, environment))
     // The other areas read only the file's data. `fillCluster` adds the manifests' objects to that data, and replaces
     // placeholders such as `{{service/shop/tea}}` with addresses.
     const data = fillCluster(withSettings(scenario, environment), input?.objects.filter(isReadKind) ?? [])
-    return done(await area.run({ ...file, data }))
+    return resultOf(await area.run({ ...file, data }))
   } catch (error) {
     if (error instanceof ArgumentError) throw new InputError(`${file.path}: ${error.message}`)
-    return done([{ probe: 'file', outcome: 'failed', detail: error instanceof Error ? error.message : String(error) }])
+    return resultOf([
+      { probe: 'file', outcome: 'failed', detail: error instanceof Error ? error.message : String(error) },
+    ])
   }
 }
 
@@ -73,14 +78,14 @@ function withSettings(
   environment: Environment | undefined,
 ): ReadableCase['file']['data'] {
   const { controller, networks } = environment ?? {}
-  const own = (key: string): object => (isMapping(data[key]) ? data[key] : {})
+  const scenarioMapping = (key: string): object => (isMapping(data[key]) ? data[key] : {})
   if (area.name === 'proxy' && networks?.pods)
-    return { ...data, config: { clusterCIDR: networks.pods.join(), ...own('config') } }
+    return { ...data, config: { clusterCIDR: networks.pods.join(), ...scenarioMapping('config') } }
   if (area.name !== 'ingress' || controller === undefined) return data
   const flags = Object.entries(controller.flags ?? {}).map(([name, value]) => `--${name}=${value}`)
   return {
     ...data,
     flags: [flags, data['flags'] ?? []].flat(),
-    configMap: { ...controller.config, ...own('configMap') },
+    configMap: { ...controller.config, ...scenarioMapping('configMap') },
   }
 }

@@ -25,7 +25,7 @@ export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: DiffS
   // File names in messages start with the side's revision or directory. Strip that prefix, because `init --accept` and
   // CI compare different revisions and must get the same entry.
   const prefixes = (accepted?.prefixes ?? []).toSorted((a, b) => b.length - a.length)
-  const withoutSides = (text: string): string =>
+  const withoutSidePrefixes = (text: string): string =>
     prefixes.reduce((one, prefix) => one.replaceAll(` ${prefix}`, ' ').replaceAll(`(${prefix}`, '('), text)
   const digestOfEdits = (edits: readonly EditedField[]): string =>
     sha256(edits.map((one) => JSON.stringify(one)).sort())
@@ -33,20 +33,20 @@ export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: DiffS
     .map(({ before, after, environment }) => ({ name: environment?.name, edits: editedFields(before, after) }))
     .filter(({ edits }) => edits.length > 0)
   const byEnvironment = new Map(edited.map(({ name, edits }) => [name, digestOfEdits(edits)]))
-  const ofAll = [[...byEnvironment].map(String).sort(), digestOfEdits(rest?.edits ?? [])]
+  const allEditDigests = [[...byEnvironment].map(String).sort(), digestOfEdits(rest?.edits ?? [])]
   return [
     ...sectionNames.flatMap((section) =>
       result[section].map((finding) => {
         const { environment, subject, question, before, after } = finding
-        const findingTexts = [subject, question, before, after].map((text) => withoutSides(` ${text}`))
+        const findingTexts = [subject, question, before, after].map((text) => withoutSidePrefixes(` ${text}`))
         const digest = sha256([findingTexts, byEnvironment.get(environment)])
-        const change = withoutSides(describeChange(finding))
+        const change = withoutSidePrefixes(describeChange(finding))
         return { finding, entry: { section, ...(environment !== undefined && { environment }), change, digest } }
       }),
     ),
     ...(result.uncomparedChanges ?? []).map((finding) => ({
       finding,
-      entry: { section: 'notCompared' as const, change: withoutSides(finding), digest: sha256(ofAll) },
+      entry: { section: 'notCompared' as const, change: withoutSidePrefixes(finding), digest: sha256(allEditDigests) },
     })),
   ]
 }
@@ -70,11 +70,14 @@ export function withAccepted(
   ])
   const lines = result.uncomparedChanges ?? []
   const uncomparedChanges = lines.filter((line) => !findings.has(line))
-  const ofUncompared = uncomparedChanges.length < lines.length && {
+  const uncomparedFields = uncomparedChanges.length < lines.length && {
     uncomparedChanges,
     acceptedUncompared: lines.filter((line) => findings.has(line)),
     hasUncomparedChanges: uncomparedChanges.length > 0,
     ...(uncomparedChanges.length === 0 && { uncomparedValues: [] }),
   }
-  return { result: { ...result, ...Object.fromEntries(marked), ...ofUncompared }, unused: added.length - matched.size }
+  return {
+    result: { ...result, ...Object.fromEntries(marked), ...uncomparedFields },
+    unused: added.length - matched.size,
+  }
 }

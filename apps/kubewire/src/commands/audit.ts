@@ -46,12 +46,12 @@ export const command: Command = defineCommand({
     if (format !== 'markdown' && format !== 'json') throw new UsageError('expected -o markdown or json')
     const mode = modeOverrideOf(values) ?? 'nftables'
     const files = await readConfigurationFiles(values.filename, output)
-    const rest = {
+    const manifestValues = {
       ...values,
       filename: values.filename.filter((path) => !files.some(({ object }) => object.name === path)),
     }
-    const hasManifests = files.length === 0 || pathsOf(rest).length > 0 || namesCluster(rest)
-    const input = hasManifests ? await readInput(rest, output) : undefined
+    const hasManifests = files.length === 0 || pathsOf(manifestValues).length > 0 || namesCluster(manifestValues)
+    const input = hasManifests ? await readInput(manifestValues, output) : undefined
     const options = ingressOptionsOf(values, given)
     const { entries, notAudited, problems } = audit(input ?? [], options)
     const versions = input ? auditVersions(input, options, values['running-version']) : []

@@ -77,10 +77,10 @@ async function compareAll(invocation: Invocation<typeof flags>): Promise<Compari
   const [proxy, corefile] = [await readProxySettings(values, output), await readCorefile(values, output)]
   const { format, changesIn, sides, uncomparedValues, uncomparedChanges, ...rest } = await compareSides(
     invocation,
-    (before, after, own) =>
+    (before, after, environmentValues) =>
       diff(before, after, {
-        ingress: ingressOptionsOf(own, given),
-        proxy: { ...proxy, clusterCidrs: own['cluster-cidr'] },
+        ingress: ingressOptionsOf(environmentValues, given),
+        proxy: { ...proxy, clusterCidrs: environmentValues['cluster-cidr'] },
         corefile,
       }),
   )
@@ -111,7 +111,7 @@ function howToAccept({ name, old }: AcceptedFile, unused: number): readonly stri
   ]
 }
 
-const mostSuggestions = 10
+const maxSuggestions = 10
 
 /** Returns a hint that lists the Helm values at `paths` in the form needed for `diff.harmlessValues`. */
 function howToAllow(paths: readonly string[]): readonly string[] {
@@ -119,10 +119,10 @@ function howToAllow(paths: readonly string[]): readonly string[] {
   return [
     'kubewire cannot tell whether these values affect access; if your team is sure that they do not, first merge these lines under diff.harmlessValues of kubewire.yaml:',
     ...paths
-      .slice(0, mostSuggestions)
+      .slice(0, maxSuggestions)
       .map((path) => `    - ${/^\w[\w./*[\]-]*$/.test(path) ? path : JSON.stringify(path)}`),
-    ...(paths.length > mostSuggestions
-      ? [`    # and ${paths.length - mostSuggestions} more; see uncomparedValues in -o json`]
+    ...(paths.length > maxSuggestions
+      ? [`    # and ${paths.length - maxSuggestions} more; see uncomparedValues in -o json`]
       : []),
   ]
 }

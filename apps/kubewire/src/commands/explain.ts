@@ -85,8 +85,10 @@ export const command: Command = defineCommand({
     }
     // Validate the target now, because reading a cluster takes time.
     readTarget(targetRequest)
-    const stray = (['probe-image', 'insecure', 'dry-run'] as const).find((name) => values[name] && !values.probe)
-    if (stray !== undefined) throw new UsageError(`--${stray} needs --probe`)
+    const probeOnlyFlag = (['probe-image', 'insecure', 'dry-run'] as const).find(
+      (name) => values[name] && !values.probe,
+    )
+    if (probeOnlyFlag !== undefined) throw new UsageError(`--${probeOnlyFlag} needs --probe`)
     if (values.probe) {
       if (pathsOf(values).length > 0) throw new UsageError('--probe needs a cluster, found files')
       if (credentials) throw new UsageError('--probe sends only real credentials; pass them with -H')
@@ -170,14 +172,14 @@ async function read(
   const { readClusterInput } = await import('../input/read-cluster.ts')
   // Collect the namespaces that the client and target may name, such as `shop` in `deploy/shop/web` or `api.shop.svc`.
   // They are tried if the user may not list objects cluster-wide.
-  const named = clientAndTarget.flatMap(
+  const namedNamespaces = clientAndTarget.flatMap(
     (argument) =>
       /^\w+\/([^/]+)\//.exec(argument)?.[1] ??
       /^(?:https?:\/\/)?([^/:]+)/.exec(argument)?.[1]?.split('.').slice(1, 3) ??
       [],
   )
   const quiet = { ...output, note: output.isVerbose ? output.note : () => {} }
-  const fallback = [values.namespace, ...named, 'kube-system'].filter(
+  const fallback = [values.namespace, ...namedNamespaces, 'kube-system'].filter(
     (name) => /^[a-z][\w-]*$/.test(name) && name !== 'svc',
   )
   const input = await readClusterInput({ ...values, namespace: '' }, quiet, { fallback, readsWorkloads: true })

@@ -39,7 +39,7 @@ export const command: Command = defineCommand({
       checkReadable(values.config, tree, problems)
       return reportExplained(output, values.output, explainAnswer(request, simulateRequest(tree, request)), [
         ...problems,
-        ...doubtsAbout(values.config, tree),
+        ...configWarnings(values.config, tree),
       ])
     }
     const input = await readInput(values, output)
@@ -59,7 +59,7 @@ function clientOf(from: string, snapshot: ClusterSnapshot): string {
  * Returns the errors of the configuration check as warnings, because a third-party module may accept a directive that
  * the check rejects.
  */
-function doubtsAbout(file: string, tree: ConfigTree): readonly Problem[] {
+function configWarnings(file: string, tree: ConfigTree): readonly Problem[] {
   return checkConfig(tree).map((problem) => ({
     ...problem,
     severity: 'warning',

@@ -61,7 +61,7 @@ function rowsOf(model: Model, wanted: string | undefined): readonly Row[] {
 }
 
 function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Server): readonly Row[] {
-  const rows = writtenOnce(locations).flatMap(({ route, isDefaultBackend, denied }): Row[] => {
+  const rows = onePerRulePath(locations).flatMap(({ route, isDefaultBackend, denied }): Row[] => {
     const backend = backendsByName(model).get(route.backend)
     // Skip the controller's built-in 404 backend, which no Ingress declares. An Ingress's own default backend is
     // listed.
@@ -76,19 +76,22 @@ function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Ser
   })
   // An alias serves the same paths as its host, so it gets a single row that refers to the host.
   const [first] = rows
-  const same = { path: '-', backend: '-', endpoints: 0, ingress: first?.ingress ?? '-' }
-  return [...rows, ...aliases.map((alias) => ({ ...same, host: alias, match: `as ${host}`, tls: tlsOf(model, alias) }))]
+  const aliasColumns = { path: '-', backend: '-', endpoints: 0, ingress: first?.ingress ?? '-' }
+  return [
+    ...rows,
+    ...aliases.map((alias) => ({ ...aliasColumns, host: alias, match: `as ${host}`, tls: tlsOf(model, alias) })),
+  ]
 }
 
 function canaryRows(model: Model, main: Backend | undefined, row: Pick<Row, 'host' | 'path' | 'tls'>): readonly Row[] {
-  const found = backendsByName(model).get(main?.alternatives[0] ?? '')
-  if (found?.canary === undefined || found.service === undefined) return []
-  const { header, cookie, weight, weightTotal } = found.canary
-  const by = [header, cookie].filter((one) => one !== undefined).join(', ')
-  const share = weight > 0 || by === '' ? `${Math.round((100 * weight) / weightTotal)}%` : ''
-  const backend = `${found.service.namespace}/${found.service.name}:${found.port}`
-  const match = ['canary', share, by].filter((part) => part !== '').join(' ')
-  return [{ ...row, match, backend, endpoints: found.endpoints.length, ingress: '-' }]
+  const canaryBackend = backendsByName(model).get(main?.alternatives[0] ?? '')
+  if (canaryBackend?.canary === undefined || canaryBackend.service === undefined) return []
+  const { header, cookie, weight, weightTotal } = canaryBackend.canary
+  const selectors = [header, cookie].filter((one) => one !== undefined).join(', ')
+  const share = weight > 0 || selectors === '' ? `${Math.round((100 * weight) / weightTotal)}%` : ''
+  const backend = `${canaryBackend.service.namespace}/${canaryBackend.service.name}:${canaryBackend.port}`
+  const match = ['canary', share, selectors].filter((part) => part !== '').join(' ')
+  return [{ ...row, match, backend, endpoints: canaryBackend.endpoints.length, ingress: '-' }]
 }
 
 function routeRows(model: Model): readonly Row[] {
@@ -122,7 +125,7 @@ function redirectRows(model: Model): readonly Row[] {
  * Returns one location per path of an Ingress. A Prefix path generates two nginx locations, which are merged here. An
  * Exact path with the same text stays separate.
  */
-function writtenOnce(locations: readonly Location[]): readonly Location[] {
+function onePerRulePath(locations: readonly Location[]): readonly Location[] {
   const written = new Map(
     locations.map((location) => [`${location.route.pathType} ${location.route.rulePath}`, location]),
   )

@@ -42,10 +42,10 @@ export async function acceptChanges(
   const old = sides.accepted?.old ?? []
   if (old instanceof InputError) throw old
   // Findings of the catch-all section `changes` are recorded only if that section would fail the diff.
-  const recordsOthers = failingSections(result, sides.settings?.failOn).includes('changes')
+  const recordsOtherChanges = failingSections(result, sides.settings?.failOn).includes('changes')
   const entries = entriesFor(result, sides)
     .map(({ entry }) => entry)
-    .filter(({ section }) => section !== 'changes' || recordsOthers)
+    .filter(({ section }) => section !== 'changes' || recordsOtherChanges)
   const tests = await planTests(config, rendered)
   noteLines(output, [
     ...tests.notes,
@@ -74,14 +74,14 @@ function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
   if (updated === undefined)
     return [`did not update ${path}: it must parse, name its environment, and have its lists in block style`]
   const { text, kept } = updated
-  const ofUser =
+  const handWrittenNotes =
     kept > 0
       ? [`assertions in ${path} that are not marked as generated: ${kept}; edit them if kubewire test fails`]
       : []
-  if (text === old) return ofUser
+  if (text === old) return handWrittenNotes
   writing(path, () => (text === undefined ? rmSync(path) : mkdirSync(dirname(path), { recursive: true })))
   if (text !== undefined) writeTextFile(path, text)
-  return [`${text === undefined ? 'removed' : 'updated'} ${path}`, ...ofUser]
+  return [`${text === undefined ? 'removed' : 'updated'} ${path}`, ...handWrittenNotes]
 }
 
 function workflowNotes(config: Config): readonly string[] {

@@ -69,13 +69,16 @@ export const command: Command = defineCommand({
 
 type LintInvocation = Omit<Invocation<typeof flags>, 'args'>
 
-async function runLint({ values: own, given, output }: LintInvocation, format: FindingsFormat): Promise<ExitCode> {
-  const environments = chosenEnvironments(own, { takesAll: true })
-  const values = withSettings(own, given, environments[0]?.config)
+async function runLint(
+  { values: flagValues, given, output }: LintInvocation,
+  format: FindingsFormat,
+): Promise<ExitCode> {
+  const environments = chosenEnvironments(flagValues, { takesAll: true })
+  const values = withSettings(flagValues, given, environments[0]?.config)
   const levels: readonly string[] = severities
   // `severities` starts with the most severe, so this is `--fail-on` and everything above it.
-  const failing = levels.slice(0, levels.indexOf(values['fail-on']) + 1)
-  if (failing.length === 0) throw new UsageError('expected --fail-on error, warning or note')
+  const failingSeverities = levels.slice(0, levels.indexOf(values['fail-on']) + 1)
+  if (failingSeverities.length === 0) throw new UsageError('expected --fail-on error, warning or note')
   if (values['update-baseline'] && (values.baseline === '' || values.namespace || values.selector))
     throw new UsageError(
       '--update-baseline needs --baseline FILE or lint.baseline in kubewire.yaml, and neither -n nor -l',
@@ -96,10 +99,11 @@ async function runLint({ values: own, given, output }: LintInvocation, format: F
   const found = results.flatMap((one) => one.findings)
   const problems = results.flatMap((one) => one.problems)
   // The findings that the baseline applies to: not suppressed by an annotation, and not a note unless notes fail.
-  const open = found.filter(
-    ({ suppression, severity }) => suppression === undefined && (severity !== 'note' || failing.includes('note')),
+  const unsuppressed = found.filter(
+    ({ suppression, severity }) =>
+      suppression === undefined && (severity !== 'note' || failingSeverities.includes('note')),
   )
-  const known = knownFindings(values, open, new Set(unrendered.keys()), output)
+  const known = knownFindings(values, unsuppressed, new Set(unrendered.keys()), output)
   const findings = found.map((one) =>
     known.has(one) ? { ...one, suppression: { until: '', reason: `listed in ${values.baseline}` } } : one,
   )
@@ -113,7 +117,9 @@ async function runLint({ values: own, given, output }: LintInvocation, format: F
     ...[...unrendered.values()].map((message) => `not checked: ${message}`),
   ])
   if (unrendered.size > 0) return exitCode.unreadable
-  const fails = problems.some(isRejection) || open.some((one) => !known.has(one) && failing.includes(one.severity))
+  const fails =
+    problems.some(isRejection) ||
+    unsuppressed.some((one) => !known.has(one) && failingSeverities.includes(one.severity))
   return code === exitCode.fine && fails ? exitCode.findings : code
 }
 
@@ -148,12 +154,12 @@ async function lintOne(
     onRule: (id) => output.progress?.(`checking ${id}`),
   })
   if (environment === undefined) return result
-  const placed = (text: string): string => `in ${environment}: ${text}`
+  const withEnvironmentPrefix = (text: string): string => `in ${environment}: ${text}`
   return {
     ...result,
-    findings: result.findings.map((one) => ({ ...one, environment, message: placed(one.message) })),
-    problems: result.problems.map((one) => ({ ...one, message: placed(one.message) })),
-    notes: result.notes.map(placed),
+    findings: result.findings.map((one) => ({ ...one, environment, message: withEnvironmentPrefix(one.message) })),
+    problems: result.problems.map((one) => ({ ...one, message: withEnvironmentPrefix(one.message) })),
+    notes: result.notes.map(withEnvironmentPrefix),
   }
 }
 

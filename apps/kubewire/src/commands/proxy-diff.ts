@@ -18,10 +18,10 @@ export const command: Command = defineCommand({
     const { values, output } = invocation
 
     const settings = await readProxySettings(values, output)
-    return runDiff(invocation, (before, after, own) => {
+    return runDiff(invocation, (before, after, environmentValues) => {
       if (assumesNode(before.snapshot) || assumesNode(after.snapshot))
         output.note('no Node among the objects: packets are traced on a node that has no endpoint\n')
-      return diffProxy(before, after, { ...settings, clusterCidrs: own['cluster-cidr'] })
+      return diffProxy(before, after, { ...settings, clusterCidrs: environmentValues['cluster-cidr'] })
     })
   },
 })

@@ -5,7 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { type CaseResult, countProbes, isCasesFormat, printCases } from '@kubewire/analysis/internal'
 import { findCaseFiles } from '../cases/find-case-files.ts'
-import { firstCases } from '../cases/first-cases.ts'
+import { exampleFiles } from '../cases/first-cases.ts'
 import { readCase } from '../cases/read-case.ts'
 import { runCase } from '../cases/run-case.ts'
 import { type Command, defineCommand } from '../command.ts'
@@ -33,8 +33,8 @@ export const command: Command = defineCommand({
   run: async ({ values, args, output }) => {
     const format = values.output
     if (!isCasesFormat(format)) throw new UsageError('expected -o tap, junit or json')
-    const paths = args.length === 0 ? [defaultFolder] : args
-    if (values.init) return writeFirstCases(paths, output)
+    const paths = args.length === 0 ? [defaultDirectory] : args
+    if (values.init) return writeExampleFiles(paths, output)
     const results: CaseResult[] = []
     let hasInvalidFiles = false
     let usesEnv = false
@@ -51,14 +51,14 @@ export const command: Command = defineCommand({
     const { passed, failed, skipped } = countProbes(results)
     if (passed + failed + skipped === 0)
       throw new InputError(`found no scenario in ${paths.join(', ')}; --init creates example scenarios`)
-    const isUnproven = skipped > 0 && !values['allow-skips']
-    if (isUnproven)
+    const failsOnSkips = skipped > 0 && !values['allow-skips']
+    if (failsOnSkips)
       output.note(`assertions that were not evaluated: ${skipped}; this fails the run unless --allow-skips is given\n`)
-    return failed > 0 || isUnproven ? exitCode.findings : exitCode.fine
+    return failed > 0 || failsOnSkips ? exitCode.findings : exitCode.fine
   },
 })
 
-const defaultFolder = 'kubewire-tests'
+const defaultDirectory = 'kubewire-tests'
 
 interface FileRun {
   readonly result?: CaseResult
@@ -95,10 +95,10 @@ function unreadable(path: string, detail: string): CaseResult {
   return { path, probes: [{ probe: 'file', outcome: 'failed', detail }], durationMs: 0 }
 }
 
-async function writeFirstCases(paths: readonly string[], output: Output): Promise<ExitCode> {
-  const [dir = defaultFolder, ...more] = paths
+async function writeExampleFiles(paths: readonly string[], output: Output): Promise<ExitCode> {
+  const [dir = defaultDirectory, ...more] = paths
   if (more.length > 0) throw new UsageError('expected --init with one DIR')
-  for (const [name, text] of Object.entries(firstCases)) {
+  for (const [name, text] of Object.entries(exampleFiles)) {
     const path = join(dir, name)
     await mkdir(dirname(path), { recursive: true })
     await writeFile(path, text, { flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {

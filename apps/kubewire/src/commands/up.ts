@@ -54,16 +54,16 @@ export const command: Command = defineCommand({
         (text) => output.note(`${text}\n`),
         signal,
       )
-    if (!values.once) return orProblem(output, () => runUntilSignal(start, resolve(path), output, remedy))
+    if (!values.once) return reportingDemoErrors(output, () => runUntilSignal(start, resolve(path), output, remedy))
     if (remedy !== undefined) output.note(`${remedy}\n`)
-    return orProblem(output, () => runOnce(start, path, output))
+    return reportingDemoErrors(output, () => runOnce(start, path, output))
   },
 })
 
 type Start = (manifests: string, signal: AbortSignal) => Promise<Demo>
 
 /** Runs `run`, and turns a DemoError into a message and exit code 1. */
-async function orProblem(output: Output, run: () => Promise<ExitCode>): Promise<ExitCode> {
+async function reportingDemoErrors(output: Output, run: () => Promise<ExitCode>): Promise<ExitCode> {
   try {
     return await run()
   } catch (error) {

@@ -30,14 +30,14 @@ export interface DnsClient {
 
 const timeoutMs = 2000
 const tries = 3
-const mostFailuresInARow = 10
+const maxFailuresInARow = 10
 const edns = { udpSize: 1232, version: 0, dnssecOk: false, options: [] }
 
 /** Creates a client. No socket is opened until the first query. */
 export function createDnsClient(options: DnsClientOptions): DnsClient {
   const pools = { udp: poolOf('udp', options), tcp: poolOf('tcp', options) }
   const waitForTurn = pacer(options.queriesPerSecond)
-  // Starts at 1, so that a wrong address fails on the first query. Each reply resets it to `mostFailuresInARow`.
+  // Starts at 1, so that a wrong address fails on the first query. Each reply resets it to `maxFailuresInARow`.
   let failuresLeft = 1
   return {
     async ask(query) {
@@ -51,7 +51,7 @@ export function createDnsClient(options: DnsClientOptions): DnsClient {
           failed++
         } else if (result.reply.truncated && network === 'udp') network = 'tcp'
         else {
-          failuresLeft = mostFailuresInARow
+          failuresLeft = maxFailuresInARow
           return result.reply
         }
       }

@@ -44,25 +44,29 @@ export const keyOfEntry = ({ environment, section, change, digest }: AcceptedEnt
   JSON.stringify([environment, section, change, digest])
 
 /**
- * Reads the file `written` from both sides. Returns `undefined` if no file is configured or there is only one side. A
+ * Reads the file `configuredPath` from both sides. Returns `undefined` if no file is configured or there is only one side. A
  * side that lacks the file has no entries.
  *
  * @throws InputError when the file of the new side is invalid
  */
-export function acceptedFileOf(sides: readonly DiffSide[], written: string | undefined): AcceptedFile | undefined {
+export function acceptedFileOf(
+  sides: readonly DiffSide[],
+  configuredPath: string | undefined,
+): AcceptedFile | undefined {
   const [before, after] = sides.map(({ path }) => (isDirectory(path) ? path : dirname(path)))
-  if (written === undefined || before === undefined || after === undefined) return undefined
+  if (configuredPath === undefined || before === undefined || after === undefined) return undefined
   // With an absolute path, both sides would read the same file, and no entry would count as added.
-  if (isAbsolute(written)) throw new UsageError('expected --accepted with a path relative to OLD and NEW')
-  const name = normalize(written)
-  const now = readEntries(join(after, name))
+  if (isAbsolute(configuredPath)) throw new UsageError('expected --accepted with a path relative to OLD and NEW')
+  const name = normalize(configuredPath)
+  const newEntries = readEntries(join(after, name))
   const old = entriesOrError(join(before, name))
-  const kept = old instanceof InputError ? new Set(now) : matchEntries(now, keyOfEntry, old.map(keyOfEntry))
+  const kept =
+    old instanceof InputError ? new Set(newEntries) : matchEntries(newEntries, keyOfEntry, old.map(keyOfEntry))
   return {
     name,
     patterns: name.startsWith('..') ? [] : [`/${name.replaceAll(/[*?[\]\\]/g, '\\$&')}`],
     old: old instanceof InputError ? new InputError(sides[0]?.shown(old.message) ?? '') : old,
-    added: now.filter((one) => !kept.has(one)),
+    added: newEntries.filter((one) => !kept.has(one)),
     prefixes: [before, after].map((path, at) => sides[at]?.shown(join(path, '/')) ?? '').filter((one) => one !== './'),
   }
 }

@@ -34,13 +34,13 @@ export function chosenEnvironments(values: OriginValues, { takesAll = false } = 
     kustomize = [],
     env,
   } = values
-  const namesOther =
+  const namesOtherInput =
     more.length + kustomize.length > 0 ||
     values.context ||
     values.kubeconfig ||
     values.probe ||
     (values.rules && !env && !path)
-  const config = namesOther ? undefined : path === undefined ? configAbove('.') : configAt(path)
+  const config = namesOtherInput ? undefined : path === undefined ? configAbove('.') : configAt(path)
   checkChartValues(values, config ? [] : values.filename)
   if (config !== undefined) return takesAll && env === '' ? environmentsOf(config) : [chooseEnvironment(config, env)]
   if (env !== '') throw new UsageError('--env needs a kubewire.yaml, and no other files or cluster; see kubewire init')

@@ -59,8 +59,10 @@ function unpack(repository: string, commit: string, target: string, index: strin
     if (status !== 0) return error?.message ?? stderr.trim().split('\n')[0] ?? ''
   }
   return submodulesIn(run(['ls-files', '--stage', '-z']).stdout).flatMap((one) => {
-    const [home, path] = [join(repository, one.path), join(target, one.path)]
-    const absent = existsSync(join(home, '.git')) ? unpack(home, one.commit, path, index) : ''
+    const [submoduleRepository, path] = [join(repository, one.path), join(target, one.path)]
+    const absent = existsSync(join(submoduleRepository, '.git'))
+      ? unpack(submoduleRepository, one.commit, path, index)
+      : ''
     return typeof absent === 'string' ? { ...one, path } : absent
   })
 }

@@ -27,7 +27,7 @@ import {
 } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 
-interface Side {
+interface IndexedConfig {
   readonly config: Config
   readonly index: FileIndex
 }
@@ -59,7 +59,7 @@ export interface MaskedChange {
  * kubewire.yaml is not checked.
  */
 export function maskedChanges(
-  sides: readonly [Side, Side],
+  sides: readonly [IndexedConfig, IndexedConfig],
   pairs: readonly Rendered[],
   render: (environment: Environment) => Input,
 ): readonly MaskedChange[] {
@@ -151,24 +151,24 @@ function unlessFailing(render: () => Input): Input | undefined {
  * is masked.
  */
 function overriddenValues(
-  [old, now]: readonly [Side, Side],
+  [old, newSide]: readonly [IndexedConfig, IndexedConfig],
   layering: Layering,
   uses: readonly Layering[],
   hasNoEffect: boolean,
 ): readonly EditedField[] {
-  const valuesIn = ({ config }: Side, file: string): ReturnType<typeof leafDigests> => {
+  const valuesIn = ({ config }: IndexedConfig, file: string): ReturnType<typeof leafDigests> => {
     const path = join(config.directory, file)
     return existsSync(path) ? leafDigests(parseOrText(readFileText(path))) : {}
   }
   // Helm replaces a list as a whole, so all items of a list share one key.
   const keyOf = (path: string): string => path.replace(/\[\d+\].*/, '')
   const overridden = uses.map(
-    ({ overrides }) => new Set(overrides.flatMap((one) => Object.keys(valuesIn(now, one))).map(keyOf)),
+    ({ overrides }) => new Set(overrides.flatMap((one) => Object.keys(valuesIn(newSide, one))).map(keyOf)),
   )
   const file = topFile(layering)
   return editedValues(
     [[file, valuesIn(old, file)]],
-    [[file, valuesIn(now, file)]],
+    [[file, valuesIn(newSide, file)]],
     old.config.settings.diff?.harmlessValues,
   )
     .filter(({ path }) => !mayBeHarmless(path))

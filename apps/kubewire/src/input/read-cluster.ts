@@ -44,7 +44,7 @@ export interface ReadClusterOptions {
   readonly readsWorkloads?: boolean
 }
 
-interface Reading {
+interface ReadContext {
   readonly cluster: Cluster
   readonly values: ClusterValues
   readonly output: Output
@@ -77,7 +77,13 @@ export async function readClusterInput(
     const { namespace = 'default' } = await readKubeconfig({ path: values.kubeconfig, ...context }).catch(() => ({
       namespace: undefined,
     }))
-    const reading: Reading = { cluster, values, output, fallback: [...new Set([namespace, ...fallback])], partial: {} }
+    const reading: ReadContext = {
+      cluster,
+      values,
+      output,
+      fallback: [...new Set([namespace, ...fallback])],
+      partial: {},
+    }
     const objects: KubeObject[] = []
     const builtIn = [...resources, ...(readsWorkloads ? workloads : [])]
     for (const resource of [...builtIn, ...(await servedKinds(cluster))])
@@ -103,7 +109,7 @@ export async function readClusterInput(
 function wasListed(
   object: KubeObject,
   kinds: readonly Pick<Resource<KubeObject>, 'group' | 'kind'>[],
-  { partial }: Reading,
+  { partial }: ReadContext,
 ): boolean {
   const { apiVersion = '', kind = '', metadata } = withDefaultNamespace(object)
   const group = apiVersion.replace(/\/?[^/]*$/, '')
@@ -128,7 +134,7 @@ export async function readCluster(
   return (await readClusterInput(values, output, { planned })).objects
 }
 
-const named = (group: string, kind: string, plural: string): Resource<KubeObject> => ({
+const namespacedResource = (group: string, kind: string, plural: string): Resource<KubeObject> => ({
   group,
   version: 'v1',
   kind,
@@ -136,7 +142,7 @@ const named = (group: string, kind: string, plural: string): Resource<KubeObject
   isNamespaced: true,
 })
 const workloads = ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) =>
-  named('apps', kind, `${kind.toLowerCase()}s`),
+  namespacedResource('apps', kind, `${kind.toLowerCase()}s`),
 )
 
 const otherKinds = [...otherPolicyKinds, ...otherRouteKinds]
@@ -171,14 +177,14 @@ const resources: readonly Resource<KubeObject>[] = [
   IngressClasses,
   Ingresses,
   Secrets,
-  named('networking.k8s.io', 'NetworkPolicy', 'networkpolicies'),
+  namespacedResource('networking.k8s.io', 'NetworkPolicy', 'networkpolicies'),
 ]
 
 /**
  * Lists the Gateway API objects. With `-n`, it also lists the Gateways, backends and ReferenceGrants of the other
  * namespaces that the routes refer to.
  */
-async function listGatewayApi(reading: Reading): Promise<readonly KubeObject[]> {
+async function listGatewayApi(reading: ReadContext): Promise<readonly KubeObject[]> {
   const { cluster, values } = reading
   const kinds = await discoverGatewayKinds(cluster).catch((error: unknown) => {
     if (error instanceof WatchError && error.status?.code === 403) return []
@@ -213,7 +219,7 @@ async function listGatewayApi(reading: Reading): Promise<readonly KubeObject[]> 
  * Lists a kind in the namespace of `-n`, or else cluster-wide. If a cluster-wide list is forbidden, it tries each
  * fallback namespace.
  */
-async function listAllowed(reading: Reading, resource: Resource<KubeObject>): Promise<readonly KubeObject[]> {
+async function listAllowed(reading: ReadContext, resource: Resource<KubeObject>): Promise<readonly KubeObject[]> {
   const { values, fallback, partial, output } = reading
   const { kind, group, plural, isNamespaced } = resource
   const key = partialKey(group, kind)
@@ -236,7 +242,7 @@ async function listAllowed(reading: Reading, resource: Resource<KubeObject>): Pr
 
 /** Lists all pages of a kind in a namespace (`''` for all). Returns `undefined` if the request is forbidden. */
 async function listAll(
-  { cluster, output }: Reading,
+  { cluster, output }: ReadContext,
   resource: Resource<KubeObject>,
   namespace: string,
 ): Promise<readonly KubeObject[] | undefined> {

@@ -100,7 +100,7 @@ export async function readInput(
   const skipped = (input.skipped ?? []).filter(({ reason }) => reason !== 'invalid')
   noteLines(output, [
     ...describeSkipped(skipped, output.isVerbose ? Number.POSITIVE_INFINITY : 3),
-    ...otherKinds(input.objects.filter((object) => !isReadKind(object) && !isAlsoRead?.(object))),
+    ...ignoredKindsNote(input.objects.filter((object) => !isReadKind(object) && !isAlsoRead?.(object))),
   ])
   output.progress?.(`analysing ${input.objects.length} objects`, input.objects.length > manyObjects)
   return selectInput(input, values)
@@ -148,7 +148,7 @@ export async function readFiles(values: SourceValues, output: Output): Promise<I
 
 // Returns a note that counts the ignored objects by kind. If a kind has the same name as one that kubewire reads, its
 // apiVersion is added to tell them apart.
-function otherKinds(objects: readonly KubeObject[]): readonly string[] {
+function ignoredKindsNote(objects: readonly KubeObject[]): readonly string[] {
   const kinds = groupBy(objects, ({ apiVersion, kind = '' }) =>
     Object.hasOwn({ ...snapshotKinds, ...gatewayKinds }, kind) ? `${kind} of ${apiVersion}` : kind,
   )

@@ -94,8 +94,8 @@ export async function readSides(args: readonly string[], given: SideValues, outp
     const config = configs.find(Boolean)
     checkChartValues(values, config || values.kustomize ? [] : sides.map(({ path }) => path))
     if (config === undefined && values.env !== '') throw new UsageError('--env needs a kubewire.yaml in OLD or NEW')
-    const [old, now] = sides
-    if (config === undefined || old === undefined || now === undefined) {
+    const [old, newSide] = sides
+    if (config === undefined || old === undefined || newSide === undefined) {
       const environment = config && chooseEnvironment(config, values.env)
       return { ...(await readOnePair(sides, values, environment, output)), settings: config?.settings.diff, accepted }
     }
@@ -105,7 +105,7 @@ export async function readSides(args: readonly string[], given: SideValues, outp
       written: own[at]?.settings,
       isBorrowed: configs[at] === undefined,
     })
-    return { ...(await readEnvironments(declared(old, 0), declared(now, 1), values, output)), accepted }
+    return { ...(await readEnvironments(declared(old, 0), declared(newSide, 1), values, output)), accepted }
   } catch (error) {
     throw error instanceof InputError
       ? new InputError(
@@ -146,8 +146,9 @@ async function readOnePair(
   output: Output,
 ): Promise<DiffSides> {
   const { values: valuesFiles = [] } = values
-  const nowhere = valuesFiles.find((file) => sides.every(({ own }) => own(file) === undefined))
-  if (nowhere !== undefined) throw new InputError(`the values file ${nowhere} is in neither revision`)
+  const missingValuesFile = valuesFiles.find((file) => sides.every(({ own }) => own(file) === undefined))
+  if (missingValuesFile !== undefined)
+    throw new InputError(`the values file ${missingValuesFile} is in neither revision`)
   const shared = valuesFiles.filter((file) => sides.length > 1 && sides.every(({ own }) => own(file) === file))
   noteLines(
     output,
@@ -171,7 +172,7 @@ async function readOnePair(
       if (!isRendered || (files[0]?.problems.some(isUnreadable) ?? true)) throw error
       return {
         pairs: [],
-        rest: { differing: [repairOf(side, error)], harmless: [], paths: [], edits: files.flatMap(allFieldsOf) },
+        rest: { differing: [describeRepair(side, error)], harmless: [], paths: [], edits: files.flatMap(allFieldsOf) },
       }
     }
   }
@@ -221,14 +222,16 @@ function indexSide({ side, config, isBorrowed }: DeclaredSide): IndexedSide {
 
 async function readEnvironments(
   old: DeclaredSide,
-  now: DeclaredSide,
+  newSide: DeclaredSide,
   values: SideValues,
   output: Output,
 ): Promise<DiffSides> {
-  const sides = [indexSide(old), indexSide(now)] as const
+  const sides = [indexSide(old), indexSide(newSide)] as const
   const all = [...new Set(sides.flatMap(({ byName }) => [...byName.keys()]))]
   const names =
-    values.env === '' ? all : [all.includes(values.env) ? values.env : chooseEnvironment(now.config, values.env).name]
+    values.env === ''
+      ? all
+      : [all.includes(values.env) ? values.env : chooseEnvironment(newSide.config, values.env).name]
   const changed = names.filter((name) => {
     const [was, is] = sides.map(({ index, byName, submodules }) => {
       const environment = byName.get(name)
@@ -263,7 +266,7 @@ async function readEnvironments(
       pairs.push(pairOf([before, after], values, sides.map(({ byName }) => byName.get(name)).find(Boolean)))
     } catch (error) {
       if (after.problems.some(isUnreadable)) throw error
-      repaired.push(repairOf(old.side, error))
+      repaired.push(describeRepair(old.side, error))
       edits.push(...allFieldsOf(after))
       sides[0].readPaths.push(...(after.readPaths ?? []))
     }
@@ -280,7 +283,7 @@ async function readEnvironments(
   const unread = unreadChanges(filesOf(sides[0]), filesOf(sides[1]), settings)
   const masked =
     values.env === '' ? maskedChanges(sides, pairs, (one) => loadWholeEnvironment(one, environmentOptions(values))) : []
-  const written = writtenSettings(old, now)
+  const written = writtenSettings(old, newSide)
   const rest = {
     ...unread,
     differing: [
@@ -301,24 +304,24 @@ async function readEnvironments(
  * Describes a rendering error of the old side as a repair, which is reported as not compared. Rethrows any error other
  * than an InputError.
  */
-function repairOf(old: DiffSide, error: unknown): string {
+function describeRepair(old: DiffSide, error: unknown): string {
   if (!(error instanceof InputError)) throw error
   return `what only the new side renders: ${old.shown(error.message)}`
 }
 
 const allFieldsOf = (input: Input): readonly EditedField[] => editedFields(readManifests([]), input)
 
-type Valued = Parameters<typeof changedValues>[0]
+type ValueDigests = Parameters<typeof changedValues>[0]
 
 /**
  * Returns the values of each side's kubewire.yaml. They are compared too, because an edit of sources or exclusions
  * could hide a change.
  */
-function writtenSettings(old: DeclaredSide, now: DeclaredSide): readonly [Valued, Valued] {
-  if (old.isBorrowed && !now.config.settings.exclude?.length) return [[], []]
-  const valued = ({ written }: DeclaredSide): Valued =>
+function writtenSettings(old: DeclaredSide, newSide: DeclaredSide): readonly [ValueDigests, ValueDigests] {
+  if (old.isBorrowed && !newSide.config.settings.exclude?.length) return [[], []]
+  const valued = ({ written }: DeclaredSide): ValueDigests =>
     written === undefined ? [] : [[configName, leafDigests(written)]]
-  return [valued(old), valued(now)]
+  return [valued(old), valued(newSide)]
 }
 
 /** Returns two inputs: the cluster as it is, and the cluster with the files applied. */

@@ -76,7 +76,7 @@ export function reportProblems(
 ): ExitCode {
   const { told, summed } = sortAssumptions(problems, about, output.isVerbose === true)
   for (const problem of told) output.note(`${colourProblem(output, problem)}\n`)
-  if (summed.length > 0) output.note(`${sumUp(summed)}\n`)
+  if (summed.length > 0) output.note(`${summarizeAssumptions(summed)}\n`)
   if (problems.some(isUnreadable)) return exitCode.unreadable
   return problems.some((problem) => problem.severity === 'error') ? exitCode.findings : exitCode.fine
 }
@@ -96,7 +96,7 @@ const assumptions: { readonly [code: string]: string } = {
   CLI_ASSUMED_ENDPOINTS: 'endpoints',
 }
 // Up to this many assumptions are listed individually.
-const fewAssumptions = 2
+const maxListedAssumptions = 2
 
 function sortAssumptions(
   problems: readonly Problem[],
@@ -105,11 +105,11 @@ function sortAssumptions(
 ): { readonly told: readonly Problem[]; readonly summed: readonly Problem[] } {
   const isSummed = ({ code, object }: Problem): boolean => code in assumptions && !about.has(printRef(object))
   const summed = problems.filter(isSummed)
-  if (isVerbose || summed.length <= fewAssumptions) return { told: problems, summed: [] }
+  if (isVerbose || summed.length <= maxListedAssumptions) return { told: problems, summed: [] }
   return { told: problems.filter((problem) => !isSummed(problem)), summed }
 }
 
-function sumUp(summed: readonly Problem[]): string {
+function summarizeAssumptions(summed: readonly Problem[]): string {
   const parts = Object.entries(assumptions).flatMap(([code, what]) => {
     const count = summed.filter((problem) => problem.code === code).length
     return count === 0 ? [] : [`${what} of ${count} ${count === 1 ? 'Service' : 'Services'}`]
@@ -136,7 +136,7 @@ export function reportExplained(
   )
   const about = new Set(originsOf(explanation))
   const others = problems.filter(
-    (one) => !about.has(printRef(one.object)) && !(one.code in assumptions) && !concernsAll(one),
+    (one) => !about.has(printRef(one.object)) && !(one.code in assumptions) && !affectsEveryTrace(one),
   )
   const hidden = new Set(others)
   const isShort = others.length > 0 && output.isVerbose !== true
@@ -151,7 +151,7 @@ export function reportExplained(
  * Reports whether a problem can affect any trace, because it concerns a whole file, a ConfigMap with settings, or
  * unreadable input.
  */
-function concernsAll(problem: Problem): boolean {
+function affectsEveryTrace(problem: Problem): boolean {
   return isUnreadable(problem) || ['ConfigMap', 'File'].includes(problem.object.kind)
 }
 

@@ -24,14 +24,14 @@ export function printRoutes(routed: RoutedConfig, host: string | undefined): str
     const entry = lookup(name)
     return entry === undefined ? [] : [{ name, entry }]
   })
-  const own = routed.hosts.flatMap((plan) =>
+  const staticHosts = routed.hosts.flatMap((plan) =>
     plan.kind === 'static' && (host === undefined || plan.host === host) ? [plan] : [],
   )
   const classes = new Set(entries.flatMap(({ entry }) => classesOf(entry.kind === 'alias' ? lookup(entry.of) : entry)))
   return [
     ...entries.map(({ name, entry }) => printHost(name, entry)),
-    ...own.map(({ host: name, reason }) => `${name}: separate server block, ${reason}\n`),
-    ...nodesOf(routed.tree, classes, new Set(own.map((plan) => plan.host))).map((node) => printConfig([node])),
+    ...staticHosts.map(({ host: name, reason }) => `${name}: separate server block, ${reason}\n`),
+    ...nodesOf(routed.tree, classes, new Set(staticHosts.map((plan) => plan.host))).map((node) => printConfig([node])),
   ].join('\n')
 }
 
@@ -47,7 +47,9 @@ function printHost(name: string, entry: HostEntry): string {
     ...patterns.map(({ pattern, route }) => ['~*', pattern, printRoute(routes[route])]),
   ]
   const width = Math.max(...rows.map(([, path = '']) => path.length))
-  const lines = rows.map(([how = '', path = '', what = '']) => `  ${how.padEnd(2)} ${path.padEnd(width)}  ${what}`)
+  const lines = rows.map(
+    ([modifier = '', path = '', what = '']) => `  ${modifier.padEnd(2)} ${path.padEnd(width)}  ${what}`,
+  )
   return `${name}\n${lines.join('\n')}\n`
 }
 
@@ -55,9 +57,16 @@ function printRoute(route: RouteEntry | undefined): string {
   if (route === undefined) return ''
   // `route.set` is a flat list of nginx variables: name, value, name, value, …
   const of = (name: string): string => route.set[route.set.indexOf(name) + 1] ?? ''
-  const known = ['namespace', 'ingress_name', 'service_name', 'service_port', 'location_path', 'proxy_upstream_name']
+  const standardVariables = [
+    'namespace',
+    'ingress_name',
+    'service_name',
+    'service_port',
+    'location_path',
+    'proxy_upstream_name',
+  ]
   const more = route.set
-    .flatMap((name, at) => (at % 2 === 0 && !known.includes(name) ? [`${name}=${route.set[at + 1]}`] : []))
+    .flatMap((name, at) => (at % 2 === 0 && !standardVariables.includes(name) ? [`${name}=${route.set[at + 1]}`] : []))
     .concat((route.fill ?? []).map(({ variable, parts }) => `${variable}=${printParts(parts)}`))
   if (route.set.length === 0) return route.class
   return [of('proxy_upstream_name'), route.class, ...more].join('  ')
@@ -74,14 +83,18 @@ function classesOf(entry: HostEntry | undefined): readonly string[] {
 }
 
 // Returns the nginx blocks to print: the location of each settings class in `classes`, and the server block of each
-// host in `own`.
-function nodesOf(tree: ConfigTree, classes: ReadonlySet<string>, own: ReadonlySet<string>): readonly ConfigNode[] {
+// host in `staticHosts`.
+function nodesOf(
+  tree: ConfigTree,
+  classes: ReadonlySet<string>,
+  staticHosts: ReadonlySet<string>,
+): readonly ConfigNode[] {
   const inHttp = tree.flatMap((node) => (node.kind === 'block' && node.name === 'http' ? node.children : []))
   const servers = inHttp.filter((node) => node.kind === 'block' && node.name === 'server')
   const locations = servers
     .flatMap((node) => (node.kind === 'block' ? node.children : []))
     .filter((node) => node.kind === 'block' && node.name === 'location' && classes.has(firstArgument(node)))
-  return [...locations, ...servers.filter((node) => own.has(serverNameOf(node)))]
+  return [...locations, ...servers.filter((node) => staticHosts.has(serverNameOf(node)))]
 }
 
 function serverNameOf(server: ConfigNode): string {

@@ -18,8 +18,8 @@ export interface ProgressLine {
   clear(): void
 }
 
-const patienceMs = 1000
-const betweenMs = 100
+const initialDelayMs = 1000
+const minIntervalMs = 100
 
 /** Creates a progress line. Its initial delay of one second starts now. */
 export function createProgressLine({ isTerminal, write, nowMs }: ProgressPorts): ProgressLine {
@@ -29,7 +29,7 @@ export function createProgressLine({ isTerminal, write, nowMs }: ProgressPorts):
   return {
     show(text, isSlow = false) {
       const now = nowMs()
-      if (!isTerminal || (!isSlow && (now - beginMs < patienceMs || now - shownMs < betweenMs))) return
+      if (!isTerminal || (!isSlow && (now - beginMs < initialDelayMs || now - shownMs < minIntervalMs))) return
       shownMs = now
       isShown = true
       // Return to the start of the line and erase it. The text is cut so that it does not wrap on an 80-column

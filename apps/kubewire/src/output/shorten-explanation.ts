@@ -9,13 +9,16 @@ import type { Explanation } from '@kubewire/kube-model'
  */
 export function shortenExplanation(explanation: Explanation): Explanation {
   const steps = (explanation.steps ?? []).map(shortenExplanation)
-  const passed = passedOn(explanation, steps)
+  const passed = mergeWithChild(explanation, steps)
   if (passed !== undefined) return passed
-  return { ...explanation, steps: sayOnce(explanation, shortenBranches(steps)) }
+  return { ...explanation, steps: omitRepeatedAnswers(explanation, shortenBranches(steps)) }
 }
 
 /** Merges a plugin step with its only child if both have the same result. Otherwise returns `undefined`. */
-function passedOn({ where, what, kind, name }: Explanation, steps: readonly Explanation[]): Explanation | undefined {
+function mergeWithChild(
+  { where, what, kind, name }: Explanation,
+  steps: readonly Explanation[],
+): Explanation | undefined {
   const [only] = steps
   if (only === undefined || steps.length > 1 || only.what !== what || kind !== 'plugin') return undefined
   return { ...only, where: `${where} > ${only.name}`, name: `${name} > ${only.name}` }
@@ -24,7 +27,7 @@ function passedOn({ where, what, kind, name }: Explanation, steps: readonly Expl
 // A plugin's answer with more characters than this is not repeated if the parent step already shows it.
 const longAnswer = 60
 
-function sayOnce({ what }: Explanation, steps: readonly Explanation[]): readonly Explanation[] {
+function omitRepeatedAnswers({ what }: Explanation, steps: readonly Explanation[]): readonly Explanation[] {
   return steps.map((step) =>
     step.kind === 'plugin' && step.what.length > longAnswer && what.endsWith(step.what)
       ? { ...step, what: 'gives this answer' }
@@ -36,9 +39,9 @@ function shortenBranches(steps: readonly Explanation[]): readonly Explanation[] 
   const branches = steps.filter(({ probability = 1, steps: inside = [] }) => probability < 1 && inside.length > 0)
   if (branches.length === 0) return steps
   const [first] = steps.filter(({ steps: inside = [] }) => inside.length > 0)
-  return steps.map((step) => (step === first ? step : { ...step, steps: endsOf(step.steps ?? []) }))
+  return steps.map((step) => (step === first ? step : { ...step, steps: resultsOf(step.steps ?? []) }))
 }
 
-function endsOf(steps: readonly Explanation[]): readonly Explanation[] {
-  return steps.flatMap((step) => (step.where === 'result' ? [step] : endsOf(step.steps ?? [])))
+function resultsOf(steps: readonly Explanation[]): readonly Explanation[] {
+  return steps.flatMap((step) => (step.where === 'result' ? [step] : resultsOf(step.steps ?? [])))
 }

@@ -9,9 +9,9 @@ import type { ProbeCommand, ProbeCommandResult } from '@kubewire/analysis/intern
 /** Measured from the start of kubewire, which promises to finish a probe within 30 seconds. */
 const timeoutMs = 28_000
 /** The minimum time for the probe, in case reading the cluster used most of `timeoutMs`. */
-const leastMs = 15_000
+const minProbeMs = 15_000
 /** A program that prints more than this on one stream is killed. */
-const mostCharacters = 1_000_000
+const maxOutputCharacters = 1_000_000
 /**
  * How long to wait for the error message of `kubectl port-forward`. It reports a refused connection only after closing
  * the local one.
@@ -25,7 +25,7 @@ const forwardErrorMs = 1500
 export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<ProbeCommandResult> {
   const deadline = new AbortController()
   setMaxListeners(0, deadline.signal)
-  setTimeout(() => deadline.abort(), Math.max(timeoutMs - spentMs, leastMs)).unref()
+  setTimeout(() => deadline.abort(), Math.max(timeoutMs - spentMs, minProbeMs)).unref()
   // Kill the child processes before exiting on a signal, because a port-forward never ends by itself.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
     process.once(signal, () => {
@@ -76,7 +76,7 @@ function start(
   for (const name of ['stdout', 'stderr'] as const)
     child[name].setEncoding('utf8').on('data', (text: string) => {
       printed[name] += text
-      if (printed[name].length > mostCharacters) stop()
+      if (printed[name].length > maxOutputCharacters) stop()
       else onOutput?.(printed.stdout)
     })
   deadline.addEventListener('abort', stop)

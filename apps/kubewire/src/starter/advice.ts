@@ -11,7 +11,7 @@ import {
   type UnreadFile,
 } from '@kubewire/manifests/internal'
 
-const choiceOfVersions =
+const remoteVersionAdvice =
   'some charts are remote, or bases of kustomizations, so diff fails on each new version of one. Either give diff --allow-downloads, which compares what the versions render, or enable the lines about versions under harmlessValues, such as chart.version, which trust them'
 
 /**
@@ -42,18 +42,18 @@ export function adviceOn(config: Config, inputs: readonly Input[]): readonly str
         files.map(({ id }) => id),
       ),
     ),
-    ...choiceOfTemplates(inputs.flatMap(({ templates = [] }) => templates)),
-    ...(hasRemoteCharts ? [choiceOfVersions] : []),
+    ...adviceOnTemplates(inputs.flatMap(({ templates = [] }) => templates)),
+    ...(hasRemoteCharts ? [remoteVersionAdvice] : []),
   ]
 }
 
 type Template = NonNullable<Input['templates']>[number]
 
-function choiceOfTemplates(templates: readonly Template[]): readonly string[] {
+function adviceOnTemplates(templates: readonly Template[]): readonly string[] {
   const rendered = new Set(templates.filter(({ hasOutput }) => hasOutput).map(({ id }) => id))
-  const off = templates.filter(({ id, text }) => !rendered.has(id) && networkingKindsIn(text).length > 0)
-  if (off.length === 0) return []
-  const names = [...new Set(off.map(({ id }) => id))].join(', ')
+  const disabledTemplates = templates.filter(({ id, text }) => !rendered.has(id) && networkingKindsIn(text).length > 0)
+  if (disabledTemplates.length === 0) return []
+  const names = [...new Set(disabledTemplates.map(({ id }) => id))].join(', ')
   return [
     `diff fails on each change of these templates, since nothing renders them: ${names}. Either add values that turn them on, or list them under exclude if you do not deploy them`,
   ]

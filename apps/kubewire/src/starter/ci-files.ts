@@ -29,14 +29,18 @@ export async function ciFiles(
   const tests = planned.flatMap(testFile)
   const steps = { hasLint: passesLint(config, rendered), hasTests: tests.length > 0 || hasTests(config) }
   const path = workflowIn(config)
-  const kept = existsSync(path) ? readFileText(path) : undefined
+  const existingWorkflow = existsSync(path) ? readFileText(path) : undefined
   const content = printWorkflow(config, steps, gitPackage)
-  const gaps = kept === undefined ? [] : workflowGaps(kept, config, steps, gitPackage)
+  const gaps = existingWorkflow === undefined ? [] : workflowGaps(existingWorkflow, config, steps, gitPackage)
   const workflow = { path, content, gaps: gaps.length > 0 ? [...gaps, 'edit it, or delete it and run this again'] : [] }
   const failsLint = 'kubewire lint fails today, so the workflow does not run it; add that step once it passes'
   return {
-    files: [...tests, workflow, ...((kept ?? content).includes(`${copyPath}/main.js`) ? [copyIn(config)] : [])],
-    notes: [...notes, ...(steps.hasLint || kept !== undefined ? [] : [failsLint])],
+    files: [
+      ...tests,
+      workflow,
+      ...((existingWorkflow ?? content).includes(`${copyPath}/main.js`) ? [copyIn(config)] : []),
+    ],
+    notes: [...notes, ...(steps.hasLint || existingWorkflow !== undefined ? [] : [failsLint])],
   }
 }
 

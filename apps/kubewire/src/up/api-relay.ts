@@ -11,7 +11,7 @@ import { type DemoPlan, demoNetwork } from './plan.ts'
 /** Starts both halves of the relay to the API server's `port`. Resolves when the helper listens. */
 export async function startApiRelay(plan: DemoPlan, port: number): Promise<{ close(): Promise<void> }> {
   const socketPath = join(plan.stateFolder, 'api.sock')
-  const door = createServer({ allowHalfOpen: true }, (inner) => {
+  const unixServer = createServer({ allowHalfOpen: true }, (inner) => {
     const outer = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
     inner.pipe(outer)
     outer.pipe(inner)
@@ -21,14 +21,14 @@ export async function startApiRelay(plan: DemoPlan, port: number): Promise<{ clo
     }
     for (const socket of [inner, outer]) socket.on('error', end).on('close', end)
   })
-  await listenOn(door, socketPath)
+  await listenOn(unixServer, socketPath)
   const child = startChild(plan.namespaces.node, ['__relay', String(demoNetwork.apiPort), socketPath])
   const answer = await child.next()
   if (answer !== 'ok') throw new DemoError(answer)
   return {
     close: async () => {
       await child.close()
-      await new Promise((resolve) => door.close(resolve))
+      await new Promise((resolve) => unixServer.close(resolve))
     },
   }
 }

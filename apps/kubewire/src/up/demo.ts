@@ -13,7 +13,7 @@ import { createNetwork, removeNetwork } from './network.ts'
 import { type DemoPlan, demoNetwork } from './plan.ts'
 import { podsIn, startPods } from './pods.ts'
 import { withProxyLog } from './proxy-failure.ts'
-import { acquireStateDirectory, releaseStateFolder } from './state-folder.ts'
+import { acquireStateDirectory, releaseStateDirectory } from './state-folder.ts'
 import { hasNginx } from './why-no-demo.ts'
 import { startWorkloads } from './workloads.ts'
 import { type DemoWorld, demoWorld } from './world.ts'
@@ -37,30 +37,30 @@ export function startDemo(
 ): Promise<Demo> {
   return startInOrder(async (closers) => {
     if (await acquireStateDirectory(plan)) say('cleaned up after an earlier demo')
-    closers.push(() => releaseStateFolder(plan))
+    closers.push(() => releaseStateDirectory(plan))
     say('network: namespaces for a node, its Pods, a client Pod and an external client')
     closers.push(() => removeNetwork(plan))
     await createNetwork(plan)
-    interrupted(signal)
+    throwIfInterrupted(signal)
     say(`API server: watching ${input.path}`)
     const api = await startApi(plan.stateFolder, input, say)
     closers.push(() => api.close())
-    interrupted(signal)
+    throwIfInterrupted(signal)
     const relay = await startApiRelay(plan, api.port)
     closers.push(() => relay.close())
-    const inside = join(plan.stateFolder, 'kubeconfig-inside')
+    const innerKubeconfig = join(plan.stateFolder, 'kubeconfig-inside')
     const urlInside = `https://${demoNetwork.apiAddress}:${demoNetwork.apiPort}`
-    await writeFile(inside, api.kubeconfigFor(urlInside), { mode: 0o600 })
+    await writeFile(innerKubeconfig, api.kubeconfigFor(urlInside), { mode: 0o600 })
     const workloads = await startWorkloads(api.cluster, say, signal)
     closers.push(() => workloads.close())
     const pods = await startPods(podsIn(plan.namespaces.pods), api.cluster, say, signal)
     closers.push(() => pods.close())
-    interrupted(signal)
+    throwIfInterrupted(signal)
     say(`pods: ${pods.count} echo endpoints`)
     const world = { ...demoWorld(plan, api.cluster, input), hasIngress: hasNginx() }
     say(`daemons: coredns-ts, kube-proxy-ts${world.hasIngress ? ', ingress-ts' : ''}`)
     try {
-      const daemons = await startDaemons(plan, api.cluster, inside, world.hasIngress, signal)
+      const daemons = await startDaemons(plan, api.cluster, innerKubeconfig, world.hasIngress, signal)
       closers.push(() => daemons.close())
       await waitForFirstAnswer(world)
       return { world, api, crashed: Promise.race(daemons.processes.map((daemon) => daemon.crashed)) }
@@ -89,6 +89,6 @@ export async function startInOrder(
   }
 }
 
-function interrupted(signal: AbortSignal): void {
+function throwIfInterrupted(signal: AbortSignal): void {
   if (signal.aborted) throw new DemoError(`interrupted: ${String(signal.reason)}`)
 }

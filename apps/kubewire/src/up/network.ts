@@ -16,11 +16,11 @@ export async function createNetwork(plan: DemoPlan): Promise<void> {
     ...demoNetwork.podNetworks.map((network) => `route add ${network} via ${viaOf('pods', network)}`),
     ...addonPods.map((address) => `route add ${address} via ${viaOf('addons', address)}`),
     ...demoNetwork.client.map((address) => `route add ${address} via ${viaOf('client', address)}`),
-    `route add ${demoNetwork.outsideSecond} via ${bare(demoNetwork.outside[0])}`,
+    `route add ${demoNetwork.outsideSecond} via ${withoutPrefixLength(demoNetwork.outside[0])}`,
     // The node needs a default route, because a packet to a Service address must be routable before the rules rewrite
     // it.
-    `route add default via ${bare(demoNetwork.outside[0])}`,
-    `route add default via ${bare(demoNetwork.outside[1])}`,
+    `route add default via ${withoutPrefixLength(demoNetwork.outside[0])}`,
+    `route add default via ${withoutPrefixLength(demoNetwork.outside[1])}`,
   ])
   await ipBatch(client, addressLines('replace', demoNetwork.client, 'lo'))
   await ipBatch(addons, addressLines('replace', addonPods, 'lo'))
@@ -29,13 +29,15 @@ export async function createNetwork(plan: DemoPlan): Promise<void> {
     const src = (source: string | undefined): string => (source === undefined ? '' : ` src ${source}`)
     const [via4, via6] = demoLinks[part].nodeAddresses
     await ipBatch(plan.namespaces[part], [
-      `route add default via ${bare(via4)}${src(source4)}`,
-      `route add default via ${bare(via6)}${src(source6)}`,
+      `route add default via ${withoutPrefixLength(via4)}${src(source4)}`,
+      `route add default via ${withoutPrefixLength(via6)}${src(source6)}`,
     ])
   }
   await ipBatch(outside, [
     ...addressLines('replace', [demoNetwork.outsideSecond], 'lo'),
-    ...demoNetwork.loadBalancers.map((network) => `route add ${network} via ${bare(demoNetwork.node[0])}`),
+    ...demoNetwork.loadBalancers.map(
+      (network) => `route add ${network} via ${withoutPrefixLength(demoNetwork.node[0])}`,
+    ),
   ])
   await mustRun(...split(inside(node, 'sh', '-c', forwarding)))
 }
@@ -56,7 +58,7 @@ async function connect(plan: DemoPlan, part: keyof typeof demoLinks): Promise<vo
   const { nodeDevice, nodeAddresses, device, addresses } = demoLinks[part]
   const { node } = plan.namespaces
   const peer = plan.namespaces[part]
-  await mustRun('ip', split2(`link add ${nodeDevice} netns ${node} type veth peer name ${device} netns ${peer}`))
+  await mustRun('ip', splitOnSpaces(`link add ${nodeDevice} netns ${node} type veth peer name ${device} netns ${peer}`))
   await ipBatch(node, [...addressLines('replace', nodeAddresses, nodeDevice), `link set ${nodeDevice} up`])
   await ipBatch(peer, [...addressLines('replace', addresses, device), `link set ${device} up`])
 }
@@ -67,21 +69,21 @@ async function writeResolvConf(plan: DemoPlan): Promise<void> {
   const withoutSearch = `nameserver ${demoNetwork.dnsService}\n`
   const texts = { client: pod, pods: withoutSearch, addons: withoutSearch, node: '', outside: '' }
   for (const [part, text] of Object.entries(texts)) {
-    const folder = `/etc/netns/${plan.namespaces[part as keyof typeof texts]}`
-    await mkdir(folder, { recursive: true })
-    await writeFile(`${folder}/resolv.conf`, text)
+    const directory = `/etc/netns/${plan.namespaces[part as keyof typeof texts]}`
+    await mkdir(directory, { recursive: true })
+    await writeFile(`${directory}/resolv.conf`, text)
   }
 }
 
 function viaOf(part: keyof typeof demoLinks, destination: string): string {
   const [ipv4, ipv6] = demoLinks[part].addresses
-  return bare(destination.includes(':') ? ipv6 : ipv4)
+  return withoutPrefixLength(destination.includes(':') ? ipv6 : ipv4)
 }
 
-function bare(address: string): string {
+function withoutPrefixLength(address: string): string {
   return address.replace(/\/.*$/, '')
 }
 
-function split2(words: string): string[] {
+function splitOnSpaces(words: string): string[] {
   return words.split(' ')
 }

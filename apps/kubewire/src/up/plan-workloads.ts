@@ -85,10 +85,10 @@ function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: strin
     (pod) => pod.metadata?.namespace === namespace && pod.metadata.labels?.[ownerLabel(kind)] === name,
   )
   const wanted = new Map(podsOf(workload, nodeName).map((pod) => [pod.metadata?.name ?? '', pod]))
-  const there = new Set(own.map((pod) => pod.metadata?.name ?? ''))
+  const existing = new Set(own.map((pod) => pod.metadata?.name ?? ''))
   const steps: WorkloadStep[] = []
-  for (const podName of there) if (!wanted.has(podName)) steps.push({ kind: 'delete-pod', namespace, name: podName })
-  for (const [podName, pod] of wanted) if (!there.has(podName)) steps.push({ kind: 'create-pod', pod })
+  for (const podName of existing) if (!wanted.has(podName)) steps.push({ kind: 'delete-pod', namespace, name: podName })
+  for (const [podName, pod] of wanted) if (!existing.has(podName)) steps.push({ kind: 'create-pod', pod })
   const ready = own.filter((pod) => wanted.has(pod.metadata?.name ?? '') && pod.status?.podIP !== undefined).length
   if (kind === 'Deployment' && (status?.readyReplicas ?? 0) !== ready)
     steps.push({ kind: 'report', namespace, name, replicas: ready })

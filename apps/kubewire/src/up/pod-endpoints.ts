@@ -18,7 +18,7 @@ export interface PodEndpoints {
  */
 export function podEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
   const networks = demoNetwork.podNetworks.map(parseCidr)
-  const own = new Set<string>([demoNetwork.dnsPod, demoNetwork.ingressPod])
+  const daemonAddresses = new Set<string>([demoNetwork.dnsPod, demoNetwork.ingressPod])
   const addresses = new Set<string>()
   const endpoints = new Map<string, EchoEndpoint>()
   for (const slice of slices) {
@@ -26,7 +26,7 @@ export function podEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
     for (const address of (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses ?? [])) {
       const ip = parseIp(address)
       if (ip === undefined || !networks.some((network) => network !== undefined && contains(network, ip))) continue
-      if (own.has(address)) continue
+      if (daemonAddresses.has(address)) continue
       addresses.add(address)
       for (const { port, protocol = 'TCP' } of slice.ports ?? []) {
         if (port === undefined || (protocol !== 'TCP' && protocol !== 'UDP')) continue

@@ -29,7 +29,7 @@ export async function acquireStateDirectory(plan: DemoPlan): Promise<boolean> {
 }
 
 /** Removes the state directory and its content. */
-export async function releaseStateFolder(plan: DemoPlan): Promise<void> {
+export async function releaseStateDirectory(plan: DemoPlan): Promise<void> {
   await rm(plan.stateFolder, { recursive: true, force: true })
 }
 

@@ -3,7 +3,7 @@
 
 import { keyOf } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'
-import { ownObjects, urlsOf } from './checks/any-cluster.ts'
+import { urlsOf, userObjects } from './checks/any-cluster.ts'
 import { type DemoCheck, isExpected } from './checks/check.ts'
 import { tourChecks } from './checks/registry.ts'
 import type { Demo } from './demo.ts'
@@ -55,7 +55,7 @@ async function printCheck(check: DemoCheck, world: DemoWorld): Promise<string> {
 
 /** Traces a request to the first Ingress, or else a packet to the first Service. */
 async function printTrace(world: DemoWorld): Promise<string> {
-  const { services, ingresses } = await ownObjects(world)
+  const { services, ingresses } = await userObjects(world)
   const requests = ingresses.flatMap(urlsOf).map((url) => ['explain', url])
   const packets = services
     .filter(({ spec }) => spec?.clusterIP && spec.clusterIP !== 'None')

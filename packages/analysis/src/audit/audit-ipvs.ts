@@ -75,11 +75,11 @@ export function auditIpvs(
     )
   })
   const problems = parsed.flatMap(({ object, values, problems }) => {
-    const own = problems.map((problem) => ({ ...problem, object }))
-    if (values === undefined) return own
+    const ofConfiguration = problems.map((problem) => ({ ...problem, object }))
+    if (values === undefined) return ofConfiguration
     // Check the configuration as it will be after the switch, because the warning applies only to nftables mode.
-    const running = values.get('mode') === 'ipvs' ? new Map([...values, ['mode', mode]]) : values
-    return [...own, ...loopbackWarnings(withDefaults(running), object)]
+    const afterSwitch = values.get('mode') === 'ipvs' ? new Map([...values, ['mode', mode]]) : values
+    return [...ofConfiguration, ...loopbackWarnings(withDefaults(afterSwitch), object)]
   })
   return { entries, problems }
 }
@@ -87,13 +87,13 @@ export function auditIpvs(
 /** Prints one Markdown table of changes for each configuration. */
 export function printIpvsAudit(entries: readonly IpvsEntry[]): string {
   return [...groupBy(entries, ({ object }) => printRef(object))]
-    .map(([where, own]) =>
+    .map(([where, ofConfiguration]) =>
       [
         '# Leaving IPVS mode',
         '',
         markdownRow([`field of ${where}`, 'what changes', 'what to do']),
         '| --- | --- | --- |',
-        ...own.map(({ name, detail, elsewhere }) => markdownRow([name, detail, elsewhere])),
+        ...ofConfiguration.map(({ name, detail, elsewhere }) => markdownRow([name, detail, elsewhere])),
         '',
       ].join('\n'),
     )

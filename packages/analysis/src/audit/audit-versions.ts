@@ -36,9 +36,9 @@ export function auditVersions(
   return (['ingress-nginx', 'CoreDNS', 'kube-proxy'] as const).flatMap((program) => {
     // If several versions run, use the oldest.
     const [version] = runningVersions(program, input.objects, program === 'ingress-nginx' ? ingressNginxVersion : '')
-    const isInUse = program === 'ingress-nginx' && input.objects.some(({ kind }) => kind === 'Ingress')
+    const hasIngresses = program === 'ingress-nginx' && input.objects.some(({ kind }) => kind === 'Ingress')
     if (version === undefined)
-      return isInUse ? { markdown: `Note: ${printVersion(program, version)}.\n`, entries: [] } : []
+      return hasIngresses ? { markdown: `Note: ${printVersion(program, version)}.\n`, entries: [] } : []
     const advice =
       program === 'ingress-nginx'
         ? [...ingressChanges(input, findController(input, options), version)].map((found) => adviceOf(...found))

@@ -145,11 +145,11 @@ function annotationEntries(snapshot: ClusterSnapshot, problemAt: Problems): Audi
         const name = key.slice(annotationPrefix.length)
         const definition = annotations.find(({ names }) => names.includes(name))
         const problem = problemAt.get(`${printRef(object)} ${annotationPath(name)}`)
-        const isMissing = problem !== undefined && unavailable.has(definition)
-        const found = problem === undefined ? undefined : isMissing ? 'unavailable' : statusOf(problem)
+        const lacksModule = problem !== undefined && unavailable.has(definition)
+        const problemStatus = problem === undefined ? undefined : lacksModule ? 'unavailable' : statusOf(problem)
         // The status from a reported problem or an unknown name. If undefined, the annotation is applied, with or
         // without a documented difference.
-        const here = found ?? (definition === undefined ? 'unknown' : undefined)
+        const here = problemStatus ?? (definition === undefined ? 'unknown' : undefined)
         const change = definition?.difference ?? differenceOfValue(name, value)
         return {
           kind: 'annotation',

@@ -83,7 +83,7 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
   const [version] = runningVersions('CoreDNS', first.input.objects, runningVersion)
   const files = mountedFiles(first.input.snapshot)
   const changes = changesSince('CoreDNS', version, [text, ...Object.values(files)].join('\n'))
-  const read = [
+  const inputNotes = [
     fileName === assumedCorefile
       ? `no Corefile was found, so ${fileName} is assumed; pass --corefile`
       : `the Corefile is from ${fileName}`,
@@ -104,7 +104,7 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
       changes,
       pending && [...earlier.keys()],
     )
-    if (round === 1) read.push(...notes)
+    if (round === 1) inputNotes.push(...notes)
     const isSettled = ({ question: sampleQuery, compared }: QueryResult): boolean =>
       compared.verdict === 'same' || earlier.get(sampleQuery) === JSON.stringify(compared)
     pending = round < maxRounds ? results.filter((one) => !isSettled(one)) : []
@@ -120,7 +120,7 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
   }
   return comparisonOf('queries', sampleResults, {
     limits: limitations,
-    read,
+    read: inputNotes,
     changes: version ? changes.map((change) => [change]) : [],
   })
 }
@@ -149,7 +149,7 @@ async function runRound(
     const { blocks } = parseCorefile(corefile.text, corefile.fileName, parserEnvironmentOf(files))
     const sampleQueries = toRepeat ?? dnsQuestions(zones, [...input.snapshot.services], blocks, files)
     // The Services whose cluster IP or endpoints are not in the input, and were inferred.
-    const assumed = assumedServices(input)
+    const inferredServices = assumedServices(input)
     const results: (QueryResult | undefined)[] = []
     // The concurrent workers share this iterator, so each query is sent once.
     const remaining = sampleQueries.entries()
@@ -163,16 +163,21 @@ async function runRound(
         // Skip such a query. Only a record of a cluster zone (`isListed`) is still reported, as not compared.
         if (ours === undefined && !sampleQuery.isListed) continue
         const theirs = ours === undefined ? 'not asked' : await ports.ask(query)
-        const replyComparison = compareReplies(sampleQuery, theirs, ours, assumed.has(sampleQuery.service ?? ''))
+        const replyComparison = compareReplies(
+          sampleQuery,
+          theirs,
+          ours,
+          inferredServices.has(sampleQuery.service ?? ''),
+        )
         // The known changes between CoreDNS versions that explain this difference.
-        const known = changes.filter(
+        const explainingChanges = changes.filter(
           ({ shows }) =>
             ours &&
             typeof theirs !== 'string' &&
             replyComparison.verdict === 'different' &&
             shows?.test(symptomOf(theirs, ours)),
         )
-        const compared = { ...replyComparison, ...knownAs(known) }
+        const compared = { ...replyComparison, ...knownAs(explainingChanges) }
         results[index] = {
           question: sampleQuery,
           compared,
@@ -258,8 +263,8 @@ function compareReplies(
     return disagreement('not compared', 'the answer is too large for DNS', printCode)
   if (printReply(theirs) !== printReply(ours))
     return isAssumed ? disagreement('not compared', assumedCause) : disagreement('different', causeOf(theirs, ours))
-  if (printRest(theirs) !== printRest(ours))
-    return disagreement('different', 'other authority or additional records', printRest)
+  if (printOtherSections(theirs) !== printOtherSections(ours))
+    return disagreement('different', 'other authority or additional records', printOtherSections)
   // The server's TTL is not printed, because it counts down and the result must be equal in two rounds.
   const printTtl = (reply: Reply): string => (reply === ours ? `TTL ${longestTtl(ours)}` : 'a higher TTL')
   return longestTtl(theirs) > longestTtl(ours)
@@ -286,7 +291,7 @@ function printReply(reply: Reply): string {
   return [printCode(reply), ...printData(reply.answer)].join(', ')
 }
 
-function printRest({ authority, additional }: Reply): string {
+function printOtherSections({ authority, additional }: Reply): string {
   return printData([...authority, ...additional]).join(', ') || 'none'
 }
 

@@ -86,10 +86,10 @@ export function compareIngress(
   const configuration = describeConfigMap(input, controller, flags.configMap ?? found.args?.configMap)
   const possibleVersions = versionsOf(running)
   // Trust the user's version. Trust an image tag only if that version could have generated this nginx.conf.
-  const exact = runningVersions('ingress-nginx', input.objects, runningVersion).find(
+  const exactVersion = runningVersions('ingress-nginx', input.objects, runningVersion).find(
     (one) => runningVersion || isWithin(one, possibleVersions),
   )
-  const version = exact ?? { number: possibleVersions.since, source: { kind: 'File', name: config.fileName } }
+  const version = exactVersion ?? { number: possibleVersions.since, source: { kind: 'File', name: config.fileName } }
   const context = { ...controller, input, changes: ingressChanges(input, controller, version) }
   const model = controller.translation.value
   const ours = sourceTree(renderConfig(model))
@@ -98,7 +98,7 @@ export function compareIngress(
     configSimulator(ours, withEndpoints(model)),
   ]
   const hosts = sampleRequests([...serverSamples(model), ...(isPartial ? [] : configSamples(running))])
-  const global = [
+  const globalDifferences = [
     ...luaDifferences(running, controller),
     ...mapDifferences(running, ours),
     ...(isPartial ? [] : streamDifferences(running, ours, model)),
@@ -108,12 +108,15 @@ export function compareIngress(
       progress?.(`host ${index + 1} of ${hosts.length}`)
       return compareHost(samples, simulators, context)
     }),
-    ...global.map((one) => explainDirectiveDifference(one, { question: one.name }, context)),
+    ...globalDifferences.map((one) => explainDirectiveDifference(one, { question: one.name }, context)),
     ...canaryDifferences(model),
   ]
-  const read = [configuration, printVersion('ingress-nginx', exact ?? { ...version, number: possibleVersions.name })]
-  if (isPartial) read.push('with -n or -l, TCP and UDP services are not compared')
-  return comparisonOf('requests', results, { limits: limitations, read, changes: context.changes })
+  const inputNotes = [
+    configuration,
+    printVersion('ingress-nginx', exactVersion ?? { ...version, number: possibleVersions.name }),
+  ]
+  if (isPartial) inputNotes.push('with -n or -l, TCP and UDP services are not compared')
+  return comparisonOf('requests', results, { limits: limitations, read: inputNotes, changes: context.changes })
 }
 
 function describeConfigMap(
@@ -153,12 +156,12 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
     `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
   // `classifyHost` is the comparison of `diff`. It decides which requests to send, but returns only the differences. So
   // record every request with its two results: first the running side's, then Kubewire's.
-  const sent = new Map<string, ConfigResult[]>()
+  const resultsByRequest = new Map<string, ConfigResult[]>()
   const recording =
     (simulate: Simulators[number]): RequestEvaluator =>
     (request) => {
       const [key, found] = [describeRequest(request), simulate(request)]
-      sent.set(key, [...(sent.get(key) ?? []), found])
+      resultsByRequest.set(key, [...(resultsByRequest.get(key) ?? []), found])
       // `diff` expects one result for each Ingress class or Gateway. Here there is only one, so its name is empty.
       return new Map([['', [found.way]]])
     }
@@ -168,7 +171,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
   )
   // Caches the directive differences, which are the same for all requests that reach the same locations.
   const differencesAt = new Map<string, readonly DirectiveDifference[]>()
-  return [...sent].flatMap(([requestText, [theirs, ours]]): SampleResult | SampleResult[] => {
+  return [...resultsByRequest].flatMap(([requestText, [theirs, ours]]): SampleResult | SampleResult[] => {
     if (theirs === undefined || ours === undefined) throw new Error('both sides are asked')
     const cause = theirs.uncertainty ?? ours.uncertainty
     const [running = '', kubewire = ''] = [theirs, ours].map((one) =>

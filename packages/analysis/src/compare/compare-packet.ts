@@ -50,8 +50,8 @@ export function comparePacket(
   // Before 1.34, nftables mode also dropped in-cluster packets to such a Service. `versionChanges` calls this symptom
   // `local drop`.
   const isLocalDrop = running.outcomes.has('drop') && context.dropsExternalTraffic
-  const known = context.changes.filter(({ shows }) => isLocalDrop && shows?.test('local drop'))
-  return { verdict: 'different', cause, ...knownAs(known), witness: example() }
+  const explainingChanges = context.changes.filter(({ shows }) => isLocalDrop && shows?.test('local drop'))
+  return { verdict: 'different', cause, ...knownAs(explainingChanges), witness: example() }
 }
 
 /** Describes how two results differ, or returns undefined if they agree. */

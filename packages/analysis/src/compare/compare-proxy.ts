@@ -56,8 +56,8 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
   const node = options.node ? nodeOf(input.snapshot, options) : undefined
   if (node === undefined) throw new ArgumentError('expected --node with the name of a Node that is in the input')
   // Without a configuration, saved nftables rules imply nftables mode, with the chain layout of kube-proxy.
-  const followsNft = options.configuration === undefined && isNftRuleset(options.rules.text)
-  const settings: ProxyCompareOptions = followsNft
+  const infersNftMode = options.configuration === undefined && isNftRuleset(options.rules.text)
+  const settings: ProxyCompareOptions = infersNftMode
     ? { nftablesLayout: 'kube-proxy', ...definedOptions(options) }
     : options
   const pods = [...input.snapshot.pods].filter(({ spec }) => spec?.nodeName === options.node)
@@ -66,7 +66,7 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
     runningVersions('kube-proxy', objects, options.runningVersion),
   )
   const changes = changesSince('kube-proxy', version, isNftRuleset(options.rules.text) ? 'nftables' : 'iptables')
-  const read = [
+  const inputNotes = [
     options.configFile
       ? `the configuration is from ${options.configFile}`
       : 'the default configuration is assumed; pass --config',
@@ -77,7 +77,7 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
   )
   return comparisonOf('packets', results, {
     limits: limitations,
-    read,
+    read: inputNotes,
     changes: version ? changes.map((change) => [change]) : [],
   })
 }

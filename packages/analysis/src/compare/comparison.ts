@@ -98,9 +98,9 @@ export function comparisonOf(
     readonly changes: Iterable<readonly [VersionChange, (readonly string[])?]>
   },
 ): Comparison {
-  const having = (verdict: 'different' | 'not compared') =>
+  const withVerdict = (verdict: 'different' | 'not compared') =>
     results.flatMap((one) => (one.verdict === verdict ? [one] : []))
-  const grouped = (some: ReturnType<typeof having>): readonly CauseGroup[] =>
+  const grouped = (some: ReturnType<typeof withVerdict>): readonly CauseGroup[] =>
     [...groupBy(some, ({ cause, known }) => `${cause} ${known}`).values()]
       .flatMap((group) =>
         // All members of a group have the same cause, so copy its description from the first.
@@ -110,10 +110,10 @@ export function comparisonOf(
         })),
       )
       .sort((a, b) => b.witnesses.length - a.witnesses.length)
-  const [different, notCompared] = [having('different'), having('not compared')]
+  const [different, notCompared] = [withVerdict('different'), withVerdict('not compared')]
   // A change with a `shows` pattern is detectable by a comparison, so list it only if it explained a difference. Always
   // list the other changes.
-  const matters = (change: VersionChange): boolean =>
+  const isRelevant = (change: VersionChange): boolean =>
     !change.shows || different.some(({ explainedBy }) => explainedBy?.includes(change))
   return {
     unit,
@@ -128,7 +128,7 @@ export function comparisonOf(
     notCompared: grouped(notCompared),
     limits,
     read,
-    changes: [...changes].flatMap(([change, objects]) => (matters(change) ? adviceOf(change, objects) : [])),
+    changes: [...changes].flatMap(([change, objects]) => (isRelevant(change) ? adviceOf(change, objects) : [])),
   }
 }
 

@@ -50,10 +50,10 @@ interface SnippetRule {
 
 /** Returns the port on which the default server listens for a scheme. Clients may reach it through a different port. */
 export function listenPort(nodes: readonly SourceNode[], scheme: 'http' | 'https'): number {
-  const fallback = serversOf(nodes).find(
+  const defaultServer = serversOf(nodes).find(
     ({ children }) => effectiveDirectives([children], 'server_name')[0]?.args[0] === '_',
   )
-  const listen = effectiveDirectives([fallback?.children ?? []], 'listen').find(
+  const listen = effectiveDirectives([defaultServer?.children ?? []], 'listen').find(
     ({ args }) => args.includes('ssl') === (scheme === 'https'),
   )
   return Number(/(?:^|:)(\d+)$/.exec(listen?.args[0] ?? '')?.[1] ?? (scheme === 'https' ? 443 : 80))
@@ -64,11 +64,11 @@ export function listenPort(nodes: readonly SourceNode[], scheme: 'http' | 'https
  * check, and the result lists the credentials that were required.
  */
 export function configSimulator(
-  written: readonly SourceNode[],
+  config: readonly SourceNode[],
   lua: LuaPort,
 ): (request: SimulatedRequest) => ConfigResult {
-  const http = httpLevel(written).map((node) => ({ ...node, children: node.children.map(withoutNameCheck) }))
-  const nodes = effectiveDirectives([written], 'http').map((node) => ({ ...node, children: http }))
+  const http = httpLevel(config).map((node) => ({ ...node, children: node.children.map(withoutNameCheck) }))
+  const nodes = effectiveDirectives([config], 'http').map((node) => ({ ...node, children: http }))
   const ports = { http: listenPort(nodes, 'http'), https: listenPort(nodes, 'https') }
   return (request) => {
     // Send a dummy password, so that the simulation continues past basic authentication.
@@ -117,16 +117,16 @@ function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives
   if (outcome.kind !== 'proxy') return new Map(all.filter(([name]) => /^(?:listen|ssl_|more_set_headers)/.test(name)))
   // Drop the directives of the upstream modules that do not handle this request.
   const unused = ['proxy_', 'grpc_', 'fastcgi_'].filter((module) => !outcome.by.startsWith(module))
-  const found = new Map(all.filter(([name]) => !unused.some((module) => name.startsWith(module))))
+  const directives = new Map(all.filter(([name]) => !unused.some((module) => name.startsWith(module))))
   for (const [name, value] of directivesAt([
     locationNamed(levels, argumentOf(levels, 'auth_request') ?? variables['auth_path']),
   ]))
-    if (/^proxy_(?:set_header|method|cache_valid)/.test(name)) found.set(`auth_request: ${name}`, value)
+    if (/^proxy_(?:set_header|method|cache_valid)/.test(name)) directives.set(`auth_request: ${name}`, value)
   const mirror = argumentOf(levels, 'mirror')
-  if (mirror !== undefined) found.set('mirror', subrequestUrl(levels, mirror))
+  if (mirror !== undefined) directives.set('mirror', subrequestUrl(levels, mirror))
   // Before 1.12, ingress-nginx passes `global-rate-limit` as an argument of its Lua call. 0 means no limit.
   const limit = luaValue(effectiveDirectives(levels, 'rewrite_by_lua_block')[0]?.code, 'limit') ?? '0'
-  return limit === '0' ? found : found.set('global-rate-limit', limit)
+  return limit === '0' ? directives : directives.set('global-rate-limit', limit)
 }
 
 /**
@@ -234,8 +234,9 @@ function subrequestUrl(levels: Levels, path: string | undefined): string {
     url.replace(/(?<=:\/\/)[^/?]+/, (host) => {
       const upstream = effectiveDirectives(levels.slice(0, 1), 'upstream').find(({ args }) => args[0] === host)
       // Kubewire names the real host in `$auth_upstream`. ingress-nginx names it in the `upstream` block.
-      const own = effectiveDirectives([location], 'set').find(({ args }) => args[0] === '$auth_upstream')?.args[1]
-      return own?.replace('external-auth:', '') ?? argumentOf([upstream?.children ?? []], 'server') ?? host
+      const authUpstream = effectiveDirectives([location], 'set').find(({ args }) => args[0] === '$auth_upstream')
+        ?.args[1]
+      return authUpstream?.replace('external-auth:', '') ?? argumentOf([upstream?.children ?? []], 'server') ?? host
     }),
   )
 }

@@ -55,9 +55,11 @@ const isImplied = oncePer((node: SourceNode) => implied.some((pattern) => patter
  * same name, except that headers-more directives and ModSecurity rules accumulate.
  */
 export function directivesAt(levels: Levels): Directives {
-  const own = levels.map(comparedIn)
-  const entries = [...groupBy(own.flat(), ({ name }) => name)]
-    .flatMap(([name, all]) => (/^(?:more_|modsecurity_rules)/.test(name) ? all : effectiveDirectives(own, name)))
+  const comparedLevels = levels.map(comparedIn)
+  const entries = [...groupBy(comparedLevels.flat(), ({ name }) => name)]
+    .flatMap(([name, all]) =>
+      /^(?:more_|modsecurity_rules)/.test(name) ? all : effectiveDirectives(comparedLevels, name),
+    )
     .filter((node) => !isImplied(node))
     .flatMap((node) => entriesOf(node, levels))
   // Join the values of a repeated directive. Some of Kubewire's variables have the prefix `kubewire_`, which is removed
@@ -128,7 +130,7 @@ export const notSet = 'not set'
 export function differingDirectives(running: Directives, ours: Directives): readonly DirectiveDifference[] {
   return [...new Set([...running.keys(), ...ours.keys()])].flatMap((name) => {
     if (running.get(name) === ours.get(name)) return []
-    const isPrivate =
+    const mayBeSecret =
       /(?:_set_header|_input_headers) (?!host$|connection$|x-forwarded-)|^map \$(?!block_)|^secure_link|_set_body/.test(
         name,
       )
@@ -136,7 +138,7 @@ export function differingDirectives(running: Directives, ours: Directives): read
       value === undefined
         ? notSet
         : // A value that consists only of variables contains no secret.
-          isPrivate && !/^(?:\$\w+)*$/.test(value)
+          mayBeSecret && !/^(?:\$\w+)*$/.test(value)
           ? 'a value that is not shown'
           : value || '""'
     return { name, running: print(running.get(name)), kubewire: print(ours.get(name)) }

@@ -36,10 +36,13 @@ export function dnsQuestions(
 ): readonly SampleQuery[] {
   const directives = blocks.flatMap((block) => block.directives)
   // The zones in which `k8s_external` publishes Services: its arguments, or else the zones of its server block.
-  const external = blocks.flatMap(({ keys, directives: own }) =>
-    own.flatMap(({ name, args }) => (name.text !== 'k8s_external' ? [] : args.length > 0 ? args : keys)),
+  const externalZones = blocks.flatMap(({ keys, directives: blockDirectives }) =>
+    blockDirectives.flatMap(({ name, args }) => (name.text !== 'k8s_external' ? [] : args.length > 0 ? args : keys)),
   )
-  const domains = [...zones.map(({ zone }) => `svc.${zone}`), ...external.flatMap(({ text }) => nameIn(text) ?? [])]
+  const domains = [
+    ...zones.map(({ zone }) => `svc.${zone}`),
+    ...externalZones.flatMap(({ text }) => nameIn(text) ?? []),
+  ]
   const all = [
     ...zones.flatMap(zoneQueries),
     ...domains.flatMap((domain) => services.map((service) => serviceQuery(service, domain))),
@@ -149,13 +152,13 @@ const absentLabel = 'kubewire-absent'
  */
 function recordQueries({ name, type, data }: DnsRecord, zone: string): readonly SampleQuery[] {
   // Read the labels from the right: `[HOST.]SERVICE.NAMESPACE.svc`.
-  const [kind, namespace, serviceName, ...below] = name
+  const [kind, namespace, serviceName, ...extraLabels] = name
     .slice(0, -zone.length - 1)
     .split('.')
     .reverse()
   if (kind !== 'svc' || namespace === undefined || serviceName === undefined) return []
   const service = printRef({ kind: 'Service', namespace, name: serviceName })
-  const near = (other: string, otherType: number): SampleQuery => ({
+  const relatedQuery = (other: string, otherType: number): SampleQuery => ({
     name: other,
     type: otherType,
     service,
@@ -165,14 +168,17 @@ function recordQueries({ name, type, data }: DnsRecord, zone: string): readonly 
   const inNamespace = `${namespace}.svc.${zone}`
   return [
     { name, type, service, isListed: true },
-    ...(reverseName === undefined ? [] : [near(reverseName, rrType.PTR)]),
-    ...(reverseName === undefined || below.length > 0
+    ...(reverseName === undefined ? [] : [relatedQuery(reverseName, rrType.PTR)]),
+    ...(reverseName === undefined || extraLabels.length > 0
       ? []
-      : [near(name, type === rrType.A ? rrType.AAAA : rrType.A), near(`_${absentLabel}._tcp.${name}`, rrType.SRV)]),
-    near(inNamespace.toUpperCase(), rrType.A),
-    near(`${absentLabel}.${inNamespace}`, rrType.A),
+      : [
+          relatedQuery(name, type === rrType.A ? rrType.AAAA : rrType.A),
+          relatedQuery(`_${absentLabel}._tcp.${name}`, rrType.SRV),
+        ]),
+    relatedQuery(inNamespace.toUpperCase(), rrType.A),
+    relatedQuery(`${absentLabel}.${inNamespace}`, rrType.A),
     // An external name after a Pod's resolver has appended a search domain.
-    near(`${absentLabel}.example.org.${inNamespace}`, rrType.A),
-    near(`192-0-2-1.${namespace}.pod.${zone}`, rrType.A),
+    relatedQuery(`${absentLabel}.example.org.${inNamespace}`, rrType.A),
+    relatedQuery(`192-0-2-1.${namespace}.pod.${zone}`, rrType.A),
   ]
 }

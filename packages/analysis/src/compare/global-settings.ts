@@ -23,13 +23,13 @@ export function luaDifferences(
   const { settings } = translation.value
   const code = effectiveDirectives([httpLevel(running)], 'init_by_lua_block')[0]?.code ?? ''
   if (!code.includes('set_config(')) return []
-  const found = [...luaKeys, ...(settings.hsts ? hstsKeys : [])].map((name) => ({
+  const compared = [...luaKeys, ...(settings.hsts ? hstsKeys : [])].map((name) => ({
     name,
     running: luaValue(code, name.replaceAll('-', '_')) ?? '',
     kubewire: String(settings[name]),
   }))
   return [
-    ...found,
+    ...compared,
     { name: 'plugins', running: /plugins\.init\(\{(.*?)\}/.exec(code)?.[1] || 'none', kubewire: 'none' },
     {
       // ingress-nginx loads its Lua module `monitor` only if metrics are enabled.
@@ -71,8 +71,8 @@ export function streamDifferences(running: Config, ours: Config, { stream }: Mod
     ]),
   )
   const theirs = streamPorts(running, new Map())
-  const mine = [...streamPorts(ours, backends)].filter(([port]) => backends.has(port) || theirs.has(port))
-  return differingDirectives(theirs, new Map(mine))
+  const ourPorts = [...streamPorts(ours, backends)].filter(([port]) => backends.has(port) || theirs.has(port))
+  return differingDirectives(theirs, new Map(ourPorts))
 }
 
 /** Describes the backend and directives of each `stream` server, keyed by a label such as `TCP port 5432`. */

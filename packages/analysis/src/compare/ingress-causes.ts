@@ -23,8 +23,8 @@ export interface IngressCompareContext extends InferredController {
 }
 
 // Links to the manual's lists of intended differences.
-const stricter = 'docs/compat/ingress-nginx.md#stricter'
-const improvements = 'docs/compat/ingress-nginx.md#improvements'
+const stricterLink = 'docs/compat/ingress-nginx.md#stricter'
+const improvementsLink = 'docs/compat/ingress-nginx.md#improvements'
 
 /** Determines why the two controllers handle a request differently. */
 export function explainRequestDifference(
@@ -51,15 +51,15 @@ export function explainRequestDifference(
     return {
       verdict: 'different',
       cause: 'block-cidrs also applies beside source ranges',
-      intended: stricter,
+      intended: stricterLink,
       witness: sample,
     }
-  const isNotFoundToday = theirs.way.answer === notServed || old.status === 404
-  if (isCanary(owner, context) || (isNotFoundToday && decision.targets[0]?.backend.canary !== undefined))
+  const isRunning404 = theirs.way.answer === notServed || old.status === 404
+  if (isCanary(owner, context) || (isRunning404 && decision.targets[0]?.backend.canary !== undefined))
     return {
       verdict: 'different',
       cause: 'a canary shares its Service with another Ingress',
-      intended: improvements,
+      intended: improvementsLink,
       witness: sample,
     }
   const bothRequireAuth = [old, now].every(({ barrier }) => barrier === 'external authentication')
@@ -67,7 +67,7 @@ export function explainRequestDifference(
     return {
       verdict: 'different',
       cause: 'an auth-url without a path is asked for /',
-      intended: improvements,
+      intended: improvementsLink,
       witness: sample,
     }
   if (model.wwwRedirects.some(({ from }) => from === hostname) && differInRedirectPort(theirs, ours))
@@ -154,11 +154,11 @@ function changesAffecting(
 
 function explainRejection(
   problem: Problem,
-  plain: ComparedSample,
+  baseSample: ComparedSample,
   { input, changes }: IngressCompareContext,
 ): SampleResult {
   const ingress = printRef(problem.object)
-  const sample = { ...plain, kubewire: `${plain.kubewire}: ${ingress} ${problem.path}: ${problem.message}` }
+  const sample = { ...baseSample, kubewire: `${baseSample.kubewire}: ${ingress} ${problem.path}: ${problem.message}` }
   if (problem.missing?.kind === 'Secret' && !input.objects.some(({ kind }) => kind === 'Secret'))
     return {
       verdict: 'not compared',
@@ -169,7 +169,7 @@ function explainRejection(
   const cause =
     relevantChanges.length > 0
       ? { cause: 'ingress-ts refuses an Ingress by default', ...knownAs(relevantChanges) }
-      : { cause: 'ingress-ts refuses where a setting is invalid', intended: stricter, fix: 'correct the Ingress' }
+      : { cause: 'ingress-ts refuses where a setting is invalid', intended: stricterLink, fix: 'correct the Ingress' }
   return { verdict: 'different', ...cause, witness: sample }
 }
 
@@ -210,7 +210,7 @@ export function explainDirectiveDifference(
 ): SampleResult {
   const witness = { ...sample, ...values }
   if (theirs && isImprovement(name, theirs, context))
-    return { verdict: 'different', cause: `${name} is corrected`, intended: improvements, witness }
+    return { verdict: 'different', cause: `${name} is corrected`, intended: improvementsLink, witness }
   // Guess the ConfigMap key from the directive's name: `ssl_ciphers` gives `ssl-ciphers`.
   const spellings = ['', 'use-', 'enable-'].map((prefix) => prefix + name.replaceAll('_', '-'))
   const key = keyOfDirective.get(name) ?? spellings.find((one) => Object.hasOwn(settings, one))
@@ -242,7 +242,12 @@ export function canaryDifferences(model: Model): readonly SampleResult[] {
         running: 'answers 503',
         kubewire: `goes to ${canary.name}`,
       }
-      return { verdict: 'different', cause: 'only the canary has endpoints', intended: improvements, witness: sample }
+      return {
+        verdict: 'different',
+        cause: 'only the canary has endpoints',
+        intended: improvementsLink,
+        witness: sample,
+      }
     }),
   )
 }

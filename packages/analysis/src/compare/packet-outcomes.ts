@@ -18,21 +18,23 @@ export function distributionOf(
   for (const { verdict, packet, probability, rejectsWith } of outcomes) {
     const target = packet.isDnat ? joinHostPort(packet.destination.text, packet.destinationPort ?? 0) : 'untouched'
     const parts = verdict === 'accept' ? [target, packet.isSnat && 'masqueraded'] : [verdict, rejectsWith]
-    const end = parts.filter(Boolean).join(' ')
-    distribution.set(end, (distribution.get(end) ?? 0) + probability)
+    const outcomeKey = parts.filter(Boolean).join(' ')
+    distribution.set(outcomeKey, (distribution.get(outcomeKey) ?? 0) + probability)
   }
   return distribution
 }
 
 /** Reports whether two distributions are equal, allowing for rounding: the kernel stores probabilities in 31 bits. */
 export function isSameDistribution(a: OutcomeDistribution, b: OutcomeDistribution): boolean {
-  return a.size === b.size && [...a].every(([end, chance]) => Math.abs(chance - (b.get(end) ?? -1)) < 1e-6)
+  return (
+    a.size === b.size && [...a].every(([outcomeKey, chance]) => Math.abs(chance - (b.get(outcomeKey) ?? -1)) < 1e-6)
+  )
 }
 
 /** Prints a distribution, for example `10.244.1.11:8080 50%, 10.244.1.12:8080 50%`. */
 export function printDistribution(distribution: OutcomeDistribution): string {
-  const ends = [...distribution].map(([end, chance]) =>
-    distribution.size === 1 ? end : `${end} ${Number((chance * 100).toFixed(3))}%`,
+  const entries = [...distribution].map(([outcomeKey, chance]) =>
+    distribution.size === 1 ? outcomeKey : `${outcomeKey} ${Number((chance * 100).toFixed(3))}%`,
   )
-  return ends.sort().join(', ')
+  return entries.sort().join(', ')
 }

@@ -47,17 +47,17 @@ export interface ProxySide {
  * Wraps an iptables ruleset. Only kube-proxy's chains are simulated, because the rules of a CNI plugin or firewall stay
  * in place when the proxy is replaced.
  */
-export function iptablesSide(whole: Ruleset): ProxySide {
-  const isOwn = (rule: Rule): boolean => isProxyChain(jumpOf(rule)) || jumpOf(rule) === chainNames.firewall
-  const tables = Object.entries(whole.tables).map(([table, chains = new Map()]) => {
+export function iptablesSide(fullRuleset: Ruleset): ProxySide {
+  const jumpsToProxyChain = (rule: Rule): boolean => isProxyChain(jumpOf(rule)) || jumpOf(rule) === chainNames.firewall
+  const tables = Object.entries(fullRuleset.tables).map(([table, chains = new Map()]) => {
     // Only built-in chains have a policy. Reduce them to their jumps into kube-proxy's chains, which makes all foreign
     // chains unreachable.
-    const own = [...chains.values()].map((chain) =>
-      chain.policy === undefined ? chain : { ...chain, policy: 'ACCEPT', rules: chain.rules.filter(isOwn) },
+    const proxyChains = [...chains.values()].map((chain) =>
+      chain.policy === undefined ? chain : { ...chain, policy: 'ACCEPT', rules: chain.rules.filter(jumpsToProxyChain) },
     )
-    return [table, new Map(own.map((chain) => [chain.name, chain]))]
+    return [table, new Map(proxyChains.map((chain) => [chain.name, chain]))]
   })
-  const ruleset: Ruleset = { family: whole.family, tables: Object.fromEntries(tables) as Ruleset['tables'] }
+  const ruleset: Ruleset = { family: fullRuleset.family, tables: Object.fromEntries(tables) as Ruleset['tables'] }
   const natRules = (chain: string): readonly Rule[] => ruleset.tables.nat?.get(chain)?.rules ?? []
   return {
     targets: () =>

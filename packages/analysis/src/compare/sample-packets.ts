@@ -61,8 +61,8 @@ export function clientsOf(
   { family, detector }: ProxyOptions,
   nodeIp: Ip | undefined,
 ): readonly PacketSource[] {
-  const ownNetwork = node.spec?.podCIDRs?.map((text) => parseCidr(text)).find((cidr) => cidr?.family === family)
-  const podNetwork = ownNetwork ?? (detector?.kind === 'cidr' ? detector.cidr : undefined)
+  const nodePodCidr = node.spec?.podCIDRs?.map((text) => parseCidr(text)).find((cidr) => cidr?.family === family)
+  const podNetwork = nodePodCidr ?? (detector?.kind === 'cidr' ? detector.cidr : undefined)
   // Without a known Pod network, use an arbitrary address that differs from the external client's.
   const pod = podNetwork?.address ?? ipOf(family, outsideAddress(family).value - 1n)
   // If kube-proxy recognizes Pod traffic by an interface prefix such as `cali+`, use a name that matches it.

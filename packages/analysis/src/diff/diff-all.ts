@@ -44,19 +44,24 @@ export function diff(
   const { uncertainties, ...whole } = compare(inputs, options)
   // If several directories, such as overlays, define one object, the first comparison sees only the last definition.
   // Each such directory that changed is compared again, and its further changes are added.
-  const { pairs, uncovered: left } = environmentPairs(inputs)
-  const environments = pairs.map(({ directory, inputs: own }) => ({ directory, result: compare(own, options) }))
+  const { pairs, uncovered: uncoveredObjects } = environmentPairs(inputs)
+  const environments = pairs.map(({ directory, inputs: environmentInputs }) => ({
+    directory,
+    result: compare(environmentInputs, options),
+  }))
   const sections = sectionNames.map((section) => {
-    const known = new Set(whole[section].map((change) => JSON.stringify(change)))
-    const more = environments.flatMap(({ directory, result }) =>
+    const reportedChanges = new Set(whole[section].map((change) => JSON.stringify(change)))
+    const environmentChanges = environments.flatMap(({ directory, result }) =>
       result[section]
-        .filter((change) => !known.has(JSON.stringify(change)))
+        .filter((change) => !reportedChanges.has(JSON.stringify(change)))
         .map((change) => ({ ...change, subject: `${change.subject} in ${directory}` })),
     )
-    return [section, [...whole[section], ...more]] as const
+    return [section, [...whole[section], ...environmentChanges]] as const
   })
-  const values = [whole, ...environments.map(({ result }) => result)].flatMap((one) => one.uncomparedValues ?? [])
-  const shadowed = listed('objects with several definitions that differ', left)
+  const suggestedValues = [whole, ...environments.map(({ result }) => result)].flatMap(
+    (one) => one.uncomparedValues ?? [],
+  )
+  const shadowed = listed('objects with several definitions that differ', uncoveredObjects)
   const overlayUncertainties = environments.flatMap(({ result }) => result.uncertainties)
   const uncomparedChanges = [
     ...new Set([...shadowed, ...uncertainties, ...uncomparedOf(inputs).differing, ...overlayUncertainties]),
@@ -65,7 +70,7 @@ export function diff(
   return {
     ...whole,
     ...Object.fromEntries(sections),
-    ...(values.length > 0 && { uncomparedValues: [...new Set(values)] }),
+    ...(suggestedValues.length > 0 && { uncomparedValues: [...new Set(suggestedValues)] }),
     hasChanges: whole.hasChanges || hasUncomparedChanges || sections.some(([, changes]) => changes.length > 0),
     notCompared: [...new Set([...shadowed, ...whole.notCompared, ...overlayUncertainties])],
     hasUncomparedChanges,
@@ -81,7 +86,7 @@ function compare(
   const [before, after] = inputs
   const sides = completeSides(inputs, options.ingress ?? {})
   const requests = compareRequests(sides, { hasAllControllers: true })
-  const parts = [
+  const componentResults = [
     ingressResult(sides, requests.findings, options.ingress ?? {}),
     diffProxy(before, after, options.proxy),
     diffDns(before, after, options.corefile),
@@ -115,16 +120,18 @@ function compare(
       ...diffEffects(resolverEffects(before, after), resolverEffects(after, before)),
       ...diffEffects(policyEffects(before), policyEffects(after)),
       // Lost protections already have their own section.
-      ...parts.flatMap((part) => part.changes).filter(({ verdict }) => verdict !== 'lost-protection'),
+      ...componentResults.flatMap((part) => part.changes).filter(({ verdict }) => verdict !== 'lost-protection'),
     ],
   }
   const applications = applicationChanges(inputs, new Set(sections.changes.map(({ subject }) => subject)))
   uncertainties.push(...applications.differing)
   // The component diffs list NetworkPolicies as not compared. This function does compare them, so that line is removed.
-  const compared = policiesNotCompared(inputs)
-  const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter((line) => !compared.includes(line))
+  const policyLines = policiesNotCompared(inputs)
+  const notCompared = [...new Set(componentResults.flatMap((part) => part.notCompared))].filter(
+    (line) => !policyLines.includes(line),
+  )
   // If a protection is lost, a changed value may be the cause, so no value is suggested for `diff.harmlessValues`.
-  const values = sections.lostProtections.length > 0 ? [] : uncomparedOf(inputs).paths
+  const suggestedValues = sections.lostProtections.length > 0 ? [] : uncomparedOf(inputs).paths
   const gaps = [
     ...uncertainties,
     ...notCompared,
@@ -136,10 +143,10 @@ function compare(
     hasChanges: Object.values(sections).some(({ length }) => length > 0),
     ...sections,
     notCompared: [...gaps, ...applications.harmless],
-    ...(values.length > 0 && { uncomparedValues: values }),
+    ...(suggestedValues.length > 0 && { uncomparedValues: suggestedValues }),
     uncertainties,
     // Every component reports the same unreadable documents, so the first is enough.
-    problems: parts[0]?.problems ?? [],
+    problems: componentResults[0]?.problems ?? [],
   }
 }
 

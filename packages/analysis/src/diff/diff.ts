@@ -88,7 +88,7 @@ export function ingressResult(
     findController(withOldAddresses(inputs[0])(inputs[1]), options),
   ]
   const comparesOthers = options.ingressClass === undefined
-  const others = [...old.others, ...now.others].map(keyOf)
+  const otherClassIngresses = [...old.others, ...now.others].map(keyOf)
   const changes = [
     ...ingressChanges(old, now),
     ...diffEffects(foreignEffects(old, comparesOthers), foreignEffects(now, comparesOthers)),
@@ -98,13 +98,13 @@ export function ingressResult(
   )
   const couldHaveSettings = options.configMap !== undefined || now.snapshot.configMaps.size > 0
   // The sample requests already cover a host that moved between an Ingress and a route.
-  const all = [...ofRoutes, ...changes.filter(({ subject }) => !gateways?.moved.has(subject))]
-  return resultOf(inputs, all, [
+  const allChanges = [...ofRoutes, ...changes.filter(({ subject }) => !gateways?.moved.has(subject))]
+  return resultOf(inputs, allChanges, [
     ...(gateways?.notCompared ?? []),
-    ...(others.length === 0
+    ...(otherClassIngresses.length === 0
       ? []
       : [
-          `${comparesOthers ? 'the behaviour of ' : ''}Ingresses of another class or of none (see --ingress-class, --watch-ingress-without-class): ${listNames(others)}`,
+          `${comparesOthers ? 'the behaviour of ' : ''}Ingresses of another class or of none (see --ingress-class, --watch-ingress-without-class): ${listNames(otherClassIngresses)}`,
         ]),
     ...(hasSettings || !couldHaveSettings ? [] : ["the controller's ConfigMap, which was not found (see --configmap)"]),
   ])
@@ -119,22 +119,22 @@ export function policiesNotCompared(inputs: readonly [Input, Input]): readonly s
 function resultOf(
   inputs: readonly [Input, Input],
   changes: readonly EffectChange[],
-  more: readonly string[],
+  extraNotCompared: readonly string[],
 ): DiffResult {
   const problems = inputs.flatMap((input) => input.problems)
-  const named = (code: string, what: string): readonly string[] => {
+  const objectsWithProblem = (code: string, what: string): readonly string[] => {
     const names = problems.filter((problem) => problem.code === code).map(({ object }) => printRef(object))
     return names.length === 0 ? [] : [`${what}: ${listNames(names)}`]
   }
   const uncompared = uncomparedOf(inputs)
   const notCompared = [
-    ...more,
+    ...extraNotCompared,
     ...policiesNotCompared(inputs),
     ...uncompared.differing,
     ...uncompared.harmless,
-    ...named('MODEL_YAML', 'documents that do not parse'),
-    ...named('CLI_DUPLICATE_OBJECT', 'all but the last definition of objects that have several'),
-    ...named('CLI_NO_PODS', 'the endpoints of Services whose Pods are not in the files'),
+    ...objectsWithProblem('MODEL_YAML', 'documents that do not parse'),
+    ...objectsWithProblem('CLI_DUPLICATE_OBJECT', 'all but the last definition of objects that have several'),
+    ...objectsWithProblem('CLI_NO_PODS', 'the endpoints of Services whose Pods are not in the files'),
     ...describeSkipped(
       inputs
         .flatMap(({ skipped = [] }) => skipped)

@@ -39,9 +39,9 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
   }
   const [old, now] = [groupBy(before.objects, nameOfObject), groupBy(after.objects, nameOfObject)]
   const ofObjects = [...new Map([...old, ...now])].flatMap(([name, definitions]) => {
-    const valued = (objects: readonly KubeObject[] = []): readonly NamedDigests[] =>
+    const digestsOf = (objects: readonly KubeObject[] = []): readonly NamedDigests[] =>
       objects.map((object) => [name, leafDigests(object)])
-    return editedValues(valued(old.get(name)), valued(now.get(name)), definitions.slice(0, 1).flatMap(harmlessIn))
+    return editedValues(digestsOf(old.get(name)), digestsOf(now.get(name)), definitions.slice(0, 1).flatMap(harmlessIn))
   })
   // Charts and files that were not rendered are compared by their digests. `origins` says how each part is deployed.
   const unrendered = ({ skipped = [], origins = new Map() }: Input): readonly NamedDigests[] => [
@@ -64,9 +64,9 @@ export function editedValues(
 ): readonly EditedField[] {
   const [old, now] = [groupBy(before, ([name]) => name), groupBy(after, ([name]) => name)]
   return [...new Set([...old.keys(), ...now.keys()])].flatMap((name) => {
-    const [was, is] = [old.get(name) ?? [], now.get(name) ?? []]
-    return (was.length > is.length ? was : is).flatMap((_, at) => {
-      const [a, b] = [was[at]?.[1] ?? {}, is[at]?.[1] ?? {}]
+    const [oldDefinitions, newDefinitions] = [old.get(name) ?? [], now.get(name) ?? []]
+    return (oldDefinitions.length > newDefinitions.length ? oldDefinitions : newDefinitions).flatMap((_, at) => {
+      const [a, b] = [oldDefinitions[at]?.[1] ?? {}, newDefinitions[at]?.[1] ?? {}]
       return (
         differingPaths(a, b)
           // The empty path represents the whole content, which can never be declared harmless.

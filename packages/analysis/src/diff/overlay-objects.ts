@@ -14,20 +14,20 @@ import {
 
 /** Returns the `live` objects, with those of `files` added or replacing their live versions. */
 export function overlayObjects(live: readonly KubeObject[], files: readonly KubeObject[]): readonly KubeObject[] {
-  const known = new Map(live.map((object) => [idOf(object), object]))
-  const merged = new Map(known)
+  const liveById = new Map(live.map((object) => [idOf(object), object]))
+  const merged = new Map(liveById)
   // If a Service's selector changes, its EndpointSlices are out of date. They are dropped, so that they are inferred
   // again.
-  const stale = new Set<string>()
+  const staleServices = new Set<string>()
   for (const file of files.map(withDefaultNamespace)) {
-    const before = known.get(idOf(file))
+    const before = liveById.get(idOf(file))
     merged.set(idOf(file), before === undefined ? file : applied(before, file))
     if (file.kind !== 'Service' || before === undefined) continue
-    if (!deepEqual(selectorOf(before), selectorOf(file))) stale.add(keyOf(file))
+    if (!deepEqual(selectorOf(before), selectorOf(file))) staleServices.add(keyOf(file))
   }
   return [...merged.values()].filter(
     ({ kind, metadata }) =>
-      kind !== 'EndpointSlice' || !stale.has(`${metadata?.namespace}/${metadata?.labels?.[serviceNameLabel]}`),
+      kind !== 'EndpointSlice' || !staleServices.has(`${metadata?.namespace}/${metadata?.labels?.[serviceNameLabel]}`),
   )
 }
 
@@ -55,15 +55,15 @@ function applied(before: KubeObject, file: KubeObject): KubeObject {
 function appliedService({ spec: old = {} }: Service, service: Service): Service {
   const { spec = {} } = service
   const { clusterIP, clusterIPs, ipFamilies, healthCheckNodePort } = old
-  const wasAddressed = spec.type !== 'ExternalName' && (spec.clusterIP ?? '') === '' && clusterIP !== undefined
+  const keepsClusterIp = spec.type !== 'ExternalName' && (spec.clusterIP ?? '') === '' && clusterIP !== undefined
   const isExposed = spec.type === 'NodePort' || spec.type === 'LoadBalancer'
   const ports = spec.ports?.map((port) => (isExposed ? withNodePort(port, old.ports ?? []) : port))
   return {
     ...service,
     spec: {
       ...spec,
-      ...(wasAddressed ? { clusterIP, ...(clusterIPs === undefined ? {} : { clusterIPs }) } : {}),
-      ...(wasAddressed && spec.ipFamilies === undefined && ipFamilies !== undefined ? { ipFamilies } : {}),
+      ...(keepsClusterIp ? { clusterIP, ...(clusterIPs === undefined ? {} : { clusterIPs }) } : {}),
+      ...(keepsClusterIp && spec.ipFamilies === undefined && ipFamilies !== undefined ? { ipFamilies } : {}),
       ...(ports === undefined ? {} : { ports }),
       ...(healthCheckNodePort === undefined || !isExposed ? {} : { healthCheckNodePort }),
     },
@@ -71,8 +71,10 @@ function appliedService({ spec: old = {} }: Service, service: Service): Service 
 }
 
 function withNodePort(port: ServicePort, old: readonly ServicePort[]): ServicePort {
-  const same = old.find(
+  const livePort = old.find(
     ({ port: number, protocol = 'TCP' }) => number === port.port && protocol === (port.protocol ?? 'TCP'),
   )
-  return port.nodePort !== undefined || same?.nodePort === undefined ? port : { ...port, nodePort: same.nodePort }
+  return port.nodePort !== undefined || livePort?.nodePort === undefined
+    ? port
+    : { ...port, nodePort: livePort.nodePort }
 }

@@ -23,11 +23,11 @@ const isIngressNginx = oncePer(runsIngressNginx)
 export function authServiceHop(
   context: ExplainContext,
   model: Model,
-  { requirements: demands = [], protections: { authUrl }, satisfiesAny }: RequestAccess,
+  { requirements = [], protections: { authUrl }, satisfiesAny }: RequestAccess,
   request: WebRequest,
   fields: { readonly url: Field; readonly signIn: Field },
 ): Hop | undefined {
-  if (authUrl === undefined || !demands.some(({ kind }) => kind === 'external authentication')) return undefined
+  if (authUrl === undefined || !requirements.some(({ kind }) => kind === 'external authentication')) return undefined
   const error = serviceError(context, authUrl)
   if (error !== undefined) {
     const what = `the auth subrequest fails, so the controller answers 500: ${error.what}`

@@ -19,11 +19,11 @@ export function backendHop(context: ExplainContext, { from, reference }: StepInp
   const service = context.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) {
     const similar = similarServices(context.snapshot.services, ref.name, ref.namespace)
-    const neighbour = similar.find(({ metadata }) => metadata?.namespace === ref.namespace)
-    const close = neighbour ?? similar[0]
+    const inSameNamespace = similar.find(({ metadata }) => metadata?.namespace === ref.namespace)
+    const closest = inSameNamespace ?? similar[0]
     let fix = 'correct the name, or create the Service'
-    if (neighbour) fix = `name ${neighbour.metadata?.name}`
-    else if (close) fix = `move the ${owner.kind} to namespace ${close.metadata?.namespace}, or create the Service`
+    if (inSameNamespace) fix = `name ${inSameNamespace.metadata?.name}`
+    else if (closest) fix = `move the ${owner.kind} to namespace ${closest.metadata?.namespace}, or create the Service`
     return [
       missing(
         context,
@@ -33,20 +33,20 @@ export function backendHop(context: ExplainContext, { from, reference }: StepInp
           object: owner,
           field,
           fix,
-          edits: neighbour ? editsOf(context, reference, 'name', neighbour.metadata?.name, fix) : [],
+          edits: inSameNamespace ? editsOf(context, reference, 'name', inSameNamespace.metadata?.name, fix) : [],
         },
-        close ? `; there is Service ${keyOf(close)}` : '',
+        closest ? `; there is Service ${keyOf(closest)}` : '',
       ),
     ]
   }
   const ports = (service.spec?.ports ?? []).filter((one) => (one.protocol ?? 'TCP') === protocol)
-  const found = ports.find((one) => (typeof port === 'string' ? one.name : one.port) === port)
+  const servicePort = ports.find((one) => (typeof port === 'string' ? one.name : one.port) === port)
   // An ExternalName Service does not need to list its ports.
-  if (found === undefined && service.spec?.type !== 'ExternalName') {
-    const known = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(', ')
+  if (servicePort === undefined && service.spec?.type !== 'ExternalName') {
+    const portList = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(', ')
     return [
       fails('service', {
-        what: `${printRef(ref)} has no ${protocol === 'TCP' && ports.length > 0 ? '' : `${protocol} `}port ${port}${known && `, only ${known}`}`,
+        what: `${printRef(ref)} has no ${protocol === 'TCP' && ports.length > 0 ? '' : `${protocol} `}port ${port}${portList && `, only ${portList}`}`,
         object: owner,
         field,
         fix: "name one of the Service's ports, not its targetPort",
@@ -64,7 +64,7 @@ export function backendHop(context: ExplainContext, { from, reference }: StepInp
       }),
     ]
   }
-  return [next('service', { from, service, port: found?.port ?? Number(port), protocol, via: 'endpoints' })]
+  return [next('service', { from, service, port: servicePort?.port ?? Number(port), protocol, via: 'endpoints' })]
 }
 
 /**

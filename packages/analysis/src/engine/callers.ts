@@ -48,16 +48,18 @@ export function callersOfServices(input: Input): (service: ObjectRef) => Service
   const clients = distinctClients(context)
   return (service) => {
     // A `Callee` is one port of the Service, with its endpoints.
-    const own = callees.get(printRef(service)) ?? addressCallees(context, service)
-    const each = own.map((callee) => ({ callee, callers: callersOf(context, clients, callee) }))
-    const pods = own.flatMap(({ ends }) => ends.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod.ref] : [])))
+    const servicePorts = callees.get(printRef(service)) ?? addressCallees(context, service)
+    const perPort = servicePorts.map((callee) => ({ callee, callers: callersOf(context, clients, callee) }))
+    const pods = servicePorts.flatMap(({ ends }) =>
+      ends.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod.ref] : [])),
+    )
     return {
       workloads: [
         // A Pod with a Service as its reference is only assumed from the selector, and is not a real workload.
         ...new Map(pods.filter(({ kind }) => kind !== 'Service').map((ref) => [printRef(ref), ref])).values(),
       ],
       // Merge the ports that allow the same clients. `TCP 80` is printed as `80/TCP`.
-      called: [...groupBy(each, ({ callers }) => JSON.stringify(callers)).values()].map((alike) => ({
+      called: [...groupBy(perPort, ({ callers }) => JSON.stringify(callers)).values()].map((alike) => ({
         ports: alike.map(({ callee }) => callee.name.split(' ').reverse().join('/')),
         callers: alike[0]?.callers ?? [],
       })),
@@ -93,27 +95,29 @@ function distinctClients(context: ExplainContext): readonly KnownPod[] {
  */
 function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee: Callee): readonly Callers[] {
   const isBackend = (pod: KnownPod): boolean => callee.ends.some(({ peer }) => peer.kind === 'pod' && peer.pod === pod)
-  const decided = clients
+  const accessByPod = clients
     .filter((pod) => !isBackend(pod))
     .map((pod) => ({ pod, access: policyAccessOf(context, peerOf(pod), callee) }))
   const unknownPodAccess = policyAccessOf(context, peerOf(unknownPod), callee)
   const [end] = callee.ends
   // As the example, prefer a client in the backend's namespace.
-  const nearby = decided.find(({ pod }) => end?.peer.kind === 'pod' && pod.namespace === end.peer.pod.namespace)
-  const example = (nearby ?? decided[0])?.pod.ref
-  if (decided.every(({ access }) => access === unknownPodAccess))
+  const nearby = accessByPod.find(({ pod }) => end?.peer.kind === 'pod' && pod.namespace === end.peer.pod.namespace)
+  const example = (nearby ?? accessByPod[0])?.pod.ref
+  if (accessByPod.every(({ access }) => access === unknownPodAccess))
     return [{ name: unknownPodAccess === 'denied' ? 'no Pod' : 'any Pod', access: unknownPodAccess, example }]
-  const groups = [...groupBy(decided, ({ pod }) => pod.namespace)].flatMap(([namespace, own]): readonly Callers[] => {
-    const [first] = own
-    if (first !== undefined && own.length > 1 && own.every(({ access }) => access === first.access))
-      return [{ name: `namespace ${namespace}`, access: first.access, scope: 'namespace', example: first.pod.ref }]
-    return own.map(({ pod, access }) => ({
-      name: `${namespace}/${pod.ref.name}`,
-      access,
-      scope: 'workload',
-      example: pod.ref,
-    }))
-  })
+  const groups = [...groupBy(accessByPod, ({ pod }) => pod.namespace)].flatMap(
+    ([namespace, servicePorts]): readonly Callers[] => {
+      const [first] = servicePorts
+      if (first !== undefined && servicePorts.length > 1 && servicePorts.every(({ access }) => access === first.access))
+        return [{ name: `namespace ${namespace}`, access: first.access, scope: 'namespace', example: first.pod.ref }]
+      return servicePorts.map(({ pod, access }) => ({
+        name: `${namespace}/${pod.ref.name}`,
+        access,
+        scope: 'workload',
+        example: pod.ref,
+      }))
+    },
+  )
   return [...groups, { name: 'other Pods', access: unknownPodAccess, example: undefined }].filter(
     ({ access }) => access !== 'denied',
   )

@@ -18,14 +18,14 @@ type Objects = Pick<Input, 'snapshot' | 'objects'>
 const servicesByGateway = oncePer(({ snapshot, objects }: Objects) =>
   oncePer(({ ingressClass }: Model['options']) => {
     const pods = controllerPods({ snapshot, pods: podIndex(objects) }, ingressClass, true)
-    const own = servicesOf({ snapshot }, pods)
+    const controllerServices = servicesOf({ snapshot }, pods)
     const exposed = [...snapshot.services].filter(
       ({ spec }) => spec?.type === 'LoadBalancer' || spec?.type === 'NodePort',
     )
     return groupBy(exposed, (service) => {
       const gateway = gatewayOfService(service)
       if (gateway !== undefined) return printRef(gateway)
-      return own.includes(service) ? 'controller' : 'other'
+      return controllerServices.includes(service) ? 'controller' : 'other'
     })
   }),
 )

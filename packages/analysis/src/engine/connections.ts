@@ -62,8 +62,8 @@ export function calleesOf(context: ExplainContext): ReadonlyMap<string, Callee> 
 export function policyAccessOf({ policies }: ExplainContext, from: Peer, { ends, protocol }: Callee): PolicyAccess {
   const matches = ends.map(({ peer: to, port }) => {
     // The DNS Pod is only assumed, so the policies that select it are not known. Check only the client's egress.
-    const isElsewhere = to.kind === 'pod' && to.pod === typicalDnsPod
-    const directions = isElsewhere ? (['egress'] as const) : (['egress', 'ingress'] as const)
+    const isAssumedDnsPod = to.kind === 'pod' && to.pod === typicalDnsPod
+    const directions = isAssumedDnsPod ? (['egress'] as const) : (['egress', 'ingress'] as const)
     return allMatch(directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).isAllowed))
   })
   if (matches.includes(true) && matches.includes(false)) return 'partly allowed'
@@ -100,8 +100,8 @@ function expectedEnds(
   // `typicalDnsPod` only supplies defaults for the remaining fields.
   const assumed: KnownPod = { ...typicalDnsPod, ref, name, namespace, labels, spec }
   return (selected.length > 0 ? selected : [assumed]).flatMap((pod) => {
-    const found =
+    const podPort =
       typeof targetPort === 'number' ? targetPort : declaredPorts(pod).find((one) => one.name === targetPort)?.port
-    return found === undefined ? [] : { peer: peerOf(pod), port: found }
+    return podPort === undefined ? [] : { peer: peerOf(pod), port: podPort }
   })
 }

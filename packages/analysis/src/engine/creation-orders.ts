@@ -26,7 +26,7 @@ export function forEachCreationOrder(
   // Every run appends to the same `context.arrivals`. This returns a comparable key for the backends added since index
   // `at`.
   const backendsSince = (at: number): string =>
-    [...new Set(context.arrivals.slice(at).map((one) => JSON.stringify(one)))].sort().join()
+    [...new Set(context.arrivals.slice(at).map((arrival) => JSON.stringify(arrival)))].sort().join()
   const backends = new Set([backendsSince(start)])
   const others = orders.map((input) => {
     const at = context.arrivals.length

@@ -39,24 +39,24 @@ export function namedServiceHop(
   const { host, port, protocol } = target
   const { name, namespace, service } = namedService(context, from, host, preferred)
   if (service === undefined) {
-    const close = closestNamed([...context.snapshot.services], name, namespace)
+    const closest = closestNamed([...context.snapshot.services], name, namespace)
     return [
       missing(
         context,
         'service',
         { kind: 'Service', namespace, name },
-        { fix: close ? `use svc/${keyOf(close)}` : 'create the Service, or correct the name' },
-        close ? `; there is Service ${keyOf(close)}` : '',
+        { fix: closest ? `use svc/${keyOf(closest)}` : 'create the Service, or correct the name' },
+        closest ? `; there is Service ${keyOf(closest)}` : '',
       ),
     ]
   }
   const { ports = [], type } = service.spec ?? {}
-  const found = ports.find(
+  const servicePort = ports.find(
     (one) =>
       (port === '' || one.name === port || String(one.port) === port) &&
       (protocol ?? one.protocol ?? 'TCP') === (one.protocol ?? 'TCP'),
   )
-  if (found === undefined && !/^\d+$/.test(port))
+  if (servicePort === undefined && !/^\d+$/.test(port))
     throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
   const via =
     from.kind !== 'address' || isNode(context, from)
@@ -69,8 +69,8 @@ export function namedServiceHop(
   return toService(context, target, {
     from,
     service,
-    port: found?.port ?? Number(port),
-    protocol: protocol ?? found?.protocol ?? 'TCP',
+    port: servicePort?.port ?? Number(port),
+    protocol: protocol ?? servicePort?.protocol ?? 'TCP',
     via,
   })
 }
@@ -85,9 +85,10 @@ export function namedService(
   text: string,
   preferred: string,
 ): { readonly name: string; readonly namespace: string; readonly service: Service | undefined } {
-  const [name = '', written] = text.split('/').reverse()
-  const namespace = written ?? (from.kind === 'pod' ? from.pod.namespace : preferred)
-  const sameName = written === undefined ? [...snapshot.services].filter(({ metadata }) => metadata?.name === name) : []
+  const [name = '', explicitNamespace] = text.split('/').reverse()
+  const namespace = explicitNamespace ?? (from.kind === 'pod' ? from.pod.namespace : preferred)
+  const sameName =
+    explicitNamespace === undefined ? [...snapshot.services].filter(({ metadata }) => metadata?.name === name) : []
   return {
     name,
     namespace,
@@ -96,25 +97,25 @@ export function namedService(
 }
 
 /** Handles an IP address, and continues to the Service, node port, controller or Pod that owns it. */
-export function addressHop(context: ExplainContext, leg: StepInputs['address']): Plan {
-  const { from, target, ip, named } = leg
+export function addressHop(context: ExplainContext, step: StepInputs['address']): Plan {
+  const { from, target, ip, named } = step
   const isLoopback = ['127.0.0.0/8', '::1/128']
     .flatMap((text) => parseCidr(text) ?? [])
     .some((network) => contains(network, ip))
-  if (isLoopback && from.kind !== 'pod') return throughPortMapping(context, leg)
+  if (isLoopback && from.kind !== 'pod') return throughPortMapping(context, step)
   const request = requestTo(from, target)
   const { port, protocol } = request
   const owners = servicesAt(context, ip.text)
   const listening = owners.find((one) => portOf(one, port, protocol))
   const service = listening ?? owners[0]
-  const isInternal = service !== undefined && !externalAddresses(service).includes(ip.text)
+  const isClusterIp = service !== undefined && !externalAddresses(service).includes(ip.text)
   const isOfNode = isNode(context, { kind: 'address', ip })
-  const exposed = isOfNode && listening === undefined ? atNodePort(context, request) : undefined
-  if (exposed !== undefined) return toService(context, target, { from, ...exposed, ip })
+  const nodePortCall = isOfNode && listening === undefined ? atNodePort(context, request) : undefined
+  if (nodePortCall !== undefined) return toService(context, target, { from, ...nodePortCall, ip })
   const isOfGateway = service !== undefined && gatewayOfService(service) !== undefined
   // The Ingress classes and Gateways that publish this address in their status or spec.
   const byStatus =
-    isInternal || isOfGateway || context.pods.at(ip.text) !== undefined
+    isClusterIp || isOfGateway || context.pods.at(ip.text) !== undefined
       ? []
       : atAddress(entryPointsFor(context, request), ip.text, port, listening !== undefined || isOfNode)
   // If a Service has the address too, go through that Service, unless the controller's Pods are not in the input.
@@ -127,7 +128,7 @@ export function addressHop(context: ExplainContext, leg: StepInputs['address']):
       port,
       protocol,
       ip,
-      via: isInternal ? 'clusterIP' : 'loadBalancer',
+      via: isClusterIp ? 'clusterIP' : 'loadBalancer',
     })
   const to = isLoopback ? from : peerAt(context, ip)
   const flow = { from, to, port, protocol }
@@ -159,11 +160,11 @@ function throughPortMapping(context: ExplainContext, { from, target }: StepInput
     what: `${target.host} is the client's own machine; whether port ${request.port} is mapped to the cluster is not known`,
     fix: "check the cluster's port mappings or your port-forward, and ask for what they lead to",
   })
-  const exposed = atNodePort(context, request)
+  const nodePortCall = atNodePort(context, request)
   // Keep the entry points that match the host at all.
   const entryPoints = entryPointsFor(context, request).filter(({ rank }) => rank < unmatchedRank)
-  const plan = exposed
-    ? toService(context, target, { from, ...exposed })
+  const plan = nodePortCall
+    ? toService(context, target, { from, ...nodePortCall })
     : [throughBest(entryPoints, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
   return [unknownHop, oneOf([plan, []], 'the port may be mapped elsewhere', unknownHop.fix ?? '')]
 }
@@ -174,8 +175,10 @@ function atNodePort(
   { port, protocol }: WebRequest,
 ): Omit<ServiceCall, 'from'> | undefined {
   for (const service of snapshot.services) {
-    const found = service.spec?.ports?.find((one) => one.nodePort === port && (one.protocol ?? 'TCP') === protocol)
-    if (found !== undefined) return { service, port: found.port, protocol, via: 'nodePort' }
+    const servicePort = service.spec?.ports?.find(
+      (one) => one.nodePort === port && (one.protocol ?? 'TCP') === protocol,
+    )
+    if (servicePort !== undefined) return { service, port: servicePort.port, protocol, via: 'nodePort' }
   }
   return undefined
 }
@@ -239,8 +242,8 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
     const vendor =
       addressed.length === 0 ? vendorHop(context, request.host, otherRoutes(context.input.objects)) : undefined
     if (vendor) return [after(plan, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
-    const closer = entryPoints.some(({ rank }) => rank === 0) ? undefined : closerClaimHop(context, request.host)
-    return closer ? [closer] : plan
+    const closerClaim = entryPoints.some(({ rank }) => rank === 0) ? undefined : closerClaimHop(context, request.host)
+    return closerClaim ? [closerClaim] : plan
   }
   if (published !== undefined)
     return toService(context, target, { from, service: published, port, protocol, via: 'loadBalancer' })

@@ -22,7 +22,7 @@ import { type Question, readClients, readTarget } from './read-question.ts'
 export async function followQuestion(
   context: ExplainContext,
   question: Question,
-  onLeg?: (leg: PendingStep) => void,
+  onStep?: (step: PendingStep) => void,
 ): Promise<readonly Hop[]> {
   const target = readTarget(question)
   const clients = readClients(context, question)
@@ -40,7 +40,7 @@ export async function followQuestion(
   // Conflicting Ingresses may have no known age, so try each creation order. Only the first run reports its steps to
   // the callback.
   const hops = forEachCreationOrder(context, requestTo(first, target).host, 'verdict-and-backends', (one) =>
-    follow(one, [split(plans, 'client Pods')], one === context ? onLeg : undefined),
+    follow(one, [split(plans, 'client Pods')], one === context ? onStep : undefined),
   )
   const { service } =
     target.isService && isExternalClient(context, first) && verdictOf(hops) === 'fails'

@@ -22,18 +22,18 @@ const apiService = { metadata: { namespace: 'default', name: 'kubernetes' } }
 /**
  * Resolves the destination's name, and continues to its addresses or, for an external name, to the `publicName` step.
  */
-export function nameHop(context: ExplainContext, leg: StepInputs['name']): Plan {
-  const { from, target, lookup } = leg
+export function nameHop(context: ExplainContext, step: StepInputs['name']): Plan {
+  const { from, target, lookup } = step
   const { host: name } = target
   const pod = from.kind === 'pod' ? from.pod : undefined
   const intended = intendedService(context, name, lookup.namespace, lookup.zone)
   const outside = next('publicName', { from, target, name })
-  const pinned = (
+  const hostAlias = (
     pod?.spec as { hostAliases?: { ip?: string; hostnames?: string[] }[] } | undefined
   )?.hostAliases?.find(({ hostnames }) => hostnames?.includes(name))
   // For a client other than a Pod, `localhost` is treated as a public name if an Ingress or route lists it.
   const isLocal = name === 'localhost' && (pod !== undefined || !isRouted(context, name))
-  const ip = parseIp(isLocal ? '127.0.0.1' : (pinned?.ip ?? ''))
+  const ip = parseIp(isLocal ? '127.0.0.1' : (hostAlias?.ip ?? ''))
   if (ip !== undefined)
     return [passes('dns', `/etc/hosts has ${name} as ${ip.text}`), next('address', { from, target, ip })]
   const isFromNode = isNode(context, from)
@@ -51,12 +51,12 @@ export function nameHop(context: ExplainContext, leg: StepInputs['name']): Plan 
       }),
     ]
   }
-  if (pod === undefined) return interpretLookup(context, leg, intended)
+  if (pod === undefined) return interpretLookup(context, step, intended)
   if (!usesClusterDns(pod.spec, context.snapshot))
     return intended
       ? [withoutClusterDns(pod)]
       : [passes('dns', `${name} is left to resolvers outside the cluster`), outside]
-  return [...pathToDns(context, pod), after([], () => interpretLookup(context, leg, intended))]
+  return [...pathToDns(context, pod), after([], () => interpretLookup(context, step, intended))]
 }
 
 /**
@@ -95,25 +95,26 @@ function interpretLookup(
   const service = intended && context.snapshot.services.get(intended.name, intended.namespace)
   if (intended && service?.spec?.type === 'ExternalName') {
     const { externalName = '' } = service.spec
-    const trouble = { object: intended, field: 'spec.externalName' }
+    const problem = { object: intended, field: 'spec.externalName' }
     if (parseIp(externalName) !== undefined)
       return done(
         fails('dns', {
-          ...trouble,
+          ...problem,
           what: `${externalName} is an address, but an ExternalName must be a DNS name`,
           fix: 'use a Service without a selector and an EndpointSlice',
         }),
       )
-    const inside = alias ?? (externalName.includes(`.svc.${zone.slice(0, -1)}`) ? serviceOf(externalName) : undefined)
-    if (inside === undefined)
+    const aliasedRef =
+      alias ?? (externalName.includes(`.svc.${zone.slice(0, -1)}`) ? serviceOf(externalName) : undefined)
+    if (aliasedRef === undefined)
       return done(passes('dns', `${name} is an alias of ${externalName}`, [intended]), ...outside(externalName))
-    const real = context.snapshot.services.get(inside.name, inside.namespace)
+    const aliasedService = context.snapshot.services.get(aliasedRef.name, aliasedRef.namespace)
     return done(
-      real
-        ? whyNoBackend(context, real)
-        : missing(context, 'dns', inside, {
-            ...trouble,
-            message: `it names ${printRef(inside)}, which does not exist`,
+      aliasedService
+        ? whyNoBackend(context, aliasedService)
+        : missing(context, 'dns', aliasedRef, {
+            ...problem,
+            message: `it names ${printRef(aliasedRef)}, which does not exist`,
             fix: 'correct the name',
           }),
     )
@@ -168,10 +169,10 @@ export function isDeniedByGateway({ name, result, steps = [] }: Explanation): bo
  * files lack, so the failure is certain only for a live cluster.
  */
 function withoutGatewayAddress({ input }: ExplainContext, name: string, object: ObjectRef): Hop {
-  const trouble = { what: `k8s_gateway has no object with an address for ${name}`, object, field: 'data.Corefile' }
+  const problem = { what: `k8s_gateway has no object with an address for ${name}`, object, field: 'data.Corefile' }
   return input.isCluster
-    ? fails('dns', { ...trouble, fix: 'check the status of its Ingress, Gateway or Service, or add fallthrough' })
-    : unknown('dns', { ...trouble, fix: 'read the objects from the cluster, which have a status' })
+    ? fails('dns', { ...problem, fix: 'check the status of its Ingress, Gateway or Service, or add fallthrough' })
+    : unknown('dns', { ...problem, fix: 'read the objects from the cluster, which have a status' })
 }
 
 /**
@@ -191,14 +192,14 @@ function whyNoRecord(
   if (service === undefined) {
     const isApi = keyOf({ metadata: intended }) === keyOf(apiService)
     const all = [...context.snapshot.services, ...(isApi ? [] : [apiService])]
-    const [close] = similarServices(all, intended.name, intended.namespace)
-    const better = close && `${close.metadata?.name}.${close.metadata?.namespace}`
+    const [closest] = similarServices(all, intended.name, intended.namespace)
+    const suggestedName = closest && `${closest.metadata?.name}.${closest.metadata?.namespace}`
     return missing(
       context,
       'dns',
       intended,
-      { fix: better ? `use the name ${better}` : 'create the Service, or correct the name' },
-      close ? `; there is Service ${keyOf(close)}` : '',
+      { fix: suggestedName ? `use the name ${suggestedName}` : 'create the Service, or correct the name' },
+      closest ? `; there is Service ${keyOf(closest)}` : '',
     )
   }
   if (!names.some((one) => one === full || one.endsWith(`.${full}`)))
@@ -218,7 +219,7 @@ function whyNoRecord(
     if (names.includes(full) || ready.length === 0) return whyNoBackend(context, service)
     const [hostname] = name.split('.')
     const named = ready.find((one) => one.name === hostname || one.spec.hostname === hostname) ?? ready[0]
-    const trouble = {
+    const problem = {
       what: `no Pod of the headless ${printRef(intended)} has the hostname ${hostname}`,
       object: named?.ref,
     }
@@ -227,12 +228,12 @@ function whyNoRecord(
       [named.ref, ...(named.object.metadata?.ownerReferences ?? [])].some(({ kind }) => kind === 'StatefulSet')
     )
       return fails('dns', {
-        ...trouble,
+        ...problem,
         field: named?.ref.kind === 'Pod' ? 'spec.subdomain' : 'spec.serviceName',
         fix: `check the replica number, and that serviceName or subdomain is ${intended.name}`,
       })
     return fails('dns', {
-      ...trouble,
+      ...problem,
       field: `${podSpecField(named)}.${named.spec.hostname === hostname ? 'subdomain' : 'hostname'}`,
       fix: `set hostname: ${hostname} and subdomain: ${intended.name}`,
     })
@@ -312,7 +313,7 @@ export function withoutClusterDns(pod: KnownPod): Hop {
   const field = `${podSpecField(pod)}.dnsPolicy`
   const wanted = hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst'
   const fix = `set dnsPolicy: ${wanted}`
-  const trouble = {
+  const problem = {
     what: `the Pod does not use the cluster's DNS: its dnsPolicy is ${dnsPolicy}${hostNetwork ? ' and it has hostNetwork' : ''}`,
     object: pod.ref,
     field,
@@ -321,7 +322,7 @@ export function withoutClusterDns(pod: KnownPod): Hop {
   }
   // A name server with a private address may be the cluster DNS, at an address that the input does not show.
   const server = parseIp(pod.spec.dnsConfig?.nameservers?.[0] ?? '')
-  return (dnsPolicy === 'None' && server !== undefined && isPrivate(server) ? unknown : fails)('dns', trouble)
+  return (dnsPolicy === 'None' && server !== undefined && isPrivate(server) ? unknown : fails)('dns', problem)
 }
 
 /** Follows the Pod's query to the DNS Pods. Yields one hop if the query may not arrive, and none otherwise. */
@@ -361,7 +362,7 @@ function queryHops(context: ExplainContext, pod: KnownPod, hop: Hop | undefined,
   if (isKnown || hop.verdict !== 'fails') return [lookup]
   // The query is denied only to the assumed DNS Pod. If an egress rule allows a DNS port to other peers, those may be
   // this cluster's real DNS Pods.
-  const isElsewhere = context.policies
+  const allowsOtherDnsPeers = context.policies
     .isolating(pod, 'egress')
     .flatMap((policy) => rulesOf(policy, 'egress') ?? [])
     .some(
@@ -370,5 +371,5 @@ function queryHops(context: ExplainContext, pod: KnownPod, hop: Hop | undefined,
         peers.some(({ ipBlock, namespaceSelector }) => ipBlock !== undefined || namespaceSelector !== undefined),
     )
   const fix = "it is denied if the DNS Pods are kube-system's k8s-app=kube-dns; add them to the input to decide it"
-  return [isElsewhere ? unknownHop(fix) : lookup]
+  return [allowsOtherDnsPeers ? unknownHop(fix) : lookup]
 }

@@ -87,8 +87,8 @@ function podHop(
       object: pod.ref,
       fix: 'make it listen on 0.0.0.0',
     })
-  const wide = call && wideSelector(context, pod, port, call)
-  if (wide === undefined && !lacksPort(pod, port)) {
+  const selectorProblem = call && wideSelector(context, pod, port, call)
+  if (selectorProblem === undefined && !lacksPort(pod, port)) {
     if (!declaredPorts(pod).some((one) => one.port === port))
       assume(context, 'backend', [pod.ref], `${name} does not declare port ${port}; it is assumed to listen there`)
     return passes('backend', `${name}, ${protocol} port ${port}`, [pod.ref])
@@ -104,7 +104,7 @@ function podHop(
         }
       : { object: pod.ref }),
     fix: `unless the process also listens on ${port}, use ${declared}; if it does, declare the port`,
-    ...wide,
+    ...selectorProblem,
   })
 }
 
@@ -120,14 +120,14 @@ function wideSelector(
 ): Partial<HopProblem> | undefined {
   const { selector = {} } = service.spec ?? {}
   // The selected Pods that declare the port, and those (`strays`) that do not mention it at all.
-  const { meant, strays } = strayPods(pods, service, port)
-  const [first] = meant
+  const { meant: podsWithPort, strays } = strayPods(pods, service, port)
+  const [first] = podsWithPort
   if (first === undefined || !strays.includes(stray)) return undefined
   // Declaring ports is optional. A Pod that runs the same program without declaring any, such as a canary, is assumed
   // to listen like the others.
-  if (!lacksPort(stray, port) && meant.some((pod) => runsSameProgram(stray, pod, port))) return undefined
+  if (!lacksPort(stray, port) && podsWithPort.some((pod) => runsSameProgram(stray, pod, port))) return undefined
   const narrower: readonly Labels[] = Object.entries(first.labels)
-    .filter(([key, value]) => stray.labels[key] !== value && meant.every(({ labels }) => labels[key] === value))
+    .filter(([key, value]) => stray.labels[key] !== value && podsWithPort.every(({ labels }) => labels[key] === value))
     // Skip labels that change with each rollout or replica.
     .filter(([key]) => !/hash|revision|pod-name|pod-index/.test(key))
     .map(([key, value]) => ({ ...selector, [key]: value }))

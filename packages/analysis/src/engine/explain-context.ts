@@ -106,7 +106,7 @@ export function missing(
   context: ExplainContext,
   stage: Hop['stage'],
   ref: ObjectRef,
-  trouble: Partial<HopProblem> & { readonly fix: string },
+  problem: Partial<HopProblem> & { readonly fix: string },
   hint = '',
 ): Hop {
   if (
@@ -119,7 +119,7 @@ export function missing(
       fix: 'ask a cluster',
     })
   if (context.knows(ref.kind, ref.namespace))
-    return fails(stage, { what: `${printRef(ref)} does not exist${hint}`, object: ref, ...trouble })
+    return fails(stage, { what: `${printRef(ref)} does not exist${hint}`, object: ref, ...problem })
   return unknown(stage, {
     what: `${printRef(ref)} ${context.input.isCluster ? 'cannot be read' : 'is not in the files'}${hint}`,
     object: ref,

@@ -55,9 +55,9 @@ export function listenerHops(
   // For a controller that is not simulated, trust the error only if every conformant implementation would report it.
   if (failure !== undefined && (model !== undefined || isSpecReason(failure.reason))) {
     // The missing ReferenceGrant may exist outside the input.
-    const isOpen = failure.reason === 'RefNotPermitted' && !context.knows('ReferenceGrant')
+    const mayHaveGrant = failure.reason === 'RefNotPermitted' && !context.knows('ReferenceGrant')
     return [
-      (isOpen ? unknown : fails)('route', {
+      (mayHaveGrant ? unknown : fails)('route', {
         what: `listener ${object.name} is invalid: ${failure.message}`,
         object: ref,
         field: failure.path ?? '',
@@ -112,10 +112,10 @@ function statusHops(
     const what = `the controller has not programmed listener ${object.name}: ${ofListener.message}`
     return [fails('route', { what, object: ref, field: 'status.listeners', fix })]
   }
-  const open = (status?.conditions ?? []).filter(
+  const notTrue = (status?.conditions ?? []).filter(
     (one) => /^(?:Accepted|Programmed)$/.test(one.type) && one.status !== 'True',
   )
-  const reported = open.find((one) => one.status === 'False') ?? open[0]
+  const reported = notTrue.find((one) => one.status === 'False') ?? notTrue[0]
   if (reported === undefined) return []
   const { type, reason, message } = reported
   const what = `${printRef(gateway)} has ${type}=${reported.status} (${reason}): ${message}`
@@ -136,14 +136,14 @@ export function sourceRangeHops(
   { clientIp, path }: WebRequest,
   hasService: boolean,
 ): readonly Hop[] {
-  const written = (snapshot as GatewaySnapshot).gateways?.get(gateway.ref.name, gateway.ref.namespace)
+  const gatewayObject = (snapshot as GatewaySnapshot).gateways?.get(gateway.ref.name, gateway.ref.namespace)
   const [namespace = '', name = ''] = (model?.options.configMap ?? '').split('/')
   const settings = snapshot.configMaps.get(name, namespace)?.data ?? {}
-  const access = written && gatewayAccess(snapshot, written)
+  const access = gatewayObject && gatewayAccess(snapshot, gatewayObject)
   // The Gateway's parameters apply only if ingress-ts serves it.
-  const own = model && access
+  const simulatedAccess = model && access
   // With `satisfy any`, or on an ACME challenge path, nginx may admit a client that the lists would deny.
-  const mayBeExempt = own?.satisfiesAny || path.startsWith('/.well-known/acme-challenge/')
+  const mayBeExempt = simulatedAccess?.satisfiesAny || path.startsWith('/.well-known/acme-challenge/')
   const lists = [
     {
       object: gateway.ref,
@@ -155,8 +155,8 @@ export function sourceRangeHops(
     // A list in the Gateway's parameters replaces the ConfigMap key of the same name. `block-cidrs` exists only in the
     // ConfigMap.
     ...Object.entries({
-      'whitelist-source-range': own?.allowed,
-      'denylist-source-range': own?.denied,
+      'whitelist-source-range': simulatedAccess?.allowed,
+      'denylist-source-range': simulatedAccess?.denied,
       'block-cidrs': undefined,
     }).map(([key, ofGateway = []]) => {
       const isDeny = key !== 'whitelist-source-range'
@@ -230,7 +230,7 @@ export function noListener(
       field: 'spec.listeners',
       fix: 'try the connection',
     })
-  const has = listeners.map((one) => `${one.object.protocol} ${one.object.port} ${one.hostname}`).join(', ')
+  const listenerList = listeners.map((one) => `${one.object.protocol} ${one.object.port} ${one.hostname}`).join(', ')
   const what = `${printRef(object)} has no ${wanted} listener on port ${port}${wanted === protocol ? '' : ` for ${host}`}`
   // If a route for this connection is not accepted, that is the more useful cause.
   return (
@@ -239,7 +239,7 @@ export function noListener(
       what,
       object,
       field: 'spec.listeners',
-      message: `${what}; it has ${has}`,
+      message: `${what}; it has ${listenerList}`,
       fix: 'add the listener, or use the protocol and port of one that exists',
     })
   )
@@ -257,7 +257,7 @@ export function notAttached(
     .flatMap(({ conditions }) => conditions.filter(({ type }) => type === 'Accepted'))
   const failure = accepted.find(({ status }) => status === 'False')
   if (failure === undefined) return undefined
-  const trouble = {
+  const problem = {
     what: `${printRef(route.ref)} is not accepted: ${failure.message}`,
     object: route.ref,
     field: failure.path ?? '',
@@ -268,11 +268,11 @@ export function notAttached(
     gateway.listeners.some(({ object }) => object.allowedRoutes?.namespaces?.from === 'Selector')
   if (bySelector && context.policies.environment.namespaceLabels(route.ref.namespace ?? '') === undefined)
     return unknown('route', {
-      ...trouble,
+      ...problem,
       what: `whether the route attaches depends on the labels of Namespace ${route.ref.namespace}`,
       fix: completenessAdvice(context.input, 'Namespace'),
     })
-  return (model !== undefined || isSpecReason(failure.reason) ? fails : unknown)('route', trouble)
+  return (model !== undefined || isSpecReason(failure.reason) ? fails : unknown)('route', problem)
 }
 
 /** Returns a failing hop if the route's status says that the Gateway's controller has not accepted it. */

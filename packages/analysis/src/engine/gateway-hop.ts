@@ -43,8 +43,8 @@ const addressAnnotation = /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIP
 export function gatewayEntryPoints(context: ExplainContext, model: Model, request: WebRequest): readonly EntryPoint[] {
   // The Gateways that ingress-ts serves. `others` has the rest, including those that routes refer to but the input
   // lacks.
-  const own = model.gateway?.resolution
-  const others = resolveOtherGateways(context.snapshot, own)
+  const ownResolution = model.gateway?.resolution
+  const others = resolveOtherGateways(context.snapshot, ownResolution)
   const services = groupBy([...context.snapshot.services], (service) => {
     const gateway = gatewayOfService(service)
     return gateway && printRef(gateway)
@@ -61,13 +61,13 @@ export function gatewayEntryPoints(context: ExplainContext, model: Model, reques
       const parent = {
         gateway,
         routes: [...new Set(uses.map(({ route }) => route))],
-        model: resolution === own ? model : undefined,
+        model: resolution === ownResolution ? model : undefined,
         isAssumed: others.assumed.has(keyOf(gateway.object)),
       }
       return entryPointOf(context, parent, services.get(printRef(gateway.ref)) ?? [], request)
     })
   }
-  return [...entryPoints(own), ...entryPoints(others.resolution)]
+  return [...entryPoints(ownResolution), ...entryPoints(others.resolution)]
 }
 
 function entryPointOf(
@@ -78,15 +78,17 @@ function entryPointOf(
 ): EntryPoint {
   const { gateway, model, isAssumed } = parent
   const snapshot: GatewaySnapshot = context.snapshot
-  const written = snapshot.gateways?.get(gateway.ref.name, gateway.ref.namespace)
-  const className = written?.spec?.gatewayClassName ?? ''
+  const gatewayObject = snapshot.gateways?.get(gateway.ref.name, gateway.ref.namespace)
+  const className = gatewayObject?.spec?.gatewayClassName ?? ''
   const isTraefik = /traefik/.test(snapshot.gatewayClasses?.get(className)?.spec?.controllerName ?? className)
   // Traefik's listeners use the ports of its Pods, 8000 and 8443. Its chart's Service maps 80 and 443 to them.
   const atListener = (one: WebRequest): WebRequest =>
     isTraefik && !gateway.listeners.some(({ object }) => object.port === one.port)
       ? { ...one, port: { 80: 8000, 443: 8443 }[one.port] ?? one.port, publicPort: one.port }
       : one
-  const { status } = (written ?? {}) as { readonly status?: { readonly addresses?: readonly { value?: string }[] } }
+  const { status } = (gatewayObject ?? {}) as {
+    readonly status?: { readonly addresses?: readonly { value?: string }[] }
+  }
   const streams = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
   // ingress-ts and Traefik serve all Gateways from the same Pods. Other controllers create Pods that are labelled with
   // the Gateway's name.
@@ -100,20 +102,25 @@ function entryPointOf(
     name: `the controller of ${printRef(gateway.ref)}`,
     isOther: model === undefined && !isAssumed,
     isShared:
-      model !== undefined && services.length === 0 && !written?.spec?.addresses?.length && port.carries === 'requests',
+      model !== undefined &&
+      services.length === 0 &&
+      !gatewayObject?.spec?.addresses?.length &&
+      port.carries === 'requests',
     rank: rankOf(parent, port, request),
     pods: pods.length === 0 && model !== undefined ? context.pods.select(undefined, underUpstreamChart) : pods,
     addresses: [
-      ...[...(status?.addresses ?? []), ...(written?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
-      ...[written?.metadata, written?.spec?.infrastructure, ...streams.map(({ object }) => object.metadata)].flatMap(
-        (part) => publishedNames(part?.annotations),
-      ),
-      ...Object.entries(written?.spec?.infrastructure?.annotations ?? {})
+      ...[...(status?.addresses ?? []), ...(gatewayObject?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
+      ...[
+        gatewayObject?.metadata,
+        gatewayObject?.spec?.infrastructure,
+        ...streams.map(({ object }) => object.metadata),
+      ].flatMap((part) => publishedNames(part?.annotations)),
+      ...Object.entries(gatewayObject?.spec?.infrastructure?.annotations ?? {})
         .filter(([key]) => addressAnnotation.test(key))
         .flatMap(([, value]) => String(value).split(/[\s,]+/)),
     ],
     gateway: { ref: gateway.ref, services },
-    privacy: { ...gatewayAccess(snapshot, written ?? { metadata: gateway.ref }), object: gateway.ref },
+    privacy: { ...gatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }), object: gateway.ref },
     carries: port.carries,
     // Use `next` and not `request`, because they differ after a redirect.
     route: (from, next) => {

@@ -105,8 +105,8 @@ export interface HopProblem extends Pick<Hop, 'needsLogin' | 'ranges'> {
 export type UntriedHop = Hop & Pick<HopProblem, 'edits'>
 
 /** Creates a hop at which the connection fails. */
-export function fails(stage: Hop['stage'], trouble: HopProblem): UntriedHop {
-  const { what, object, field = '', message = what, fix, edits = [], steps, needsLogin, ranges } = trouble
+export function fails(stage: Hop['stage'], problem: HopProblem): UntriedHop {
+  const { what, object, field = '', message = what, fix, edits = [], steps, needsLogin, ranges } = problem
   const cause = { ...(object === undefined ? {} : { object }), field, message }
   return {
     ...passes(stage, what, object === undefined ? [] : [object], steps),
@@ -120,8 +120,8 @@ export function fails(stage: Hop['stage'], trouble: HopProblem): UntriedHop {
 }
 
 /** Creates a hop whose outcome cannot be determined from the input. */
-export function unknown(stage: Hop['stage'], trouble: HopProblem): Hop {
-  return { ...fails(stage, trouble), verdict: 'unknown' }
+export function unknown(stage: Hop['stage'], problem: HopProblem): Hop {
+  return { ...fails(stage, problem), verdict: 'unknown' }
 }
 
 /**
@@ -151,10 +151,12 @@ export function verdictOf(hops: readonly Hop[]): Verdict {
  */
 export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
   // The objects after the last routing step include a Service that is missing from the input.
-  const behind = hops.slice(hops.findLastIndex(({ stage }) => stage === 'route') + 1).flatMap(({ objects }) => objects)
+  const afterRoute = hops
+    .slice(hops.findLastIndex(({ stage }) => stage === 'route') + 1)
+    .flatMap(({ objects }) => objects)
   const services = [
     ...backends.flatMap(({ service }) => service ?? []),
-    ...behind.filter(({ kind }) => kind === 'Service'),
+    ...afterRoute.filter(({ kind }) => kind === 'Service'),
   ]
   return verdict === 'fails' ? [] : services.map(({ namespace, name }) => `svc/${namespace}/${name}`)
 }
@@ -171,14 +173,15 @@ export function andThen<T>(hops: readonly Hop[], rest: () => readonly T[]): read
  * @param noun - What the paths represent, for messages such as "for 1 of 3 endpoints".
  */
 export function combineShares(paths: readonly (readonly Hop[])[], noun: string): readonly Hop[] {
-  const having = (verdict: Verdict): readonly (readonly Hop[])[] => paths.filter((hops) => verdictOf(hops) === verdict)
-  const [failing] = having('fails')
-  if (failing === undefined) return having('partly')[0] ?? having('unknown')[0] ?? paths[0] ?? []
-  const count = having('fails').length
+  const withVerdict = (verdict: Verdict): readonly (readonly Hop[])[] =>
+    paths.filter((hops) => verdictOf(hops) === verdict)
+  const [failing] = withVerdict('fails')
+  if (failing === undefined) return withVerdict('partly')[0] ?? withVerdict('unknown')[0] ?? paths[0] ?? []
+  const count = withVerdict('fails').length
   if (count === paths.length) return failing
-  const verdict = count + having('unknown').length === paths.length ? 'unknown' : 'partly'
+  const verdict = count + withVerdict('unknown').length === paths.length ? 'unknown' : 'partly'
   const rest =
-    verdict === 'unknown' ? `; the others are not known: ${decidingHop(having('unknown')[0] ?? [])?.what}` : ''
+    verdict === 'unknown' ? `; the others are not known: ${decidingHop(withVerdict('unknown')[0] ?? [])?.what}` : ''
   return failing.map((hop) =>
     hop.verdict === 'fails'
       ? {

@@ -38,8 +38,8 @@ const hops: { readonly [Name in keyof StepInputs]: (context: ExplainContext, giv
   backend: backendHop,
 }
 
-/** Runs a plan depth first until it ends or fails, and returns the hops. `onLeg` is called before each step. */
-export function follow(context: ExplainContext, plan: Plan, onLeg?: (leg: PendingStep) => void): readonly Hop[] {
+/** Runs a plan depth first until it ends or fails, and returns the hops. `onStep` is called before each step. */
+export function follow(context: ExplainContext, plan: Plan, onStep?: (step: PendingStep) => void): readonly Hop[] {
   const path: Hop[] = []
   const pending = [...plan]
   for (let item = pending.shift(); item !== undefined; item = pending.shift()) {
@@ -48,9 +48,9 @@ export function follow(context: ExplainContext, plan: Plan, onLeg?: (leg: Pendin
     if ('verdict' in item) path.push(item)
     else if (path.some(endsPath)) break
     else if ('hop' in item) {
-      onLeg?.(item)
+      onStep?.(item)
       pending.unshift(...runStep(context, item))
-    } else pending.unshift(...item.join(item.branches.map((branch) => follow(context, branch, onLeg))))
+    } else pending.unshift(...item.join(item.branches.map((branch) => follow(context, branch, onStep))))
   }
   return path
 }

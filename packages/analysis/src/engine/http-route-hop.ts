@@ -53,14 +53,14 @@ export function throughHttpRoutes(
   const [listener] = listeners
   const [firstRoute] = routes
   if (listener === undefined) return { hops: [noListener(context, parent, request, request.scheme.toUpperCase())] }
-  const before = listenerHops(context, parent, listener)
-  if (before[0]?.verdict === 'fails') return { hops: before }
+  const listenerProblems = listenerHops(context, parent, listener)
+  if (listenerProblems[0]?.verdict === 'fails') return { hops: listenerProblems }
   const winner = chooseRule(listeners, request, model, object)
   if (winner === undefined) {
     const unattached = routes.map((route) => notAttached(context, parent, route)).find(Boolean)
-    if (unattached !== undefined) return { hops: [...before, unattached] }
+    if (unattached !== undefined) return { hops: [...listenerProblems, unattached] }
     const attached = routes.find((route) => listeners.some((one) => one.routes.includes(route)))
-    const trouble = attached
+    const problem = attached
       ? {
           what: `no rule matches ${request.method ?? 'GET'} ${request.path}, so the answer is 404`,
           object: attached.ref,
@@ -77,25 +77,27 @@ export function throughHttpRoutes(
     const isCertain = attached !== undefined || context.knows('HTTPRoute')
     return {
       hops: [
-        ...before,
+        ...listenerProblems,
         isCertain
-          ? fails('route', trouble)
+          ? fails('route', problem)
           : unknown('route', {
-              ...trouble,
-              fix: `${trouble.fix}; or ${completenessAdvice(context.input, 'HTTPRoute')}`,
+              ...problem,
+              fix: `${problem.fix}; or ${completenessAdvice(context.input, 'HTTPRoute')}`,
             }),
       ],
     }
   }
   const { route, rule, isRegex } = winner
   const field = `spec.rules[${rule.index}]`
-  const original = writtenRoute(context.snapshot, route.ref)
-  const written = original?.spec?.rules?.[rule.index] ?? {}
+  const declaredRoute = writtenRoute(context.snapshot, route.ref)
+  const declaredRule = declaredRoute?.spec?.rules?.[rule.index] ?? {}
   // The result of the access checks, or undefined if they cannot be evaluated.
-  const admission = isRegex ? undefined : admissionHops(context, parent, request, { object: route.ref, field }, written)
+  const admission = isRegex
+    ? undefined
+    : admissionHops(context, parent, request, { object: route.ref, field }, declaredRule)
   const unknownHops = [
     ...(isRegex ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
-    ...(admission ? [] : vendorFilters(written)),
+    ...(admission ? [] : vendorFilters(declaredRule)),
   ].map((what) =>
     unknown('route', {
       what: `not evaluated: ${what}`,
@@ -105,8 +107,8 @@ export function throughHttpRoutes(
     }),
   )
   const checks = [
-    ...before,
-    ...routeStatusHops(original, object),
+    ...listenerProblems,
+    ...routeStatusHops(declaredRoute, object),
     ...unknownHops,
     ...vendorPolicies(context, [route.ref, object]),
   ]
@@ -119,10 +121,10 @@ export function throughHttpRoutes(
       location,
     }
   }
-  const references = weighted(written.backendRefs)
+  const references = weighted(declaredRule.backendRefs)
   const matched = passes(
     'route',
-    `${printRef(route.ref)} ${field} on ${printRef(object)} leads to ${printBackendRefs(written.backendRefs)}`,
+    `${printRef(route.ref)} ${field} on ${printRef(object)} leads to ${printBackendRefs(declaredRule.backendRefs)}`,
     [object, route.ref],
   )
   return {
@@ -130,7 +132,7 @@ export function throughHttpRoutes(
       // A rule without backends may still be answered by a filter that is not evaluated.
       references.length === 0 && unknownHops.length > 0 ? [] : toRouteBackends(context, parent, from, route, [rule]),
     ),
-    sends: (service) => sentByRule(rule, written, service, request),
+    sends: (service) => sentByRule(rule, declaredRule, service, request),
   }
 }
 
@@ -143,14 +145,14 @@ function admissionHops(
   { gateway, model }: ParentGateway,
   request: WebRequest,
   origin: { readonly object: ObjectRef; readonly field: string },
-  written: RouteRule,
+  declaredRule: RouteRule,
 ): readonly Hop[] | undefined {
   // For a controller that is not simulated, only ExternalAuth filters are understood. The client is admitted for
   // certain only if the rule has no other unevaluated filter.
   if (model === undefined) {
-    const requirements = (written.filters ?? []).flatMap((filter) => filterRequirements(filter, origin.object))
+    const requirements = (declaredRule.filters ?? []).flatMap((filter) => filterRequirements(filter, origin.object))
     const hops = authHops({ requirements }, request, () => origin)
-    return request.credentials && (hops.length > 0 || vendorFilters(written).length === requirements.length)
+    return request.credentials && (hops.length > 0 || vendorFilters(declaredRule).length === requirements.length)
       ? hops
       : undefined
   }
@@ -171,9 +173,9 @@ function admissionHops(
  */
 function locationOf(redirect: RequestRedirect, rule: ResolvedRule, request: WebRequest): string {
   const { scheme = request.scheme, hostname = request.host } = redirect
-  const usual = scheme === 'https' ? 443 : 80
-  const { port = redirect.scheme === undefined ? (request.publicPort ?? request.port) : usual } = redirect
-  return `${scheme}://${hostname}${port === usual ? '' : `:${port}`}${modifiedPath(rule, request, redirect.path)}`
+  const defaultPort = scheme === 'https' ? 443 : 80
+  const { port = redirect.scheme === undefined ? (request.publicPort ?? request.port) : defaultPort } = redirect
+  return `${scheme}://${hostname}${port === defaultPort ? '' : `:${port}`}${modifiedPath(rule, request, redirect.path)}`
 }
 
 /** Describes the rule's filters whose effect is not evaluated. */

@@ -65,15 +65,15 @@ function mayMatch(
     found != null && (type === 'RegularExpression' || found === value)
   // The literal prefix of a regular expression, without a last character that a quantifier makes optional. An
   // alternation has none.
-  const start = path.includes('|') ? '' : (/^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? '')
-  const fits =
+  const literalPrefix = path.includes('|') ? '' : (/^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? '')
+  const matchesPath =
     pathType === 'Exact'
       ? requestPath === path
       : pathType === 'PathPrefix'
         ? `${requestPath}/`.startsWith(`${path}/`)
-        : requestPath.startsWith(start)
+        : requestPath.startsWith(literalPrefix)
   return (
-    fits &&
+    matchesPath &&
     // `pathSuffix` is `/Method` for a gRPC match on a method of any service, and empty otherwise.
     requestPath.endsWith(pathSuffix) &&
     (method === undefined || method === (request.method ?? 'GET')) &&

@@ -71,9 +71,10 @@ export function throughNginx(
     const [hop = unknown('route', { what: 'the location has no backend', object, fix }), ...more] = access
     return { hops: [{ ...hop, steps }, ...more] }
   }
-  const isPassed = decision.kind === 'proxied' && decision.isPassthrough
-  const missing = request.scheme === 'https' && !isPassed && missingTlsSecret(context, ingress, request.host)
-  if (missing) context.notes.add(`clients get the default certificate and must skip verification: ${missing.what}`)
+  const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
+  const secretProblem = request.scheme === 'https' && !isPassthrough && missingTlsSecret(context, ingress, request.host)
+  if (secretProblem)
+    context.notes.add(`clients get the default certificate and must skip verification: ${secretProblem.what}`)
   // There are several targets if a canary takes a share of the requests.
   const shares = targets.map((target) => ({
     ...target,
@@ -86,7 +87,7 @@ export function throughNginx(
   const { outcome } = trace
   const rewritten = outcome.kind === 'proxy' && outcome.path !== request.path ? `, as ${outcome.path}` : ''
   const path = shares[0]?.rule?.pathType === 'default' ? '(default)' : location?.route.rulePath
-  const what = `${printRef(object)} ${isPassed ? 'passes TLS through' : `path ${path} leads`} to ${names.join(' and ')}${rewritten}`
+  const what = `${printRef(object)} ${isPassthrough ? 'passes TLS through' : `path ${path} leads`} to ${names.join(' and ')}${rewritten}`
   return {
     hops: [
       passes('route', what, [object], steps),
@@ -97,7 +98,7 @@ export function throughNginx(
       ),
     ],
     sends: () => sentByNginx(ingress, outcome, request),
-    limits: isPassed ? undefined : limitsOf(model, trace),
+    limits: isPassthrough ? undefined : limitsOf(model, trace),
   }
 }
 
@@ -160,10 +161,14 @@ function rejectedHop(
     .map(printRef)
     .filter((name) => names.has(name))
     .flatMap((name) => {
-      const own = translation.problems.filter(({ object, effect }) => effect === 'rejects' && printRef(object) === name)
+      const rejections = translation.problems.filter(
+        ({ object, effect }) => effect === 'rejects' && printRef(object) === name,
+      )
       return (
         decidingHop(
-          own.map((problem) => problemHop(context, translation.value, problem, `the controller rejects ${name}`)),
+          rejections.map((problem) =>
+            problemHop(context, translation.value, problem, `the controller rejects ${name}`),
+          ),
         ) ?? []
       )
     })
@@ -198,10 +203,10 @@ const withoutOwnership = oncePer(
  * namespace.
  */
 function displacedHop(controller: InferredController, request: SimulatedRequest): Hop | undefined {
-  const lost = controller.translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
-  if (!controller.options.hostOwnership || lost.length === 0) return undefined
+  const ownershipProblems = controller.translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
+  if (!controller.options.hostOwnership || ownershipProblems.length === 0) return undefined
   const { variables } = simulateIngresses(withoutOwnership(controller), request).trace
-  const problem = lost.find(
+  const problem = ownershipProblems.find(
     ({ object }) => object.name === variables['ingress_name'] && object.namespace === variables['namespace'],
   )
   return (

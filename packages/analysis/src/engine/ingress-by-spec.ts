@@ -48,7 +48,7 @@ export function bySpecification(
       ],
     }
   }
-  const guard = annotations.find((key) => isProtection(key) || /actions\.|conditions\.|snippet/.test(key))
+  const decidingAnnotation = annotations.find((key) => isProtection(key) || /actions\.|conditions\.|snippet/.test(key))
   const unknownHops = [
     ...(mayBePattern(rule, path)
       ? [
@@ -60,12 +60,12 @@ export function bySpecification(
           }),
         ]
       : []),
-    ...(guard
+    ...(decidingAnnotation
       ? [
           unknown('route', {
-            what: `the annotation ${guard} is not evaluated`,
+            what: `the annotation ${decidingAnnotation} is not evaluated`,
             object,
-            field: `metadata.annotations["${guard}"]`,
+            field: `metadata.annotations["${decidingAnnotation}"]`,
             fix: "see the controller's documentation, or try the request",
           }),
         ]

@@ -138,8 +138,12 @@ function classHop(context: ExplainContext, name: string, ingress: Ingress, main:
     .filter(({ kind }) => kind === 'IngressClass')
     .map(({ metadata }) => metadata?.name)
   // An address in the status shows that some controller serves the Ingress.
-  const isTaken = ingress.status?.loadBalancer?.ingress?.length || !main.others.includes(ingress)
-  if (isTaken || classes.includes(name) || ingress.metadata?.annotations?.['kubernetes.io/ingress.class'] !== undefined)
+  const hasController = ingress.status?.loadBalancer?.ingress?.length || !main.others.includes(ingress)
+  if (
+    hasController ||
+    classes.includes(name) ||
+    ingress.metadata?.annotations?.['kubernetes.io/ingress.class'] !== undefined
+  )
     return []
   if (!context.knows('IngressClass') || (classes.length === 0 && !context.input.isCluster)) {
     context.notes.add(
@@ -149,7 +153,7 @@ function classHop(context: ExplainContext, name: string, ingress: Ingress, main:
     )
     return []
   }
-  const trouble = {
+  const problem = {
     object: refOf(ingress),
     field: 'spec.ingressClassName',
     fix: classes.length > 0 ? `use the class ${classes.join(' or ')}` : 'install an ingress controller',
@@ -160,7 +164,7 @@ function classHop(context: ExplainContext, name: string, ingress: Ingress, main:
   }
   if (name !== '')
     return [
-      fails('route', { ...trouble, what: `IngressClass ${name} does not exist, so no controller serves the Ingress` }),
+      fails('route', { ...problem, what: `IngressClass ${name} does not exist, so no controller serves the Ingress` }),
     ]
   const isOnlyNginx = [...context.snapshot.ingressClasses].every(
     ({ spec }) => spec?.controller === 'k8s.io/ingress-nginx',
@@ -169,7 +173,7 @@ function classHop(context: ExplainContext, name: string, ingress: Ingress, main:
   const isIgnored = isOnlyNginx && (classes.length === 0 || controllerPods(context, 'nginx', true).length > 0)
   return [
     (isIgnored ? fails : unknown)('route', {
-      ...trouble,
+      ...problem,
       what: 'the Ingress has no class, and only some controllers serve such Ingresses',
     }),
   ]

@@ -121,7 +121,7 @@ function explainReadyPod(subject: UnservedPort, ready: KnownPod): Hop {
     what,
     object: ready.ref,
     message: 'none of its Pods is ready',
-    fix: `see kubectl describe ${command(ready)}`,
+    fix: `see kubectl describe ${kubectlTarget(ready)}`,
   })
 }
 
@@ -137,7 +137,7 @@ function explainUnreadyPods(
       object: pod.ref,
       field: 'status',
       message: `the Pod is not ready: ${stateOf(pod.object)}`,
-      fix: `see kubectl describe ${command(pod)}, and its logs`,
+      fix: `see kubectl describe ${kubectlTarget(pod)}, and its logs`,
     })
   const [workload] = selected
   if (workload !== undefined && (workload.object as { spec?: { replicas?: number } }).spec?.replicas === 0)
@@ -153,7 +153,7 @@ function explainUnreadyPods(
       what,
       object: workload.ref,
       message: 'it has no Pod',
-      fix: `see the events in kubectl describe ${command(workload)}`,
+      fix: `see the events in kubectl describe ${kubectlTarget(workload)}`,
     })
   return undefined
 }
@@ -202,7 +202,7 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
 }
 
 /** Returns the kubectl arguments that name a Pod or workload, such as `deployment tea -n shop`. */
-function command({ ref }: KnownPod): string {
+function kubectlTarget({ ref }: KnownPod): string {
   return `${ref.kind.toLowerCase()} ${ref.name} -n ${ref.namespace}`
 }
 

@@ -22,28 +22,31 @@ export function allowOnly(
   serviceSelector: Labels = {},
 ): Pick<HopProblem, 'fix' | 'edits'> {
   // The end that the policy selects, and the end that the new rule names as its peer.
-  const [own, other] = direction === 'egress' ? [from, to] : [to, from]
+  const [selectedEnd, peerEnd] = direction === 'egress' ? [from, to] : [to, from]
   // A Pod without stable labels cannot be selected on its own.
-  const bare = [own, other].flatMap((end) => (end.kind === 'pod' && stableLabels(end.pod).length === 0 ? end.pod : []))
-  if (bare.length > 0 || own.kind !== 'pod')
+  const unlabelled = [selectedEnd, peerEnd].flatMap((end) =>
+    end.kind === 'pod' && stableLabels(end.pod).length === 0 ? end.pod : [],
+  )
+  if (unlabelled.length > 0 || selectedEnd.kind !== 'pod')
     return {
-      fix: `give ${bare[0]?.namespace}/${bare[0]?.name} a label, and allow ${protocol} ${port} by that label; an empty selector matches every Pod`,
+      fix: `give ${unlabelled[0]?.namespace}/${unlabelled[0]?.name} a label, and allow ${protocol} ${port} by that label; an empty selector matches every Pod`,
     }
   const labelsOf = (end: Peer, pod: KnownPod): Labels =>
     end === to && Object.keys(serviceSelector).length > 0 ? serviceSelector : labelsFor(context, pod)
-  const { namespace } = own.pod
-  const peer = peerFor(other, namespace, (pod) => labelsOf(other, pod))
+  const { namespace } = selectedEnd.pod
+  const peer = peerFor(peerEnd, namespace, (pod) => labelsOf(peerEnd, pod))
   // DNS clients retry over TCP after a truncated response.
   const protocols = port === 53 && protocol === 'UDP' ? ['UDP', 'TCP'] : [protocol]
   const rule = {
     [direction === 'egress' ? 'to' : 'from']: [peer],
     ports: protocols.map((one) => ({ protocol: one, port })),
   }
-  const matchLabels = labelsOf(own, own.pod)
+  const matchLabels = labelsOf(selectedEnd, selectedEnd.pod)
   const { podSelector = {} } = policy?.spec ?? {}
-  const meant = new Set(context.pods.select(namespace, { matchLabels }))
+  const workloadPods = new Set(context.pods.select(namespace, { matchLabels }))
   const selected = context.pods.select(namespace, podSelector)
-  const isNarrow = Object.keys(podSelector.matchLabels ?? {}).length > 0 && selected.every((one) => meant.has(one))
+  const isNarrow =
+    Object.keys(podSelector.matchLabels ?? {}).length > 0 && selected.every((one) => workloadPods.has(one))
   const spec = {
     podSelector: { matchLabels },
     policyTypes: [direction === 'egress' ? 'Egress' : 'Ingress'],
@@ -66,19 +69,19 @@ export function allowOnly(
   // A fix that contains a placeholder, such as ITS-NAMESPACE, cannot be simulated.
   const placeholder = /ITS-[A-Z]+/.exec(printFlowYaml(peer))?.[0]
   if (placeholder === undefined) return { fix: edit.text, edits: [edit] }
-  return { fix: `not tried, since ${placeholder} of ${nameOf(other)} is not in the input: ${edit.text}` }
+  return { fix: `not tried, since ${placeholder} of ${nameOf(peerEnd)} is not in the input: ${edit.text}` }
 }
 
 /** Builds the rule's peer. Uses a placeholder such as `ITS-NAMESPACE` for a value that is not in the input. */
-function peerFor(other: Peer, namespace: string, labelsOf: (pod: KnownPod) => Labels): PolicyPeer {
+function peerFor(peerEnd: Peer, namespace: string, labelsOf: (pod: KnownPod) => Labels): PolicyPeer {
   const inNamespace = (name: string): PolicyPeer => ({
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } },
   })
-  if (other.kind === 'unseen') return inNamespace('ITS-NAMESPACE')
-  if (other.kind === 'address')
-    return { ipBlock: { cidr: other.ip ? `${other.ip.text}/${other.ip.family === 4 ? 32 : 128}` : 'ITS-RANGE' } }
-  const podSelector = { matchLabels: labelsOf(other.pod) }
-  return other.pod.namespace === namespace ? { podSelector } : { ...inNamespace(other.pod.namespace), podSelector }
+  if (peerEnd.kind === 'unseen') return inNamespace('ITS-NAMESPACE')
+  if (peerEnd.kind === 'address')
+    return { ipBlock: { cidr: peerEnd.ip ? `${peerEnd.ip.text}/${peerEnd.ip.family === 4 ? 32 : 128}` : 'ITS-RANGE' } }
+  const podSelector = { matchLabels: labelsOf(peerEnd.pod) }
+  return peerEnd.pod.namespace === namespace ? { podSelector } : { ...inNamespace(peerEnd.pod.namespace), podSelector }
 }
 
 /** Returns the Pod's labels that stay the same across rollouts, starting with those that name the application. */

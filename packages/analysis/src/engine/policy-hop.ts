@@ -35,30 +35,30 @@ function oneSide(
   direction: Direction,
   call: ServiceCall | undefined,
 ): readonly Hop[] {
-  const [own, other] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
-  if (own.kind !== 'pod') return []
+  const [ownEnd, peerEnd] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
+  if (ownEnd.kind !== 'pod') return []
   const decision = context.policies.decide(flow, direction)
-  const { isAllowed, isolating, rules, doubted } = decision
-  const traffic = `${flow.protocol} ${flow.port} ${direction === 'egress' ? 'to' : 'from'} ${nameOf(other)}`
+  const { isAllowed, isolating, rules, doubted: undecidedPolicy } = decision
+  const traffic = `${flow.protocol} ${flow.port} ${direction === 'egress' ? 'to' : 'from'} ${nameOf(peerEnd)}`
   const steps = stepsOf(decision)
   // A string means that the result is undecided, and says what it depends on.
   if (typeof isAllowed === 'string') {
     const fix =
-      context.input.isCluster && doubted === undefined
+      context.input.isCluster && undecidedPolicy === undefined
         ? 'run it as a user with that permission'
         : 'check that object, or try the connection'
     return [
       unknown(direction, {
         what: `${traffic} may be denied: ${isAllowed}`,
-        object: doubted && otherRef(doubted),
+        object: undecidedPolicy && otherRef(undecidedPolicy),
         fix,
         steps,
       }),
     ]
   }
   if (!isAllowed)
-    return [fails(direction, { ...denial(context, flow, direction, decision, own.pod, traffic, call), steps })]
-  if (isolating.length === 0) return [passes(direction, `no NetworkPolicy restricts ${direction} of ${nameOf(own)}`)]
+    return [fails(direction, { ...denial(context, flow, direction, decision, ownEnd.pod, traffic, call), steps })]
+  if (isolating.length === 0) return [passes(direction, `no NetworkPolicy restricts ${direction} of ${nameOf(ownEnd)}`)]
   const allowing = rules.find(({ peers, ports }) => peers === true && ports === true)
   // An isolated Pod that no rule opens can still be reached from its own node.
   if (allowing === undefined) return [passes(direction, `${traffic} is allowed, since that is the Pod's own node`)]
@@ -87,14 +87,14 @@ function denial(
     return { fix, edits: [...first, ...edits] }
   }
   const what = `NetworkPolicy denies ${traffic} for ${printRef(pod.ref)}`
-  const other = direction === 'egress' ? flow.to : flow.from
+  const peerEnd = direction === 'egress' ? flow.to : flow.from
   for (const policy of context.policies.all) {
     if (policy.metadata?.namespace !== pod.namespace) continue
     // The Pod's label, as `key=value`, that the selector seems to misspell.
     const label = misspeltLabel(policy.spec?.podSelector?.matchLabels ?? {}, pod.labels)
     const wouldAllow = (rulesOf(policy, direction) ?? []).some(
       (rule) =>
-        allMatch([matchPeers(rule, other, pod.namespace, context.policies.environment), matchPorts(rule, flow)]) ===
+        allMatch([matchPeers(rule, peerEnd, pod.namespace, context.policies.environment), matchPorts(rule, flow)]) ===
         true,
     )
     const [key = '', value] = label?.split('=') ?? []
@@ -149,10 +149,10 @@ function denial(
   if (wrongPeer !== undefined) {
     const { rule, policy } = wrongPeer
     const label =
-      other.kind === 'pod'
-        ? rule.peers.map((one) => misspeltLabel(one.podSelector?.matchLabels ?? {}, other.pod.labels)).find(Boolean)
+      peerEnd.kind === 'pod'
+        ? rule.peers.map((one) => misspeltLabel(one.podSelector?.matchLabels ?? {}, peerEnd.pod.labels)).find(Boolean)
         : undefined
-    const message = `no peer matches ${nameOf(other)}${label === undefined ? '' : `, which has ${label}`}`
+    const message = `no peer matches ${nameOf(peerEnd)}${label === undefined ? '' : `, which has ${label}`}`
     return {
       what,
       object: refOf(policy),
@@ -175,11 +175,11 @@ function stepsOf({ isolating, rules }: PolicyDecision): readonly Explanation[] {
   const describeMatch = (match: PolicyMatch): string =>
     typeof match === 'string' ? `may match (${match})` : match ? 'match' : 'do not match'
   return isolating.map((policy) => {
-    const own = rules.filter((result) => result.policy === policy)
+    const ownEnd = rules.filter((result) => result.policy === policy)
     return {
       where: printRef(refOf(policy)),
-      what: own.length === 0 ? 'selects the Pod and has no rule' : 'selects the Pod',
-      steps: own.map(({ rule, peers, ports }) => ({
+      what: ownEnd.length === 0 ? 'selects the Pod and has no rule' : 'selects the Pod',
+      steps: ownEnd.map(({ rule, peers, ports }) => ({
         where: rule.path,
         what: `peers ${describeMatch(peers)}; ports ${describeMatch(ports)}`,
       })),

@@ -96,14 +96,18 @@ function throughController(
     ({ rank, carries }) => rank < unmatchedRank && (isWebPort || carries !== undefined),
   )
   // If a Gateway of ingress-ts has its own Service, it is served only through that Service.
-  const elsewhere = candidates.filter(({ isOther, gateway }) => !isOther && gateway?.services.length)
-  const here = candidates.filter((one) => !elsewhere.includes(one))
-  const own = here.filter(({ pods }) => pods.includes(pod))
-  if (own.length === 0 && !isWebPort) return undefined
-  if (here.length > 0)
-    return [throughBest(own.length > 0 ? own : here, (entryPoint) => toRoutes(entryPoint, pod, request))]
+  const viaOwnService = candidates.filter(({ isOther, gateway }) => !isOther && gateway?.services.length)
+  const viaThisService = candidates.filter((one) => !viaOwnService.includes(one))
+  const ofThisPod = viaThisService.filter(({ pods }) => pods.includes(pod))
+  if (ofThisPod.length === 0 && !isWebPort) return undefined
+  if (viaThisService.length > 0)
+    return [
+      throughBest(ofThisPod.length > 0 ? ofThisPod : viaThisService, (entryPoint) =>
+        toRoutes(entryPoint, pod, request),
+      ),
+    ]
   // Ranks below 2 mean that the Gateway names the host, exactly or by a wildcard.
-  const { ref, services: [service] = [] } = elsewhere.find(({ rank }) => rank < 2)?.gateway ?? {}
+  const { ref, services: [service] = [] } = viaOwnService.find(({ rank }) => rank < 2)?.gateway ?? {}
   if (ref === undefined) return [unclaimedHost(context, request.host, true)]
   return [
     fails('route', {

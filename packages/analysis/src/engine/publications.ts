@@ -53,11 +53,11 @@ export const publicationsOf: (input: Input) => readonly Publication[] = oncePer(
 /** Follows a connection to a public name, skipping the client's DNS lookup. */
 export function followPublished(context: ExplainContext, from: Peer, question: Question): FollowedPath {
   const target = readTarget(question)
-  const own: ExplainContext = { ...context, arrivals: [] }
-  const hops = forEachCreationOrder(own, target.host, 'verdict', (one) =>
+  const pathContext: ExplainContext = { ...context, arrivals: [] }
+  const hops = forEachCreationOrder(pathContext, target.host, 'verdict', (one) =>
     follow(one, [next('publicName', { from, target, name: target.host })]),
   )
-  return { hops, arrivals: own.arrivals }
+  return { hops, arrivals: pathContext.arrivals }
 }
 
 /**
@@ -65,8 +65,8 @@ export function followPublished(context: ExplainContext, from: Peer, question: Q
  */
 export function sampleUrl(scheme: string, host: string, path: string, port?: number): string {
   const example = /[\^$*+?([|\\]/.test(path) ? regexExample(path) : path
-  const isUsual = portNumber(port) === undefined || port === (scheme === 'https' ? 443 : 80)
-  return `${scheme}://${sampleHost(host)}${isUsual ? '' : `:${port}`}/${example.replace(/^\//, '').replaceAll(/\s/g, encodeURIComponent)}`
+  const isDefaultPort = portNumber(port) === undefined || port === (scheme === 'https' ? 443 : 80)
+  return `${scheme}://${sampleHost(host)}${isDefaultPort ? '' : `:${port}`}/${example.replace(/^\//, '').replaceAll(/\s/g, encodeURIComponent)}`
 }
 
 /**

@@ -139,7 +139,7 @@ export function readClients(
   maxClients = 20,
 ): readonly Peer[] | Hop {
   if (from === '') return [{ kind: 'address' }]
-  const [, prefix = '', written, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
+  const [, prefix = '', explicitNamespace, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
   const kind = Object.hasOwn(kinds, prefix)
     ? kinds[prefix]
     : fullKinds.find((one) => [one.toLowerCase(), `${one.toLowerCase()}s`].includes(prefix.toLowerCase()))
@@ -156,19 +156,19 @@ export function readClients(
   const named = context.pods.all.filter((pod) => isNamed(pod, kind, name))
   const namespaces = [...new Set(named.map((pod) => pod.namespace))]
   const fallback = preferred || 'default'
-  if (written === undefined && !namespaces.includes(fallback) && namespaces.length > 1)
+  if (explicitNamespace === undefined && !namespaces.includes(fallback) && namespaces.length > 1)
     throw new ArgumentError(`${from} is in the namespaces ${namespaces.join(', ')}; write ${prefix}/NAMESPACE/${name}`)
-  const namespace = written ?? (namespaces.includes(fallback) ? fallback : (namespaces[0] ?? fallback))
-  const own = named.filter((pod) => pod.namespace === namespace)
+  const namespace = explicitNamespace ?? (namespaces.includes(fallback) ? fallback : (namespaces[0] ?? fallback))
+  const inNamespace = named.filter((pod) => pod.namespace === namespace)
   // In a live cluster, also find the workload's Pods by its selector.
   const selector = (
-    own.find(({ ref }) => ref.kind !== 'Pod')?.object as { spec?: { selector?: LabelSelector } } | undefined
+    inNamespace.find(({ ref }) => ref.kind !== 'Pod')?.object as { spec?: { selector?: LabelSelector } } | undefined
   )?.spec?.selector
   const selected =
     context.input.isCluster && (selector?.matchLabels || selector?.matchExpressions)
       ? context.pods.select(namespace, selector).filter(({ ref }) => ref.kind === 'Pod')
       : []
-  const candidates = [...own, ...selected]
+  const candidates = [...inNamespace, ...selected]
   // Prefer ready Pods, then Pods with an address, then any, including Pod templates.
   const [pods = []] = [
     candidates.filter(({ isReady }) => isReady),
@@ -186,14 +186,14 @@ export function readClients(
     : !context.knows('Pod') && context.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
   const all = [...new Set(context.pods.all.map(({ object }) => object))]
   const ofKind = all.filter((object) => object.kind === kind)
-  const close = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
-  const hint = close && `; did you mean ${printObjectName(close)}?`
+  const closest = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
+  const hint = closest && `; did you mean ${printObjectName(closest)}?`
   if (isHidden)
     // Overriding `knows` forces the verdict `unknown`, for which `missing` supplies its own fix.
     return missing({ ...context, knows: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)
-  const there = ofKind.slice(0, 5).map(printObjectName).join(', ') || `no ${kind}`
+  const existing = ofKind.slice(0, 5).map(printObjectName).join(', ') || `no ${kind}`
   throw new ArgumentError(
-    `${kind} ${written === undefined ? name : `${written}/${name}`} is not in the input${hint ?? `; there is ${there}`}`,
+    `${kind} ${explicitNamespace === undefined ? name : `${explicitNamespace}/${name}`} is not in the input${hint ?? `; there is ${existing}`}`,
   )
 }
 

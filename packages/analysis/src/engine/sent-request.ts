@@ -33,12 +33,18 @@ export function limitsOf(model: Model, trace: Trace): ResponseLimits | undefined
 
 /**
  * Returns the request that an HTTPRoute or GRPCRoute rule sends to a backend. Filters are read from the declared rule
- * (`written`), because the resolved rule lacks them for controllers other than ingress-ts.
+ * (`declaredRule`), because the resolved rule lacks them for controllers other than ingress-ts.
  */
-export function sentByRule(rule: ResolvedRule, written: RouteRule, service: Service, request: WebRequest): SentRequest {
+export function sentByRule(
+  rule: ResolvedRule,
+  declaredRule: RouteRule,
+  service: Service,
+  request: WebRequest,
+): SentRequest {
   const { backend } = rule.targets.find((one) => one.backend && keyOf(one.backend.service) === keyOf(service)) ?? {}
-  const own = written.backendRefs?.find(({ name }) => name === service.metadata?.name)
-  const { urlRewrite } = [...(written.filters ?? []), ...(own?.filters ?? [])].findLast((one) => one.urlRewrite) ?? {}
+  const backendRef = declaredRule.backendRefs?.find(({ name }) => name === service.metadata?.name)
+  const { urlRewrite } =
+    [...(declaredRule.filters ?? []), ...(backendRef?.filters ?? [])].findLast((one) => one.urlRewrite) ?? {}
   return {
     kind: backend?.isHttp2 ? 'tcp' : backend?.tls ? 'https' : 'http',
     host: urlRewrite?.hostname ?? request.host,

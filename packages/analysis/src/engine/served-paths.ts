@@ -68,17 +68,17 @@ function pathsInModel({ snapshot, translation: { value: model } }: InferredContr
   )
   return (ingress) => {
     const rules = rulesIn([ingress])
-    const own = byIngress.get(printRef(refOf(ingress, 'Ingress'))) ?? []
-    const isCanary = own.length === 0 && ingressFeatures(ingress, snapshot, model)['canary'] !== undefined
-    const found = isCanary
+    const ownLocations = byIngress.get(printRef(refOf(ingress, 'Ingress'))) ?? []
+    const isCanary = ownLocations.length === 0 && ingressFeatures(ingress, snapshot, model)['canary'] !== undefined
+    const locationsWithRule = isCanary
       ? rules.flatMap((rule) =>
           (byCanary.get(upstreamOf(rule)) ?? []).map((pathLocation) => ({ ...pathLocation, rule })),
         )
-      : own.map((pathLocation) => ({
+      : ownLocations.map((pathLocation) => ({
           ...pathLocation,
           rule: rules.find((rule) => isRuleOf(rule, pathLocation.host, pathLocation.route)),
         }))
-    const paths = found.flatMap(({ host, aliases, route, field, rule }) =>
+    const paths = locationsWithRule.flatMap(({ host, aliases, route, field, rule }) =>
       [host, ...aliases].map((name) => ({
         ingress,
         host: name,

@@ -51,15 +51,15 @@ export function endpointsOf(
         const pod = isPod
           ? context.pods.named(targetRef.namespace ?? metadata?.namespace ?? '', targetRef.name ?? '')
           : undefined
-        const found = pod === undefined ? peerAt(context, ip) : ({ kind: 'pod', pod, ip } as const)
+        const addressOwner = pod === undefined ? peerAt(context, ip) : ({ kind: 'pod', pod, ip } as const)
         // An endpoint is certainly not a Pod if it has no Pod as its `targetRef` and lies outside the Pod networks.
         const isOutside =
-          found.kind === 'address' &&
+          addressOwner.kind === 'address' &&
           !isPod &&
           !context.policies.environment.podNetworks.some((network) => contains(network, ip))
         const peer: Peer =
-          found.kind === 'pod' || isOutside
-            ? found
+          addressOwner.kind === 'pod' || isOutside
+            ? addressOwner
             : { kind: 'unseen', name: isPod ? `Pod ${targetRef.name}` : `the endpoint ${ip.text}`, ip }
         return [{ peer, ip, port, nodeName }]
       })

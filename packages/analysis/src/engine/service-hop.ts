@@ -42,22 +42,26 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
         fix: 'use an Ingress, a route or a LoadBalancer Service, or ask with --from a Pod',
       }),
     ]
-  const before = [...balancerHops(context, call), ...meshHops(context, call)]
-  if (before[0]?.verdict === 'fails') return before
+  const earlierHops = [...balancerHops(context, call), ...meshHops(context, call)]
+  if (earlierHops[0]?.verdict === 'fails') return earlierHops
   const slices = slicesFor(context, service)
   const backends = endpointsOf(context, slices, port)
   if (backends.length === 0)
     return [
-      ...before,
+      ...earlierHops,
       passes('service', `${printRef(object)} has port ${port.port}`, [object]),
       whyNoBackend(context, service, port),
     ]
   // In manifest files, Pods are assumed to be ready, unless each has a probe that can never pass.
-  const probe = context.input.isCluster ? undefined : neverReady(context.pods, service)
-  if (probe !== undefined)
+  const brokenProbe = context.input.isCluster ? undefined : neverReady(context.pods, service)
+  if (brokenProbe !== undefined)
     return [
-      ...before,
-      fails('backend', { ...probe, object: probe.pod.ref, fix: 'name a port of that container, or give its number' }),
+      ...earlierHops,
+      fails('backend', {
+        ...brokenProbe,
+        object: brokenProbe.pod.ref,
+        fix: 'name a port of that container, or give its number',
+      }),
     ]
   const toEach = (reached: readonly ServiceEndpoint[], seenAs?: Peer): Plan => [
     split(
@@ -69,7 +73,7 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
   ]
   if (via === 'endpoints' || clusterIP === 'None')
     return [
-      ...before,
+      ...earlierHops,
       passes('service', `${printRef(object)} port ${port.port} has ${printBackends(backends)}`, [object]),
       ...toEach(backends),
     ]
@@ -85,12 +89,12 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
       ...toEach(backends),
     ]
   const { hop, reached, isSnat } = throughRules(context, call, port, slices, backends)
-  if (!isSnat) return [...before, hop, ...toEach(reached)]
+  if (!isSnat) return [...earlierHops, hop, ...toEach(reached)]
   // After SNAT, some network plugins apply policies to the client's address and others to the forwarding node's. Follow
   // both cases.
   const node: Peer = { kind: 'address', ip: nodeIpOf(context, call, reached), isMasquerade: true }
   return [
-    ...before,
+    ...earlierHops,
     hop,
     oneOf(
       [toEach(reached), toEach(reached, node)],
@@ -140,7 +144,7 @@ function noSuchPort(context: ExplainContext, service: Service, { port, protocol 
   const { ports = [] } = service.spec ?? {}
   const targets = slicesOf(context.snapshot, service).flatMap((slice) => slice.ports ?? [])
   // The client may have used a `targetPort` instead of the Service's port.
-  const meant = ports.find(
+  const withThatTargetPort = ports.find(
     ({ targetPort, name = '' }) => targetPort === port || targets.some((one) => one.port === port && one.name === name),
   )
   return fails('service', {
@@ -149,8 +153,8 @@ function noSuchPort(context: ExplainContext, service: Service, { port, protocol 
     field: 'spec.ports',
     message: `port ${port}/${protocol} is not listed`,
     fix:
-      meant && meant.port !== port
-        ? `connect to port ${meant.port}; ${port} is its targetPort`
+      withThatTargetPort && withThatTargetPort.port !== port
+        ? `connect to port ${withThatTargetPort.port}; ${port} is its targetPort`
         : 'connect to one of these ports, or add this one to the Service',
   })
 }

@@ -41,15 +41,15 @@ export function throughRules(
   const { spec = {} } = service
   const object = refOf(service, 'Service')
   const field = via === 'clusterIP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'
-  const addressed = [...context.snapshot.nodes].find(({ status }) =>
+  const addressedNode = [...context.snapshot.nodes].find(({ status }) =>
     status?.addresses?.some(({ address }) => address === call.ip?.text),
   )
-  const ofClient = from.kind === 'pod' ? from.pod.nodeName : undefined
+  const clientNode = from.kind === 'pod' ? from.pod.nodeName : undefined
   // The node that the packet reaches first, if it is known.
-  const first = call.node ?? (via === 'nodePort' && addressed ? keyOf(addressed) : ofClient)
+  const entryNode = call.node ?? (via === 'nodePort' && addressedNode ? keyOf(addressedNode) : clientNode)
   // An external load balancer chooses the node, so assume one that has an endpoint.
-  const isBalanced = via !== 'clusterIP' && from.kind !== 'pod' && first === undefined
-  const node = isBalanced ? backends[0]?.nodeName : first
+  const isBalanced = via !== 'clusterIP' && from.kind !== 'pod' && entryNode === undefined
+  const node = isBalanced ? backends[0]?.nodeName : entryNode
   // A Local traffic policy can be simulated only if the packet's node and the nodes of all endpoints are known.
   const isNodeKnown =
     call.node !== undefined || (node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined))
@@ -78,11 +78,11 @@ export function throughRules(
   const ranges = isBalancer ? (spec.loadBalancerSourceRanges ?? []) : []
   const source = from.kind === 'pod' && from.pod.isAddressAssumed ? undefined : from.ip
   if (ranges.length > 0 && !ranges.some((text) => text.trim().endsWith('/0'))) {
-    const trouble = { object, field: 'spec.loadBalancerSourceRanges', ranges, steps }
+    const problem = { object, field: 'spec.loadBalancerSourceRanges', ranges, steps }
     if (source === undefined)
       return result(
         unknown('service', {
-          ...trouble,
+          ...problem,
           what: `only ${ranges.join(', ')} may connect, and the client's address is not known`,
           fix: 'pass it with --from ADDRESS',
         }),
@@ -93,7 +93,7 @@ export function throughRules(
     )
       return result(
         fails('service', {
-          ...trouble,
+          ...problem,
           what: `${source.text} is in none of the source ranges ${ranges.join(', ')}`,
           fix: "add the client's range",
         }),
@@ -102,11 +102,11 @@ export function throughRules(
   if (spec[field] === 'Local') {
     const fix = 'set it to Cluster, or run a Pod on every node'
     const edits = [{ text: fix, object: withField(service, `spec.${field}`, 'Cluster') }]
-    const trouble = { object, field: `spec.${field}`, steps, fix, edits }
+    const problem = { object, field: `spec.${field}`, steps, fix, edits }
     if (reached.length === 0 && isNodeKnown)
       return result(
         fails('service', {
-          ...trouble,
+          ...problem,
           what: `the policy is Local, and ${node ? `node ${node}` : 'the node'} has no ready endpoint`,
         }),
       )
@@ -115,7 +115,7 @@ export function throughRules(
     if (!isNodeKnown && !isEverywhere && via !== 'loadBalancer')
       return result(
         unknown('service', {
-          ...trouble,
+          ...problem,
           what: "the policy is Local, and it is not known whether the connection's node has an endpoint",
         }),
       )
@@ -167,8 +167,8 @@ function traceService(
   const family = call.ip?.family ?? clusterIp?.family ?? 4
   const example = (host: number): Ip => parseIp(family === 4 ? `192.0.2.${host}` : `2001:db8::${host}`) as Ip
   const destination = call.ip ?? (via === 'clusterIP' ? clusterIp : undefined) ?? example(254)
-  const own = from.kind === 'pod' ? from.pod.addresses.find((ip) => ip.family === family) : undefined
-  const source = own ?? (from.ip?.family === family ? from.ip : example(99))
+  const podIp = from.kind === 'pod' ? from.pod.addresses.find((ip) => ip.family === family) : undefined
+  const source = podIp ?? (from.ip?.family === family ? from.ip : example(99))
   const isSourceKnown = from.ip !== undefined && !(from.kind === 'pod' && from.pod.isAddressAssumed)
   // Disable the settings that cannot be simulated: Local policies on an unknown node, and source ranges for an unknown
   // client or an external IP. `throughRules` reports the unknown cases itself.
@@ -178,7 +178,7 @@ function traceService(
     ...((!isSourceKnown || service.spec?.externalIPs?.includes(destination.text)) && { loadBalancerSourceRanges: [] }),
   }
   const status = { loadBalancer: { ingress: via === 'loadBalancer' ? [{ ip: destination.text }] : [] } }
-  const alone = snapshotOf([{ ...service, kind: 'Service', spec, status }, ...slices])
+  const serviceSnapshot = snapshotOf([{ ...service, kind: 'Service', spec, status }, ...slices])
   // Choose a Pod network that contains the client if it is a Pod, and excludes it otherwise.
   const clusterCidrs = [`${(from.kind === 'address' ? example(253) : source).text}/${familyBits(family)}`]
   const options = proxyOptionsOf(context.snapshot, { ...context.options.proxy, node: node ?? '', clusterCidrs }, family)
@@ -190,7 +190,7 @@ function traceService(
     destination,
     destinationPort: isNodePort ? (port.nodePort ?? 0) : port.port,
   } as const
-  return simulatePacket(buildRuleset(alone, options).ruleset, packet, {
+  return simulatePacket(buildRuleset(serviceSnapshot, options).ruleset, packet, {
     localAddresses: [...localAddresses(undefined), ...(isNodePort ? [hostPrefix(destination.text)] : [])],
   })
 }

@@ -30,12 +30,13 @@ export function entryPointsFor(context: ExplainContext, request: WebRequest): re
   const { value: model } = main.translation
   const ofIngresses = hasIngresses ? ingressEntryPoints(context, main, request.host) : []
   const ofGateways = gatewayEntryPoints(context, model, request)
-  const isOwn = ({ isShared }: EntryPoint): boolean => isShared
-  if (!ofIngresses.some(isOwn) || !ofGateways.some(isOwn)) return [...ofIngresses, ...ofGateways]
+  const usesSharedAddress = ({ isShared }: EntryPoint): boolean => isShared
+  if (!ofIngresses.some(usesSharedAddress) || !ofGateways.some(usesSharedAddress))
+    return [...ofIngresses, ...ofGateways]
   // An Ingress and a Gateway share the controller's address, so the simulation decides which gets the request.
   return simulateGateway(model, request) === undefined
-    ? [...ofIngresses, ...ofGateways.filter((one) => !isOwn(one))]
-    : [...ofIngresses.filter((one) => !isOwn(one)), ...ofGateways]
+    ? [...ofIngresses, ...ofGateways.filter((one) => !usesSharedAddress(one))]
+    : [...ofIngresses.filter((one) => !usesSharedAddress(one)), ...ofGateways]
 }
 
 /**
@@ -116,8 +117,8 @@ const maxRedirects = 10
 /**
  * Routes a request that has reached the controller. Follows redirects to the same host, and reports a redirect loop.
  */
-export function routeHop(context: ExplainContext, leg: StepInputs['route']): Plan {
-  const { entrance: entryPoint, controller, request, visited = [] } = leg
+export function routeHop(context: ExplainContext, step: StepInputs['route']): Plan {
+  const { entrance: entryPoint, controller, request, visited = [] } = step
   noteServerName(context, request)
   const { hops, location = '' } = entryPoint.route(controller, request)
   const [, scheme, host, port, path = '/'] = /^(https?):\/\/([^/:]+)(?::(\d+))?(\/.*)?$/.exec(location) ?? []
@@ -135,7 +136,7 @@ export function routeHop(context: ExplainContext, leg: StepInputs['route']): Pla
   const urlOf = (one: WebRequest): string => `${one.scheme} ${one.port} ${one.path}`
   const seen = [...visited, urlOf(request)]
   if (seen.length < maxRedirects && !seen.includes(urlOf(redirected)))
-    return [...hops, next('route', { ...leg, request: redirected, visited: seen })]
+    return [...hops, next('route', { ...step, request: redirected, visited: seen })]
   const fix = 'exclude the target from the redirect'
   return [
     after(hops, (done) => [
@@ -206,14 +207,14 @@ export function unclaimedHost(context: ExplainContext, host: string, isCertain: 
       field: 'spec.parentRefs',
       fix: 'name a Gateway',
     })
-  const close = hostRules.find(({ name }) => isOneEditAway(name, host))
-  const trouble = {
-    what: `no Ingress or route in the input serves ${host}${close ? `; there is ${close.name}` : ''}`,
-    object: close && refOf(close.object),
-    field: close?.field ?? '',
+  const closest = hostRules.find(({ name }) => isOneEditAway(name, host))
+  const problem = {
+    what: `no Ingress or route in the input serves ${host}${closest ? `; there is ${closest.name}` : ''}`,
+    object: closest && refOf(closest.object),
+    field: closest?.field ?? '',
   }
   if (!context.knows('Ingress'))
-    return unknown('route', { ...trouble, fix: completenessAdvice(context.input, 'Ingress') })
+    return unknown('route', { ...problem, fix: completenessAdvice(context.input, 'Ingress') })
   // Routes of other APIs may match the host by a pattern, and a cluster may have such objects that were not read.
   const { input, snapshot } = context
   const mayBeElsewhere =
@@ -223,9 +224,9 @@ export function unclaimedHost(context: ExplainContext, host: string, isCertain: 
       ({ digest, reason }) => digest !== undefined && reason !== 'encrypted' && reason !== 'not-manifest',
     ) ||
     (input.isCluster && [...snapshot.ingressClasses].some(({ spec }) => !spec?.controller?.startsWith('k8s.io/')))
-  if (isCertain && !mayBeElsewhere) return fails('route', { ...trouble, fix: 'add a rule for the host, or correct it' })
+  if (isCertain && !mayBeElsewhere) return fails('route', { ...problem, fix: 'add a rule for the host, or correct it' })
   return unknown('route', {
-    ...trouble,
+    ...problem,
     fix: 'it is served outside the cluster, by another routing API or not at all; try the request',
   })
 }

@@ -65,9 +65,9 @@ function readiness(
   const containers = pods.select(workload.namespace, {}).find(isBackend)?.spec.containers ?? []
   if (!containers.some((container) => 'readinessProbe' in container)) return undefined
   const isPeer = !('stage' in clients) && clients.some((one) => one.kind === 'pod' && isBackend(one.pod))
-  const ofPeers = '; if its Pods must find each other first, the Service needs publishNotReadyAddresses: true'
+  const peerWarning = '; if its Pods must find each other first, the Service needs publishNotReadyAddresses: true'
   return {
-    what: `${printRef(workload)} passes its readiness probe${isPeer ? ofPeers : ''}`,
+    what: `${printRef(workload)} passes its readiness probe${isPeer ? peerWarning : ''}`,
     check: command(
       'kubectl',
       'get',

@@ -32,7 +32,7 @@ type ExplainFrom = (
   credentials?: ClientResult['credentials'],
 ) => Promise<readonly ClientResult[]>
 /** The source ranges that apply to a request, with one list for each hop that filters by address. */
-type Lists = readonly (readonly string[])[]
+type RangeLists = readonly (readonly string[])[]
 
 const isDenied = ({ diagnosis }: ClientResult): boolean => diagnosis.verdict === 'fails'
 
@@ -47,7 +47,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
     const { request } = readTarget(question)
     if (request === undefined) continue
     const { to, method, headers = [] } = question
-    const written = (from: string): object => ({
+    const requestFields = (from: string): object => ({
       to,
       ...(from && { from }),
       ...(method && { method }),
@@ -63,7 +63,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
       )
     const { answers, lists } = await answersByClient(explainFrom)
     const add = ({ from, credentials }: ClientResult, expect: object): unknown =>
-      rules.connections.push({ ...written(from), credentials: [credentials], expect })
+      rules.connections.push({ ...requestFields(from), credentials: [credentials], expect })
     const admitted = answers.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
     if (admitted) for (const backend of new Set(routedServices(admitted.diagnosis))) add(admitted, { backend })
     // A failure is asserted only if another client is admitted or source ranges cause it. Otherwise the URL may simply
@@ -88,7 +88,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
     }))
     const required = authResults.find(({ login }) => login === 'required')
     const [first] = authResults
-    if (required) rules.requireLogin.push(written(required.from))
+    if (required) rules.requireLogin.push(requestFields(required.from))
     else if (first && (!admitted || first.login === 'unknown')) rules.gaps.push(first.diagnosis.summary)
   }
   return { ...rules, connections: [...firstOfEach(rules.connections, (one) => one)] }
@@ -100,7 +100,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
  */
 async function answersByClient(
   explainFrom: ExplainFrom,
-): Promise<{ readonly answers: readonly ClientResult[]; readonly lists: Lists }> {
+): Promise<{ readonly answers: readonly ClientResult[]; readonly lists: RangeLists }> {
   // An empty name means an unspecified client outside the cluster.
   const outside = await explainFrom([''])
   const first =
@@ -116,7 +116,7 @@ async function answersByClient(
  * Explains the request from the addresses at the edges of the source ranges. With `satisfy: any`, credentials admit
  * every address, so if none is denied the requests are repeated without credentials.
  */
-async function answersAtBoundaries(explainFrom: ExplainFrom, lists: Lists): Promise<readonly ClientResult[]> {
+async function answersAtBoundaries(explainFrom: ExplainFrom, lists: RangeLists): Promise<readonly ClientResult[]> {
   const addresses = boundaryAddresses(lists.flat())
   const answers = await explainFrom(addresses)
   return answers.some(isDenied) ? answers : explainFrom(addresses, 'none')

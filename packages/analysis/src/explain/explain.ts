@@ -65,13 +65,13 @@ async function followEverywhere(
   const first = await followQuestion(context, question)
   const followed: { readonly context: ExplainContext; readonly hops: readonly Hop[] }[] = []
   for (const input of environmentsOf(context, first, hostHeader ?? host)) {
-    const own = {
+    const environmentContext = {
       ...createExplainContext(input, options, question),
       notes: context.notes,
       unobserved: context.unobserved,
     }
     try {
-      followed.push({ context: own, hops: await followQuestion(own, question) })
+      followed.push({ context: environmentContext, hops: await followQuestion(environmentContext, question) })
     } catch (error) {
       // Skips an environment that does not contain the client.
       if (!(error instanceof ArgumentError)) throw error

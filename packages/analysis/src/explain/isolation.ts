@@ -107,8 +107,8 @@ function endsOf(context: ExplainContext, service: Service): readonly Peer[] {
  * paths.
  */
 function followed(context: ExplainContext, plan: Plan): FollowedPath {
-  const own: ExplainContext = { ...context, arrivals: [] }
-  return { hops: follow(own, plan), arrivals: own.arrivals }
+  const pathContext: ExplainContext = { ...context, arrivals: [] }
+  return { hops: follow(pathContext, plan), arrivals: pathContext.arrivals }
 }
 
 /** Returns the paths directly to a Pod's address or, with `hostNetwork` or host ports, to its node. */

@@ -6,7 +6,7 @@ import type { Hop } from '../engine/hop.ts'
 import { lint } from '../lint/lint.ts'
 
 /** The lint rules that give correct results with only the Ingresses on the connection's path. */
-const only = [
+const pathRules = [
   'annotation-unknown',
   'annotation-refused',
   'https-port-as-http',
@@ -21,14 +21,16 @@ const only = [
 /** Returns one note for each unsuppressed finding about an object in `hops`. */
 export function lintNotes({ input, snapshot, options }: ExplainContext, hops: readonly Hop[]): readonly string[] {
   const names = new Set(hops.flatMap(({ objects }) => objects.map(printRef)))
-  const near = [...snapshot.ingresses, ...snapshot.services].filter((object) => names.has(printRef(refOf(object))))
-  if (near.length === 0) return []
-  const { ingresses, services } = snapshotOf(near)
+  const objectsOnPath = [...snapshot.ingresses, ...snapshot.services].filter((object) =>
+    names.has(printRef(refOf(object))),
+  )
+  if (objectsOnPath.length === 0) return []
+  const { ingresses, services } = snapshotOf(objectsOnPath)
   // Without `directories`, `lint` checks the input as a whole instead of splitting it by environment.
   const { directories: _, ...whole } = input
   const { findings } = lint(
     { ...whole, snapshot: { ...snapshot, ingresses, services } },
-    { only: ingresses.size > 0 ? only : ['source-ranges-one-family'], ingress: options.ingress ?? {} },
+    { only: ingresses.size > 0 ? pathRules : ['source-ranges-one-family'], ingress: options.ingress ?? {} },
   )
   return findings
     .filter(({ object, suppression }) => names.has(printRef(object)) && suppression === undefined)

@@ -64,9 +64,9 @@ async function objectionTo(
   const hops = await followQuestion(createExplainContext(changed, options, question), question)
   // Only this hop's stage is checked. A failure at a later stage is a separate problem, which appears once this one is
   // fixed.
-  const left = hops.find(({ stage, verdict }) => stage === hop.stage && verdict !== 'reaches')
-  if (left === undefined) return undefined
-  return `${left.verdict === 'unknown' ? 'this may not be enough' : 'this is not enough'} (${left.what})`
+  const remainingFailure = hops.find(({ stage, verdict }) => stage === hop.stage && verdict !== 'reaches')
+  if (remainingFailure === undefined) return undefined
+  return `${remainingFailure.verdict === 'unknown' ? 'this may not be enough' : 'this is not enough'} (${remainingFailure.what})`
 }
 
 /**

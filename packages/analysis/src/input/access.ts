@@ -84,11 +84,11 @@ export function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gat
     (reference?.kind === 'ConfigMap' && snapshot.configMaps.get(reference.name, namespace)?.data) || {}
   const ofClass = snapshot.gatewayClasses?.get(spec?.gatewayClassName ?? '')?.spec?.parametersRef
   const {
-    'whitelist-source-range': alias,
-    'allowlist-source-range': allowed = alias,
-    ...own
+    'whitelist-source-range': whitelist,
+    'allowlist-source-range': allowed = whitelist,
+    ...gatewayParameters
   } = dataOf(parametersRef, metadata?.namespace)
-  const parameters = { ...dataOf(ofClass, ofClass?.namespace), ...own }
+  const parameters = { ...dataOf(ofClass, ofClass?.namespace), ...gatewayParameters }
   const isDeclared = [metadata?.annotations, annotations].some(hasInternalAnnotation)
   return {
     isInternal:
@@ -100,8 +100,8 @@ export function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gat
       .filter(([key]) => isRangeKey(key))
       .flatMap(([, value]) => listOf(value)),
     allowed: listOf(allowed),
-    denied: listOf(own['denylist-source-range']),
-    authentication: ['auth-url', 'auth-type'].filter((key) => key in own),
-    satisfiesAny: own['satisfy'] === 'any',
+    denied: listOf(gatewayParameters['denylist-source-range']),
+    authentication: ['auth-url', 'auth-type'].filter((key) => key in gatewayParameters),
+    satisfiesAny: gatewayParameters['satisfy'] === 'any',
   }
 }

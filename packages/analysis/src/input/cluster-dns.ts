@@ -97,11 +97,19 @@ export function startClusterDns(
   files: MountedFiles = {},
 ): ClusterDns {
   const unread = new Set<string>()
-  const surroundings = parserEnvironmentOf(files, unread)
-  const { value: plans, problems } = serverPlans(text, { fileName, root: '', defaultPort: 53, surroundings, plugins })
+  const parserEnvironment = parserEnvironmentOf(files, unread)
+  const { value: plans, problems } = serverPlans(text, {
+    fileName,
+    root: '',
+    defaultPort: 53,
+    surroundings: parserEnvironment,
+    plugins,
+  })
   const errors = problems.filter((problem) => problem.severity === 'error')
-  const mayBeOwn = plugins === undefined && errors.some(({ reason }) => reason === 'NoSuchPlugin')
-  const hint = mayBeOwn ? ['if it is a plugin of your own, the dns commands load its file with --extension'] : []
+  const mayBeCustomPlugin = plugins === undefined && errors.some(({ reason }) => reason === 'NoSuchPlugin')
+  const hint = mayBeCustomPlugin
+    ? ['if it is a plugin of your own, the dns commands load its file with --extension']
+    : []
   if (/\r(?!\n)/.test(text)) hint.push('its lines end with CR alone, which CoreDNS does not take as a line break')
   if (errors.length > 0)
     throw new InputError(`${fileName}: ${[...errors.map(({ message }) => message), ...hint].join('; ')}`)

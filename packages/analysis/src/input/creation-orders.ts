@@ -27,7 +27,7 @@ export function undatedContenders(input: Input, host: string): readonly Contende
       .map(({ contender }) => contender),
   )
   return [...groupBy(all, ({ object }) => object.kind === 'Ingress').values()]
-    .filter((alike) => alike.length > 1 && alike.some(({ object }) => isUndated(object)))
+    .filter((group) => group.length > 1 && group.some(({ object }) => isUndated(object)))
     .flat()
 }
 
@@ -91,7 +91,7 @@ const farFutureMs = 4e12
  * Returns timestamps that reverse the default precedence of undated objects. By default an undated Ingress counts as
  * the oldest and the last name wins, whereas an undated route counts as the newest and the first name wins.
  */
-const reversedAges = oncePer((input: Input): ReadonlyMap<string, number> => {
+const reversedTimestamps = oncePer((input: Input): ReadonlyMap<string, number> => {
   const undated = contendersIn(input)
     .map(({ object }) => object)
     .filter(isUndated)
@@ -105,15 +105,17 @@ const reversedAges = oncePer((input: Input): ReadonlyMap<string, number> => {
   )
 })
 
-const reversed = oncePer((input: Input) => withAges(input, reversedAges(input)))
+const reversed = oncePer((input: Input) => withTimestamps(input, reversedTimestamps(input)))
 /** Returns the input with the reversed timestamps, except that `oldest` gets the earliest one. */
 const withOldest = oncePer((input: Input) =>
-  oncePer((oldest: KubeObject) => withAges(input, new Map([...reversedAges(input), [nameOfObject(oldest), 1000]]))),
+  oncePer((oldest: KubeObject) =>
+    withTimestamps(input, new Map([...reversedTimestamps(input), [nameOfObject(oldest), 1000]])),
+  ),
 )
 
-function withAges(input: Input, agesMs: ReadonlyMap<string, number>): Input {
+function withTimestamps(input: Input, timestampsMs: ReadonlyMap<string, number>): Input {
   const dated = (object: KubeObject): KubeObject => {
-    const ms = agesMs.get(nameOfObject(object))
+    const ms = timestampsMs.get(nameOfObject(object))
     return ms === undefined
       ? object
       : { ...object, metadata: { ...object.metadata, creationTimestamp: new Date(ms).toISOString() } }

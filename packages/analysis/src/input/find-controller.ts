@@ -44,11 +44,11 @@ const controllersIn = oncePer(
  * override the defaults. The result is cached per input and options, so all analyses share one model.
  */
 export function findController(input: Input, given: IngressOptions = {}): InferredController {
-  const known = controllersIn(input)
-  const found = known.find((one) => deepEqual(one.given, given))
-  if (found !== undefined) return found.controller
+  const cache = controllersIn(input)
+  const cached = cache.find((one) => deepEqual(one.given, given))
+  if (cached !== undefined) return cached.controller
   const controller = readController(input, given)
-  known.push({ given: { ...given }, controller })
+  cache.push({ given: { ...given }, controller })
   return controller
 }
 
@@ -56,18 +56,24 @@ function readController(input: Input, given: IngressOptions): InferredController
   const objects = input.objects.filter(isReadKind)
   const installed = objects.flatMap(argumentsOf)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
-  const named = classes.find(({ metadata }) => metadata?.name === given.ingressClass)?.spec?.controller
+  const namedControllerClass = classes.find(({ metadata }) => metadata?.name === given.ingressClass)?.spec?.controller
   // Prefers the controller in the input that has the requested class. Otherwise takes the one that the requested
   // IngressClass names or, if no class was requested, the first.
-  const own =
+  const installedArgs =
     installed.find(({ ingressClass = 'nginx' }) => ingressClass === (given.ingressClass ?? 'nginx')) ??
     installed.find(
-      ({ controllerClass }) => given.ingressClass === undefined || (named !== undefined && controllerClass === named),
+      ({ controllerClass }) =>
+        given.ingressClass === undefined ||
+        (namedControllerClass !== undefined && controllerClass === namedControllerClass),
     )
   // The port flags are dropped, because requests go to the controller's Service regardless of the ports that its
   // container listens on.
-  const { httpPort: _http, httpsPort: _https, ...ownFlags } = own ?? {}
-  const flags = { ...(named === undefined ? {} : { controllerClass: named }), ...ownFlags, ...definedOptions(given) }
+  const { httpPort: _http, httpsPort: _https, ...installedFlags } = installedArgs ?? {}
+  const flags = {
+    ...(namedControllerClass === undefined ? {} : { controllerClass: namedControllerClass }),
+    ...installedFlags,
+    ...definedOptions(given),
+  }
   // A cluster's IngressClasses are used as they are if all could be listed. Otherwise the missing ones are assumed.
   const { ingressClasses } =
     input.isCluster && input.partial?.['IngressClass'] === undefined
@@ -87,7 +93,7 @@ function readController(input: Input, given: IngressOptions): InferredController
   const others = translation.problems.flatMap(({ code, object }) =>
     code === 'CLI_NOT_OURS' ? (snapshot.ingresses.get(object.name, object.namespace) ?? []) : [],
   )
-  return { snapshot, translation, options, others, args: own }
+  return { snapshot, translation, options, others, args: installedArgs }
 }
 
 /**

@@ -153,10 +153,10 @@ export function servedStreams(
       .flatMap(({ ref, object, hostnames, rules }) => {
         const served = listener.object.protocol === 'TLS' ? servedHostnames(hostnames, listener.hostname) : ['*']
         const { port } = listener.object
-        const isKnown = !isAssumed || object.spec?.parentRefs?.some((one) => one.port === port)
+        const isPortKnown = !isAssumed || object.spec?.parentRefs?.some((one) => one.port === port)
         const backends = rules.flatMap(({ index, targets }) =>
           weighted(object.spec?.rules?.[index]?.backendRefs)
-            .filter((_, share) => !targets[share]?.lacksGrant)
+            .filter((_, targetIndex) => !targets[targetIndex]?.lacksGrant)
             .map(({ reference: { kind = 'Service', namespace = ref.namespace ?? '', name, port } }) => ({
               kind,
               namespace,
@@ -165,7 +165,13 @@ export function servedStreams(
             })),
         )
         return served.flatMap((hostname) =>
-          backends.map((backend) => ({ route: ref, listener, port: isKnown ? port : undefined, hostname, backend })),
+          backends.map((backend) => ({
+            route: ref,
+            listener,
+            port: isPortKnown ? port : undefined,
+            hostname,
+            backend,
+          })),
         )
       }),
   )

@@ -72,23 +72,23 @@ export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((g
     named: (namespace, name) => byName.get(`${namespace}/${name}`),
     select: (namespace, selector) => {
       // Starts from the smallest index entry that contains all matches, and then applies the full selector.
-      const [fewest = namespace === undefined ? all : (byKey.get(namespace) ?? [])] = Object.entries(
+      const [candidates = namespace === undefined ? all : (byKey.get(namespace) ?? [])] = Object.entries(
         selector.matchLabels ?? {},
       )
         .map(([key, value]) => byKey.get(`${namespace ?? '*'} ${key}=${value}`) ?? [])
         .sort((a, b) => a.length - b.length)
       const requirements = selectorOf(selector)
-      return requirements === undefined ? [] : fewest.filter(({ labels }) => matchesSelector(requirements, labels))
+      return requirements === undefined ? [] : candidates.filter(({ labels }) => matchesSelector(requirements, labels))
     },
   }
 })
 
 /**
- * Returns the `key=value` in `labels` that looks like a typo of a label in `wanted`, provided that all other wanted
+ * Returns the `key=value` in `labels` that looks like a typo of a label in `selectorLabels`, provided that all other wanted
  * labels match.
  */
-export function misspeltLabel(wanted: Labels, labels: Labels): string | undefined {
-  const [missed, ...more] = Object.entries(wanted).filter(([key, value]) => labels[key] !== value)
+export function misspeltLabel(selectorLabels: Labels, labels: Labels): string | undefined {
+  const [missed, ...more] = Object.entries(selectorLabels).filter(([key, value]) => labels[key] !== value)
   if (missed === undefined || more.length > 0) return undefined
   const text = missed.join('=')
   // Labels that differ only in a number or a one-letter word, such as `api-v1` and `api-v2` or `shop-a` and `shop-b`,

@@ -51,8 +51,8 @@ export function checkNode(snapshots: readonly ClusterSnapshot[], { node = '' }: 
 }
 
 /** Returns the Node that the settings name, by default the first by name, or `undefined` if there is no such Node. */
-export function nodeOf(snapshot: ClusterSnapshot, values: ProxySettings): Node | undefined {
-  return values.node ? snapshot.nodes.get(values.node) : sortedObjects(snapshot.nodes)[0]
+export function nodeOf(snapshot: ClusterSnapshot, settings: ProxySettings): Node | undefined {
+  return settings.node ? snapshot.nodes.get(settings.node) : sortedObjects(snapshot.nodes)[0]
 }
 
 /**
@@ -60,11 +60,11 @@ export function nodeOf(snapshot: ClusterSnapshot, values: ProxySettings): Node |
  *
  * @throws ArgumentError when `--cluster-cidr` is not a valid CIDR
  */
-export function proxyOptionsOf(snapshot: ClusterSnapshot, values: ProxySettings, family: IpFamily): ProxyOptions {
-  const node = nodeOf(snapshot, values)
-  const configuration = configurationOf(node, values)
+export function proxyOptionsOf(snapshot: ClusterSnapshot, settings: ProxySettings, family: IpFamily): ProxyOptions {
+  const node = nodeOf(snapshot, settings)
+  const configuration = configurationOf(node, settings)
   const nodeInfo = {
-    nodeName: node?.metadata?.name ?? values.node ?? '',
+    nodeName: node?.metadata?.name ?? settings.node ?? '',
     node,
     nodeIps: detectNodeIps(nodeAddresses(node), configuration.bindAddress),
     interfaceAddresses: [...allAddresses(node), ...['127.0.0.1', '::1'].flatMap((text) => parseIp(text) ?? [])],

@@ -63,7 +63,7 @@ function isToolConfiguration({ apiVersion = '', metadata }: KubeObject): boolean
  * if it may contain networking settings.
  */
 export function skippedFile({ name, id = name, text, namespace = '*' }: ManifestFile, reason: SkipReason): Skipped {
-  if (reason === 'not-manifest' && !mayHoldSettings(id, text)) return { name, reason }
+  if (reason === 'not-manifest' && !mayContainSettings(id, text)) return { name, reason }
   // A template of a NetworkPolicy is recorded with its namespace, or `*` if that is unknown, because it may restrict
   // connections there.
   const hasPolicy = reason === 'template' && /^kind: *NetworkPolicy\b/m.test(text)
@@ -85,7 +85,7 @@ const networkingKey =
  * Reports whether a file may contain networking settings. A script can pass any file to helm as values, so the content
  * is checked too, except in the files of Docker Compose, npm and pnpm.
  */
-function mayHoldSettings(id: string, text: string): boolean {
+function mayContainSettings(id: string, text: string): boolean {
   if (/values|helmfile/i.test(id)) return true
   return (
     !/(?:^|\/)(?:(?:docker-)?compose[\w.-]*\.ya?ml|package(?:-lock)?\.json|pnpm-lock\.yaml)$/.test(id) &&

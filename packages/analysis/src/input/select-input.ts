@@ -57,13 +57,13 @@ type IsSelected = (object: KubeObject) => boolean
 function narrowed(input: Input, selection: InputSelection, isSelected: IsSelected): Input {
   const { services, ingresses } = input.snapshot
   const routes = routesOf(input.snapshot).filter(isSelected)
-  const named = new Set([
+  const referencedServices = new Set([
     ...[...ingresses].filter(isSelected).flatMap(servicesOf),
     ...routes.flatMap(routeServices).map(printRef),
   ])
   const isKept = (object: KubeObject): boolean =>
-    !isSubject(object) || isSelected(object) || named.has(printRef(refOf(object)))
-  const left: GatewaySnapshot = snapshotOf([...services, ...ingresses, ...routes].filter(isKept))
+    !isSubject(object) || isSelected(object) || referencedServices.has(printRef(refOf(object)))
+  const kept: GatewaySnapshot = snapshotOf([...services, ...ingresses, ...routes].filter(isKept))
   const collections = routeKinds.map((kind) => gatewayKinds[kind]).filter((name) => name in input.snapshot)
   const byRef = new Map([...services, ...ingresses].map((object) => [printRef(refOf(object)), object]))
   return {
@@ -71,10 +71,10 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
     objects: input.objects.filter((object) => isKept(withDefaultNamespace(object))),
     snapshot: {
       ...input.snapshot,
-      services: left.services,
-      ingresses: left.ingresses,
+      services: kept.services,
+      ingresses: kept.ingresses,
       // If no route of a kind is left, any empty collection can represent it.
-      ...Object.fromEntries(collections.map((name) => [name, left[name] ?? emptySnapshot.ingresses])),
+      ...Object.fromEntries(collections.map((name) => [name, kept[name] ?? emptySnapshot.ingresses])),
     },
     problems: input.problems.filter(({ object }) => isKept(byRef.get(printRef(object)) ?? {})),
     selected: { whole: input, holds: refSelector(input, selection, isSelected) },
@@ -126,7 +126,7 @@ function nothingSelected({ namespace, selector }: InputSelection, subjects: read
     ...(namespace === '' ? [] : [`of namespace ${quoteFound(namespace)}`]),
     ...(selector === '' ? [] : [`with labels ${quoteFound(selector)}`]),
   ]
-  const there =
+  const foundText =
     namespaces.length === 0 ? 'none at all' : `none among ${subjects.length} of namespace ${namespaces.join(', ')}`
-  return new ArgumentError(`expected a Service or Ingress ${wanted.join(' ')}, found ${there}`)
+  return new ArgumentError(`expected a Service or Ingress ${wanted.join(' ')}, found ${foundText}`)
 }

@@ -29,7 +29,7 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
   const hasSameName = ({ object }: KnownPod): boolean => keyOf(object) === keyOf(service)
   // A matching label scores 2, and its value under another key 1. A typo (3) or the Service's own name (2.5) outweighs
   // one matching label.
-  const likeness = (pod: KnownPod): number =>
+  const similarity = (pod: KnownPod): number =>
     wanted.filter(([key, value]) => pod.labels[key] === value).length +
     wanted.filter(([, value]) => Object.values(pod.labels).includes(value)).length +
     (misspeltLabel(selector, pod.labels) === undefined ? 0 : 3) +
@@ -37,7 +37,7 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
   let pod: KnownPod | undefined
   let best = 0
   for (const one of wanted.length === 0 ? [] : pods.select(service.metadata?.namespace ?? 'default', {})) {
-    const score = likeness(one)
+    const score = similarity(one)
     if (score > best) [pod, best] = [one, score]
   }
   if (pod === undefined) {
@@ -55,24 +55,27 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
   if (missed.length === 0) return undefined
   const typo = misspeltLabel(selector, labels)
   // For each label that does not match, finds the Pod's counterpart: the same key, or else the same value or a typo.
-  const instead = missed.map(([key, value]) =>
+  const replacements = missed.map(([key, value]) =>
     Object.entries(labels).find(([name, text]) =>
       key in labels ? name === key : text === value || `${name}=${text}` === typo,
     ),
   )
-  const parts = missed.map(([key], at) => instead[at]?.join('=') ?? `no label ${key}`)
+  const parts = missed.map(([key], at) => replacements[at]?.join('=') ?? `no label ${key}`)
   const text = `${printRef(pod.ref)} has ${parts.join(' and ')}`
   if (
     typo === undefined &&
     missed.every((label) => runTimeLabel.test(label.join('=')) && !/^(?:app|name|run)\b/.test(label[0]))
   )
     return { pod, text, isCertain: false }
-  const kept = [...wanted.filter((label) => !missed.includes(label)), ...instead.filter((one) => one !== undefined)]
+  const kept = [
+    ...wanted.filter((label) => !missed.includes(label)),
+    ...replacements.filter((one) => one !== undefined),
+  ]
   return {
     pod,
     text,
     selector: kept.length > 0 ? Object.fromEntries(kept) : labels,
-    isCertain: typo !== undefined || (hasSameName(pod) && instead.some((one) => one !== undefined)),
+    isCertain: typo !== undefined || (hasSameName(pod) && replacements.some((one) => one !== undefined)),
   }
 }
 

@@ -32,21 +32,26 @@ export interface SpecGateways {
 }
 
 /**
- * Resolves every Gateway that is not in `own`. The result is cached.
+ * Resolves every Gateway that is not in `ownGateways`. The result is cached.
  *
- * @param own - the Gateways that ingress-ts has resolved
+ * @param ownGateways - the Gateways that ingress-ts has resolved
  */
-export function resolveOtherGateways(snapshot: GatewaySnapshot, own: GatewayResolution | undefined): SpecGateways {
-  return resolvedIn(snapshot)(own ?? noGateways)
+export function resolveOtherGateways(
+  snapshot: GatewaySnapshot,
+  ownGateways: GatewayResolution | undefined,
+): SpecGateways {
+  return resolvedIn(snapshot)(ownGateways ?? noGateways)
 }
 
 type OwnGateways = Pick<GatewayResolution, 'gateways'>
 
 const noGateways: OwnGateways = { gateways: [] }
-const resolvedIn = oncePer((snapshot: GatewaySnapshot) => oncePer((own: OwnGateways) => resolve(snapshot, own)))
+const resolvedIn = oncePer((snapshot: GatewaySnapshot) =>
+  oncePer((ownGateways: OwnGateways) => resolve(snapshot, ownGateways)),
+)
 
-function resolve(snapshot: GatewaySnapshot, own: OwnGateways): SpecGateways {
-  const handled = new Set(own.gateways.map(({ object }) => keyOf(object)))
+function resolve(snapshot: GatewaySnapshot, ownGateways: OwnGateways): SpecGateways {
+  const handled = new Set(ownGateways.gateways.map(({ object }) => keyOf(object)))
   const routes = routesOf(snapshot)
   const absent = absentGateways(snapshot, routes)
   // The `plain…` functions remove the implementation-specific fields. A Service's `appProtocol` is removed too.

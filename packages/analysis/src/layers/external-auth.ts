@@ -66,22 +66,22 @@ export function runsIngressNginx(objects: readonly KubeObject[]): boolean | unde
  */
 export function protectedSignIn(model: Model, request: SimulatedRequest): string | undefined {
   const { host = '', scheme = 'http' } = request
-  const own = externalAuthOf(model, request)
-  const written = own?.signIn
+  const requestAuth = externalAuthOf(model, request)
+  const written = requestAuth?.signIn
     ?.replace(/\?.*/, '')
     .replaceAll(/\$\{?(?:best_http_host|http_host|host|server_name)\b\}?/g, host)
     .replace(/^\$\{?(?:pass_access_)?scheme\}?/, scheme)
   if (written === undefined || written.includes('$') || !URL.canParse(written)) return undefined
   const { protocol, hostname, pathname, port } = new URL(written)
   if (port !== '') return undefined
-  const page = externalAuthOf(model, {
+  const pageAuth = externalAuthOf(model, {
     scheme: protocol === 'https:' ? 'https' : 'http',
     host: hostname,
     path: pathname,
   })
   // A host that no rule names may be served elsewhere.
-  const isServedHere = hostname === host || page?.server !== '_'
-  return isServedHere && page?.url === own?.url && page?.signIn !== undefined ? written : undefined
+  const isServedHere = hostname === host || pageAuth?.server !== '_'
+  return isServedHere && pageAuth?.url === requestAuth?.url && pageAuth?.signIn !== undefined ? written : undefined
 }
 
 /**

@@ -73,9 +73,9 @@ function endpointsText({ name, service, endpoints }: Backend): string {
 export function explainCertificate(model: Model, host: string): Explanation {
   const name = host.replace(/:[0-9]+$/, '').toLowerCase()
   const { hosts, certificates } = model.tls
-  const mask = name.replace(/^[^.]+/, '*')
+  const wildcard = name.replace(/^[^.]+/, '*')
   // The wildcard's certificate is not used if the wildcard is only an alias and the name has its own server.
-  const id = hosts[name] ?? (namesUnderAliases(model).includes(name) ? undefined : hosts[mask])
+  const id = hosts[name] ?? (namesUnderAliases(model).includes(name) ? undefined : hosts[wildcard])
   const certificate = certificates.find((candidate) => candidate.id === id)
   if (certificate === undefined) return { where: 'certificate', what: `the default certificate is served for ${name}` }
   const { dnsNames, notAfterMs } = certificate.facts

@@ -21,11 +21,11 @@ export function packetOnNode(
   node: Node | undefined,
   { nodeAddresses = [], inInterface, outInterface }: NodeInfo,
 ): { readonly packet: Packet; readonly localAddresses: readonly Cidr[] } {
-  const own = [...localAddresses(node), ...nodeAddresses.map(hostPrefix)]
-  const entry = !inInterface && own.some((cidr) => contains(cidr, given.source)) ? 'local' : 'arriving'
+  const nodeCidrs = [...localAddresses(node), ...nodeAddresses.map(hostPrefix)]
+  const entry = !inInterface && nodeCidrs.some((cidr) => contains(cidr, given.source)) ? 'local' : 'arriving'
   return {
     packet: { ...given, entry, ...(inInterface ? { inInterface } : {}), ...(outInterface ? { outInterface } : {}) },
-    localAddresses: own,
+    localAddresses: nodeCidrs,
   }
 }
 

@@ -32,19 +32,19 @@ type PodSpec = NonNullable<Pod['spec']>
 export function podResolver(spec: PodSpec, namespace: string, zone = 'cluster.local.'): PodResolver {
   const { dnsConfig: { nameservers = [], searches = [], options = [] } = {} } = spec
   const policy = policyOf(spec)
-  const isCluster = policy.startsWith('ClusterFirst')
-  const own = isCluster ? [`${namespace}.svc.${zone}`, `svc.${zone}`, zone] : []
+  const isClusterFirst = policy.startsWith('ClusterFirst')
+  const clusterSuffixes = isClusterFirst ? [`${namespace}.svc.${zone}`, `svc.${zone}`, zone] : []
   const added = searches.map((suffix) => (suffix.endsWith('.') ? suffix : `${suffix}.`))
-  const ndots = Number(options.find(({ name }) => name === 'ndots')?.value ?? (isCluster ? 5 : 1))
+  const ndots = Number(options.find(({ name }) => name === 'ndots')?.value ?? (isClusterFirst ? 5 : 1))
   const servers = nameservers.join(' and ')
   const notes = [
     policy === 'None' ? `dnsPolicy None: this Pod queries ${servers || 'no name server'}` : '',
     policy === 'Default' ? `${whyDefault(spec)}: this Pod uses the name servers and search list of its node` : '',
     policy !== 'None' && servers !== '' ? `dnsConfig: ${servers} is queried if earlier name servers time out` : '',
     searches.length > 0 ? `dnsConfig: the search list has ${searches.join(', ')} as well` : '',
-    isCluster && ndots !== 5 ? `dnsConfig: ndots is ${ndots} instead of 5` : '',
+    isClusterFirst && ndots !== 5 ? `dnsConfig: ndots is ${ndots} instead of 5` : '',
   ]
-  return { searches: [...new Set([...own, ...added])], ndots, notes: notes.filter((note) => note !== '') }
+  return { searches: [...new Set([...clusterSuffixes, ...added])], ndots, notes: notes.filter((note) => note !== '') }
 }
 
 /**

@@ -12,7 +12,7 @@ spec: {${selector}ports: [{port: 80}]}
 }
 
 /** The annotations of a canary that receives 10% of the requests. */
-export const canaryOfATenth =
+export const tenPercentCanary =
   'nginx.ingress.kubernetes.io/canary: "true", nginx.ingress.kubernetes.io/canary-weight: "10"'
 
 /** The options of `exampleIngress`. */

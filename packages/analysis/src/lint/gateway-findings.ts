@@ -18,14 +18,14 @@ export function gatewayFindings(
   snapshot: ClusterSnapshot,
   isWanted: (error: ObjectFault) => boolean,
 ): readonly LintFinding[] {
-  const own = gatewayFaults(translationOf(snapshot).value)
-  return [...own, ...otherGatewayErrors(snapshot)].filter(isWanted).map((error) => {
+  const ownErrors = gatewayFaults(translationOf(snapshot).value)
+  return [...ownErrors, ...otherGatewayErrors(snapshot)].filter(isWanted).map((error) => {
     const { object, path, message, fallback } = gatewayProblem(error)
     return {
       object,
       path,
       // `fallback` says what ingress-ts does about the error, so it does not apply to other controllers.
-      message: own.includes(error) ? `${message}; ${fallback}` : message,
+      message: ownErrors.includes(error) ? `${message}; ${fallback}` : message,
       // `ifIncomplete` is the milder message that is used if the files may not describe the whole cluster.
       ...(error.isMissing ? { ifIncomplete: notInFiles(error.message) } : {}),
       ...(mayBeGranted(snapshot, error) ? { ifIncomplete: `unless it is defined elsewhere, ${error.message}` } : {}),

@@ -70,7 +70,7 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const rules = chooseRules(options)
   const input = toInput(source)
   // If `-n` or `-l` narrowed the input, the rules still see all of it, and only the findings are filtered.
-  const { whole = input, holds = () => true } = input.selected ?? {}
+  const { whole = input, holds: isSelected = () => true } = input.selected ?? {}
   // If several directories define the same object, each is checked separately, unless the files are declared to be one
   // whole cluster.
   const parts = (options.isComplete ? undefined : whole.directories?.()) ?? [whole]
@@ -83,20 +83,20 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
     // directory.
     .filter(
       ({ object, position }) =>
-        holds(object) && !(parts.length > 1 && object.kind in gatewayKinds && position === undefined),
+        isSelected(object) && !(parts.length > 1 && object.kind in gatewayKinds && position === undefined),
     )
   const isDuplicate = ({ code }: Problem): boolean => code === 'CLI_DUPLICATE_OBJECT'
   const objects = new Map(input.objects.map((object) => [printRef(refOf(withDefaultNamespace(object))), object]))
   const problems = [
     ...input.problems.filter((problem) => isUnread(problem) && !isDuplicate(problem)),
     // A duplicate counts only within one part, because different environments may define the same object.
-    ...parts.flatMap((part) => part.problems.filter((problem) => isDuplicate(problem) && holds(problem.object))),
+    ...parts.flatMap((part) => part.problems.filter((problem) => isDuplicate(problem) && isSelected(problem.object))),
     ...suppressionProblems(
       [...objects.values()],
       lintRules.map(({ id }) => id),
     ),
   ]
-  const unchecked = results
+  const otherIngresses = results
     .flatMap((result) => result.unchecked)
     .map((one) => `${printRef(refOf(one))} of class ${classOf(one) ?? 'none'}`)
   const count = (wanted: string): number =>
@@ -115,8 +115,8 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
           `some objects are defined in several directories, so each of the ${parts.length} was checked on its own, and "the files" means that directory`,
         ]
       : []),
-    ...(unchecked.length > 0
-      ? [`Ingresses of other controllers checked by the specification only: ${listNames(unchecked)}`]
+    ...(otherIngresses.length > 0
+      ? [`Ingresses of other controllers checked by the specification only: ${listNames(otherIngresses)}`]
       : []),
     ...(annotations.length > 0 ? [`annotations of other controllers not evaluated: ${listNames(annotations)}`] : []),
     ...(vendors.length > 0 ? [`policies and routes of other APIs not evaluated: ${listNames(vendors)}`] : []),
@@ -159,14 +159,14 @@ function lintPart(
   const run = { ...options, isComplete: options.isComplete === true || input.isCluster === true }
   const views = controllers.map(viewOf)
   // The Ingresses that no simulated controller serves. Only `anyClassRules` are run on them.
-  const unchecked = main.others.filter(
+  const otherIngresses = main.others.filter(
     ({ metadata }) => !views.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
   )
-  const others = { ...main.snapshot, ingresses: snapshotOf(unchecked).ingresses }
+  const others = { ...main.snapshot, ingresses: snapshotOf(otherIngresses).ingresses }
   ofOtherControllers.add(others)
   const findings = [
     ...views.flatMap((snapshot) => runLint({ ...input, snapshot }, wanted, run)),
-    ...(unchecked.length === 0
+    ...(otherIngresses.length === 0
       ? []
       : runLint(
           { ...input, snapshot: others },
@@ -177,7 +177,7 @@ function lintPart(
   return {
     findings: [...new Map(findings.map((one) => [JSON.stringify(one), one])).values()],
     foreignGateways: foreignGateways(main),
-    unchecked,
+    unchecked: otherIngresses,
   }
 }
 

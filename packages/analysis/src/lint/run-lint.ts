@@ -37,24 +37,33 @@ export function runLint(
   const findings = rules.flatMap(({ id, severity, check }) => {
     onRule?.(id)
     return check(input.snapshot, objects).flatMap(
-      ({ ifIncomplete, needsComplete, ...found }): readonly RuleFinding[] => {
+      ({ ifIncomplete, needsComplete, ...lintFinding }): readonly RuleFinding[] => {
         // The message to show as a note if the input may be incomplete. A finding that quotes a template placeholder
         // gets one too.
         const caveat =
           ifIncomplete ??
-          (placeholder.test(found.message) ? `unless the placeholder is substituted: ${found.message}` : undefined)
-        const isHidden =
+          (placeholder.test(lintFinding.message)
+            ? `unless the placeholder is substituted: ${lintFinding.message}`
+            : undefined)
+        const isHiddenByRbac =
           input.isCluster &&
           (requiredKinds[id] ?? ['Service']).some(
             (kind) =>
-              !hasAllOfKind(input, false, kind, acrossNamespaces.includes(id) ? undefined : found.object.namespace),
+              !hasAllOfKind(
+                input,
+                false,
+                kind,
+                acrossNamespaces.includes(id) ? undefined : lintFinding.object.namespace,
+              ),
           )
-        if (needsComplete && (!isComplete || isHidden)) return []
+        if (needsComplete && (!isComplete || isHiddenByRbac)) return []
         const note =
-          (isComplete && !isHidden) || caveat === undefined ? {} : ({ severity: 'note', message: caveat } as const)
-        const ref = printRef(found.object)
-        const position = input.positionOf?.(ref, found.path) ?? input.positions.get(ref)
-        return [{ rule: id, severity, ...found, ...note, ...(position === undefined ? {} : { position }) }]
+          (isComplete && !isHiddenByRbac) || caveat === undefined
+            ? {}
+            : ({ severity: 'note', message: caveat } as const)
+        const ref = printRef(lintFinding.object)
+        const position = input.positionOf?.(ref, lintFinding.path) ?? input.positions.get(ref)
+        return [{ rule: id, severity, ...lintFinding, ...note, ...(position === undefined ? {} : { position }) }]
       },
     )
   })

@@ -23,14 +23,14 @@ export function suppressFindings(
     const own = object.metadata?.annotations ?? {}
     if (Object.keys(own).some((key) => key.startsWith(suppressionPrefix))) annotations.set(printRef(refOf(object)), own)
   }
-  return findings.map((found) => {
-    const text = annotations.get(printRef(found.object))?.[`${suppressionPrefix}${found.rule}`]
-    if (text === undefined) return found
+  return findings.map((finding) => {
+    const text = annotations.get(printRef(finding.object))?.[`${suppressionPrefix}${finding.rule}`]
+    if (text === undefined) return finding
     const { until, reason } = readSuppression(text)
     if (until === '')
-      return { ...found, message: `${found.message}; its suppression is not "until YYYY-MM-DD: REASON"` }
-    if (until < today) return { ...found, message: `${found.message}; its suppression expired on ${until}` }
-    return { ...found, suppression: { until, reason } }
+      return { ...finding, message: `${finding.message}; its suppression is not "until YYYY-MM-DD: REASON"` }
+    if (until < today) return { ...finding, message: `${finding.message}; its suppression expired on ${until}` }
+    return { ...finding, suppression: { until, reason } }
   })
 }
 

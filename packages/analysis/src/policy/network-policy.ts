@@ -167,12 +167,12 @@ export function matchPeers(
  */
 export function matchNamespace(selector: LabelSelector, name: string, environment: PolicyEnvironment): PolicyMatch {
   const labels = environment.namespaceLabels(name)
-  const own = { ...labels, [nameLabel]: name }
+  const allLabels = { ...labels, [nameLabel]: name }
   return allMatch(
     // An invalid selector becomes one undefined requirement, which matches nothing.
     (requirementsOf(selector) ?? [undefined]).map((requirement): PolicyMatch => {
       if (requirement === undefined) return false
-      if (labels !== undefined || requirement.key === nameLabel) return matchesSelector([requirement], own)
+      if (labels !== undefined || requirement.key === nameLabel) return matchesSelector([requirement], allLabels)
       return `it depends on the label ${requirement.key} of Namespace ${name}, which is not in the input`
     }),
   )
@@ -227,18 +227,18 @@ function matchBlock(
   other: Peer,
   environment: PolicyEnvironment,
 ): PolicyMatch {
-  const { cidr, block, holes } = parseBlock(ipBlock)
+  const { cidr, block, holes: excepted } = parseBlock(ipBlock)
   if (block === undefined) return false
   const isPod = other.kind !== 'address'
   const ip = other.kind === 'pod' && other.pod.isAddressAssumed ? undefined : other.ip
   const family = other.ip?.family ?? (isPod ? environment.podNetworks[0]?.family : 4)
   let match: PolicyMatch
-  if (ip !== undefined) match = contains(block, ip) && !holes.some((hole) => contains(hole, ip))
+  if (ip !== undefined) match = contains(block, ip) && !excepted.some((hole) => contains(hole, ip))
   else if (block.family !== family) match = false
   else {
     const undecided = `it depends on whether ${isPod ? "the Pod's address" : 'the address'} is in ipBlock ${cidr}`
     const ranges = isPod ? environment.podNetworks.filter(({ family }) => family === block.family) : []
-    const shares = isPod ? ranges.map((range) => coverage(range, block, holes)) : [publicCoverage(block, holes)]
+    const shares = isPod ? ranges.map((range) => coverage(range, block, excepted)) : [publicCoverage(block, excepted)]
     match = !shares.every((one) => one === 'none') && (shares.every((one) => one === 'all') || undecided)
   }
   return match !== false && isPod ? (environment.ipBlockCaveat ?? match) : match
@@ -249,9 +249,9 @@ const within = (inner: Cidr, outer: Cidr): boolean =>
 const overlaps = (a: Cidr, b: Cidr): boolean => within(a, b) || within(b, a)
 
 /** Reports how much of `range` lies in an `ipBlock`, whose `except` ranges are `holes`. */
-function coverage(range: Cidr, block: Cidr, holes: readonly Cidr[]): 'all' | 'none' | 'some' {
-  if (!overlaps(range, block) || holes.some((hole) => within(range, hole))) return 'none'
-  return within(range, block) && !holes.some((hole) => overlaps(hole, range)) ? 'all' : 'some'
+function coverage(range: Cidr, block: Cidr, excepted: readonly Cidr[]): 'all' | 'none' | 'some' {
+  if (!overlaps(range, block) || excepted.some((hole) => within(range, hole))) return 'none'
+  return within(range, block) && !excepted.some((hole) => overlaps(hole, range)) ? 'all' : 'some'
 }
 
 /** The private address ranges of RFC 1918 and RFC 4193. */
@@ -264,10 +264,10 @@ const notPublic = [
 ]
 
 /** Reports how much of the public address space lies in an `ipBlock`. */
-function publicCoverage(block: Cidr, holes: readonly Cidr[]): 'all' | 'none' | 'some' {
+function publicCoverage(block: Cidr, excepted: readonly Cidr[]): 'all' | 'none' | 'some' {
   const isPrivate = (range: Cidr): boolean => notPublic.some((one) => within(range, one))
   if (isPrivate(block)) return 'none'
-  return block.text.endsWith('/0') && holes.every(isPrivate) ? 'all' : 'some'
+  return block.text.endsWith('/0') && excepted.every(isPrivate) ? 'all' : 'some'
 }
 
 /** A typical CoreDNS Pod, which is assumed when the input has no DNS Pods. */

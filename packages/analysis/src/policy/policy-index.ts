@@ -89,7 +89,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
     const [label = []] = Object.entries(spec?.podSelector?.matchLabels ?? {})
     return `${metadata?.namespace} ${label.join('=')}`
   })
-  const others = input.objects.filter(isOtherPolicy).map(withDefaultNamespace)
+  const otherPolicies = input.objects.filter(isOtherPolicy).map(withDefaultNamespace)
   const kinds = ['NetworkPolicy', ...otherPolicyKinds.map(({ kind, group }) => `${kind}.${group}`)]
   const partlyRead = kinds.filter((kind) => input.partial?.[kind] !== undefined)
   const environment = environmentOf(input, isComplete)
@@ -107,7 +107,9 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const unevaluatedFor = (pod: KnownPod, direction: Direction, isAllowed: PolicyMatch): readonly PartialDecision[] => {
     // If the connection is already denied, only a kind that can override NetworkPolicy could change the result.
     const matters = (kind = ''): boolean => isAllowed !== false || mayOverrule(kind)
-    const foreign = others.filter((policy) => matters(policy.kind) && couldApply(policy, pod, direction, environment))
+    const foreign = otherPolicies.filter(
+      (policy) => matters(policy.kind) && couldApply(policy, pod, direction, environment),
+    )
     const names = [...new Set(foreign.map((policy) => printRef(otherRef(policy))))].slice(0, 5)
     return [
       ...foreign.slice(0, 1).map((doubted) => ({
@@ -142,9 +144,9 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   ]
 
   const decide = (flow: Flow, direction: Direction): PolicyDecision => {
-    const [own, other] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
-    if (own.kind !== 'pod') return { isAllowed: true, isolating: [], rules: [] }
-    const { pod } = own
+    const [selectedEnd, other] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
+    if (selectedEnd.kind !== 'pod') return { isAllowed: true, isolating: [], rules: [] }
+    const { pod } = selectedEnd
     const policies = isolating(pod, direction)
     const rules = policies
       .filter((policy) => unknownField(policy) === undefined)
@@ -163,8 +165,8 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
       if (unread !== undefined) return unread
       if (policies.length === 0) return { isAllowed: true }
       // No rule allows the connection for certain, so look for an undecided one.
-      const open = results.findIndex((one) => one !== false)
-      if (open >= 0) return { isAllowed: results[open] ?? false, doubted: rules[open]?.policy }
+      const undecidedAt = results.findIndex((one) => one !== false)
+      if (undecidedAt >= 0) return { isAllowed: results[undecidedAt] ?? false, doubted: rules[undecidedAt]?.policy }
       const isAllowed = pod.spec.hostNetwork
         ? hostNetworkCaveat(pod)
         : direction === 'ingress' && isOwnNode(input, pod, other)

@@ -170,8 +170,9 @@ function exec(
 ): ProbeCommand {
   const names = (pod.spec.containers ?? []).map(({ name = '' }) => name)
   const preferred = pod.object.metadata?.annotations?.['kubectl.kubernetes.io/default-container']
-  const own = names.find((name) => name === preferred) ?? names.find((name) => !meshContainers.includes(name))
-  const targetArgs = [`pod/${pod.name}`, `--container=${container ?? own ?? ''}`]
+  const defaultContainer =
+    names.find((name) => name === preferred) ?? names.find((name) => !meshContainers.includes(name))
+  const targetArgs = [`pod/${pod.name}`, `--container=${container ?? defaultContainer ?? ''}`]
   return { kubectl: [...kubectl(settings, pod), 'exec', ...targetArgs, '--', ...argv] }
 }
 

@@ -43,7 +43,7 @@ export function diagnoseBackend(
   backend: ProbeBackend,
   direct: ProbeReply | undefined,
   seen: BackendObservations,
-  suspects: CandidateCauses,
+  candidateCauses: CandidateCauses,
 ): Hop | undefined {
   const { pod, check } = backend
   const { sockets, forwarded } = seen
@@ -55,7 +55,8 @@ export function diagnoseBackend(
   const unbound = sockets && !isAccepted ? diagnoseSockets(name, backend, sockets, direct) : undefined
   if (unbound !== undefined) return unbound
   if (pod && backend.readiness) return diagnoseReadiness(pod, backend.readiness, sockets, seen.readiness)
-  if (direct !== undefined && !isConnected(direct)) return blocked(name, clientPath, backend, direct, seen, suspects)
+  if (direct !== undefined && !isConnected(direct))
+    return blocked(name, clientPath, backend, direct, seen, candidateCauses)
   if (forwarded?.outcome === 'refused' && sockets === undefined && direct === undefined)
     return { ...notListening(name, backend, undefined), verdict: 'unknown' }
   const candidates = [direct, forwarded].filter(isConnected)
@@ -71,14 +72,14 @@ export function diagnoseBackend(
   if (direct !== undefined && !isGood(direct) && isGood(reply))
     return fails('backend', {
       what: `${name} answers ${reply.status} on loopback, but a request from the network ${printReply(direct)}`,
-      object: suspects.policy ?? pod?.ref,
+      object: candidateCauses.policy ?? pod?.ref,
       fix: 'check whether a sidecar requires mutual TLS, or the process limits its clients; else check the MTU',
     })
   const responder = {
     stage: 'backend',
     name,
-    object: (reply.status === 403 && suspects.policy) || pod?.ref,
-    route: clientPath.front && suspects.route,
+    object: (reply.status === 403 && candidateCauses.policy) || pod?.ref,
+    route: clientPath.front && candidateCauses.route,
     requestedPath: (clientPath.front?.check ?? clientPath.destination)?.path,
     limits: backend.limits,
   } as const
@@ -222,15 +223,19 @@ function diagnoseSockets(
   direct: ProbeReply | undefined,
 ): Hop | undefined {
   const { ip, check, protocol, pod } = backend
-  const own = sockets.filter((one) => one.port === check.port && one.protocol === protocol)
-  if (own.length === 0) return notListening(name, backend, sockets)
+  const portSockets = sockets.filter((one) => one.port === check.port && one.protocol === protocol)
+  if (portSockets.length === 0) return notListening(name, backend, sockets)
   const isAny = (one: ListeningSocket, family: number): boolean => one.ip.value === 0n && one.ip.family === family
-  if (own.some((one) => one.ip.text === ip.text || isAny(one, ip.family))) return undefined
+  if (portSockets.some((one) => one.ip.text === ip.text || isAny(one, ip.family))) return undefined
   // A socket on `::` may accept IPv4 too; /proc/net does not show IPV6_V6ONLY.
-  const mayBeDual = own.some((one) => isAny(one, 6))
+  const mayBeDual = portSockets.some((one) => isAny(one, 6))
   if (mayBeDual && direct?.outcome !== 'refused') return undefined
-  const listenAddresses = [...new Set(own.map((one) => joinHostPort(one.ip.text, one.port)))].join(' and ')
-  const hint = mayBeDual ? ', and refuses IPv4' : own.every((one) => isLoopback(one.ip)) ? '' : `, not on ${ip.text}`
+  const listenAddresses = [...new Set(portSockets.map((one) => joinHostPort(one.ip.text, one.port)))].join(' and ')
+  const hint = mayBeDual
+    ? ', and refuses IPv4'
+    : portSockets.every((one) => isLoopback(one.ip))
+      ? ''
+      : `, not on ${ip.text}`
   return fails('backend', {
     what: `${name} listens on ${listenAddresses} only${hint}`,
     object: pod?.ref,
@@ -256,10 +261,10 @@ function notListening(name: string, backend: ProbeBackend, sockets: readonly Lis
     })
   const others = (sockets ?? []).filter((one) => one.protocol === protocol).sort((a, b) => a.port - b.port)
   const list = (items: readonly unknown[]): string => [...new Set(items)].slice(0, 8).join(', ')
-  const open = list(others.filter(({ ip }) => !isLoopback(ip)).map(({ port }) => port))
+  const nonLoopbackPorts = list(others.filter(({ ip }) => !isLoopback(ip)).map(({ port }) => port))
   const all = list(others.map(({ ip, port }) => (isLoopback(ip) ? joinHostPort(ip.text, port) : port)))
   const declared = list((pod ? declaredPorts(pod) : []).map(({ port }) => port).filter((port) => port !== check.port))
-  const wanted = open ? `port ${open}` : 'the port of the process'
+  const wanted = nonLoopbackPorts ? `port ${nonLoopbackPorts}` : 'the port of the process'
   if (isLoopback(backend.ip))
     return fails('backend', {
       what: `the connection stays in ${name}, which does not listen on port ${check.port}${all && `, only on ${all}`}`,

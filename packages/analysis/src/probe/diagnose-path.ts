@@ -28,18 +28,18 @@ export function diagnosePath(
   plan: ProbePlan,
   seen: PathObservations,
   backends: Observations['backends'],
-  suspects: CandidateCauses,
+  candidateCauses: CandidateCauses,
 ): PathDiagnosis {
   const { clientPath, exchanges, direct } = seen
   const last = exchanges.at(-1)
   const works = last !== undefined && isGood(last.reply) && isEndToEnd(seen, last)
-  const each = clientPath.backends.flatMap((backend) => {
-    const hop = diagnoseBackend(clientPath, backend, direct.get(backend), backends.get(backend) ?? {}, suspects)
+  const hopPerBackend = clientPath.backends.flatMap((backend) => {
+    const hop = diagnoseBackend(clientPath, backend, direct.get(backend), backends.get(backend) ?? {}, candidateCauses)
     if (hop === undefined) return []
     // If the request to the backend was only guessed and no real request was sent, a failure that blames the route may
     // be the guess's fault.
     const isUncertain =
-      hop.verdict === 'fails' && backend.isGuess && last === undefined && hop.cause?.object === suspects.route
+      hop.verdict === 'fails' && backend.isGuess && last === undefined && hop.cause?.object === candidateCauses.route
     const forwarded = backends.get(backend)?.forwarded?.outcome
     const isSilent = [direct.get(backend)?.outcome, forwarded].includes('silent')
     // The real request confirms a suspected backend failure: it failed too where a port-forward was refused, or got 504
@@ -50,14 +50,17 @@ export function diagnosePath(
       (forwarded === 'refused' ? !isGood(last.reply) : isSilent && last.reply.status === 504)
     return { ...hop, verdict: isUncertain ? 'unknown' : isConfirmed ? 'fails' : hop.verdict }
   })
-  const isAllBad = each.length === clientPath.backendCount && each.every(({ verdict }) => verdict !== 'reaches')
+  const isAllBad =
+    hopPerBackend.length === clientPath.backendCount && hopPerBackend.every(({ verdict }) => verdict !== 'reaches')
   // Backend checks only imitate the real request if a controller (`front`) sends that request, or if they used
   // port-forwards. If the real request worked although all such checks failed, ignore the checks.
   const isImitation = clientPath.front !== undefined || [...direct.values()].every((reply) => reply === undefined)
   const isOverruled = works && isAllBad && isImitation
   // If the connection works, count each backend that was not observed as passing (an empty path).
-  const unseen: Hop[][] = works ? Array.from({ length: clientPath.backendCount - each.length }, () => []) : []
-  const backendHops = (isOverruled ? [] : combineShares([...each.map((hop) => [hop]), ...unseen], 'endpoints')).map(
+  const unseen: Hop[][] = works ? Array.from({ length: clientPath.backendCount - hopPerBackend.length }, () => []) : []
+  const backendHops = (
+    isOverruled ? [] : combineShares([...hopPerBackend.map((hop) => [hop]), ...unseen], 'endpoints')
+  ).map(
     (hop): Hop =>
       works && hop.verdict === 'fails'
         ? { ...hop, verdict: 'partly', what: `one connection worked, but ${hop.what}` }
@@ -68,7 +71,7 @@ export function diagnosePath(
   const proxy = clientPath.service === undefined && clientPath.backendCount === 0 ? diagnoseProxy(seen) : undefined
   if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
   const name = diagnoseName(plan.context, seen)
-  const connection = diagnoseConnection(plan, seen, name, backendHops, backends, suspects)
+  const connection = diagnoseConnection(plan, seen, name, backendHops, backends, candidateCauses)
   // If the cluster IP is unreachable too, list the DNS failure last: a broken kube-proxy or network also breaks the
   // cluster DNS.
   const isNameSecond = name?.verdict === 'fails' && seen.clusterIp !== undefined && !isConnected(seen.clusterIp)
@@ -77,7 +80,7 @@ export function diagnosePath(
     hops: name === undefined ? rest : isNameSecond ? [...rest, name] : [name, ...rest],
     works,
     notes: isOverruled
-      ? each.slice(0, 1).map(({ what }) => `the connection works, although when asked directly, ${what}`)
+      ? hopPerBackend.slice(0, 1).map(({ what }) => `the connection works, although when asked directly, ${what}`)
       : [],
   }
 }
@@ -112,19 +115,19 @@ function diagnoseConnection(
   name: Hop | undefined,
   backendHops: readonly Hop[],
   backends: Observations['backends'],
-  suspects: CandidateCauses,
+  candidateCauses: CandidateCauses,
 ): readonly Hop[] {
   const { clientPath, exchanges } = seen
   const last = exchanges.at(-1)
-  const own = [...seen.direct].map(([backend, reply]) => ({
+  const backendReplies = [...seen.direct].map(([backend, reply]) => ({
     reply: reply?.status ? reply : backends.get(backend)?.forwarded,
     limits: backend.limits,
   }))
   const answer = (exchange: ProbeExchange): Hop | undefined =>
-    diagnoseAnswer(seen, exchange, backendHops, own, suspects)
+    diagnoseAnswer(seen, exchange, backendHops, backendReplies, candidateCauses)
   if (last !== undefined && isConnected(last.reply) && (last.reply.outcome !== 'open' || !seen.front)) {
-    const certificate = settings.isInsecure ? undefined : diagnoseCertificate(context, exchanges, suspects.route)
-    const hops = [answer(last) ?? diagnoseRedirect(exchanges, suspects), diagnoseProxy(seen)].flatMap(
+    const certificate = settings.isInsecure ? undefined : diagnoseCertificate(context, exchanges, candidateCauses.route)
+    const hops = [answer(last) ?? diagnoseRedirect(exchanges, candidateCauses), diagnoseProxy(seen)].flatMap(
       (hop) => hop ?? [],
     )
     // Report a certificate problem only if nothing else failed, so that it cannot hide a failure that affects every
@@ -137,7 +140,7 @@ function diagnoseConnection(
   const { check, name: controller, pod } = clientPath.front ?? {}
   const unconnected =
     attempt && !isConnected(attempt.reply)
-      ? diagnoseUnconnected(context, seen, attempt, backendHops, suspects)
+      ? diagnoseUnconnected(context, seen, attempt, backendHops, candidateCauses)
       : undefined
   // `seen.front` is the controller's reply through a port-forward.
   if (seen.front?.outcome === 'refused')
@@ -166,14 +169,20 @@ function diagnoseUnconnected(
   const what = `${printCheck(check)} ${printReply(reply)}`
   const object = service && refOf(service, 'Service')
   // Direct connections to the backends are comparable only without a controller or a redirect in between.
-  const replies = clientPath.front || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
+  const directReplies = clientPath.front || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
   const hasBackendFailure = ['fails', 'partly'].includes(verdictOf(backendHops))
   const isExplained =
-    replies.length > 0 ? !replies.every(isConnected) : !clientPath.front && reply.outcome === 'refused'
+    directReplies.length > 0 ? !directReplies.every(isConnected) : !clientPath.front && reply.outcome === 'refused'
   if (hasBackendFailure && isExplained) return undefined
   // The client tried every endpoint directly and no endpoint failure explains the result, so suspect the Service's
   // rules on the client's node.
-  if (replies.length > 0 && replies.length === clientPath.backendCount && client !== 'here' && client && service) {
+  if (
+    directReplies.length > 0 &&
+    directReplies.length === clientPath.backendCount &&
+    client !== 'here' &&
+    client &&
+    service
+  ) {
     const proxy = context.pods.all.find(
       ({ name, nodeName, ref }) => ref.kind === 'Pod' && name.startsWith('kube-proxy') && nodeName === client.nodeName,
     )
@@ -190,25 +199,25 @@ function diagnoseUnconnected(
       fix: `check that kube-proxy, or what replaces it, runs on node ${client.nodeName}; then its logs, and the node's firewall`,
     })
   }
-  const beyond = front?.status
+  const controllerNote = front?.status
     ? `, although ${clientPath.front?.name} answers ${front.status} through a port-forward`
     : ''
   return fails('service', {
-    what: `${what}${beyond}${policy ? `; ${printRef(policy)} may apply` : ''}`,
+    what: `${what}${controllerNote}${policy ? `; ${printRef(policy)} may apply` : ''}`,
     object: policy ?? object,
     fix: `the cause is beyond what was seen: check the address and port, and any load balancer, port mapping or firewall on the way`,
   })
 }
 
 /**
- * Returns a hop for a bad reply that the backends' own hops do not explain. `own` has the backends' replies to direct
+ * Returns a hop for a bad reply that the backends' own hops do not explain. `backendReplies` has the backends' replies to direct
  * requests.
  */
 function diagnoseAnswer(
   { clientPath }: PathObservations,
   { check, reply }: ProbeExchange,
   backendHops: readonly Hop[],
-  own: readonly BackendReply[],
+  backendReplies: readonly BackendReply[],
   { route, policy }: CandidateCauses,
 ): Hop | undefined {
   if (isGood(reply)) return undefined
@@ -217,17 +226,18 @@ function diagnoseAnswer(
   // After a redirect the backends were checked with a different path, so their results do not explain this reply.
   const isRedirected = check.path !== (clientPath.destination ?? check).path
   const mayBeLimit = front && !isRedirected && !['fails', 'partly'].includes(verdictOf(backendHops))
-  const limit = mayBeLimit && own.map((one) => diagnoseLimits(front.name, route, reply, one)).find(Boolean)
+  const limit = mayBeLimit && backendReplies.map((one) => diagnoseLimits(front.name, route, reply, one)).find(Boolean)
   const certain = limit || (verdictOf(backendHops) === 'reaches' && diagnoseServerName({ check, reply }))
   if (certain) return certain
   // The controller probably just relayed the backend's failure if the status is 5xx or equals a backend's own.
-  const isPassedOn = status !== undefined && (status >= 500 || own.some((one) => one.reply?.status === status))
+  const isPassedOn =
+    status !== undefined && (status >= 500 || backendReplies.some((one) => one.reply?.status === status))
   const isOfFront = front !== undefined && !isPassedOn && (status !== undefined || reply.speaks !== undefined)
   if (verdictOf(backendHops) !== 'reaches' && !isOfFront && !isRedirected) return undefined
   const name = front?.name ?? (service ? printRef(refOf(service, 'Service')) : check.address)
   const object = (status === 403 && policy) || (front ? route : service && refOf(service, 'Service'))
   const hop = diagnoseReply({ stage: front ? 'route' : 'service', name, object }, check, reply)
-  const good = own.find((one) => one.reply?.status !== undefined && isGood(one.reply))?.reply
+  const good = backendReplies.find((one) => one.reply?.status !== undefined && isGood(one.reply))?.reply
   const isFailure = hop?.verdict === 'fails' || reply.outcome === 'silent'
   if (hop === undefined || !isFailure || good === undefined || isRedirected || reply.speaks !== undefined) return hop
   return fails(hop.stage, {

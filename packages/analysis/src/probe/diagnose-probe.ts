@@ -50,8 +50,8 @@ export function diagnoseProbe(
   seen: Observations,
   session: Pick<ProbeSession, 'gaps' | 'changes'>,
 ): Probed {
-  const suspects = suspectsOf(predicted)
-  const diagnoses = seen.clientPaths.map((clientPath) => diagnosePath(plan, clientPath, seen.backends, suspects))
+  const candidateCauses = candidateCausesOf(predicted)
+  const diagnoses = seen.clientPaths.map((clientPath) => diagnosePath(plan, clientPath, seen.backends, candidateCauses))
   const works = diagnoses.length > 0 && diagnoses.every((one) => one.works)
   const observed = combineShares(
     diagnoses.map(({ hops }) => hops),
@@ -123,7 +123,7 @@ function unconfirmed(gaps: ReadonlySet<string>): ProbedHop {
 }
 
 /** Picks from the prediction the unevaluated policy and the Ingress or route that could explain an observed failure. */
-function suspectsOf({ hops }: Diagnosis): CandidateCauses {
+function candidateCausesOf({ hops }: Diagnosis): CandidateCauses {
   const unevaluated = hops.flatMap(({ verdict, cause }) => (verdict === 'unknown' && cause?.object) || [])
   return {
     policy: unevaluated.find(({ kind }) => /Policy$|^VirtualService$/.test(kind)),
@@ -145,7 +145,7 @@ function merge(
   const has = (stage: Hop['stage']): boolean => observed.some((hop) => hop.stage === stage)
   const observedCauses = observed.flatMap(({ cause }) => (cause?.object ? printRef(cause.object) : []))
   const isFailureSeen = verdictOf(observed) !== 'reaches'
-  const lasts = seen.clientPaths.map(({ exchanges }) => exchanges.at(-1)?.reply)
+  const finalReplies = seen.clientPaths.map(({ exchanges }) => exchanges.at(-1)?.reply)
   const kept = predicted.flatMap((hop): readonly ProbedHop[] => {
     const { stage, verdict, what, objects, cause } = hop
     const isPassed = works || wasPassed(stage, observed, seen)
@@ -167,7 +167,7 @@ function merge(
       notes.push(`not decided: ${what}`)
       return []
     }
-    const isConfirmed = verdict !== 'unknown' && lasts.some((reply) => reply !== undefined && !isGood(reply))
+    const isConfirmed = verdict !== 'unknown' && finalReplies.some((reply) => reply !== undefined && !isGood(reply))
     return [{ ...hop, basis: isConfirmed ? 'observed' : 'predicted' }]
   })
   const marked = observed.map(({ edits: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))

@@ -21,17 +21,17 @@ export function diagnoseCertificate(
   const what = `the client does not accept the certificate of ${check.serverName ?? host}: ${reply.certificate}`
   // An application may trust its own CA, so an unknown issuer is inconclusive. A wrong name or an expired certificate
   // fails for every client.
-  const hop = /mismatch|match|expired|default certificate/i.test(reply.certificate) ? fails : unknown
+  const createHop = /mismatch|match|expired|default certificate/i.test(reply.certificate) ? fails : unknown
   // `serverName` is set only if it differs from the Host header, which then probably selected the wrong certificate.
   if (check.serverName !== undefined) {
-    const other = otherServerName(check.serverName, host, check.port)
-    return hop('client', { what: `${what}; ${other.what}`, fix: `${other.fix}; or pass --insecure` })
+    const mismatch = otherServerName(check.serverName, host, check.port)
+    return createHop('client', { what: `${what}; ${mismatch.what}`, fix: `${mismatch.fix}; or pass --insecure` })
   }
   const ingress = route?.kind === 'Ingress' ? context.snapshot.ingresses.get(route.name, route.namespace) : undefined
-  const missing = ingress && missingTlsSecret(context, ingress, host.toLowerCase())
-  if (missing !== undefined) return hop(stage, { ...missing, what: `${what}; ${missing.what}` })
+  const secretProblem = ingress && missingTlsSecret(context, ingress, host.toLowerCase())
+  if (secretProblem !== undefined) return createHop(stage, { ...secretProblem, what: `${what}; ${secretProblem.what}` })
   const isHidden = ingress !== undefined && !context.knows('Secret', route?.namespace)
-  return hop(stage, {
+  return createHop(stage, {
     what: `${what}${isHidden ? `; there is no permission to list the Secrets of namespace ${route?.namespace}` : ''}`,
     object: route,
     field: ingress ? 'spec.tls' : '',

@@ -139,7 +139,7 @@ export function printProbe(plan: ProbePlan): string {
         readiness?.check ? forwardCommand(settings, pod, readiness.check) : [],
       ),
       ...backends
-        .filter(({ skipsRequest: isLeftAlone }) => !isLeftAlone)
+        .filter(({ skipsRequest }) => !skipsRequest)
         .flatMap(({ pod, check }) =>
           (check.kind === 'tcp' ? [check] : [check, withOtherScheme(check), withOtherHost(check)]).map((one) =>
             forwardCommand(settings, pod, one),
@@ -170,7 +170,7 @@ function batchesOf(clientPaths: readonly ClientPath[]): ReadonlyMap<KnownPod | '
     add(client, [destination, lookup, clusterIp])
     add(
       caller,
-      backends.filter(({ skipsRequest: isLeftAlone }) => !isLeftAlone).map(({ check }) => check),
+      backends.filter(({ skipsRequest }) => !skipsRequest).map(({ check }) => check),
     )
   }
   return batches
@@ -207,7 +207,7 @@ async function followRedirects(
  */
 async function observeBackend(
   session: ProbeSession,
-  { pod, check, skipsRequest: isLeftAlone, readiness }: ProbeBackend,
+  { pod, check, skipsRequest, readiness }: ProbeBackend,
   pending: Promise<readonly (ProbeReply | undefined)[]>,
 ): Promise<BackendObservations> {
   if (pod === undefined) return {}
@@ -216,7 +216,7 @@ async function observeBackend(
   const isHttp = check.kind !== 'tcp'
   const isSettled = direct.every((reply) => isGood(reply) && (!isHttp || reply?.status))
   const isListening = listed?.some((one) => one.port === check.port && one.protocol === 'TCP')
-  if (isLeftAlone) {
+  if (skipsRequest) {
     const sockets = listed ?? (await session.sockets(pod, true))
     const isOpen = sockets?.some(({ port }) => port === readiness?.port) ?? true
     return { sockets, readiness: isOpen && readiness?.check ? await session.forward(pod, readiness.check) : undefined }

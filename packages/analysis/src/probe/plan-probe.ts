@@ -43,7 +43,7 @@ export interface ProbeBackend {
 }
 
 /** The ingress controller or Gateway on a client's path. */
-export interface Front {
+export interface FrontController {
   readonly name: string
   readonly pod: KnownPod | undefined
   /** The client's request, addressed to the port of the controller's Pod. */
@@ -63,7 +63,7 @@ export interface ClientPath {
   readonly service: Service | undefined
   /** A connection to that Service's cluster IP, which distinguishes a DNS failure from a kube-proxy failure. */
   readonly clusterIp: ProbeCheck | undefined
-  readonly front: Front | undefined
+  readonly front: FrontController | undefined
   /**
    * The Pod that connects to the backends: the controller, or else the client. Undefined if it has a mesh sidecar,
    * which connects on its behalf.
@@ -118,19 +118,19 @@ export async function planProbe(
 ): Promise<ProbePlan> {
   checkProbe(question)
   const target = readTarget(question)
-  const legs: AnyStep[] = []
+  const steps: AnyStep[] = []
   const context = createExplainContext(input, options)
-  await followQuestion(context, question, (leg) => legs.push(leg as AnyStep))
-  const clients = byClient(legs)
+  await followQuestion(context, question, (step) => steps.push(step as AnyStep))
+  const clients = byClient(steps)
   const gaps = new Set<string>()
-  const known = new Map<string, ProbeBackend>()
+  const backendsByCheck = new Map<string, ProbeBackend>()
   const clientPaths = [...clients].slice(0, maxClients).map(([from, own]) => {
     const clientPath = clientPathOf(context, target, from, own)
     // Clients share backend objects, so that each backend is examined once and the limit applies to the whole probe.
     const backends = clientPath.backends.flatMap((backend) => {
       const key = JSON.stringify(backend.check)
-      if (!known.has(key) && known.size < maxBackends) known.set(key, backend)
-      return known.get(key) ?? []
+      if (!backendsByCheck.has(key) && backendsByCheck.size < maxBackends) backendsByCheck.set(key, backend)
+      return backendsByCheck.get(key) ?? []
     })
     if (backends.length < clientPath.backendCount)
       gaps.add(`only ${backends.length} of ${clientPath.backendCount} endpoints are probed`)
@@ -173,17 +173,20 @@ export function portField({ call, pod }: ProbeBackend): {
 type AnyStep = { [Name in keyof StepInputs]: PendingStep<Name> }[keyof StepInputs]
 
 /** Groups the steps of the offline prediction by client, omitting the steps of its DNS query. */
-function byClient(legs: readonly AnyStep[]): ReadonlyMap<Peer, readonly AnyStep[]> {
+function byClient(steps: readonly AnyStep[]): ReadonlyMap<Peer, readonly AnyStep[]> {
   const clients = new Map<Peer, AnyStep[]>()
   let own: AnyStep[] = []
-  for (const leg of legs) {
+  for (const step of steps) {
     // The first step of each client is one of these three, and all steps up to the next client's belong to it.
-    if ((leg.hop === 'name' || leg.hop === 'address' || leg.hop === 'namedService') && !clients.has(leg.given.from)) {
+    if (
+      (step.hop === 'name' || step.hop === 'address' || step.hop === 'namedService') &&
+      !clients.has(step.given.from)
+    ) {
       own = []
-      clients.set(leg.given.from, own)
+      clients.set(step.given.from, own)
     }
-    const call = leg.hop === 'service' ? leg.given : 'call' in leg.given ? leg.given.call : undefined
-    if (call?.purpose?.kind !== 'dns') own.push(leg)
+    const call = step.hop === 'service' ? step.given : 'call' in step.given ? step.given.call : undefined
+    if (call?.purpose?.kind !== 'dns') own.push(step)
   }
   return clients
 }
@@ -192,13 +195,13 @@ function clientPathOf(
   context: ExplainContext,
   target: ConnectionTarget,
   from: Peer,
-  legs: readonly AnyStep[],
+  steps: readonly AnyStep[],
 ): ClientPath {
   const client = from.kind === 'address' && from.ip === undefined ? 'here' : runningPod(from)
-  const routeAt = legs.findIndex(({ hop }) => hop === 'route')
-  const before = routeAt < 0 ? legs : legs.slice(0, routeAt)
-  const call = before.find((leg) => leg.hop === 'service')?.given
-  const route = legs.find((leg) => leg.hop === 'route')?.given
+  const routeAt = steps.findIndex(({ hop }) => hop === 'route')
+  const before = routeAt < 0 ? steps : steps.slice(0, routeAt)
+  const call = before.find((step) => step.hop === 'service')?.given
+  const route = steps.find((step) => step.hop === 'route')?.given
   const port = target.isService ? (call?.port ?? 0) : Number(target.port)
   const request: ProbeCheck = {
     kind: target.request?.scheme ?? 'tcp',
@@ -211,18 +214,18 @@ function clientPathOf(
   const isTcp = (call?.protocol ?? target.protocol) === 'TCP'
   const isName = !target.isService && target.ip === undefined
   // For a `svc/…` destination, a Pod uses the cluster IP, and this machine the load balancer or node port.
-  const inner = call?.via === 'clusterIP' && client !== 'here' ? serviceAddress(call) : undefined
-  const hostPort = !target.isService ? {} : client === 'here' && call ? outerAddress(context, call) : inner
-  const backends = backendsOf(context, request, legs)
+  const clusterAddress = call?.via === 'clusterIP' && client !== 'here' ? serviceAddress(call) : undefined
+  const hostPort = !target.isService ? {} : client === 'here' && call ? outerAddress(context, call) : clusterAddress
+  const backends = backendsOf(context, request, steps)
   const caller = backends.length === 0 ? undefined : runningPod(route ? route.controller : from)
-  const resolved = before.flatMap((leg) => (leg.hop === 'address' ? leg.given.ip.text : []))
+  const resolved = before.flatMap((step) => (step.hop === 'address' ? step.given.ip.text : []))
   return {
     client,
     lookup: isName ? { ...request, kind: 'resolve' } : undefined,
     addresses: resolved,
     destination: isTcp && hostPort ? { ...request, ...hostPort } : undefined,
     service: call?.service,
-    clusterIp: isTcp && isName && inner ? { ...request, ...inner, kind: 'tcp' } : undefined,
+    clusterIp: isTcp && isName && clusterAddress ? { ...request, ...clusterAddress, kind: 'tcp' } : undefined,
     front: route && frontOf(context, route, request, before),
     caller: caller && !isMeshed(caller) ? caller : undefined,
     backends,
@@ -257,14 +260,14 @@ function frontOf(
   route: StepInputs['route'],
   request: ProbeCheck,
   before: readonly AnyStep[],
-): Front {
+): FrontController {
   const { entrance: entryPoint, controller } = route
   const pod = runningPod(controller)
   const service = pod && frontService(context, [pod], request.port)
   const servicePort = service?.spec?.ports?.find(({ port }) => port === request.port)
   // The controller Pod's port: from the predicted path, else from its Service's endpoints, else the client's port.
   const port =
-    before.findLast((leg) => leg.hop === 'endpoint')?.given.flow.port ??
+    before.findLast((step) => step.hop === 'endpoint')?.given.flow.port ??
     (service && servicePort && endpointsOf(context, slicesFor(context, service), servicePort)[0]?.port) ??
     request.port
   return {
@@ -279,17 +282,17 @@ function frontOf(
  * Returns the final backends of a path. Includes those that a NetworkPolicy is predicted to block, because the network
  * plugin may not enforce it.
  */
-function backendsOf(context: ExplainContext, request: ProbeCheck, legs: readonly AnyStep[]): readonly ProbeBackend[] {
+function backendsOf(context: ExplainContext, request: ProbeCheck, steps: readonly AnyStep[]): readonly ProbeBackend[] {
   const backends = new Map<string, ProbeBackend>()
   let route: StepInputs['route'] | undefined
   let loopback: Ip | undefined
-  for (const leg of legs) {
-    if (leg.hop === 'route') route = leg.given
-    if (leg.hop === 'address')
-      loopback = isLoopback(leg.given.ip) && leg.given.from.kind === 'pod' ? leg.given.ip : undefined
+  for (const step of steps) {
+    if (step.hop === 'route') route = step.given
+    if (step.hop === 'address')
+      loopback = isLoopback(step.given.ip) && step.given.from.kind === 'pod' ? step.given.ip : undefined
     // An egress-only policy step is not the final one: it concerns a DNS Pod or a controller.
-    if (leg.hop !== 'policy' || leg.given.directions.join() === 'egress') continue
-    const { flow, call } = leg.given
+    if (step.hop !== 'policy' || step.given.directions.join() === 'egress') continue
+    const { flow, call } = step.given
     const { to, port, protocol } = flow
     const pod = runningPod(to)
     // Skip destinations that are neither a Pod nor a Service endpoint, and controllers, beyond which the path
@@ -316,7 +319,7 @@ function backendsOf(context: ExplainContext, request: ProbeCheck, legs: readonly
       limits: routed?.limits,
     })
   }
-  const call = legs.findLast((leg) => leg.hop === 'service')?.given
+  const call = steps.findLast((step) => step.hop === 'service')?.given
   return backends.size === 0 && call ? unreadyBackend(context, request, call) : [...backends.values()]
 }
 

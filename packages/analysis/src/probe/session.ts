@@ -51,7 +51,7 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
   const gaps = new Set(plan.gaps)
   const changes: string[] = []
   const containers = new Map<KnownPod, Promise<string | undefined>>()
-  const lacking = (pod: KnownPod, tools: string): string =>
+  const missingToolMessage = (pod: KnownPod, tools: string): string =>
     `${printRef(pod.ref)} has no ${tools}${settings.image ? '' : '; --probe-image IMAGE adds an ephemeral container'}`
 
   async function addContainer(pod: KnownPod): Promise<string | undefined> {
@@ -82,8 +82,9 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
   ): Promise<ProbeCommandResult> {
     const existing = await containers.get(pod)
     const result = await run(command(existing))
-    const lacks = noProgram.test(result.stderr + result.stdout.slice(0, 300)) || lacksTool(outputOf(result.stdout, 0))
-    if (!lacks || !mayAdd || !settings.image || existing) return result
+    const lacksProgram =
+      noProgram.test(result.stderr + result.stdout.slice(0, 300)) || lacksTool(outputOf(result.stdout, 0))
+    if (!lacksProgram || !mayAdd || !settings.image || existing) return result
     if (!containers.has(pod) && containers.size < maxContainers) containers.set(pod, addContainer(pod))
     const container = await containers.get(pod)
     return container === undefined ? result : run(command(container))
@@ -96,18 +97,18 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
       if (origin === 'here') {
         const results = await Promise.all(checks.map((one) => run(localCommand(settings, one))))
         for (const { failure } of results)
-          if (failure) gaps.add(failure === 'deadline' ? late : 'Node failed on this machine')
+          if (failure) gaps.add(failure === 'deadline' ? deadlineMessage : 'Node failed on this machine')
         return results.map(({ stdout, failure }) => (failure ? '' : stdout))
       }
       const result = await exec(origin, (container) => execCommand(settings, origin, checks, container), true)
       if (result.failure) {
         const hasNoShell = noProgram.test(result.stderr + result.stdout)
-        gaps.add(hasNoShell ? lacking(origin, 'shell') : whyNot(result, origin, 'create pods/exec'))
+        gaps.add(hasNoShell ? missingToolMessage(origin, 'shell') : whyNot(result, origin, 'create pods/exec'))
         return []
       }
       const outputs = checks.map((_, index) => outputOf(result.stdout, index))
       if (lacksTool(outputs[0] ?? ''))
-        gaps.add(lacking(origin, checks[0]?.kind === 'https' ? 'curl, openssl or node' : 'curl, bash or nc'))
+        gaps.add(missingToolMessage(origin, checks[0]?.kind === 'https' ? 'curl, openssl or node' : 'curl, bash or nc'))
       else if (checks.some(({ kind }, index) => kind !== 'resolve' && !parseReply(outputs[index] ?? '', kind)))
         gaps.add(`the output of a program in ${printRef(origin.ref)} was not understood; --dry-run prints the command`)
       return outputs
@@ -117,7 +118,7 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
       // grep exits with 2 if the IPv6 tables are missing, as on a kernel without IPv6.
       const isWhole = result.failure === undefined || /exit code 2\b/.test(result.stderr)
       const sockets = isWhole ? parseSockets(result.stdout) : undefined
-      const noGrep = lacking(pod, 'grep to list its sockets')
+      const noGrep = missingToolMessage(pod, 'grep to list its sockets')
       // An earlier attempt without an ephemeral container may have recorded this gap.
       if (sockets !== undefined) gaps.delete(noGrep)
       else gaps.add(noProgram.test(result.stderr + result.stdout) ? noGrep : whyNot(result, pod, 'create pods/exec'))
@@ -140,12 +141,12 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
   }
 }
 
-const late = 'time ran out before every check had ended'
+const deadlineMessage = 'time ran out before every check had ended'
 
 /** Describes why a kubectl command failed. `permission` is the RBAC permission that it needs. */
 function whyNot({ failure, stderr }: ProbeCommandResult, pod: KnownPod, permission: string): string {
   if (failure === 'no-kubectl') return 'kubectl is not on PATH'
-  if (failure === 'deadline') return late
+  if (failure === 'deadline') return deadlineMessage
   if (/forbidden.*cannot \w+ resource/is.test(stderr))
     return `it needs permission to ${permission} in namespace ${pod.namespace}`
   return `kubectl failed for ${printRef(pod.ref)}: ${stderr.trim().split('\n').at(-1)?.slice(0, 300) || 'no output'}`

@@ -59,7 +59,7 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
   const pathsOf = servedPaths(input, options)
   const rejected = new Set(controllers.flatMap(({ translation }) => translation.refused.map(printRef)))
   // Prints an object's spec or data as declared.
-  const written = (object: KubeObject): Section => {
+  const declaredSection = (object: KubeObject): Section => {
     const { spec, data } = object as { spec?: object; data?: object }
     return [nameOfObject(object), [...fields(spec ?? data ?? {}), ...annotations(object), ...errorsOf(object)]]
   }
@@ -103,9 +103,9 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
     ...routesOf(snapshot).map(
       (route): Section => [nameOfObject(route), [...routeLines(route), ...annotations(route), ...errorsOf(route)]],
     ),
-    ...[...(snapshot.gateways ?? []), ...(snapshot.listenerSets ?? [])].map(written),
-    ...[...new Set([...controllerConfigMaps(snapshot), ...parameters, ...extensions])].map(written),
-    ...objects.filter((one) => isVendorNetworking(one) && !one.kind?.endsWith('NetworkPolicy')).map(written),
+    ...[...(snapshot.gateways ?? []), ...(snapshot.listenerSets ?? [])].map(declaredSection),
+    ...[...new Set([...controllerConfigMaps(snapshot), ...parameters, ...extensions])].map(declaredSection),
+    ...objects.filter((one) => isVendorNetworking(one) && !one.kind?.endsWith('NetworkPolicy')).map(declaredSection),
     ...[...services.values()].flatMap(serviceSections),
     ...hostSections(objects),
     // Input that was not rendered appears as a digest of its content, so that a change to it changes the snapshot.
@@ -128,14 +128,14 @@ function isDenied(
   [first]: readonly ServedPath[],
 ): boolean {
   if (first === undefined || placeholder.test(JSON.stringify(first.ingress.metadata?.annotations ?? {}))) return false
-  const own = problems.filter(
+  const denyingProblems = problems.filter(
     ({ code, effect, object }) =>
       code === 'NGX_ANNOTATION_VALUE' && effect === 'denies' && printRef(object) === nameOfObject(first.ingress),
   )
-  if (own.length === 0) return false
+  if (denyingProblems.length === 0) return false
   // The client address is an arbitrary external one.
   const request = requestOf([sampleUrl('https', first.host, first.path)], [], '192.0.2.99')
-  return simulateIngresses(model, request, own).decision.kind === 'denied'
+  return simulateIngresses(model, request, denyingProblems).decision.kind === 'denied'
 }
 
 /** Prints one line for each field that is set. A list of objects gets one line for each item. */

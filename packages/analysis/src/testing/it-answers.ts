@@ -12,7 +12,7 @@ import { clusterInput, toInput } from '../input/to-input.ts'
 import { outcomeOf, runningCluster } from './outcome.ts'
 
 /** The connection to explain, the options, and how the objects were read. */
-interface Setting extends Partial<Question>, ExplainOptions, Pick<Input, 'skipped'> {
+interface CaseSettings extends Partial<Question>, ExplainOptions, Pick<Input, 'skipped'> {
   readonly isCluster?: boolean
   /** Treats the objects as a live cluster in which RBAC hides these kinds. */
   readonly hidden?: readonly string[]
@@ -41,19 +41,19 @@ interface Details {
 type Case = readonly [
   title: string,
   objects: readonly KubeObject[],
-  asked: string | Setting,
+  asked: string | CaseSettings,
   outcome: string,
   details?: Details,
 ]
 
 /** Defines one test for each case. `common` and `base` are the objects and settings that all cases share. */
-export function itAnswers(common: readonly KubeObject[], base: Setting, cases: readonly Case[]): void {
+export function itAnswers(common: readonly KubeObject[], base: CaseSettings, cases: readonly Case[]): void {
   for (const [title, objects, overrides, outcome, { says, fix, shows, notes, ...exact } = {}] of cases)
     it(title, async () => {
-      const setting = { to: '', ...base, ...(typeof overrides === 'string' ? { to: overrides } : overrides) }
-      const input = inputOf([...common, ...objects], setting)
+      const settings = { to: '', ...base, ...(typeof overrides === 'string' ? { to: overrides } : overrides) }
+      const input = inputOf([...common, ...objects], settings)
       // Only a case that checks the fix needs the full `explain`, which simulates candidate fixes.
-      const diagnosis = await (fix ? explain : withoutTrying)(input, setting, setting)
+      const diagnosis = await (fix ? explain : explainWithoutFixes)(input, settings, settings)
       const text = printDiagnosis(diagnosis, { isVerbose: true })
       const patterns = Object.entries({ says, fix, shows, notes }).flatMap(([key, pattern]) =>
         pattern ? [[key, expect.stringMatching(pattern)]] : [],
@@ -67,7 +67,7 @@ export function itAnswers(common: readonly KubeObject[], base: Setting, cases: r
     })
 }
 
-function inputOf(objects: readonly KubeObject[], { isCluster, hidden, skipped }: Setting): Input {
+function inputOf(objects: readonly KubeObject[], { isCluster, hidden, skipped }: CaseSettings): Input {
   if (hidden === undefined)
     return isCluster ? runningCluster(objects) : { ...toInput(objects), ...(skipped && { skipped }) }
   const visible = runningCluster(objects).objects.filter(({ kind = '' }) => !hidden.includes(kind))
@@ -75,7 +75,7 @@ function inputOf(objects: readonly KubeObject[], { isCluster, hidden, skipped }:
 }
 
 /** Runs `explain` without simulating fixes and without lint, which take most of its time. */
-async function withoutTrying(input: Input, question: Question, options: ExplainOptions): Promise<Diagnosis> {
+async function explainWithoutFixes(input: Input, question: Question, options: ExplainOptions): Promise<Diagnosis> {
   const context = createExplainContext(input, options)
   return diagnosisOf(context, question.to, accountForUnreadInput(input, await followQuestion(context, question)))
 }

@@ -59,12 +59,12 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
     const serviceKeys = answer.tried.flatMap(
       (one) => /^([^.]+)\.([^.]+)\.svc\.cluster\.local\.$/.exec(one.name)?.slice(1, 3).join('/') ?? [],
     )
-    const isUnseen =
+    const isServiceMissing =
       !input.isCluster &&
       last?.explanation.outcome === 'failure' &&
       serviceKeys.length > 0 &&
       serviceKeys.every((key) => !snapshot.services.get(...(key.split('/') as [string, string])))
-    const caveat = isUnseen ? ', unless the Service is defined outside these files' : ''
+    const caveat = isServiceMissing ? ', unless the Service is defined outside these files' : ''
     return {
       explanation: { ...explanation, what: explanation.what + caveat, steps: [...(explanation.steps ?? []), ...hints] },
       problems: [...input.problems, ...problems],

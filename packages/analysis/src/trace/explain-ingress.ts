@@ -67,21 +67,21 @@ export function explainIngress(
   const explanation =
     traced === undefined ? explainAnswer(request, trace, model) : explainGateway(model, request, traced)
   // If the simulated controller does not serve the host, another Ingress class or Gateway may.
-  const other = traced === undefined ? explainOtherController(input, model, request, options) : undefined
-  if (other !== undefined) {
-    const steps = other.hops.map(({ stage, what, objects }) => ({ where: stage, what, origin: objects }))
-    const what = `${other.verdict} ${other.summary}`
+  const otherDiagnosis = traced === undefined ? explainOtherController(input, model, request, options) : undefined
+  if (otherDiagnosis !== undefined) {
+    const steps = otherDiagnosis.hops.map(({ stage, what, objects }) => ({ where: stage, what, origin: objects }))
+    const what = `${otherDiagnosis.verdict} ${otherDiagnosis.summary}`
     return {
       trace,
       explanation: { where: explanation.where, what, steps },
       problems: input.problems,
-      notes: [...client.notes, ...other.notes],
+      notes: [...client.notes, ...otherDiagnosis.notes],
     }
   }
   const [target] = decision.targets
-  const isUnseen =
+  const isServiceMissing =
     !input.isCluster && decision.kind === 'no-endpoints' && target && target.backend.service === undefined
-  const caveat = isUnseen ? ', unless its Service, which is not in the files, is defined elsewhere' : ''
+  const caveat = isServiceMissing ? ', unless its Service, which is not in the files, is defined elsewhere' : ''
   const steps = [
     ...(explanation.steps ?? []),
     ...noEndpointReason(createExplainContext({ ...input, snapshot }, {}), decision),

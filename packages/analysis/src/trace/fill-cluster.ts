@@ -14,13 +14,13 @@ import { parseConnectionEnd } from '../layers/proxy-place.ts'
  * @throws ArgumentError if a placeholder names an object that does not exist
  */
 export function fillCluster(data: CaseFile['data'], manifests: readonly KubeObject[]): CaseFile['data'] {
-  const own = (data['cluster'] ?? []) as readonly KubeObject[]
-  const replaced = new Set(own.map((object) => printRef(refOf(object))))
-  const given = [...manifests.filter((object) => !replaced.has(printRef(refOf(object)))), ...own]
+  const scenarioObjects = (data['cluster'] ?? []) as readonly KubeObject[]
+  const replaced = new Set(scenarioObjects.map((object) => printRef(refOf(object))))
+  const given = [...manifests.filter((object) => !replaced.has(printRef(refOf(object)))), ...scenarioObjects]
   // Without manifests, the scenario's objects are used as they are, and nothing is inferred.
   const cluster =
     manifests.length === 0
-      ? own
+      ? scenarioObjects
       : manifestObjects(given, controllerOptionsOfArgs((data['flags'] ?? []) as readonly string[]))
   const snapshot = snapshotOf(cluster)
   const { cluster: _, ...rest } = data

@@ -71,16 +71,20 @@ export async function simulateLookup(
 /** Returns the lookup as one explanation tree. If the search list applied, each query is a step under a common root. */
 export function explainNameAnswer({ isWalk, tried, notes }: NameLookupResult): Explanation {
   const steps = tried.map(({ explanation }) => explanation)
-  const special = notes.map((what): Explanation => ({ where: 'resolver', what }))
+  const resolverSteps = notes.map((what): Explanation => ({ where: 'resolver', what }))
   const [only] = steps
   if (only === undefined)
-    return { where: 'resolver', what: 'the answer is not known: this Pod does not use the cluster DNS', steps: special }
+    return {
+      where: 'resolver',
+      what: 'the answer is not known: this Pod does not use the cluster DNS',
+      steps: resolverSteps,
+    }
   if (!isWalk) {
-    return special.length === 0 ? only : { ...only, steps: [...special, ...(only.steps ?? [])] }
+    return resolverSteps.length === 0 ? only : { ...only, steps: [...resolverSteps, ...(only.steps ?? [])] }
   }
   const last = steps.at(-1)?.what ?? ''
   const what = `${steps.length} ${steps.length === 1 ? 'query' : 'queries'}, the last: ${last}`
-  return { where: 'search list', what, steps: [...special, ...steps] }
+  return { where: 'search list', what, steps: [...resolverSteps, ...steps] }
 }
 
 function clientOf(

@@ -38,11 +38,11 @@ export function traceOnNode(
   details: NodeDetails,
 ): { readonly trace: Trace; readonly explanation: Explanation } {
   const { rules, nodeAddresses = [], ipSets = '' } = details
-  const { packet, localAddresses: own } = packetOnNode(sent, node, details)
+  const { packet, localAddresses: nodeCidrs } = packetOnNode(sent, node, details)
   // Saved rules may test conditions that the packet does not determine, such as a rate limit. Assume the usual case for
   // each.
   const presumes = rules === undefined ? [] : [...presumptions.keys()]
-  const machine: Machine = { localAddresses: own, ipSets: parseIpSets(ipSets), presumes }
+  const machine: Machine = { localAddresses: nodeCidrs, ipSets: parseIpSets(ipSets), presumes }
   const trace = simulatePacket(ruleset, packet, machine)
   const explanation = explainPacket(trace)
   if (rules === undefined) return { trace, explanation }
@@ -51,7 +51,7 @@ export function traceOnNode(
   if (node === undefined && nodeAddresses.length === 0) {
     const { text } = packet.destination
     const { what } = explainPacket(
-      simulatePacket(ruleset, packet, { ...machine, localAddresses: [...own, hostPrefix(text)] }),
+      simulatePacket(ruleset, packet, { ...machine, localAddresses: [...nodeCidrs, hostPrefix(text)] }),
     )
     if (what !== explanation.what) parts.push(`or, if ${text} is an address of this node (--node-address), ${what}`)
   }

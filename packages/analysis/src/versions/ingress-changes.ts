@@ -21,18 +21,20 @@ export function ingressChanges(
 ): ReadonlyMap<VersionChange, readonly string[]> {
   const { snapshot, options, translation } = controller
   const data = configMapNamed(snapshot, options.configMap)?.data ?? {}
-  const own = [...translation.accepted, ...translation.refused]
-  const ingresses = new Map(own.map((ref) => [printRef(ref), snapshot.ingresses.get(ref.name, ref.namespace) ?? {}]))
+  const classIngresses = [...translation.accepted, ...translation.refused]
+  const ingresses = new Map(
+    classIngresses.map((ref) => [printRef(ref), snapshot.ingresses.get(ref.name, ref.namespace) ?? {}]),
+  )
   // The ConfigMap and all annotations as `name: value` lines, against which each change's `uses` pattern is tested.
   const lines = [data, ...[...ingresses.values()].map(({ metadata }) => metadata?.annotations ?? {})]
     .flatMap(Object.entries)
     .map(([name, value]) => `${name.replace(`${translation.value.options.annotationsPrefix}/`, '')}: ${value}`)
   const isSet = (change: VersionChange): boolean =>
     Object.hasOwn(data, change.setting?.[0] ?? '') || Object.keys(flagsOf([change])).some((name) => name in options)
-  const open = changesSince('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
+  const unset = changesSince('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
   // These settings make the controller accept more, so a translation shows who needs them. The other changes are always
   // returned, without Ingresses.
-  const tried = open.filter(({ setting, shows }) => setting && !shows)
+  const testable = unset.filter(({ setting, shows }) => setting && !shows)
   // A problem has an `effect` if it rejects an Ingress or denies requests. Without any, skip the extra translations.
   const hasErrors = translation.problems.some(({ effect }) => effect !== undefined)
   const problemsWith = (some: readonly VersionChange[]): readonly Problem[] =>
@@ -41,18 +43,18 @@ export function ingressChanges(
     [printRef(object), path, code, effect, needsSetting].join()
   // The problems that remain with all these settings. An Ingress needs a setting if omitting only that setting adds a
   // problem.
-  const remaining = new Set(problemsWith(tried).map(keyOf))
-  const needing = (change: VersionChange): readonly string[] => {
+  const remaining = new Set(problemsWith(testable).map(keyOf))
+  const ingressesNeeding = (change: VersionChange): readonly string[] => {
     // This setting affects only the admission webhook, so the translation does not show it.
     if (change.setting?.[0] === 'strict-validate-path-type')
       return [...ingresses].flatMap(([name, ingress]) => (strictPathError(ingress) ? name : []))
-    const added = problemsWith(tried.filter((one) => one !== change)).filter(
+    const added = problemsWith(testable.filter((one) => one !== change)).filter(
       (one) => one.effect && !remaining.has(keyOf(one)),
     )
     return [...new Set(added.map(({ object }) => printRef(object)))]
   }
-  const found = open.map((change) => [change, tried.includes(change) ? needing(change) : []] as const)
-  return new Map(found.filter(([change, objects]) => !tried.includes(change) || objects.length > 0))
+  const found = unset.map((change) => [change, testable.includes(change) ? ingressesNeeding(change) : []] as const)
+  return new Map(found.filter(([change, objects]) => !testable.includes(change) || objects.length > 0))
 }
 
 /**

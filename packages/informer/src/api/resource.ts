@@ -54,12 +54,12 @@ export function transformed<T extends KubeObject, S extends KubeObject>(
   transform: (object: T) => S | undefined,
 ): Resource<S> {
   const first = resource.transform as ((raw: unknown) => T | undefined) | undefined
-  const both = (raw: T): S | undefined => {
+  const chained = (raw: T): S | undefined => {
     const object = first ? first(raw) : raw
     return object === undefined ? undefined : transform(object)
   }
   const { group, version, plural, kind, isNamespaced } = resource
-  return { group, version, plural, kind, isNamespaced, transform: both }
+  return { group, version, plural, kind, isNamespaced, transform: chained }
 }
 
 /**
@@ -72,15 +72,16 @@ export function projectObject<T extends KubeObject>(resource: Resource<T>, raw: 
   const object = transform(raw)
   if (object === undefined || object === (raw as unknown)) return object
   const { uid, resourceVersion } = raw.metadata ?? {}
-  const kept = object.metadata
-  if (kept !== undefined && kept.uid === uid && kept.resourceVersion === resourceVersion) return object
+  const resultMetadata = object.metadata
+  if (resultMetadata !== undefined && resultMetadata.uid === uid && resultMetadata.resourceVersion === resourceVersion)
+    return object
   const identity = { ...(uid ? { uid } : {}), ...(resourceVersion ? { resourceVersion } : {}) }
   // Copy the metadata if it is missing, frozen or shared with `raw`. Otherwise the transform created it, and it is
   // modified in place: copying it for each of 100,000 objects would be half the cost of a list.
-  if (kept === undefined || kept === raw.metadata || !Object.isExtensible(kept)) {
-    return { ...object, metadata: { ...kept, ...identity } }
+  if (resultMetadata === undefined || resultMetadata === raw.metadata || !Object.isExtensible(resultMetadata)) {
+    return { ...object, metadata: { ...resultMetadata, ...identity } }
   }
-  Object.assign(kept, identity)
+  Object.assign(resultMetadata, identity)
   return object
 }
 

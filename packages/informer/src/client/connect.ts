@@ -40,12 +40,12 @@ export interface ConnectOptions extends KubeconfigOptions, ClientOptions {
 export async function connectCluster(options: ConnectOptions | LoadedKubeConfig = {}): Promise<Cluster> {
   if ('applyToHTTPSOptions' in options) return clientNodeCluster(options, {})
   if (options.kubeConfig !== undefined) return clientNodeCluster(options.kubeConfig, options)
-  const found = await findContext(options)
+  const contextOrError = await findContext(options)
   // `findContext` returns an error, instead of throwing it, if no context is selected. In a Pod, the service account is
   // then used.
-  if (!(found instanceof WatchError)) return connectContext(found, options)
+  if (!(contextOrError instanceof WatchError)) return connectContext(contextOrError, options)
   const { env = process.env, text } = options
-  if (text !== undefined || !env['KUBERNETES_SERVICE_HOST']) throw found
+  if (text !== undefined || !env['KUBERNETES_SERVICE_HOST']) throw contextOrError
   return connectInCluster(options)
 }
 

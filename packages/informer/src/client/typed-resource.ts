@@ -45,24 +45,29 @@ export function typedResource<T extends clientNode.KubernetesObject>(custom: {
   readonly isNamespaced?: boolean
 }): Resource<T>
 export function typedResource(
-  given: (new () => KubeObject) | { apiVersion: string; kind: string; plural: string; isNamespaced?: boolean },
+  modelOrCustom: (new () => KubeObject) | { apiVersion: string; kind: string; plural: string; isNamespaced?: boolean },
   apiVersion = '',
 ): Resource<KubeObject> {
-  if (typeof given === 'function') {
-    if (!isModel(given)) throw new Error('expected a class of @kubernetes/client-node, such as V1Deployment')
+  if (typeof modelOrCustom === 'function') {
+    if (!isModel(modelOrCustom)) throw new Error('expected a class of @kubernetes/client-node, such as V1Deployment')
     // If the class is not from this package's copy of client-node, the nested objects are still built from that copy.
     // Its models may lack fields that the caller's version has, so unknown fields are kept.
-    const keepsUnknown = ![...exported.values()].includes(given)
-    return transformed(builtInResource(given, apiVersion), (object) => toModel(given, object, keepsUnknown))
+    const keepsUnknown = ![...clientNodeExports.values()].includes(modelOrCustom)
+    return transformed(builtInResource(modelOrCustom, apiVersion), (object) =>
+      toModel(modelOrCustom, object, keepsUnknown),
+    )
   }
-  const { kind, plural, isNamespaced = true } = given
-  return transformed(defineResource({ ...splitVersion(given.apiVersion), kind, plural, isNamespaced }), (object) => ({
-    ...object,
-    metadata: toModel(clientNode.V1ObjectMeta, object.metadata ?? {}, false),
-  }))
+  const { kind, plural, isNamespaced = true } = modelOrCustom
+  return transformed(
+    defineResource({ ...splitVersion(modelOrCustom.apiVersion), kind, plural, isNamespaced }),
+    (object) => ({
+      ...object,
+      metadata: toModel(clientNode.V1ObjectMeta, object.metadata ?? {}, false),
+    }),
+  )
 }
 
-const exported: ReadonlyMap<string, unknown> = new Map(Object.entries(clientNode))
+const clientNodeExports: ReadonlyMap<string, unknown> = new Map(Object.entries(clientNode))
 
 /**
  * Derives the resource of a model class. The methods of client-node's API classes, such as
@@ -72,17 +77,17 @@ function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resour
   const { group, version } = splitVersion(apiVersion)
   // Prefer the export's name, because a bundler may rename the class. `model.name` covers a class from another copy of
   // client-node.
-  const modelName = [...exported].find(([, value]) => value === model)?.[0] ?? model.name
+  const modelName = [...clientNodeExports].find(([, value]) => value === model)?.[0] ?? model.name
   const [, modelVersion, kind = ''] = /(V\d+(?:(?:alpha|beta)\d+)?)(\w+)$/.exec(modelName) ?? []
   // Derive the name of the API class: `networking.k8s.io/v1` gives `NetworkingV1Api`.
   const parts = [...(group || 'core').replace(/\.k8s\.io$/, '').split('.'), version, 'api']
-  const api = exported.get(parts.map((part) => part.charAt(0).toUpperCase() + part.slice(1)).join(''))
+  const api = clientNodeExports.get(parts.map((part) => part.charAt(0).toUpperCase() + part.slice(1)).join(''))
   const has = (method: string): boolean => typeof api === 'function' && method in api.prototype
   // Every built-in group ends in `.k8s.io`, except these five. This rejects misspellings such as `networking` and
   // `apps.k8s.io`, which would give a valid class name.
-  const isGroup = ['', 'apps', 'autoscaling', 'batch', 'policy'].includes(group) !== group.endsWith('.k8s.io')
+  const isBuiltInGroup = ['', 'apps', 'autoscaling', 'batch', 'policy'].includes(group) !== group.endsWith('.k8s.io')
   const isNamespaced = has(`listNamespaced${kind}`)
-  if (!isGroup || modelVersion?.toLowerCase() !== version || !(isNamespaced || has(`list${kind}`)))
+  if (!isBuiltInGroup || modelVersion?.toLowerCase() !== version || !(isNamespaced || has(`list${kind}`)))
     throw new Error(`expected the apiVersion of ${modelName}, as in its manifests, got ${JSON.stringify(apiVersion)}`)
   return defineResource({ group, version, kind, plural: pluralOf(kind), isNamespaced })
 }
@@ -126,7 +131,7 @@ function toField(value: unknown, type: string, keepsUnknown: boolean): unknown {
     return Object.fromEntries(
       Object.entries(value).map(([key, entry]) => [key, toField(entry, entryType, keepsUnknown)]),
     )
-  const model = exported.get(type)
+  const model = clientNodeExports.get(type)
   if (!isModel(model)) return value
   const instance = toModel(model, value, keepsUnknown)
   return keepsUnknown ? Object.assign(instance, unknownFields(model, value)) : instance

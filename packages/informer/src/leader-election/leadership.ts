@@ -75,7 +75,7 @@ export function watchLeadership(cluster: Cluster, lease: LeaseOptions): Observab
   return new Observable((subscriber) => {
     const lifetime = new AbortController()
     let isLeader = false
-    const forget = cluster.onClose?.(() => {
+    const unregister = cluster.onClose?.(() => {
       lifetime.abort(clusterClosed)
       if (isLeader) subscriber.next({ isLeader: false, leader: undefined })
       subscriber.complete()
@@ -85,7 +85,7 @@ export function watchLeadership(cluster: Cluster, lease: LeaseOptions): Observab
       subscriber.next(leadership)
     })
     return () => {
-      forget?.()
+      unregister?.()
       lifetime.abort()
     }
   })
@@ -108,11 +108,11 @@ export async function runAsLeader(
   const stop = (): void => lifetime.abort()
   if (lease.signal.aborted) stop()
   lease.signal.addEventListener('abort', stop)
-  const forget = cluster.onClose?.(() => lifetime.abort(clusterClosed))
+  const unregister = cluster.onClose?.(() => lifetime.abort(clusterClosed))
   // The running call of `lead`, if any: the controller of its signal, and a promise for its end.
   let term: { readonly loss: AbortController; readonly work: Promise<void> } | undefined
   let failure: { readonly error: unknown } | undefined
-  const begin = (): void => {
+  const beginTerm = (): void => {
     const loss = new AbortController()
     const work = lead(loss.signal).then(
       () => {
@@ -126,7 +126,7 @@ export async function runAsLeader(
     )
     term = { loss, work }
   }
-  const finish = async (): Promise<void> => {
+  const endTerm = async (): Promise<void> => {
     term?.loss.abort()
     await term?.work
     term = undefined
@@ -139,14 +139,14 @@ export async function runAsLeader(
       election,
       lifetime.signal,
       async ({ isLeader }) => {
-        if (isLeader && term === undefined) begin()
-        else if (!isLeader && term !== undefined) await finish()
+        if (isLeader && term === undefined) beginTerm()
+        else if (!isLeader && term !== undefined) await endTerm()
       },
-      finish,
+      endTerm,
     )
   } finally {
     lease.signal.removeEventListener('abort', stop)
-    forget?.()
+    unregister?.()
   }
   if (failure !== undefined) throw failure.error
 }
@@ -261,10 +261,11 @@ async function tryAcquireOrRenew(
       if (renewed !== undefined) return { state: renewed, isDecided: true }
     }
     const path = leasePath(candidate)
-    const found = await cluster
+    const storedLease = await cluster
       .request<Lease>({ method: 'GET', path: `${path}/${encodeURIComponent(candidate.name)}`, ...limits })
-      .catch(notFound)
-    const seen = found === undefined ? { ...state, lease: undefined } : observeLease(state, found, clock.nowMs())
+      .catch(ignoreNotFound)
+    const seen =
+      storedLease === undefined ? { ...state, lease: undefined } : observeLease(state, storedLease, clock.nowMs())
     if (!canAcquire(seen, candidate, clock.nowMs()))
       return { state: { ...seen, renewedAtMs: undefined }, isDecided: true }
     const written = await writeLease(cluster, election, seen, limits)
@@ -316,7 +317,7 @@ async function release(cluster: Cluster, { candidate: candidate, wallMs, onError
   const request = { path: `${leasePath(candidate)}/${encodeURIComponent(candidate.name)}`, timeoutMs: 5000 }
   for (let attempt = 1; ; attempt++) {
     try {
-      const lease = await cluster.request<Lease>({ ...request, method: 'GET' }).catch(notFound)
+      const lease = await cluster.request<Lease>({ ...request, method: 'GET' }).catch(ignoreNotFound)
       if (lease?.spec?.holderIdentity === candidate.identity)
         await cluster.request({ ...request, method: 'PUT', body: releasedLease(lease, wallMs()) })
       return
@@ -330,7 +331,7 @@ function leasePath({ namespace }: LeaseCandidate): string {
   return `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(namespace)}/leases`
 }
 
-function notFound(thrown: unknown): undefined {
+function ignoreNotFound(thrown: unknown): undefined {
   if (thrown instanceof WatchError && thrown.status?.code === 404) return undefined
   throw thrown
 }

@@ -21,9 +21,9 @@ export function batchByKey<T extends KubeObject>(options: {
       const flush = (): void => {
         timer?.unsubscribe()
         timer = undefined
-        const full = batch
+        const finished = batch
         batch = new Map()
-        if (full.size > 0) subscriber.next(full)
+        if (finished.size > 0) subscriber.next(finished)
       }
       const subscription = source.subscribe({
         next: (event) => {

@@ -51,9 +51,9 @@ export function coalesce(options: CoalesceOptions): OperatorFunction<unknown, vo
         next: () => {
           if (isDirty) return
           isDirty = true
-          const restMs = lastAtMs + minMs - scheduler.now()
-          if (restMs <= 0) emit()
-          else arm(restMs)
+          const remainingMs = lastAtMs + minMs - scheduler.now()
+          if (remainingMs <= 0) emit()
+          else arm(remainingMs)
         },
         error: (error) => subscriber.error(error),
         complete: () => {

@@ -37,9 +37,9 @@ export class IndexTable<T extends KubeObject> {
 
   /** Returns the keys indexed under `value`. */
   keys(value: string): Iterable<ObjectKey> {
-    const held = this.#keys.get(value)
-    if (held === undefined) return []
-    return typeof held === 'string' ? [held] : held
+    const entry = this.#keys.get(value)
+    if (entry === undefined) return []
+    return typeof entry === 'string' ? [entry] : entry
   }
 
   /** Returns all values that have at least one key. */
@@ -48,16 +48,16 @@ export class IndexTable<T extends KubeObject> {
   }
 
   #add(value: string, key: ObjectKey): void {
-    const held = this.#keys.get(value)
-    if (held === undefined || held === key) this.#keys.set(value, key)
-    else if (typeof held === 'string') this.#keys.set(value, new Set([held, key]))
-    else held.add(key)
+    const entry = this.#keys.get(value)
+    if (entry === undefined || entry === key) this.#keys.set(value, key)
+    else if (typeof entry === 'string') this.#keys.set(value, new Set([entry, key]))
+    else entry.add(key)
   }
 
   #remove(value: string, key: ObjectKey): void {
-    const held = this.#keys.get(value)
-    if (held === key) this.#keys.delete(value)
-    else if (typeof held === 'object' && held.delete(key) && held.size === 0) this.#keys.delete(value)
+    const entry = this.#keys.get(value)
+    if (entry === key) this.#keys.delete(value)
+    else if (typeof entry === 'object' && entry.delete(key) && entry.size === 0) this.#keys.delete(value)
   }
 
   #values(object: T, isNew: boolean): readonly string[] {

@@ -167,8 +167,8 @@ function relistEvents<T extends KubeObject>(
       additions++
       changes.push({ type: 'added', key, object, isInInitialList })
     } else {
-      const isOther = isReplaced(previous, object)
-      changes.push({ type: 'updated', key, object, previous, cause: 'relist', isReplaced: isOther })
+      const hasNewUid = isReplaced(previous, object)
+      changes.push({ type: 'updated', key, object, previous, cause: 'relist', isReplaced: hasNewUid })
     }
   }
   // If the sizes add up, nothing was deleted.

@@ -153,8 +153,8 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
     for (const watch of this.#watches) watch.end(error)
   }
 
-  refuse(verb: Verb, answered: Status | WatchError, times = 1): void {
-    const error = answered instanceof WatchError ? answered : statusError(verb, answered)
+  refuse(verb: Verb, failure: Status | WatchError, times = 1): void {
+    const error = failure instanceof WatchError ? failure : statusError(verb, failure)
     for (let i = 0; i < times; i++) this.#refusals.push({ verb, error })
   }
 
@@ -164,8 +164,8 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   }
 
   #store(object: T): T {
-    const own = Number(object.metadata?.resourceVersion)
-    this.version = Number.isNaN(own) || own <= this.version ? this.version + 1 : own
+    const givenVersion = Number(object.metadata?.resourceVersion)
+    this.version = Number.isNaN(givenVersion) || givenVersion <= this.version ? this.version + 1 : givenVersion
     const stored = { ...object, metadata: { ...object.metadata, resourceVersion: String(this.version) } }
     this.objects.set(keyOf(stored), stored)
     return stored

@@ -6,7 +6,7 @@ import type { WatchError } from '../api/watch-error.ts'
 import type { Clock } from '../clock.ts'
 import { type Backoff, exponentialBackoff } from './backoff.ts'
 
-const maxRepeats = 10
+const maxQuickRetries = 10
 const afterLostConnectionMs = 1000
 const lostConnectionCodes: readonly unknown[] = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT']
 
@@ -29,27 +29,27 @@ export function createRetryDelays(customBackoff: Backoff | undefined, clock: Clo
   const backoff = customBackoff ?? exponentialBackoff({ clock, random })
   // Jitter keeps many clients from reconnecting at the same moment.
   const withJitter = (ms: number): number => ms * (1 + 0.2 * random())
-  let repeats = 0
+  let quickRetries = 0
   return {
     next(requestError, atLeastMs) {
-      const repeatMs =
-        customBackoff === undefined && requestError !== undefined ? repeatDelayMs(requestError, atLeastMs) : 0
-      if (repeatMs > 0 && repeats < maxRepeats) {
-        repeats++
-        return withJitter(repeatMs)
+      const quickRetryMs =
+        customBackoff === undefined && requestError !== undefined ? quickRetryDelayMs(requestError, atLeastMs) : 0
+      if (quickRetryMs > 0 && quickRetries < maxQuickRetries) {
+        quickRetries++
+        return withJitter(quickRetryMs)
       }
-      repeats = 0
+      quickRetries = 0
       return Math.max(backoff.next(), withJitter(atLeastMs))
     },
     reset() {
-      repeats = 0
+      quickRetries = 0
       backoff.reset()
     },
   }
 }
 
 /** Returns the delay for a retry without backoff, or 0 if the error does not qualify for one. */
-function repeatDelayMs({ cause }: WatchError, retryAfterMs: number): number {
+function quickRetryDelayMs({ cause }: WatchError, retryAfterMs: number): number {
   const isLost = cause instanceof Error && 'code' in cause && lostConnectionCodes.includes(cause.code)
   return isLost ? afterLostConnectionMs : retryAfterMs
 }

@@ -9,14 +9,16 @@ import type { Listing, WatchContext, WatchState, WatchTransition } from './watch
  * With `initialList: 'auto'`, a streamed list is abandoned after this much silence without the bookmark that marks its
  * end.
  */
-const unmarkedStreamMs = 10_000
+const endBookmarkTimeoutMs = 10_000
 
 /**
  * Returns the idle timeout of a streamed list. With `initialList: 'auto'` it is short, so that the watch soon falls
  * back to a paged list if the server never marks the end.
  */
 export function streamingIdleMs({ settings }: WatchContext): number {
-  return settings.initialList === 'auto' ? unmarkedStreamMs : Math.max(unmarkedStreamMs, settings.connectTimeoutMs)
+  return settings.initialList === 'auto'
+    ? endBookmarkTimeoutMs
+    : Math.max(endBookmarkTimeoutMs, settings.connectTimeoutMs)
 }
 
 /**
@@ -45,18 +47,18 @@ function beginStreaming<T>(state: WatchState, context: WatchContext): WatchTrans
 export function beginList<T>(state: WatchState, context: WatchContext, isFull = false): WatchTransition<T> {
   const { settings } = context
   // Version "0" allows a response from the server's watch cache, and an empty version requests the most recent state.
-  const first = settings.listSemantics === 'any' ? '0' : ''
-  const version = state.isVersionUnavailable ? '' : (state.lastVersion ?? first)
+  const initialVersion = settings.listSemantics === 'any' ? '0' : ''
+  const version = state.isVersionUnavailable ? '' : (state.lastVersion ?? initialVersion)
   // A relist at a specific version is normally sent without a limit, because only then does the watch cache serve it
   // (client-go `Reflector.list`). It is still paged if the caller set `pageSize` or the server paginates cached lists
   // anyway.
-  const isRealVersion = version !== '' && version !== '0'
-  const isPaged = !isFull && (settings.isPageSizeExplicit || state.isPaginated || !isRealVersion)
+  const isSpecificVersion = version !== '' && version !== '0'
+  const isPaged = !isFull && (settings.isPageSizeExplicit || state.isPaginated || !isSpecificVersion)
   const options: ListOptions = {
     ...(isPaged ? { limit: settings.pageSize } : {}),
     ...(version === '' ? {} : { resourceVersion: version }),
     // With a limit, the server would return exactly that version by default, and a watch from it would expire again.
-    ...(isPaged && isRealVersion ? { resourceVersionMatch: 'NotOlderThan' } : {}),
+    ...(isPaged && isSpecificVersion ? { resourceVersionMatch: 'NotOlderThan' } : {}),
   }
   const next: WatchState = {
     ...state,

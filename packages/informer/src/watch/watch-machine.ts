@@ -51,7 +51,7 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
     case 'elapsed':
       return state.phase === 'waiting' ? resume(state, context) : stay(state)
     case 'opened':
-      return opened(state, context)
+      return onOpened(state, context)
     case 'page':
       return pageDone(state, signal, context)
     case 'frame':
@@ -61,7 +61,7 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
     case 'failed':
       return state.phase === 'idle' || state.phase === 'waiting' ? stay(state) : recover(state, signal, context)
     case 'tick':
-      return ticked(state, context)
+      return onTick(state, context)
   }
 }
 
@@ -76,7 +76,7 @@ function resume<T>(state: WatchState, context: WatchContext): WatchTransition<T>
   return state.resumeWith === 'probe' ? beginProbe(waited, context) : beginWatch(waited, context)
 }
 
-function opened<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+function onOpened<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { phase, connection, listing } = state
   if (phase === 'probing') return stay({ ...state, deadlineMs: undefined })
   if (phase === 'listing') {
@@ -197,17 +197,17 @@ function probeDone<T>(
   context: WatchContext,
 ): WatchTransition<T> {
   const { landmark, lastVersion } = state
-  const found = page.landmark
+  const probed = page.landmark
   // Every change up to `lastVersion` was seen. If the probed object differs from the landmark but is not newer than
   // `lastVersion`, the server's history must have been rewritten.
   const isRewritten =
     landmark !== undefined &&
-    found !== undefined &&
-    (found.uid !== landmark.uid || found.version !== landmark.version) &&
-    !isOlder(lastVersion, found.version)
+    probed !== undefined &&
+    (probed.uid !== landmark.uid || probed.version !== landmark.version) &&
+    !isOlder(lastVersion, probed.version)
   if (isRewritten || isOlder(page.resourceVersion, lastVersion))
     return beginFullSync({ ...state, isVersionUnavailable: true }, context)
-  if (landmark === undefined || landmark.uid === found?.uid)
+  if (landmark === undefined || landmark.uid === probed?.uid)
     return beginWatch({ ...state, listing: undefined }, context)
   // The landmark is missing. Either it was deleted, or it was lost in a restore and etcd's revision has since passed
   // `lastVersion`. If it was deleted, the resumed watch will deliver that event.
@@ -231,9 +231,9 @@ function onFrame<T>(
     const error = errorOfStatus(frame.status, 'watch', isExpired(frame.status) ? 'watch resume' : 'watch')
     return recover(state, { kind: 'failed', error }, context)
   }
-  const seen = recordActivity(state, connection, phase === 'watching' && frame.type === 'BOOKMARK', context)
-  if (phase === 'streaming') return streamedFrame(seen, frame, landmark, context)
-  const step = watchedFrame(seen, frame)
+  const active = recordActivity(state, connection, phase === 'watching' && frame.type === 'BOOKMARK', context)
+  if (phase === 'streaming') return streamedFrame(active, frame, landmark, context)
+  const step = watchedFrame(active, frame)
   // If the probe did not find the landmark, the watch must deliver its deletion. If the watch reaches the probe's
   // version without doing so, the server has lost history.
   const { awaitedDeletion } = state
@@ -242,7 +242,7 @@ function onFrame<T>(
     const confirmed: WatchState = { ...step.state, isLandmarkGone: false, awaitedDeletion: undefined }
     return { ...step, state: watchDeadline(confirmed, context) }
   }
-  return isOlder(step.state.lastVersion, awaitedDeletion.byVersion) ? step : relistAfterLostHistory(seen, context)
+  return isOlder(step.state.lastVersion, awaitedDeletion.byVersion) ? step : relistAfterLostHistory(active, context)
 }
 
 type UsableFrame<T> = Exclude<WatchFrame<T>, { readonly type: 'ERROR' }>
@@ -301,7 +301,7 @@ function deleteEvent<T>(frame: { readonly object: T; readonly isHidden?: true })
   return { type: 'delete', object: frame.object, ...(frame.isHidden ? { isHidden: true } : {}) }
 }
 
-function ticked<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+function onTick<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   if (state.deadlineMs === undefined || context.nowMs < state.deadlineMs) return stay(state)
   return recover(state, { kind: 'silent' }, context)
 }

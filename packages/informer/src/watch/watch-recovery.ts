@@ -8,7 +8,7 @@ import { beginFullSync, beginList, beginProbe, beginWatch, stay } from './watch-
 import type { WatchCommand, WatchContext, WatchState, WatchTransition } from './watch-state.ts'
 
 /** How a request ended: the server closed it (`ended`), it failed (`failed`), or the client timed out (`silent`). */
-export type Outage =
+export type RequestEnd =
   | { readonly kind: 'ended' }
   | { readonly kind: 'failed'; readonly error: WatchError }
   | { readonly kind: 'silent' }
@@ -20,7 +20,7 @@ const shortWatchMs = 1000
 /** A watch that ends this close to its `timeoutSeconds` is considered to have ended normally. */
 const timeoutSlackMs = 5000
 /** The number of retries for one page, as for any request in client-go. */
-const maxPageRepeats = 10
+const maxPageRetries = 10
 /**
  * Relist after more failed resumes than this. The server may be unable to replay an event, and only a list gets past
  * it.
@@ -28,32 +28,32 @@ const maxPageRepeats = 10
 const maxFailedResumes = 3
 
 /** Returns the transition after a request has ended, failed or timed out, in any phase. */
-export function recover<T>(state: WatchState, outage: Outage, context: WatchContext): WatchTransition<T> {
-  if (outage.kind === 'failed' && outage.error.code === 'INF_EXPIRED') {
+export function recover<T>(state: WatchState, ending: RequestEnd, context: WatchContext): WatchTransition<T> {
+  if (ending.kind === 'failed' && ending.error.code === 'INF_EXPIRED') {
     const isResumed = state.phase === 'connecting' || state.phase === 'watching'
     // The landmark is missing, and the events that could show its deletion have expired.
     if (isResumed && state.awaitedDeletion) return relistAfterLostHistory(state, context)
-    if (state.hasWaited) return expiredWhileWaiting(state, outage.error, context)
+    if (state.hasWaited) return expiredWhileWaiting(state, ending.error, context)
   }
   switch (state.phase) {
     case 'listing':
-      return outage.kind === 'ended'
+      return ending.kind === 'ended'
         ? stay(state)
-        : listFailed(dropVersionAfterTimeout(state, outage), errorOf(state, outage), context)
+        : listFailed(dropVersionAfterTimeout(state, ending), errorOf(state, ending), context)
     case 'probing':
-      return outage.kind === 'ended' ? stay(state) : resumeFailed(state, errorOf(state, outage))
+      return ending.kind === 'ended' ? stay(state) : resumeFailed(state, errorOf(state, ending))
     case 'streaming':
-      return streamingFailed(dropVersionAfterTimeout(state, outage), outage, context)
+      return streamingFailed(dropVersionAfterTimeout(state, ending), ending, context)
     case 'connecting':
-      return resumeFailed(state, errorOf(state, outage))
+      return resumeFailed(state, errorOf(state, ending))
     case 'watching':
-      if (outage.kind === 'ended') return watchEnded(state, context)
-      if (outage.kind === 'silent' && state.awaitedDeletion) return relistAfterLostHistory(state, context)
+      if (ending.kind === 'ended') return watchEnded(state, context)
+      if (ending.kind === 'silent' && state.awaitedDeletion) return relistAfterLostHistory(state, context)
       // An idle server may send no bookmarks, so silence is an error only if this watch has received one. Otherwise
       // reconnect without reporting anything.
-      if (outage.kind === 'silent' && !state.connection?.hasBookmark)
+      if (ending.kind === 'silent' && !state.connection?.hasBookmark)
         return disconnected(beginProbe({ ...state, failedResumes: 0 }, context))
-      return watchBroke(state, errorOf(state, outage), context)
+      return watchBroke(state, errorOf(state, ending), context)
     default:
       return stay(state)
   }
@@ -84,8 +84,8 @@ function expiredWhileWaiting<T>(state: WatchState, error: WatchError, context: W
 
 // Makes the next list omit the resourceVersion after a relist timed out. A server that is behind the requested version
 // delays its error, possibly beyond the client's timeout.
-function dropVersionAfterTimeout(state: WatchState, outage: Outage): WatchState {
-  return outage.kind === 'silent' && state.hasSynced ? { ...state, isVersionUnavailable: true } : state
+function dropVersionAfterTimeout(state: WatchState, ending: RequestEnd): WatchState {
+  return ending.kind === 'silent' && state.hasSynced ? { ...state, isVersionUnavailable: true } : state
 }
 
 function listFailed<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
@@ -102,19 +102,19 @@ function listFailed<T>(state: WatchState, error: WatchError, context: WatchConte
   const repeats = (listing?.repeats ?? 0) + 1
   // After a transient error, retry the same page instead of the whole list. That needs its continue token, which is
   // cleared once the response starts.
-  if (listing?.continue === undefined || !isTransient(error) || repeats > maxPageRepeats) return wait
+  if (listing?.continue === undefined || !isTransient(error) || repeats > maxPageRetries) return wait
   return { ...wait, state: { ...wait.state, listing: { ...listing, repeats } } }
 }
 
-function streamingFailed<T>(state: WatchState, outage: Outage, context: WatchContext): WatchTransition<T> {
+function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: WatchContext): WatchTransition<T> {
   const { initialList } = context.settings
   const canFallBack = initialList === 'auto'
-  if (outage.kind !== 'failed') {
+  if (ending.kind !== 'failed') {
     // The server accepted the request but never marked the end of the initial events. It is an old server, or there is
     // a proxy in between.
-    return canFallBack ? fallBack(state, context, pagedForMs) : waitAfter(state, errorOf(state, outage), 'state')
+    return canFallBack ? fallBack(state, context, pagedForMs) : waitAfter(state, errorOf(state, ending), 'state')
   }
-  const { error } = outage
+  const { error } = ending
   switch (error.code) {
     case 'INF_EXPIRED':
     case 'INF_TOO_LARGE_VERSION':
@@ -225,10 +225,10 @@ function disconnected<T>({ state, commands }: WatchTransition<T>): WatchTransiti
   return { state, commands: [{ kind: 'disconnect' } satisfies WatchCommand<T>, ...commands] }
 }
 
-function errorOf(state: WatchState, outage: Outage): WatchError {
-  if (outage.kind === 'failed') return outage.error
+function errorOf(state: WatchState, ending: RequestEnd): WatchError {
+  if (ending.kind === 'failed') return ending.error
   const step = state.phase === 'listing' || state.phase === 'probing' ? 'list' : 'watch'
-  if (outage.kind === 'ended') {
+  if (ending.kind === 'ended') {
     return new WatchError({
       code: 'INF_CONNECT',
       step,

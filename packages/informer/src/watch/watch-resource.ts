@@ -25,9 +25,9 @@ export function watchResource<T extends KubeObject>(
       event: (event) => subscriber.next(event),
       error: (error) => options.onError?.(error),
     })
-    const forget = source.onClose?.(() => subscriber.complete())
+    const unregister = source.onClose?.(() => subscriber.complete())
     return () => {
-      forget?.()
+      unregister?.()
       void watch.close()
     }
   })

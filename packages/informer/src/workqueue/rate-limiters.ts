@@ -82,7 +82,7 @@ function maxOf<K>(...limiters: readonly RateLimiter<K>[]): RateLimiter<K> {
     forget: (key) => {
       for (const limiter of limiters) limiter.forget(key)
     },
-    requeues: (key) => limiters.reduce((most, limiter) => Math.max(most, limiter.requeues(key)), 0),
+    requeues: (key) => limiters.reduce((highest, limiter) => Math.max(highest, limiter.requeues(key)), 0),
   }
 }
 

@@ -18,31 +18,31 @@ export interface Distribution {
 
 /** Distributes endpoints of one address family and one set of ports over the slices that exist for them. */
 export function distributeEndpoints(slices: readonly JsonObject[], endpoints: readonly JsonObject[]): Distribution {
-  const waiting = new Map(endpoints.map((endpoint) => [identityOf(endpoint), endpoint]))
+  const unassigned = new Map(endpoints.map((endpoint) => [identityOf(endpoint), endpoint]))
   // Each existing slice keeps those of its endpoints that are still wanted. `isChanged` means that it lost some.
   const shares = slices.map((slice) => {
-    const held = objectsAt(slice, 'endpoints')
+    const current = objectsAt(slice, 'endpoints')
     const endpoints: JsonObject[] = []
-    for (const identity of held.map(identityOf)) {
-      const endpoint = waiting.get(identity)
-      if (endpoint && waiting.delete(identity)) endpoints.push(endpoint)
+    for (const identity of current.map(identityOf)) {
+      const endpoint = unassigned.get(identity)
+      if (endpoint && unassigned.delete(identity)) endpoints.push(endpoint)
     }
-    return { endpoints, isChanged: endpoints.length < held.length }
+    return { endpoints, isChanged: endpoints.length < current.length }
   })
-  const left = [...waiting.values()]
+  const toAdd = [...unassigned.values()]
   // A slice that must be written anyway is filled up with new endpoints first.
   for (const { endpoints, isChanged } of shares) {
-    if (isChanged && endpoints.length > 0) endpoints.push(...left.splice(0, maxEndpoints - endpoints.length))
+    if (isChanged && endpoints.length > 0) endpoints.push(...toAdd.splice(0, maxEndpoints - endpoints.length))
   }
   // Endpoints that do not fill a whole slice go into the fullest slice with room for all of them, or else into a new
   // one.
-  const rest = left.splice(left.length - (left.length % maxEndpoints))
-  const roomy = shares
-    .filter((share) => share.endpoints.length + rest.length <= maxEndpoints)
+  const remainder = toAdd.splice(toAdd.length - (toAdd.length % maxEndpoints))
+  const withRoom = shares
+    .filter((share) => share.endpoints.length + remainder.length <= maxEndpoints)
     .sort((a, b) => b.endpoints.length - a.endpoints.length)
-  if (rest.length > 0) (roomy[0]?.endpoints ?? left).push(...rest)
+  if (remainder.length > 0) (withRoom[0]?.endpoints ?? toAdd).push(...remainder)
   const added: JsonObject[][] = []
-  for (let from = 0; from < left.length; from += maxEndpoints) added.push(left.slice(from, from + maxEndpoints))
+  for (let from = 0; from < toAdd.length; from += maxEndpoints) added.push(toAdd.slice(from, from + maxEndpoints))
   return { kept: shares.map((share) => share.endpoints), added }
 }
 

@@ -44,31 +44,31 @@ export function runEndpointSliceController(state: ServerState): () => void {
       schedule()
     })
   }
-  const mark = (keys: Iterable<string>): void => {
+  const markDirty = (keys: Iterable<string>): void => {
     for (const key of keys) dirty.add(key)
     schedule()
   }
   // Rebuilds the indexes and reconciles every Service. It runs at startup and after the storage is rolled back, as by a
   // simulated etcd restore.
-  const begin = (): void => {
+  const rebuildIndexes = (): void => {
     for (const index of Object.values(indexes)) index.clear()
     for (const pod of pods.list()) indexes.pods.replace(undefined, pod)
     for (const slice of slices.list()) indexes.slices.replace(undefined, slice)
     for (const service of services.list()) indexes.selectors.replace(undefined, service)
-    mark(services.list().map(keyOfObject))
+    markDirty(services.list().map(keyOfObject))
   }
-  begin()
+  rebuildIndexes()
   const stops = [
     services.subscribe(({ key, before, after }) => {
       indexes.selectors.replace(before, after)
-      mark([key])
+      markDirty([key])
     }),
     pods.subscribe(({ before, after }) => {
       indexes.pods.replace(before, after)
-      for (const pod of [before, after]) if (pod) mark(indexes.selectors.selecting(pod))
+      for (const pod of [before, after]) if (pod) markDirty(indexes.selectors.selecting(pod))
     }),
     slices.subscribe(({ before, after }) => indexes.slices.replace(before, after)),
-    storage.onRollBack(begin),
+    storage.onRollBack(rebuildIndexes),
   ]
   return () => {
     cancel?.()
@@ -110,7 +110,7 @@ function reconcile(state: ServerState, { pods, slices }: Indexes, key: string): 
 }
 
 // Reports whether the stored slice is already up to date. This is much cheaper than an update that changes nothing.
-function isWritten(service: ApiObject, { ports, endpoints, old }: WantedSlice): boolean {
+function isUpToDate(service: ApiObject, { ports, endpoints, old }: WantedSlice): boolean {
   return (
     old !== undefined &&
     deepEqual(old['endpoints'] ?? [], endpoints) &&
@@ -121,7 +121,7 @@ function isWritten(service: ApiObject, { ports, endpoints, old }: WantedSlice): 
 }
 
 function writeSlice(state: ServerState, service: ApiObject, wanted: WantedSlice): void {
-  if (isWritten(service, wanted)) return
+  if (isUpToDate(service, wanted)) return
   const { old } = wanted
   const kind = state.kinds.find('discovery.k8s.io', 'v1', 'endpointslices')
   if (!kind) return
@@ -149,10 +149,10 @@ function writeSlice(state: ServerState, service: ApiObject, wanted: WantedSlice)
   }
   const object = { kind: kind.kind, apiVersion: 'discovery.k8s.io/v1', ...kind.decode(raw).object }
   if (old) updateObject(state, kind, old, object, request, { subresource: '', isPatch: true })
-  else if (isAlive(state, namespace)) createObject(state, kind, object, request)
+  else if (isNamespaceActive(state, namespace)) createObject(state, kind, object, request)
 }
 
-function isAlive(state: ServerState, namespace: string): boolean {
+function isNamespaceActive(state: ServerState, namespace: string): boolean {
   const found = state.storage.collection('namespaces').get(namespace)
   return found !== undefined && objectAt(found, 'status')['phase'] !== 'Terminating'
 }

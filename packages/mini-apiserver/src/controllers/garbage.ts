@@ -20,12 +20,12 @@ export function runGarbageCollector(state: ServerState): () => void {
   // Maps an owner's uid to its dependents.
   const dependents = new Map<string, Map<string, StorageRef>>()
   // The terminating owners that have an orphan or foreground finalizer, by uid.
-  const waiting = new Map<string, StorageRef>()
+  const terminatingOwners = new Map<string, StorageRef>()
   // The uids of the deleted or terminating owners to process in the next turn.
   const dirty = new Set<string>()
   let cancel: (() => void) | undefined
 
-  const mark = (uid: string): void => {
+  const markDirty = (uid: string): void => {
     dirty.add(uid)
     cancel ??= state.clock.after(0, () => {
       cancel = undefined
@@ -33,19 +33,19 @@ export function runGarbageCollector(state: ServerState): () => void {
       dirty.clear()
       for (const each of uids) {
         const refs = [...(dependents.get(each)?.values() ?? [])]
-        const owner = waiting.get(each)
-        if (owner) release(state, owner, each, refs)
+        const owner = terminatingOwners.get(each)
+        if (owner) finalizeOwner(state, owner, each, refs)
         else for (const ref of refs) collect(state, ref, each)
       }
     })
   }
-  const follow = (resource: string, { key, before, after }: Omit<StorageChange, 'version'>): void => {
+  const trackChange = (resource: string, { key, before, after }: Omit<StorageChange, 'version'>): void => {
     const ref = { resource, key }
     for (const uid of ownersOf(before)) {
       dependents.get(uid)?.delete(`${resource} ${key}`)
       if (dependents.get(uid)?.size === 0) dependents.delete(uid)
       // A terminating owner may have been waiting for this dependent to be deleted.
-      if (!after && waiting.has(uid)) mark(uid)
+      if (!after && terminatingOwners.has(uid)) markDirty(uid)
     }
     for (const uid of ownersOf(after)) {
       dependents.set(uid, (dependents.get(uid) ?? new Map<string, StorageRef>()).set(`${resource} ${key}`, ref))
@@ -53,22 +53,22 @@ export function runGarbageCollector(state: ServerState): () => void {
     const { uid = '', finalizers = [], deletionTimestamp } = (after ?? before)?.metadata ?? {}
     const isWaiting = finalizers.includes(orphanFinalizer) || finalizers.includes(foregroundFinalizer)
     if (after && deletionTimestamp !== undefined && isWaiting) {
-      waiting.set(uid, ref)
-      mark(uid)
-    } else waiting.delete(uid)
-    if (!after && dependents.has(uid)) mark(uid)
+      terminatingOwners.set(uid, ref)
+      markDirty(uid)
+    } else terminatingOwners.delete(uid)
+    if (!after && dependents.has(uid)) markDirty(uid)
   }
   // Rebuilds the maps from the stored objects, at startup and after the storage is rolled back.
-  const begin = (): void => {
+  const rebuildIndexes = (): void => {
     dependents.clear()
-    waiting.clear()
+    terminatingOwners.clear()
     for (const resource of new Set(state.kinds.all().map(({ storage }) => storage))) {
       const objects = state.storage.collection(resource).list()
-      for (const object of objects) follow(resource, { key: keyOfObject(object), after: object })
+      for (const object of objects) trackChange(resource, { key: keyOfObject(object), after: object })
     }
   }
-  begin()
-  const stops = [state.storage.subscribe(follow), state.storage.onRollBack(begin)]
+  rebuildIndexes()
+  const stops = [state.storage.subscribe(trackChange), state.storage.onRollBack(rebuildIndexes)]
   return () => {
     cancel?.()
     for (const stop of stops) stop()
@@ -81,7 +81,7 @@ function ownersOf(object: ApiObject | undefined): string[] {
 
 // Orphans or deletes the dependents of a terminating owner. Once none remain, it removes the owner's orphan or
 // foreground finalizer.
-function release(state: ServerState, owner: StorageRef, uid: string, refs: readonly StorageRef[]): void {
+function finalizeOwner(state: ServerState, owner: StorageRef, uid: string, refs: readonly StorageRef[]): void {
   const found = findObject(state, owner)
   if (!found) return
   const { kind, object } = found
@@ -91,8 +91,8 @@ function release(state: ServerState, owner: StorageRef, uid: string, refs: reado
     if (isOrphaning) removeOwnerReferences(state, ref, (reference) => reference['uid'] !== uid)
     else deleteDependent(state, ref)
   }
-  const isHeld = !isOrphaning && refs.some((ref) => findObject(state, ref) !== undefined)
-  if (isHeld) return
+  const hasDependents = !isOrphaning && refs.some((ref) => findObject(state, ref) !== undefined)
+  if (hasDependents) return
   const { finalizers: _, ...metadata } = object.metadata
   const kept = finalizers.filter((each) => each !== orphanFinalizer && each !== foregroundFinalizer)
   write(state, kind, { ...object, metadata: { ...metadata, ...(kept.length > 0 ? { finalizers: kept } : {}) } })
@@ -102,13 +102,13 @@ function release(state: ServerState, owner: StorageRef, uid: string, refs: reado
 function collect(state: ServerState, ref: StorageRef, uid: string): void {
   const references = findObject(state, ref)?.object.metadata.ownerReferences ?? []
   const namespace = ref.key.includes('/') ? (ref.key.split('/')[0] ?? '') : ''
-  const isAlive = (reference: JsonObject): boolean => {
+  const isExistingOwner = (reference: JsonObject): boolean => {
     const kind = state.kinds.ofObject(textAt(reference, 'apiVersion'), textAt(reference, 'kind'))
     const key = kind && storageKey(kind.isNamespaced ? namespace : '', textAt(reference, 'name'))
     const owner = kind && key !== undefined ? state.storage.collection(kind.storage).get(key) : undefined
     return reference['uid'] !== uid && owner?.metadata.uid === reference['uid']
   }
-  if (references.some(isAlive)) removeOwnerReferences(state, ref, isAlive)
+  if (references.some(isExistingOwner)) removeOwnerReferences(state, ref, isExistingOwner)
   else deleteDependent(state, ref)
 }
 

@@ -11,16 +11,17 @@ const namespaceDelayMs: number = 1000
 /** Starts the controller and returns a function that stops it. */
 export function runNamespaceController(state: ServerState): () => void {
   const timers = new Set<() => void>()
-  const later = (name: string): void => {
+  const scheduleFinalize = (name: string): void => {
     const cancel = state.clock.after(namespaceDelayMs, () => {
       timers.delete(cancel)
-      if (!finalizeNamespace(state, name)) later(name)
+      if (!finalizeNamespace(state, name)) scheduleFinalize(name)
     })
     timers.add(cancel)
   }
   const stop = state.storage.collection('namespaces').subscribe(({ key, before, after }) => {
-    const began = before?.metadata.deletionTimestamp === undefined && after?.metadata.deletionTimestamp !== undefined
-    if (began) later(key)
+    const startedTerminating =
+      before?.metadata.deletionTimestamp === undefined && after?.metadata.deletionTimestamp !== undefined
+    if (startedTerminating) scheduleFinalize(key)
   })
   return () => {
     stop()

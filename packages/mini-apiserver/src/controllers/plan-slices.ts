@@ -60,23 +60,23 @@ export function planSlices(
   const spec = objectAt(service, 'spec')
   const wanted: WantedSlice[] = []
   // The existing slices that have no endpoints assigned yet. Those that remain are deleted or reused as placeholders.
-  const free = new Set(slices)
+  const unusedSlices = new Set(slices)
   for (const addressType of textsAt(spec, 'ipFamilies')) {
     for (const { ports, endpoints } of groupsOf(service, pods, addressType, zoneOf)) {
-      const own = [...free].filter(
+      const matchingSlices = [...unusedSlices].filter(
         (each) => each['addressType'] === addressType && deepEqual(each['ports'] ?? [], ports),
       )
-      const { kept, added } = distributeEndpoints(own, endpoints)
-      for (const [at, old] of own.entries()) {
+      const { kept, added } = distributeEndpoints(matchingSlices, endpoints)
+      for (const [at, old] of matchingSlices.entries()) {
         const share = kept[at] ?? []
         if (share.length === 0) continue
-        free.delete(old)
+        unusedSlices.delete(old)
         wanted.push({ addressType, ports, endpoints: share, old })
       }
       for (const share of added) wanted.push({ addressType, ports, endpoints: share })
     }
   }
-  const removed = [...free]
+  const removed = [...unusedSlices]
   // An IP family without endpoints still gets one empty placeholder slice. An unused slice is reused for it if
   // possible.
   for (const addressType of textsAt(spec, 'ipFamilies')) {

@@ -117,10 +117,10 @@ function decodeCustom(raw: JsonObject, schema: Schema): DecodedObject {
   // Any built-in type would do here, because only its `metadata` field is used.
   const decoded = decodeJson({ metadata }, 'apiext.CustomResourceDefinition')
   const unknownFields = decoded.unknownFields.filter((path) => path.startsWith('metadata.'))
-  const found: string[] = []
-  const body = prune(rest, schema, '', found)
+  const prunedPaths: string[] = []
+  const body = prune(rest, schema, '', prunedPaths)
   const object: JsonObject = { metadata: objectAt(decoded.object, 'metadata'), ...(isObject(body) ? body : {}) }
-  return { object, unknownFields: [...unknownFields, ...found] }
+  return { object, unknownFields: [...unknownFields, ...prunedPaths] }
 }
 
 function withoutMeta({ kind: _kind, apiVersion: _version, metadata: _metadata, ...rest }: ApiObject): Json {

@@ -7,18 +7,19 @@ import { copyJson, isObject, type Json, type JsonObject, objectAt, setKey } from
 /** An `openAPIV3Schema` or a part of it. */
 export type Schema = JsonObject
 
-const keeps = 'x-kubernetes-preserve-unknown-fields'
+const preserveUnknownKey = 'x-kubernetes-preserve-unknown-fields'
 
 /**
  * Returns a copy of `value` with sorted keys and without the fields that the schema does not allow. The paths of those
- * fields are appended to `unknown`. `keepsAll` says that the parent preserves unknown fields, which a schema without
+ * fields are appended to `unknown`. `parentPreserves` says that the parent preserves unknown fields, which a schema without
  * `properties` inherits.
  */
-export function prune(value: Json, schema: Schema, path: string, unknown: string[], keepsAll = false): Json {
-  const keepsHere = schema[keeps] === true || (keepsAll && schema['properties'] === undefined)
+export function prune(value: Json, schema: Schema, path: string, unknown: string[], parentPreserves = false): Json {
+  const preservesUnknown =
+    schema[preserveUnknownKey] === true || (parentPreserves && schema['properties'] === undefined)
   if (Array.isArray(value)) {
     const items = objectAt(schema, 'items')
-    return value.map((item, i) => prune(item, items, `${path}[${i}]`, unknown, keepsHere))
+    return value.map((item, i) => prune(item, items, `${path}[${i}]`, unknown, preservesUnknown))
   }
   if (!isObject(value)) return value
   const properties = objectAt(schema, 'properties')
@@ -28,11 +29,11 @@ export function prune(value: Json, schema: Schema, path: string, unknown: string
     const item = value[key]
     if (item === undefined) continue
     const fieldPath = path === '' ? key : `${path}.${key}`
-    const known =
+    const fieldSchema =
       (Object.hasOwn(properties, key) ? properties[key] : undefined) ?? (isObject(additional) ? additional : undefined)
     if (isEmbedded(schema, key)) setKey(result, key, copyJson(item))
-    else if (isObject(known)) setKey(result, key, prune(item, known, fieldPath, unknown, keepsHere))
-    else if (keepsHere || additional === true) setKey(result, key, copyJson(item))
+    else if (isObject(fieldSchema)) setKey(result, key, prune(item, fieldSchema, fieldPath, unknown, preservesUnknown))
+    else if (preservesUnknown || additional === true) setKey(result, key, copyJson(item))
     else unknown.push(fieldPath)
   }
   return result

@@ -44,7 +44,7 @@ function hasType(value: Json, schema: Schema): boolean {
 }
 
 function typeCause(value: Json, schema: Schema, path: string): FieldError {
-  const found =
+  const actualType =
     value === null
       ? 'null'
       : Array.isArray(value)
@@ -56,10 +56,10 @@ function typeCause(value: Json, schema: Schema, path: string): FieldError {
               ? 'integer'
               : 'number'
             : typeof value
-  const wanted = schema['x-kubernetes-int-or-string'] === true ? 'integer,string' : String(schema['type'])
+  const expectedType = schema['x-kubernetes-int-or-string'] === true ? 'integer,string' : String(schema['type'])
   return {
     reason: 'FieldValueTypeInvalid',
-    message: `Invalid value: ${JSON.stringify(found)}: ${path} in body must be of type ${wanted}: ${JSON.stringify(found)}`,
+    message: `Invalid value: ${JSON.stringify(actualType)}: ${path} in body must be of type ${expectedType}: ${JSON.stringify(actualType)}`,
     field: path,
   }
 }

@@ -58,7 +58,7 @@ export interface FaultRules {
 }
 
 /** A rule with its remaining counts: `skip` matching requests still pass, and then `left` are affected. */
-interface Waiting {
+interface ActiveRule {
   readonly rule: FaultRule
   skip: number
   left: number
@@ -66,7 +66,7 @@ interface Waiting {
 
 /** Creates an empty rule set. `runServerFault` executes the faults that affect the whole server. */
 export function createFaultRules(runServerFault: (rule: FaultRule) => void): FaultRules {
-  let waiting: Waiting[] = []
+  let activeRules: ActiveRule[] = []
   return {
     add: (rule) => {
       if (scopeOfFault(rule.kind) === 'server') {
@@ -74,14 +74,14 @@ export function createFaultRules(runServerFault: (rule: FaultRule) => void): Fau
         return
       }
       const times = rule.times ?? 1
-      waiting.push({ rule, skip: rule.skip ?? 0, left: times === 0 ? Number.POSITIVE_INFINITY : times })
+      activeRules.push({ rule, skip: rule.skip ?? 0, left: times === 0 ? Number.POSITIVE_INFINITY : times })
     },
     clear: () => {
-      waiting = []
+      activeRules = []
     },
     take: (context) => {
       const hits: FaultRule[] = []
-      for (const each of waiting) {
+      for (const each of activeRules) {
         if (!matches(each.rule, context)) continue
         if (each.skip > 0) each.skip--
         else {
@@ -89,10 +89,10 @@ export function createFaultRules(runServerFault: (rule: FaultRule) => void): Fau
           hits.push(each.rule)
         }
       }
-      waiting = waiting.filter(({ left }) => left > 0)
+      activeRules = activeRules.filter(({ left }) => left > 0)
       return hits
     },
-    list: () => waiting.map(({ rule }) => rule),
+    list: () => activeRules.map(({ rule }) => rule),
   }
 }
 

@@ -19,8 +19,8 @@ export async function handleFaultRequest(request: ApiRequest, faults: FaultRules
     throw forbidden({ group: '', plural: 'faults', kind: '' }, '', 'only the administrator may inject faults')
   if (request.method === 'POST') {
     const parsed = parseBody(decodeText(await request.body()))
-    const wrong = parsed.find((each) => 'error' in each)
-    if (wrong && 'error' in wrong) throw badRequest(wrong.error)
+    const firstInvalid = parsed.find((each) => 'error' in each)
+    if (firstInvalid && 'error' in firstInvalid) throw badRequest(firstInvalid.error)
     for (const each of parsed) if ('rule' in each) faults.add(each.rule)
   } else if (request.method === 'DELETE') faults.clear()
   else if (request.method !== 'GET') throw methodNotAllowed()

@@ -6,8 +6,8 @@ import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { type FaultKind, isFaultKind } from './fault-kinds.ts'
 import type { FaultRule } from './faults.ts'
 
-const texts = ['verb', 'resource', 'name', 'userAgent', 'body']
-const numbers = ['skip', 'times', 'frames', 'status', 'retryAfter', 'chunk']
+const stringOptions = ['verb', 'resource', 'name', 'userAgent', 'body']
+const numberOptions = ['skip', 'times', 'frames', 'status', 'retryAfter', 'chunk']
 /** Maps each duration option of the text form to its `FaultRule` field, which is in milliseconds. */
 const durations: { readonly [key: string]: string } = { after: 'afterMs', every: 'everyMs', down: 'downMs' }
 
@@ -38,10 +38,10 @@ export function faultOf(given: JsonObject): { readonly rule: FaultRule } | { rea
 
 /** Returns the `FaultRule` field and value for one option, or `undefined` if the option is invalid. */
 function readField(key: string, value: string, kind: FaultKind): readonly [string, string | number] | undefined {
-  if (texts.includes(key)) return [key, value]
+  if (stringOptions.includes(key)) return [key, value]
   // `by` is a number of versions for `rollback`, and otherwise a duration. Keys such as `afterMs` take plain
   // milliseconds.
-  const isNumber = numbers.includes(key) || (key === 'by' && kind === 'rollback') || key.endsWith('Ms')
+  const isNumber = numberOptions.includes(key) || (key === 'by' && kind === 'rollback') || key.endsWith('Ms')
   if (isNumber) return /^[0-9]+$/.test(value) ? [key, Number(value)] : undefined
   const field = durations[key] ?? (key === 'by' ? 'by' : undefined)
   const ms = field === undefined ? undefined : parseGoDuration(value)

@@ -36,23 +36,23 @@ export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
       passed++
       next.frame(frame)
       // A fault that ends the stream acts now, without waiting for another frame.
-      if (passed < frames || !endings.includes(kind)) return
+      if (passed < frames || !streamEndingFaults.includes(kind)) return
     }
     act(frame)
-    isOver = endings.includes(kind)
+    isOver = streamEndingFaults.includes(kind)
   }
 }
 
 /** The faults that end the stream without using the frame that triggers them. */
-const endings: readonly string[] = ['dropWatch', 'reset', 'gone', 'futureVersion']
+const streamEndingFaults: readonly string[] = ['dropWatch', 'reset', 'gone', 'futureVersion']
 
 /** Reports whether the fault acts at the start of a watch, without waiting for a frame. */
-export function actsAtOnce({ kind, frames = 0 }: FaultRule): boolean {
-  return frames === 0 && (endings.includes(kind) || kind === 'splitFrames')
+export function appliesAtStart({ kind, frames = 0 }: FaultRule): boolean {
+  return frames === 0 && (streamEndingFaults.includes(kind) || kind === 'splitFrames')
 }
 
-/** Applies a fault for which `actsAtOnce` is true. */
-export function actAtOnce(rule: FaultRule, next: FaultOutput): void {
+/** Applies a fault for which `appliesAtStart` is true. */
+export function applyAtStart(rule: FaultRule, next: FaultOutput): void {
   if (rule.kind === 'splitFrames') next.chunk(rule.chunk ?? 1)
   // The frame is a dummy, which a fault that ends the stream ignores.
   else actionOf(rule, next)({ type: 'BOOKMARK', object: {} })
@@ -117,7 +117,7 @@ function onceAction(rule: FaultRule, next: FaultOutput): FrameFilter {
 }
 
 /** `held` is the frame that was kept back, if any, and `last` is the previous frame. */
-interface Memory {
+interface EarlierFrames {
   readonly held: WatchEvent | undefined
   readonly last: WatchEvent | undefined
 }
@@ -129,7 +129,7 @@ interface Memory {
 function applyOnce(
   rule: FaultRule,
   frame: WatchEvent,
-  { held, last }: Memory,
+  { held, last }: EarlierFrames,
   next: FaultOutput,
 ): 'done' | 'hold' | 'wait' {
   switch (rule.kind) {

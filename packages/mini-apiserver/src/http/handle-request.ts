@@ -34,15 +34,15 @@ export function unauthorized(): ApiStatusError {
 }
 
 async function route(state: ServerState, request: ApiRequest): Promise<ApiResponse> {
-  const found = parseRoute(request.path)
-  if (found.kind === 'plain') {
-    if (!mayReadPath(request.user, found.path)) throw forbiddenPath(request)
-    return handlePlain(state, request, found.path)
+  const parsedRoute = parseRoute(request.path)
+  if (parsedRoute.kind === 'plain') {
+    if (!mayReadPath(request.user, parsedRoute.path)) throw forbiddenPath(request)
+    return handlePlain(state, request, parsedRoute.path)
   }
-  const verb = verbOf(request.method, found, request.query)
-  if (!mayUseResource(request.user, verb, found.plural)) throw forbiddenResource(request, found, verb)
-  if (found.group !== '' && !state.kinds.hasGroup(found.group)) return pathNotFound()
-  return handleResource(state, request, found)
+  const verb = verbOf(request.method, parsedRoute, request.query)
+  if (!mayUseResource(request.user, verb, parsedRoute.plural)) throw forbiddenResource(request, parsedRoute, verb)
+  if (parsedRoute.group !== '' && !state.kinds.hasGroup(parsedRoute.group)) return pathNotFound()
+  return handleResource(state, request, parsedRoute)
 }
 
 /** Returns the plain-text 404 response for an unknown path. */
@@ -56,8 +56,8 @@ function forbiddenPath({ user, method, path }: ApiRequest): ApiStatusError {
   return new ApiStatusError({ code: 403, reason: 'Forbidden', message, details: {} })
 }
 
-function forbiddenResource({ user }: ApiRequest, found: ResourceRoute, verb: string): ApiStatusError {
-  const { group, plural, name, namespace, subresource } = found
+function forbiddenResource({ user }: ApiRequest, parsedRoute: ResourceRoute, verb: string): ApiStatusError {
+  const { group, plural, name, namespace, subresource } = parsedRoute
   const resource = subresource === '' ? plural : `${plural}/${subresource}`
   const scope = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`
   const why = `User "${user.name}" cannot ${verb} resource "${resource}" in API group "${group}" ${scope}`

@@ -90,16 +90,16 @@ async function checkGetVersion(state: ServerState, version: string): Promise<voi
 /** Throws a 405 error unless the kind supports the verb and the verb fits the path. */
 function checkMethod(kind: ApiKind, { namespace, name }: ResourceRoute, verb: string): void {
   const isCollection = name === ''
-  const isEverywhere = kind.isNamespaced && namespace === ''
+  const isAllNamespaces = kind.isNamespaced && namespace === ''
   // A list needs a collection path, and a watch takes any path. A create or deletecollection needs a collection, and
   // the other verbs need an object name. For a namespaced kind, only lists, watches and reviews may omit the namespace.
-  const fits =
+  const isPathValidForVerb =
     verb === 'list' || verb === 'watch'
       ? isCollection || verb === 'watch'
       : verb === 'create' || verb === 'deletecollection'
-        ? isCollection && (!isEverywhere || kind.review !== undefined)
-        : !isCollection && !isEverywhere
-  if (!kind.verbs.includes(verb) || !fits) throw methodNotAllowed()
+        ? isCollection && (!isAllNamespaces || kind.review !== undefined)
+        : !isCollection && !isAllNamespaces
+  if (!kind.verbs.includes(verb) || !isPathValidForVerb) throw methodNotAllowed()
 }
 
 async function handleSubresource(
@@ -112,8 +112,8 @@ async function handleSubresource(
   if (!subresource) throw resourceNotFound()
   const verb = verbOf(request.method, route, request.query)
   if (!subresource.verbs.includes(verb)) throw methodNotAllowed()
-  const own = findSubresource(kind, route.subresource)
-  if (own) return own(state, request, route, kind)
+  const handler = findSubresource(kind, route.subresource)
+  if (handler) return handler(state, request, route, kind)
   if (verb === 'get') return { kind: 'object', status: 200, of: kind, object: requireObject(state, kind, route) }
   return verb === 'update'
     ? update(state, request, route, kind, route.subresource)

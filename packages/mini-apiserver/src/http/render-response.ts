@@ -91,8 +91,8 @@ function objectDocument(
 // Renders a list. A compact JSON list is assembled from the cached JSON of its items.
 function renderList(list: ObjectList, options: ResponseRenderOptions): RenderedResponse {
   const { form, isPretty, acceptsGzip } = options
-  const isUsual = form.as === 'object' && form.mediaType === 'application/json' && !isPretty
-  if (!isUsual) return renderDocument(200, listForm(list, options), {}, options)
+  const isCompactJson = form.as === 'object' && form.mediaType === 'application/json' && !isPretty
+  if (!isCompactJson) return renderDocument(200, listForm(list, options), {}, options)
   const { kind, metadata, items } = list
   // Drop the closing brace, so that `items` can be appended.
   const head = JSON.stringify({ kind: kind.listKind, apiVersion: apiVersionOf(kind), metadata }).slice(0, -1)
@@ -116,8 +116,8 @@ function listForm(list: ObjectList, options: ResponseRenderOptions): JsonObject 
   return listDocument(list)
 }
 
-function wrongForm(requested: string, but: string): Error {
-  return notAcceptable(`you requested ${requested}, but the requested object ${but}`)
+function wrongForm(requested: string, mismatch: string): Error {
+  return notAcceptable(`you requested ${requested}, but the requested object ${mismatch}`)
 }
 
 function renderDocument(

@@ -5,7 +5,7 @@ import type { ServerResponse } from 'node:http'
 import type { Clock } from '../clock.ts'
 import { scopeOfFault } from '../faults/fault-kinds.ts'
 import type { FaultRule } from '../faults/faults.ts'
-import { actAtOnce, actsAtOnce, type FaultOutput, watchFault } from '../faults/watch-faults.ts'
+import { appliesAtStart, applyAtStart, type FaultOutput, watchFault } from '../faults/watch-faults.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ResponseFormat } from '../request/negotiate.ts'
 import type { ApiResponse } from '../verbs/api-response.ts'
@@ -30,15 +30,15 @@ export interface WatchStreamOptions {
 /** Sends the headers immediately, and then each event as it occurs, until either side ends the watch. */
 export function startWatchStream(
   response: ServerResponse,
-  answer: Extract<ApiResponse, { kind: 'watch' }>,
+  watchResponse: Extract<ApiResponse, { kind: 'watch' }>,
   { form, include, rules, clock }: WatchStreamOptions,
 ): void {
   response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-cache, private' })
   response.flushHeaders()
   let limitBytes = Number.POSITIVE_INFINITY
-  const output = responseOutput(response, frameEncoder(answer.of, form, include, clock.nowMs), () => limitBytes)
+  const output = responseOutput(response, frameEncoder(watchResponse.of, form, include, clock.nowMs), () => limitBytes)
   const filtered = withFaults(output, rules, clock)
-  const stop = answer.start({ send: filtered.frame, end: filtered.end })
+  const stop = watchResponse.start({ send: filtered.frame, end: filtered.end })
   // The initial events were just written synchronously, before the client could read any, so they do not count towards
   // the limit.
   limitBytes = response.writableLength + maxWaitingBytes
@@ -50,15 +50,15 @@ export function startWatchStream(
  * elapsed.
  */
 function withFaults(output: FaultOutput, rules: readonly FaultRule[], clock: Clock): FaultOutput {
-  let front = output
+  let outermost = output
   for (const rule of rules.filter(({ kind }) => scopeOfFault(kind) === 'watch')) {
-    const next = front
+    const next = outermost
     const filter = watchFault(rule, next)
     const startMs = clock.nowMs() + (rule.afterMs ?? 0)
-    front = { ...next, frame: (frame) => (clock.nowMs() < startMs ? next.frame(frame) : filter(frame)) }
-    if (actsAtOnce(rule)) clock.after(rule.afterMs ?? 0, () => actAtOnce(rule, next))
+    outermost = { ...next, frame: (frame) => (clock.nowMs() < startMs ? next.frame(frame) : filter(frame)) }
+    if (appliesAtStart(rule)) clock.after(rule.afterMs ?? 0, () => applyAtStart(rule, next))
   }
-  return front
+  return outermost
 }
 
 /**

@@ -36,19 +36,19 @@ function establish(crd: ApiObject, context: WriteContext): void {
     reason,
     message,
   })
-  const stored = objectsAt(spec, 'versions').find((version) => version['storage'] === true)
+  const storageVersion = objectsAt(spec, 'versions').find((version) => version['storage'] === true)
   crd['status'] = {
     conditions: [
       condition('NamesAccepted', 'NoConflicts', 'no conflicts found'),
       condition('Established', 'InitialNamesAccepted', 'the initial names have been accepted'),
     ],
     acceptedNames: copyJson(objectAt(spec, 'names')),
-    storedVersions: stored ? [textAt(stored, 'name')] : [],
+    storedVersions: storageVersion ? [textAt(storageVersion, 'name')] : [],
   }
 }
 
 /** Updates `status.acceptedNames` from the spec, or builds the whole status if it has no stored versions. */
-function keepStatus(crd: ApiObject, _old: ApiObject, context: WriteContext): void {
+function updateStatus(crd: ApiObject, _old: ApiObject, context: WriteContext): void {
   const status = objectAt(crd, 'status')
   if (textsAt(status, 'storedVersions').length === 0) establish(crd, context)
   else status['acceptedNames'] = copyJson(objectAt(objectAt(crd, 'spec'), 'names'))
@@ -72,5 +72,5 @@ export const customResourceDefinition: ApiKind = defineKind({
   hasStatus: true,
   hasGeneration: true,
   columns: [nameColumn, createdColumn],
-  rules: { prepareCreate: establish, prepareUpdate: keepStatus, setDefaults },
+  rules: { prepareCreate: establish, prepareUpdate: updateStatus, setDefaults },
 })

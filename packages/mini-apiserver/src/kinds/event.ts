@@ -28,7 +28,7 @@ const renamed: readonly (readonly [string, string])[] = [
 /** Caches the events.k8s.io/v1 form of each stored Event. */
 const views = new WeakMap<ApiObject, ApiObject>()
 
-function toNewer(event: ApiObject): ApiObject {
+function toEventsV1(event: ApiObject): ApiObject {
   const known = views.get(event)
   if (known) return known
   const view = rename({ ...event, apiVersion: 'events.k8s.io/v1' }, 0, 1)
@@ -38,7 +38,7 @@ function toNewer(event: ApiObject): ApiObject {
   return view
 }
 
-function toOlder(event: ApiObject): ApiObject {
+function toCoreV1(event: ApiObject): ApiObject {
   const view = rename({ ...event, apiVersion: 'v1' }, 1, 0)
   view['reportingComponent'] ??= ''
   view['reportingInstance'] ??= ''
@@ -59,20 +59,20 @@ function rename(event: ApiObject, from: 0 | 1, to: 0 | 1): ApiObject {
  */
 function namespaceCauses(event: ApiObject, field: 'involvedObject' | 'regarding'): FieldError[] {
   const about = textAt(objectAt(event, field), 'namespace')
-  const own = event.metadata.namespace ?? ''
+  const eventNamespace = event.metadata.namespace ?? ''
   const isClusterWide = about === ''
   const fieldPath = 'involvedObject.namespace'
   if (isClusterWide) {
-    return own === 'default' ? [] : [invalidValue(fieldPath, about, 'does not match event.namespace')]
+    return eventNamespace === 'default' ? [] : [invalidValue(fieldPath, about, 'does not match event.namespace')]
   }
-  return about === own ? [] : [invalidValue(fieldPath, about, 'does not match event.namespace')]
+  return about === eventNamespace ? [] : [invalidValue(fieldPath, about, 'does not match event.namespace')]
 }
 
-function validateOlder(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
+function validateCoreV1(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   return old ? [] : namespaceCauses(event, 'involvedObject')
 }
 
-function validateNewer(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
+function validateEventsV1(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   if (old) return []
   const causes = namespaceCauses(event, 'regarding')
   if (event['eventTime'] === undefined || event['eventTime'] === null) causes.push(required('eventTime'))
@@ -140,11 +140,11 @@ export const event: ApiKind = defineKind({
   isCreatedByPut: true,
   selectable: selectableOf('involvedObject'),
   columns: columnsOf((each) => each),
-  rules: { validate: validateOlder },
+  rules: { validate: validateCoreV1 },
 })
 
 /** Event (events.k8s.io/v1). */
-export const newerEvent: ApiKind = defineKind({
+export const eventsV1Event: ApiKind = defineKind({
   group: 'events.k8s.io',
   kind: 'Event',
   plural: 'events',
@@ -153,9 +153,9 @@ export const newerEvent: ApiKind = defineKind({
   storage: 'events',
   isCreatedByPut: true,
   selectable: selectableOf('regarding'),
-  columns: columnsOf(toOlder),
-  fromStorage: toNewer,
-  toStorage: toOlder,
+  columns: columnsOf(toCoreV1),
+  fromStorage: toEventsV1,
+  toStorage: toCoreV1,
   checkedAs: { group: '', kind: 'Event' },
-  rules: { validate: validateNewer },
+  rules: { validate: validateEventsV1 },
 })

@@ -102,11 +102,15 @@ function prepareCreate(pod: ApiObject): void {
   spec['preemptionPolicy'] ??= 'PreemptLowerPriority'
   spec['priority'] ??= 0
   pod['status'] = { phase: 'Pending', qosClass: qosClassOf(spec) }
-  const have = objectsAt(spec, 'tolerations')
+  const givenTolerations = objectsAt(spec, 'tolerations')
   const missing = tolerations.filter(
-    (wanted) => !have.some((one) => one['key'] === wanted['key'] && (one['effect'] ?? 'NoExecute') === 'NoExecute'),
+    (wanted) =>
+      !givenTolerations.some(
+        (toleration) => toleration['key'] === wanted['key'] && (toleration['effect'] ?? 'NoExecute') === 'NoExecute',
+      ),
   )
-  if (missing.length > 0) spec['tolerations'] = [...have, ...missing.map((one) => copyJson(one))]
+  if (missing.length > 0)
+    spec['tolerations'] = [...givenTolerations, ...missing.map((toleration) => copyJson(toleration))]
 }
 
 function setPodDefaults(pod: ApiObject): void {
@@ -169,19 +173,19 @@ function enumCauses(spec: JsonObject, key: string, allowed: readonly string[]): 
   return [{ reason: 'FieldValueNotSupported', message, field: `spec.${key}` }]
 }
 
-const mutableRule =
+const immutableSpecMessage =
   'pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)'
 
 /** Rejects an update that changes an immutable field of the spec. */
 function changedSpecCauses(spec: JsonObject, old: JsonObject): FieldError[] {
-  const fixed = (value: JsonObject): JsonObject => {
+  const immutablePart = (value: JsonObject): JsonObject => {
     const { activeDeadlineSeconds: _a, tolerations: _t, terminationGracePeriodSeconds: _g, ...rest } = copyJson(value)
     for (const list of ['containers', 'initContainers', 'ephemeralContainers']) {
       for (const container of objectsAt(rest, list)) delete container['image']
     }
     return rest
   }
-  const [before, after] = [fixed(old), fixed(spec)]
+  const [before, after] = [immutablePart(old), immutablePart(spec)]
   if (deepEqual(before, after)) return []
   const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])].filter(
     (key) => !deepEqual(before[key], after[key]),
@@ -189,7 +193,7 @@ function changedSpecCauses(spec: JsonObject, old: JsonObject): FieldError[] {
   const diff = keys.map(
     (key) => `- ${key}: ${JSON.stringify(before[key] ?? null)}\n+ ${key}: ${JSON.stringify(after[key] ?? null)}`,
   )
-  return [forbiddenField('spec', `${mutableRule}\n${diff.join('\n')}\n`)]
+  return [forbiddenField('spec', `${immutableSpecMessage}\n${diff.join('\n')}\n`)]
 }
 
 const status = (pod: ApiObject) => objectAt(pod, 'status')

@@ -5,7 +5,7 @@ import { configMap } from './config-map.ts'
 import { customResourceDefinition } from './crd.ts'
 import type { ApiKind } from './define-kind.ts'
 import { endpointSlice, endpoints } from './endpoint-slice.ts'
-import { event, newerEvent } from './event.ts'
+import { event, eventsV1Event } from './event.ts'
 import { ingress, ingressClass } from './ingress.ts'
 import { lease } from './lease.ts'
 import { namespace } from './namespace.ts'
@@ -32,7 +32,7 @@ export const builtInKinds: readonly ApiKind[] = [
   deployment,
   replicaSet,
   statefulSet,
-  newerEvent,
+  eventsV1Event,
   lease,
   endpointSlice,
   ingress,

@@ -5,11 +5,11 @@ import { type ApiObject, isObject, type JsonObject, objectAt, textAt, textsAt } 
 import { mayReadPath, mayUseResource, type Tokens, type User } from '../users.ts'
 import { type ApiKind, defineKind, type KindDefinition } from './define-kind.ts'
 
-/** Defines a review kind. `answer` computes the `status` of the response. */
+/** Defines a review kind. `statusOf` computes the `status` of the response. */
 function review(
   group: string,
   kind: string,
-  answer: (object: ApiObject, user: User, tokens: Tokens) => JsonObject,
+  statusOf: (object: ApiObject, user: User, tokens: Tokens) => JsonObject,
   more: Partial<KindDefinition> = {},
 ): ApiKind {
   return defineKind({
@@ -19,12 +19,12 @@ function review(
     type: `${group}.${kind}`,
     isNamespaced: false,
     verbs: ['create'],
-    review: (object, user, { tokens }) => ({ ...object, status: answer(object, user, tokens) }),
+    review: (object, user, { tokens }) => ({ ...object, status: statusOf(object, user, tokens) }),
     ...more,
   })
 }
 
-function isAllowed(spec: JsonObject, user: User): JsonObject {
+function accessStatus(spec: JsonObject, user: User): JsonObject {
   const resource = spec['resourceAttributes']
   const path = objectAt(spec, 'nonResourceAttributes')
   const allowed = isObject(resource)
@@ -56,7 +56,7 @@ export const reviewKinds: readonly ApiKind[] = [
   review('authentication', 'SelfSubjectReview', (_object, user) => ({
     userInfo: { username: user.name, groups: [...user.groups] },
   })),
-  review('authorization', 'SelfSubjectAccessReview', (object, user) => isAllowed(objectAt(object, 'spec'), user)),
+  review('authorization', 'SelfSubjectAccessReview', (object, user) => accessStatus(objectAt(object, 'spec'), user)),
   review('authorization', 'SelfSubjectRulesReview', (_object, user) => ({
     resourceRules: user.isAdmin ? [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'] }] : [],
     nonResourceRules: user.isAdmin ? [{ verbs: ['*'], nonResourceURLs: ['*'] }] : [],
@@ -64,14 +64,14 @@ export const reviewKinds: readonly ApiKind[] = [
   })),
   review('authorization', 'SubjectAccessReview', (object, _user, tokens) => {
     const spec = objectAt(object, 'spec')
-    return isAllowed(spec, namedUser(spec, tokens))
+    return accessStatus(spec, namedUser(spec, tokens))
   }),
   review(
     'authorization',
     'LocalSubjectAccessReview',
     (object, _user, tokens) => {
       const spec = objectAt(object, 'spec')
-      return isAllowed(spec, namedUser(spec, tokens))
+      return accessStatus(spec, namedUser(spec, tokens))
     },
     { isNamespaced: true },
   ),

@@ -23,7 +23,7 @@ type Family = 'IPv4' | 'IPv6'
  * Prepares an update: copies the allocated values that it omits from the old Service, and drops the fields that do not
  * apply to the new type.
  */
-export function dropUnneeded(service: ApiObject, old: ApiObject): void {
+export function prepareServiceUpdate(service: ApiObject, old: ApiObject): void {
   const spec = objectAt(service, 'spec')
   const before = objectAt(old, 'spec')
   service['spec'] = spec
@@ -31,7 +31,7 @@ export function dropUnneeded(service: ApiObject, old: ApiObject): void {
   const type = textAt(spec, 'type')
   const wasExternalName = textAt(before, 'type') === 'ExternalName'
   if (type === 'ExternalName')
-    dropFor(spec, before, ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'])
+    dropUnchanged(spec, before, ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'])
   else if (!wasExternalName) {
     followChangedAddress(spec, before)
     spec['clusterIP'] ??= before['clusterIP']
@@ -44,14 +44,15 @@ export function dropUnneeded(service: ApiObject, old: ApiObject): void {
   if (isExternal) keepNodePorts(spec, before)
   else {
     // The new type has no node ports. Drop those that the Service already had; a newly requested one is rejected later.
-    const had = nodePortsOf(before)
-    for (const port of objectsAt(spec, 'ports')) if (had.has(numberAt(port, 'nodePort') ?? -1)) delete port['nodePort']
-    if (textsAt(spec, 'externalIPs').length === 0) dropFor(spec, before, ['externalTrafficPolicy'])
+    const oldNodePorts = nodePortsOf(before)
+    for (const port of objectsAt(spec, 'ports'))
+      if (oldNodePorts.has(numberAt(port, 'nodePort') ?? -1)) delete port['nodePort']
+    if (textsAt(spec, 'externalIPs').length === 0) dropUnchanged(spec, before, ['externalTrafficPolicy'])
   }
-  if (type !== 'LoadBalancer') dropFor(spec, before, ['allocateLoadBalancerNodePorts', 'loadBalancerClass'])
+  if (type !== 'LoadBalancer') dropUnchanged(spec, before, ['allocateLoadBalancerNodePorts', 'loadBalancerClass'])
   const needsHealthPort = type === 'LoadBalancer' && (spec['externalTrafficPolicy'] ?? 'Cluster') === 'Local'
   if (needsHealthPort) spec['healthCheckNodePort'] ??= before['healthCheckNodePort']
-  else dropFor(spec, before, ['healthCheckNodePort'])
+  else dropUnchanged(spec, before, ['healthCheckNodePort'])
   // The `??=` assignments above copy `undefined` if the old Service lacks the field.
   for (const key of Object.keys(spec)) if (spec[key] === undefined) delete spec[key]
 }
@@ -66,7 +67,7 @@ function followChangedAddress(spec: JsonObject, before: JsonObject): void {
 
 // Deletes those of the fields that are unchanged. A field that the client changed is kept, so that validation rejects
 // it.
-function dropFor(spec: JsonObject, before: JsonObject, keys: readonly string[]): void {
+function dropUnchanged(spec: JsonObject, before: JsonObject, keys: readonly string[]): void {
   for (const key of keys) {
     if (JSON.stringify(spec[key]) === JSON.stringify(before[key])) delete spec[key]
   }
@@ -113,14 +114,14 @@ function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   // Such a Service has neither a cluster IP nor Pods, so it may use IP families that the cluster lacks.
   const isHeadlessWithoutSelector = spec['clusterIP'] === 'None' && Object.keys(objectAt(spec, 'selector')).length === 0
   const families = textsAt(spec, 'ipFamilies') as Family[]
-  const given = textAt(spec, 'ipFamilyPolicy')
-  const usual = isHeadlessWithoutSelector && pools.families.length > 1 ? 'RequireDualStack' : 'SingleStack'
-  const policy = given === '' ? usual : given
-  const several = families.length > 1 ? 'IP families' : requested.length > 1 ? 'cluster IPs' : undefined
+  const requestedPolicy = textAt(spec, 'ipFamilyPolicy')
+  const defaultPolicy = isHeadlessWithoutSelector && pools.families.length > 1 ? 'RequireDualStack' : 'SingleStack'
+  const policy = requestedPolicy === '' ? defaultPolicy : requestedPolicy
+  const whatIsMultiple = families.length > 1 ? 'IP families' : requested.length > 1 ? 'cluster IPs' : undefined
   // A downgrade to SingleStack is allowed, and drops the second family and the second cluster IP.
-  const isDowngrade = given === 'SingleStack' && families.length > 1 && requested.length === families.length
-  if (policy === 'SingleStack' && several !== undefined && !isDowngrade) {
-    const detail = `must be 'RequireDualStack' or 'PreferDualStack' when multiple ${several} are specified`
+  const isDowngrade = requestedPolicy === 'SingleStack' && families.length > 1 && requested.length === families.length
+  if (policy === 'SingleStack' && whatIsMultiple !== undefined && !isDowngrade) {
+    const detail = `must be 'RequireDualStack' or 'PreferDualStack' when multiple ${whatIsMultiple} are specified`
     return [invalidValue('spec.ipFamilyPolicy', policy, detail)]
   }
   for (const [i, address] of requested.entries()) {
@@ -132,9 +133,11 @@ function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
       return [invalidValue(`spec.clusterIPs[${i}]`, address, detail)]
     }
   }
-  const unknown = families.findIndex((family) => !pools.families.includes(family))
-  if (unknown >= 0 && !isHeadlessWithoutSelector) {
-    return [invalidValue(`spec.ipFamilies[${unknown}]`, families[unknown], 'not configured on this cluster')]
+  const unconfiguredAt = families.findIndex((family) => !pools.families.includes(family))
+  if (unconfiguredAt >= 0 && !isHeadlessWithoutSelector) {
+    return [
+      invalidValue(`spec.ipFamilies[${unconfiguredAt}]`, families[unconfiguredAt], 'not configured on this cluster'),
+    ]
   }
   if (policy === 'RequireDualStack' && pools.families.length < 2 && !isHeadlessWithoutSelector) {
     return [invalidValue('spec.ipFamilyPolicy', policy, 'this cluster is not configured for dual-stack services')]
@@ -178,11 +181,11 @@ function allocateAddresses(
     // COMPAT: a dry run returns the network address of the Service CIDR.
     return requested[i] ?? (isDryRun ? pools.rangeAddress(family as Family) : pools.freeAddress(family as Family))
   })
-  const got = addresses.filter((address) => address !== undefined)
-  if (got.length < addresses.length)
+  const assigned = addresses.filter((address) => address !== undefined)
+  if (assigned.length < addresses.length)
     return [required('spec.clusterIPs', 'failed to allocate a service IP: range is full')]
-  spec['clusterIP'] = got[0]
-  spec['clusterIPs'] = got
+  spec['clusterIP'] = assigned[0]
+  spec['clusterIPs'] = assigned
   return []
 }
 
@@ -206,16 +209,16 @@ function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContex
       ]
     }
     if (!requested) continue
-    const isTwice = ports
+    const isDuplicate = ports
       .slice(0, i)
       .some((other) => other['nodePort'] === requested && other['protocol'] === port['protocol'])
-    if (isTwice) return [invalidValue(`spec.ports[${i}].nodePort`, requested, 'provided port is already allocated')]
+    if (isDuplicate) return [invalidValue(`spec.ports[${i}].nodePort`, requested, 'provided port is already allocated')]
     if (owned.has(requested)) continue
     const problem = portProblem(requested, textAt(port, 'protocol'), pools, trustsAddresses)
     if (problem !== undefined) return [invalidValue(`spec.ports[${i}].nodePort`, requested, problem)]
   }
   if (wantsPorts) {
-    for (const port of ports) if (!numberAt(port, 'nodePort')) givePort(port, ports, chosen, pools)
+    for (const port of ports) if (!numberAt(port, 'nodePort')) assignNodePort(port, ports, chosen, pools)
   }
   const needsHealthPort = type === 'LoadBalancer' && spec['externalTrafficPolicy'] === 'Local'
   if (needsHealthPort && !numberAt(spec, 'healthCheckNodePort')) {
@@ -235,7 +238,12 @@ function portProblem(port: number, protocol: string, pools: ServicePools, isTrus
 
 // Assigns a node port. Ports that differ only in protocol share one, so a DNS Service gets the same node port for TCP
 // and UDP.
-function givePort(port: JsonObject, ports: readonly JsonObject[], chosen: Set<number>, pools: ServicePools): void {
+function assignNodePort(
+  port: JsonObject,
+  ports: readonly JsonObject[],
+  chosen: Set<number>,
+  pools: ServicePools,
+): void {
   const sibling = ports.find(
     (other) =>
       other !== port &&

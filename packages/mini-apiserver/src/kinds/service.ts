@@ -16,7 +16,7 @@ import {
   validateServiceStatus,
 } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, ageColumn, defineKind, nameColumn, type TableColumn } from './define-kind.ts'
-import { allocateService, dropUnneeded } from './service-allocation.ts'
+import { allocateService, prepareServiceUpdate } from './service-allocation.ts'
 
 // Defaults `ipMode` in the status. COMPAT: kube-apiserver checks the Service type in the request body (`sent`), not in
 // the stored object.
@@ -82,7 +82,7 @@ export const service: ApiKind = defineKind({
       const first = textAt(spec, 'clusterIP')
       if (spec['clusterIPs'] === undefined && first !== '') spec['clusterIPs'] = [first]
     },
-    prepareUpdate: (object, old) => dropUnneeded(object, old),
+    prepareUpdate: (object, old) => prepareServiceUpdate(object, old),
     prepareStatus: prepareServiceStatus,
     setDefaults: setServiceDefaults,
     validate: validateService,

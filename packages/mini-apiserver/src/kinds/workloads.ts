@@ -73,11 +73,11 @@ function setTemplateDefaults(object: ApiObject): void {
 }
 
 function setDeploymentDefaults(object: ApiObject): void {
-  const own = spec(object)
-  object['spec'] = own
-  own['replicas'] ??= 1
-  const strategy = objectAt(own, 'strategy')
-  own['strategy'] = strategy
+  const workloadSpec = spec(object)
+  object['spec'] = workloadSpec
+  workloadSpec['replicas'] ??= 1
+  const strategy = objectAt(workloadSpec, 'strategy')
+  workloadSpec['strategy'] = strategy
   strategy['type'] ??= 'RollingUpdate'
   if (strategy['type'] === 'RollingUpdate') {
     const rolling = objectAt(strategy, 'rollingUpdate')
@@ -86,17 +86,17 @@ function setDeploymentDefaults(object: ApiObject): void {
       maxSurge: rolling['maxSurge'] ?? '25%',
     }
   }
-  own['revisionHistoryLimit'] ??= 10
-  own['progressDeadlineSeconds'] ??= 600
+  workloadSpec['revisionHistoryLimit'] ??= 10
+  workloadSpec['progressDeadlineSeconds'] ??= 600
   setTemplateDefaults(object)
 }
 
 function validateSelector(object: ApiObject): FieldError[] {
-  const own = spec(object)
-  const template = objectAt(own, 'template')
+  const workloadSpec = spec(object)
+  const template = objectAt(workloadSpec, 'template')
   const labels = objectAt(template, 'metadata')['labels'] as { [key: string]: string } | undefined
-  const hasSelector = isObject(own['selector'])
-  const selector = !hasSelector ? undefined : selectorOf(objectAt(own, 'selector') as LabelSelector)
+  const hasSelector = isObject(workloadSpec['selector'])
+  const selector = !hasSelector ? undefined : selectorOf(objectAt(workloadSpec, 'selector') as LabelSelector)
   const causes: FieldError[] = []
   if (!hasSelector) causes.push(required('spec.selector'))
   if (!selector || selector.length === 0 || !matchesSelector(selector, labels)) {
@@ -159,8 +159,8 @@ export const replicaSet: ApiKind = workload({
   ],
   rules: {
     setDefaults: (object) => {
-      const own = spec(object)
-      own['replicas'] ??= 1
+      const workloadSpec = spec(object)
+      workloadSpec['replicas'] ??= 1
       setTemplateDefaults(object)
     },
     validate: validateSelector,
@@ -184,13 +184,13 @@ export const statefulSet: ApiKind = workload({
   ],
   rules: {
     setDefaults: (object) => {
-      const own = spec(object)
-      own['replicas'] ??= 1
-      own['podManagementPolicy'] ??= 'OrderedReady'
-      own['revisionHistoryLimit'] ??= 10
-      own['persistentVolumeClaimRetentionPolicy'] ??= { whenDeleted: 'Retain', whenScaled: 'Retain' }
-      if (textAt(objectAt(own, 'updateStrategy'), 'type') === '') {
-        own['updateStrategy'] = { type: 'RollingUpdate', rollingUpdate: { partition: 0, maxUnavailable: 1 } }
+      const workloadSpec = spec(object)
+      workloadSpec['replicas'] ??= 1
+      workloadSpec['podManagementPolicy'] ??= 'OrderedReady'
+      workloadSpec['revisionHistoryLimit'] ??= 10
+      workloadSpec['persistentVolumeClaimRetentionPolicy'] ??= { whenDeleted: 'Retain', whenScaled: 'Retain' }
+      if (textAt(objectAt(workloadSpec, 'updateStrategy'), 'type') === '') {
+        workloadSpec['updateStrategy'] = { type: 'RollingUpdate', rollingUpdate: { partition: 0, maxUnavailable: 1 } }
       }
       setTemplateDefaults(object)
     },
@@ -218,10 +218,10 @@ export const daemonSet: ApiKind = workload({
   ],
   rules: {
     setDefaults: (object) => {
-      const own = spec(object)
-      own['revisionHistoryLimit'] ??= 10
-      if (textAt(objectAt(own, 'updateStrategy'), 'type') === '') {
-        own['updateStrategy'] = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } }
+      const workloadSpec = spec(object)
+      workloadSpec['revisionHistoryLimit'] ??= 10
+      if (textAt(objectAt(workloadSpec, 'updateStrategy'), 'type') === '') {
+        workloadSpec['updateStrategy'] = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } }
       }
       setTemplateDefaults(object)
     },

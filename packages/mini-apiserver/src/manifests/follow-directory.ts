@@ -127,7 +127,7 @@ function writeDifference(
   for (const [key, { object }] of [...written].reverse()) if (!wanted.has(key)) removeDeclared(state, object)
   for (const [key, each] of wanted) {
     const before = written.get(key)
-    if (before && deepEqual(before.object, each.object) && exists(state, each.object)) continue
+    if (before && deepEqual(before.object, each.object) && isKindServed(state, each.object)) continue
     try {
       applyDirectly(state, each.object)
     } catch (error) {
@@ -138,7 +138,7 @@ function writeDifference(
 }
 
 /** Reports whether the server serves the object's kind. It does not check that the object is stored. */
-function exists(state: ServerState, object: KubeObject): boolean {
+function isKindServed(state: ServerState, object: KubeObject): boolean {
   try {
     kindOfObject(state, object)
     return true

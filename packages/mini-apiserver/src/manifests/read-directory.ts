@@ -53,7 +53,7 @@ async function readOne(directory: string, name: string): Promise<ScannedFile> {
     return { name, kind: 'text', text }
   } catch (error) {
     // The decoder throws a TypeError for bytes that are not valid text.
-    const isText = error instanceof TypeError
-    return { name, kind: 'unreadable', reason: isText ? 'expected UTF-8 text' : (error as Error).message }
+    const isDecodeError = error instanceof TypeError
+    return { name, kind: 'unreadable', reason: isDecodeError ? 'expected UTF-8 text' : (error as Error).message }
   }
 }

@@ -62,17 +62,17 @@ export function ownChangedFields(
   const difference = compareFields(fieldPaths(old, type, true), fieldPaths(next, type, true))
   const isOwn = (owner: FieldOwner) =>
     owner.manager === writer.manager && owner.operation === 'Update' && owner.subresource === writer.subresource
-  const own = owners.find(isOwn)
+  const previousEntry = owners.find(isOwn)
   const others = owners
     .filter((owner) => !isOwn(owner))
     .map((owner) => without(owner, [...difference.changed, ...difference.removed]))
-  const kept = own ? [...own.fields].filter((path) => !difference.removed.has(path)) : []
+  const kept = previousEntry ? [...previousEntry.fields].filter((path) => !difference.removed.has(path)) : []
   const fields = new Set([...kept, ...difference.changed])
   const writerEntry: FieldOwner = {
     ...writer,
     operation: 'Update',
     apiVersion: apiVersionOf(kind),
-    time: own && sameSet(own.fields, fields) ? own.time : printTime(nowMs),
+    time: previousEntry && sameSet(previousEntry.fields, fields) ? previousEntry.time : printTime(nowMs),
     fields,
   }
   return printOwners([...others, writerEntry])

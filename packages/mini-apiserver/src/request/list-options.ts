@@ -58,7 +58,7 @@ function integer(value: string | null): number {
   return Number(value)
 }
 
-const match = 'resourceVersionMatch'
+const matchParameter = 'resourceVersionMatch'
 
 function listCauses({
   resourceVersion,
@@ -71,15 +71,16 @@ function listCauses({
     causes.push(forbiddenField('sendInitialEvents', 'sendInitialEvents is forbidden for list'))
   }
   if (resourceVersionMatch === '') return causes
-  if (continueToken !== '') causes.push(forbiddenField(match, `${match} is forbidden when continue is provided`))
+  if (continueToken !== '')
+    causes.push(forbiddenField(matchParameter, `${matchParameter} is forbidden when continue is provided`))
   if (resourceVersion === '') {
-    causes.push(forbiddenField(match, `${match} is forbidden unless resourceVersion is provided`))
+    causes.push(forbiddenField(matchParameter, `${matchParameter} is forbidden unless resourceVersion is provided`))
   }
   if (resourceVersionMatch !== 'Exact' && resourceVersionMatch !== 'NotOlderThan') {
-    causes.push(notSupported(match, resourceVersionMatch, ['Exact', 'NotOlderThan', '']))
+    causes.push(notSupported(matchParameter, resourceVersionMatch, ['Exact', 'NotOlderThan', '']))
   }
   if (resourceVersionMatch === 'Exact' && resourceVersion === '0') {
-    causes.push(forbiddenField(match, `${match} "Exact" is forbidden for resourceVersion "0"`))
+    causes.push(forbiddenField(matchParameter, `${matchParameter} "Exact" is forbidden for resourceVersion "0"`))
   }
   return causes
 }
@@ -88,12 +89,16 @@ function watchCauses({ resourceVersionMatch, continueToken, sendsInitialEvents }
   const causes: FieldError[] = []
   if (sendsInitialEvents !== undefined) {
     if (resourceVersionMatch === '') {
-      causes.push(forbiddenField(match, `sendInitialEvents requires setting ${match} to NotOlderThan`))
+      causes.push(
+        forbiddenField(matchParameter, `sendInitialEvents requires setting ${matchParameter} to NotOlderThan`),
+      )
     } else if (resourceVersionMatch !== 'NotOlderThan') {
-      causes.push(notSupported(match, resourceVersionMatch, ['NotOlderThan']))
+      causes.push(notSupported(matchParameter, resourceVersionMatch, ['NotOlderThan']))
     }
   } else if (resourceVersionMatch !== '') {
-    causes.push(forbiddenField(match, `${match} is forbidden for watch unless sendInitialEvents is provided`))
+    causes.push(
+      forbiddenField(matchParameter, `${matchParameter} is forbidden for watch unless sendInitialEvents is provided`),
+    )
   }
   if (continueToken !== '') causes.push(forbiddenField('continue', 'continue is forbidden for watch'))
   return causes

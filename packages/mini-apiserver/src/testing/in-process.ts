@@ -37,7 +37,7 @@ export function createTestServer(options: StateOptions = {}): TestServer {
     return seed / 2147483647
   }
   const state = createState({ clock, random, ...options }, new Map([['admin', admin]]))
-  const answerTo = (request: string, body?: unknown, contentType = 'application/json'): Promise<ApiResponse> => {
+  const dispatch = (request: string, body?: unknown, contentType = 'application/json'): Promise<ApiResponse> => {
     const [method = '', path = ''] = request.split(' ')
     const url = new URL(path, 'http://server')
     const text = body === undefined ? '' : typeof body === 'string' ? body : JSON.stringify(body)
@@ -56,27 +56,27 @@ export function createTestServer(options: StateOptions = {}): TestServer {
   return {
     state,
     clock,
-    ask: async (request, body, contentType) => bodyOf(await answerTo(request, body, contentType)),
+    ask: async (request, body, contentType) => bodyOf(await dispatch(request, body, contentType)),
     watch: async (path) => {
-      const answer = await answerTo(`GET ${path}`)
-      if (answer.kind !== 'watch') throw new Error(`no watch: ${JSON.stringify(bodyOf(answer))}`)
+      const response = await dispatch(`GET ${path}`)
+      if (response.kind !== 'watch') throw new Error(`no watch: ${JSON.stringify(bodyOf(response))}`)
       const frames: (WatchEvent | null)[] = []
-      const stop = answer.start({ send: (frame) => frames.push(frame), end: () => frames.push(null) })
+      const stop = response.start({ send: (frame) => frames.push(frame), end: () => frames.push(null) })
       return { frames, stop }
     },
   }
 }
 
-function bodyOf(answer: ApiResponse): { status: number; body: JsonObject } {
-  switch (answer.kind) {
+function bodyOf(response: ApiResponse): { status: number; body: JsonObject } {
+  switch (response.kind) {
     case 'object':
-      return { status: answer.status, body: answer.object }
+      return { status: response.status, body: response.object }
     case 'list':
-      return { status: 200, body: listDocument(answer.list) }
+      return { status: 200, body: listDocument(response.list) }
     case 'document':
-      return { status: answer.status, body: answer.document }
+      return { status: response.status, body: response.document }
     case 'text':
-      return { status: answer.status, body: { text: answer.text } }
+      return { status: response.status, body: { text: response.text } }
     default:
       return { status: 200, body: {} }
   }

@@ -55,11 +55,11 @@ export function applyObject(
   const type = ownedType(kind)
   const fields = new Set(fieldPaths(config, type, false).keys())
   const owners = parseOwners(live?.metadata.managedFields)
-  const isOwn = (owner: FieldOwner) =>
+  const isApplierEntry = (owner: FieldOwner) =>
     owner.manager === options.manager && owner.operation === 'Apply' && owner.subresource === options.subresource
-  const own = owners.find(isOwn)
-  const others = owners.filter((owner) => !isOwn(owner))
-  const pruned = live ? prune(mergeConfiguration(live, config, type), kind, own, others, fields) : config
+  const previousEntry = owners.find(isApplierEntry)
+  const others = owners.filter((owner) => !isApplierEntry(owner))
+  const pruned = live ? prune(mergeConfiguration(live, config, type), kind, previousEntry, others, fields) : config
   const merged = options.manager === 'kubectl' ? withLastApplied(pruned, config) : pruned
   const decoded = decodeRaw(merged, [], kind, options.fieldValidation)
   const applierEntry: FieldOwner = {
@@ -67,7 +67,7 @@ export function applyObject(
     operation: 'Apply',
     apiVersion: apiVersionOf(kind),
     subresource: options.subresource,
-    time: own && sameSet(own.fields, fields) ? own.time : printTime(state.clock.nowMs()),
+    time: previousEntry && sameSet(previousEntry.fields, fields) ? previousEntry.time : printTime(state.clock.nowMs()),
     fields,
   }
   if (!live) {
@@ -115,14 +115,14 @@ function schemaProblems(kind: ApiKind, config: JsonObject): string[] {
 function prune(
   merged: JsonObject,
   kind: ApiKind,
-  own: FieldOwner | undefined,
+  previousEntry: FieldOwner | undefined,
   others: readonly FieldOwner[],
   fields: ReadonlySet<ManagedFieldPath>,
 ): JsonObject {
-  if (!own) return merged
+  if (!previousEntry) return merged
   const kept = [...fields, ...others.flatMap((owner) => [...owner.fields])]
   // A parent of a field that is kept must be kept too.
-  const dropped = [...own.fields].filter((path) => !kept.some((each) => each === path || isBelow(each, path)))
+  const dropped = [...previousEntry.fields].filter((path) => !kept.some((each) => each === path || isBelow(each, path)))
   return withoutPaths(merged, dropped, ownedType(kind))
 }
 

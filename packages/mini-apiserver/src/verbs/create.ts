@@ -48,7 +48,7 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
   const object = copyJson(body) as ApiObject
   object.metadata ??= {}
   const { metadata } = object
-  checkUrl(object, kind, request)
+  applyUrlIdentity(object, kind, request)
   checkNamespace(state, kind, metadata.name ?? '', request.namespace)
   if ((metadata.resourceVersion ?? '') !== '') {
     throw internalError('resourceVersion should not be set on objects to be created')
@@ -92,7 +92,7 @@ function resetStatus(object: ApiObject, kind: ApiKind): void {
 }
 
 /** Copies the name and namespace from the URL into the object. Throws a 400 error if the body has different ones. */
-function checkUrl(object: ApiObject, kind: ApiKind, { namespace, name }: WriteRequest): void {
+function applyUrlIdentity(object: ApiObject, kind: ApiKind, { namespace, name }: WriteRequest): void {
   const { metadata } = object
   if (name !== '' && (metadata.name ?? '') !== '' && metadata.name !== name)
     throw nameMismatch(metadata.name ?? '', name)

@@ -21,16 +21,17 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
   const finalizers = finalizersFor(object, options.propagationPolicy)
   if (graceSeconds > 0 || finalizers.length > 0) {
     // A repeated delete writes again only if it shortens the grace period or changes the finalizers.
-    const isMarked =
+    const isAlreadyMarked =
       object.metadata.deletionTimestamp !== undefined &&
       (object.metadata.deletionGracePeriodSeconds ?? 0) <= graceSeconds &&
       deepEqual(finalizers, object.metadata.finalizers ?? [])
-    const held = finalizers.length === 0 ? object : { ...object, metadata: { ...object.metadata, finalizers } }
-    return isMarked ? object : mark(state, kind, held, graceSeconds, options.isDryRun)
+    const withFinalizers =
+      finalizers.length === 0 ? object : { ...object, metadata: { ...object.metadata, finalizers } }
+    return isAlreadyMarked ? object : markTerminating(state, kind, withFinalizers, graceSeconds, options.isDryRun)
   }
   if (options.isDryRun) return responseBody(kind, object)
   // COMPAT: when a scheduled Pod is deleted immediately, watchers first see it marked with a grace period of 0.
-  const last = isOnNode(kind, object) ? mark(state, kind, object, 0, false) : object
+  const last = isOnNode(kind, object) ? markTerminating(state, kind, object, 0, false) : object
   const removed = removeObject(state, kind, object) ?? object
   // A scheduled Pod is returned in that terminating state. Any other object is returned with the resourceVersion of its
   // deletion.
@@ -72,7 +73,7 @@ function responseBody(kind: ApiKind, object: ApiObject): JsonObject {
 }
 
 /** Marks an object as terminating by setting its `deletionTimestamp` and grace period. */
-function mark(
+function markTerminating(
   state: ServerState,
   kind: ApiKind,
   object: ApiObject,
@@ -102,8 +103,9 @@ function graceOf(kind: ApiKind, object: ApiObject, { gracePeriodSeconds }: Delet
   const status = object['status'] as JsonObject | undefined
   if (status?.['phase'] === 'Failed' || status?.['phase'] === 'Succeeded') return 0
   const spec = object['spec'] as JsonObject
-  const usual = typeof spec['terminationGracePeriodSeconds'] === 'number' ? spec['terminationGracePeriodSeconds'] : 30
-  return Math.max(0, gracePeriodSeconds ?? usual)
+  const defaultGrace =
+    typeof spec['terminationGracePeriodSeconds'] === 'number' ? spec['terminationGracePeriodSeconds'] : 30
+  return Math.max(0, gracePeriodSeconds ?? defaultGrace)
 }
 
 const protectedNamespaces = new Set(['default', 'kube-system', 'kube-public'])

@@ -91,7 +91,7 @@ function store(state: ServerState, kind: ApiKind, next: ApiObject, old: ApiObjec
   if (isUnchanged(next, old)) return old
   const result = { ...next, metadata: { ...next.metadata, resourceVersion: old.metadata.resourceVersion ?? '' } }
   if (isDryRun) return result
-  if (isGone(next)) {
+  if (isReadyForRemoval(next)) {
     state.storage.remove(kind.storage, keyOfObject(kind.toStorage(old)))
     return result
   }
@@ -140,14 +140,14 @@ function carriedMetadata({ metadata }: ApiObject, old: ApiObject): ApiObject['me
   const { name, generateName, namespace, uid, generation, creationTimestamp, deletionTimestamp } = old.metadata
   const { deletionGracePeriodSeconds } = old.metadata
   const { labels, annotations, ownerReferences, finalizers } = metadata
-  const own = generation ?? metadata.generation
+  const keptGeneration = generation ?? metadata.generation
   return {
     ...(name ? { name } : {}),
     ...(generateName ? { generateName } : {}),
     ...(namespace ? { namespace } : {}),
     ...(uid ? { uid } : {}),
     resourceVersion: old.metadata.resourceVersion ?? '',
-    ...(own === undefined ? {} : { generation: own }),
+    ...(keptGeneration === undefined ? {} : { generation: keptGeneration }),
     ...(creationTimestamp ? { creationTimestamp } : {}),
     ...(deletionTimestamp ? { deletionTimestamp } : {}),
     ...(deletionGracePeriodSeconds === undefined ? {} : { deletionGracePeriodSeconds }),
@@ -198,7 +198,7 @@ function ownersOnly({ metadata }: ApiObject): JsonObject[] {
   return (metadata.managedFields ?? []).map(({ time: _time, ...entry }) => entry)
 }
 
-function isGone({ metadata }: ApiObject): boolean {
-  const isHeld = (metadata.finalizers ?? []).length > 0
-  return metadata.deletionTimestamp !== undefined && !isHeld && (metadata.deletionGracePeriodSeconds ?? 0) === 0
+function isReadyForRemoval({ metadata }: ApiObject): boolean {
+  const hasFinalizers = (metadata.finalizers ?? []).length > 0
+  return metadata.deletionTimestamp !== undefined && !hasFinalizers && (metadata.deletionGracePeriodSeconds ?? 0) === 0
 }

@@ -76,15 +76,15 @@ function startEvents(
   const collection = state.storage.collection(kind.storage)
   const requested = Number(options.resourceVersion || '0')
   // By default, a watch without a version or from "0" starts with the existing objects.
-  const showsState = options.sendsInitialEvents ?? requested === 0
+  const sendsExistingObjects = options.sendsInitialEvents ?? requested === 0
   // The version up to which the client is current. Only later changes are sent from the subscription.
-  let shown = state.storage.version()
-  if (showsState) {
+  let sentVersion = state.storage.version()
+  if (sendsExistingObjects) {
     for (const stored of collection.list()) {
       const object = kind.fromStorage(stored)
       if (isSelected(selection, object, kind)) sink.send({ type: 'ADDED', object })
     }
-    sendInitialBookmark(kind, options, shown, sink)
+    sendInitialBookmark(kind, options, sentVersion, sink)
   } else if (requested > 0) {
     const changes = collection.changesAfter(requested)
     if (!changes) {
@@ -92,9 +92,9 @@ function startEvents(
       return
     }
     for (const change of changes) sendChange(change, kind, selection, sink)
-    shown = Math.max(shown, requested)
+    sentVersion = Math.max(sentVersion, requested)
   }
-  const from = shown
+  const from = sentVersion
   stops.push(
     collection.subscribe((change) => {
       if (change.version <= from) return
@@ -123,10 +123,10 @@ function sendChange(
 ): void {
   const old = before && kind.fromStorage(before)
   const next = after && kind.fromStorage(after)
-  const was = old !== undefined && isSelected(selection, old, kind)
-  const is = next !== undefined && isSelected(selection, next, kind)
-  if (is) sink.send({ type: was ? 'MODIFIED' : 'ADDED', object: next })
-  else if (was) sink.send({ type: 'DELETED', object: atVersion(old, version) })
+  const wasSelected = old !== undefined && isSelected(selection, old, kind)
+  const isNowSelected = next !== undefined && isSelected(selection, next, kind)
+  if (isNowSelected) sink.send({ type: wasSelected ? 'MODIFIED' : 'ADDED', object: next })
+  else if (wasSelected) sink.send({ type: 'DELETED', object: atVersion(old, version) })
 }
 
 /**

@@ -37,14 +37,15 @@ export function simulateController(
   gateway?: string,
   traceIngresses: () => Trace = () => simulateIngress(model, request),
 ): ControllerResult {
-  const traced = simulateGateway(model, request, gateway)
-  if (traced === undefined) return { gateway: undefined, branches: [ingressBranch(model, request, traceIngresses())] }
-  const decided = (branch: GatewayBranch): RequestBranch => ({
+  const gatewayTrace = simulateGateway(model, request, gateway)
+  if (gatewayTrace === undefined)
+    return { gateway: undefined, branches: [ingressBranch(model, request, traceIngresses())] }
+  const withDecision = (branch: GatewayBranch): RequestBranch => ({
     ...branch,
     decision: decideRequest(model, request, branch.trace),
   })
-  const [first, ...others] = traced.branches
-  return { gateway: traced, branches: [decided(first), ...others.map(decided)] }
+  const [first, ...others] = gatewayTrace.branches
+  return { gateway: gatewayTrace, branches: [withDecision(first), ...others.map(withDecision)] }
 }
 
 /**

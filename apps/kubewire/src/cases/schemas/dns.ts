@@ -10,9 +10,9 @@ import {
   flag,
   isBlank,
   isEmpty,
+  normalized,
   orBlank,
   presenceFlag,
-  respelt,
   settings,
   settingsByName,
   settingTexts,
@@ -30,9 +30,12 @@ const reply = mapping(
     answer: texts,
     authority: texts,
     additional: texts,
-    ordered: respelt((value) => (isEmpty(value) ? false : value), flag),
+    ordered: normalized((value) => (isEmpty(value) ? false : value), flag),
     answerCount: count,
-    serial: respelt((value) => (value === true || isBlank(value) ? 'increased' : value), word(['increased', 'same'])),
+    serial: normalized(
+      (value) => (value === true || isBlank(value) ? 'increased' : value),
+      word(['increased', 'same']),
+    ),
   },
   { rejectsNull: true },
 )
@@ -41,12 +44,15 @@ const reply = mapping(
  * A blank means `tcp`, although the default is `udp`. Existing scenarios with a blank transport rely on an untruncated
  * answer.
  */
-const transport = respelt((value) => (isBlank(value) ? 'tcp' : value), word(['udp', 'tcp']))
+const transport = normalized((value) => (isBlank(value) ? 'tcp' : value), word(['udp', 'tcp']))
 
 /** `edns: true` or a blank adds an OPT record with default values. */
-const edns = respelt(
+const edns = normalized(
   (value) => (value === true || isBlank(value) ? {} : value),
-  settings({}, { udpSize: respelt((value) => (isBlank(value) ? 0 : value), count), do: presenceFlag, version: count }),
+  settings(
+    {},
+    { udpSize: normalized((value) => (isBlank(value) ? 0 : value), count), do: presenceFlag, version: count },
+  ),
 )
 
 const queries = sequenceOf(

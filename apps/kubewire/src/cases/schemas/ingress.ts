@@ -11,10 +11,10 @@ import {
   flag,
   isBlank,
   isEmpty,
+  normalized,
   number,
   orBlank,
   presenceFlag,
-  respelt,
   settings,
   settingsByName,
   settingTexts,
@@ -27,15 +27,15 @@ import {
 
 const textOrTexts = v.union([texts, scalar], 'a string or a list of them')
 const statuses = v.union([count, withoutBlanks(sequenceOf(count))], 'a status or a list of them')
-const bound = respelt((value) => (isBlank(value) ? 0 : value), number)
+const bound = normalized((value) => (isBlank(value) ? 0 : value), number)
 /** A `[min, max]` pair. `[5]` means at least 5. */
-const range = respelt(
+const range = normalized(
   (value) => (Array.isArray(value) && value.length === 1 ? [...value, Number.MAX_SAFE_INTEGER] : value),
   v.strictTuple([bound, bound], '[least, most]'),
 )
 const ranges = mappingOf(range)
 
-const upstream = respelt(
+const upstream = normalized(
   (value) => (value === true || isEmpty(value) ? {} : value),
   mapping({}, { path: text, headers: textsByName, absentHeaders: texts }, { rejectsNull: true }),
 )
@@ -102,7 +102,7 @@ const requests = sequenceOf(
       headers: settingsByName,
       body: text,
       bodySize: count,
-      client: respelt((value) => (isEmpty(value) ? '' : value), text),
+      client: normalized((value) => (isEmpty(value) ? '' : value), text),
       repeat: v.pipe(count, v.minValue(1)),
       jar: text,
       sni: text,

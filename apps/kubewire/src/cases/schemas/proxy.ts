@@ -12,8 +12,8 @@ import {
   isBlank,
   isEmpty,
   listOf,
+  normalized,
   orBlank,
-  respelt,
   settings,
   settingTexts,
   text,
@@ -26,7 +26,7 @@ import {
 
 const family = v.picklist(['IPv4', 'IPv6'])
 /** An IP family as a value: case-insensitive, and IPv4 if blank. `family` is the strict form, for mapping keys. */
-const ruleFamily = respelt((value) => (isBlank(value) ? 'IPv4' : value), word(family.options))
+const ruleFamily = normalized((value) => (isBlank(value) ? 'IPv4' : value), word(family.options))
 const table = v.picklist(['filter', 'nat', 'mangle', 'raw'])
 const protocol = v.pipe(
   text,
@@ -57,12 +57,12 @@ const flow = mapping(
     ),
     to: mapping({ ip: text, port: count, protocol }, {}),
     // An `expect` without a verdict asserts `accept`.
-    expect: respelt(
+    expect: normalized(
       (value) => (value !== null && isEmpty(value) ? {} : value),
       mapping(
         {},
         {
-          verdict: respelt((value) => value ?? 'accept', v.picklist(['accept', 'drop', 'reject'])),
+          verdict: normalized((value) => value ?? 'accept', v.picklist(['accept', 'drop', 'reject'])),
           dnat: texts,
           masquerade: v.union([flag, assertion(mappingOf(flag))], 'true, false or a mapping of endpoints'),
         },
@@ -156,7 +156,7 @@ const step = settings(
   {
     ...stateKeys,
     ...changeKeys,
-    note: respelt((value) => (typeof value === 'object' ? JSON.stringify(value) : value), text),
+    note: normalized((value) => (typeof value === 'object' ? JSON.stringify(value) : value), text),
     forceFullSync: flag,
     sync,
     sync6: sync,

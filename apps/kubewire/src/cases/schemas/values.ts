@@ -6,14 +6,14 @@ import { isMapping, mapping, mappingOf, scalar, sequenceOf } from '@kubewire/man
 import * as v from 'valibot'
 
 /**
- * Returns a schema that normalizes its input with `respell` before validating it. The JSON Schema for editors and the
+ * Returns a schema that normalizes its input with `normalize` before validating it. The JSON Schema for editors and the
  * error messages still describe the canonical spelling.
  */
-export function respelt<T>(
-  respell: (value: unknown) => unknown,
+export function normalized<T>(
+  normalize: (value: unknown) => unknown,
   schema: v.GenericSchema<unknown, T>,
 ): v.GenericSchema<unknown, T> {
-  return v.pipe(v.unknown(), v.transform(respell), schema)
+  return v.pipe(v.unknown(), v.transform(normalize), schema)
 }
 
 function isScalar(value: unknown): boolean {
@@ -47,13 +47,13 @@ function asFlag(value: unknown): unknown {
   return /^(?:false|no|off|0)$/i.test(written) ? false : value
 }
 
-export const text = respelt((value) => textIn(value) ?? value, v.string())
-export const flag = respelt(asFlag, v.boolean())
-export const number = respelt(asNumber, v.number())
+export const text = normalized((value) => textIn(value) ?? value, v.string())
+export const flag = normalized(asFlag, v.boolean())
+export const number = normalized(asNumber, v.number())
 export const count = v.pipe(number, v.integer())
 
 /** A flag that `[]` and `{}` turn on, as in `noApiServer: {}`. */
-export const presenceFlag = respelt((value) => (isEmpty(value) ? Boolean(value) : value), flag)
+export const presenceFlag = normalized((value) => (isEmpty(value) ? Boolean(value) : value), flag)
 
 /** Returns a schema for one of `words`, ignoring case and surrounding white space. */
 export function word<const Words extends readonly string[]>(words: Words): v.GenericSchema<unknown, Words[number]> {
@@ -61,7 +61,7 @@ export function word<const Words extends readonly string[]>(words: Words): v.Gen
     const written = textIn(value)?.trim().toLowerCase()
     return words.find((one) => one.toLowerCase() === written) ?? value
   }
-  return respelt(asWord, v.picklist(words))
+  return normalized(asWord, v.picklist(words))
 }
 
 /**
@@ -72,31 +72,31 @@ export function listOf<T>(item: v.GenericSchema<unknown, T>): v.GenericSchema<un
     if (value === '' || (isMapping(value) && Object.keys(value).length === 0)) return []
     return isScalar(value) ? [value] : value
   }
-  return respelt(asList, sequenceOf(item))
+  return normalized(asList, sequenceOf(item))
 }
 
 /** Parses like `text`, but its JSON Schema also allows numbers and booleans, so that editors do not flag them. */
-const anyScalar = respelt((value) => textIn(value) ?? value, scalar)
+const anyScalar = normalized((value) => textIn(value) ?? value, scalar)
 
 export const texts = listOf(anyScalar)
 
 /** Wraps a list schema so that blank items are dropped. */
 export function withoutBlanks<T>(list: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, T> {
-  return respelt((value) => (Array.isArray(value) ? value.filter((item) => !isBlank(item)) : value), list)
+  return normalized((value) => (Array.isArray(value) ? value.filter((item) => !isBlank(item)) : value), list)
 }
 
 /**
  * A list of strings that configures a scenario rather than asserts something, so items of null, `[]` and `{}` can
  * safely be dropped.
  */
-export const settingTexts = respelt(
+export const settingTexts = normalized(
   (value) => (Array.isArray(value) ? value.filter((item) => item === '' || !isEmpty(item)) : value),
   texts,
 )
 
 /** Wraps the schema of a mapping without required keys, so that a blank is read as `{}`. */
 export function orBlank<T>(schema: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, T> {
-  return respelt((value) => (isBlank(value) ? {} : value), schema)
+  return normalized((value) => (isBlank(value) ? {} : value), schema)
 }
 
 /** Wraps the schema of a mapping so that keys that are absent or blank get their value from `defaults`. */
@@ -106,7 +106,7 @@ export function withDefaults<T>(defaults: object, schema: v.GenericSchema<unknow
     const missing = Object.entries(defaults).filter(([key]) => isBlank(value[key] ?? null))
     return { ...value, ...Object.fromEntries(missing) }
   }
-  return respelt(complete, schema)
+  return normalized(complete, schema)
 }
 
 type Entries = Record<string, v.GenericSchema>
@@ -118,7 +118,7 @@ type Entries = Record<string, v.GenericSchema>
  * Keys listed in `assertions` are never dropped, because a dropped assertion would pass unnoticed.
  */
 export function settings<const Needed extends Entries, const Optional extends Entries>(
-  needed: Needed,
+  required: Needed,
   optional: Optional,
   { assertions = [] }: { readonly assertions?: readonly string[] } = {},
 ): ReturnType<typeof mapping<Needed, Optional>> {
@@ -127,20 +127,20 @@ export function settings<const Needed extends Entries, const Optional extends En
     const schema = schemas.get(key)
     return schema === undefined || !isBlank(value) || v.is(schema, value)
   }
-  return respelt(
+  return normalized(
     (value) => (isMapping(value) ? Object.fromEntries(Object.entries(value).filter(isSet)) : value),
-    mapping(needed, optional),
+    mapping(required, optional),
   )
 }
 
 /** A mapping of names to strings, such as headers or variables. A list value is joined with commas. */
-export const textsByName = respelt(
+export const textsByName = normalized(
   (value) => (Array.isArray(value) && value.length === 0 ? {} : value),
-  mappingOf(respelt((value) => (Array.isArray(value) && value.every(isScalar) ? value.join() : value), anyScalar)),
+  mappingOf(normalized((value) => (Array.isArray(value) && value.every(isScalar) ? value.join() : value), anyScalar)),
 )
 
 /** Like `textsByName`, for settings rather than assertions: a name whose value is null is dropped. */
-export const settingsByName = respelt(
+export const settingsByName = normalized(
   (value) => (isMapping(value) ? Object.fromEntries(Object.entries(value).filter(([, one]) => one !== null)) : value),
   textsByName,
 )

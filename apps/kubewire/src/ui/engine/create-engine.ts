@@ -219,11 +219,11 @@ function generatorProblems(
 ): readonly Problem[] {
   const families: readonly IpFamily[] = [4, 6]
   const values = { clusterCidrs: flags['cluster-cidr'], masqueradeAll: flags['masquerade-all'], node: '' }
-  const ofProxy = families.flatMap(
+  const proxyProblems = families.flatMap(
     (family) => buildRuleset(snapshot, proxyOptionsOf(snapshot, values, family)).problems,
   )
-  const ofIngress = snapshot.ingresses.size === 0 ? [] : ingress().problems
-  return [...corefileProblems(dns), ...ofProxy, ...ofIngress]
+  const ingressProblems = snapshot.ingresses.size === 0 ? [] : ingress().problems
+  return [...corefileProblems(dns), ...proxyProblems, ...ingressProblems]
 }
 
 // Returns the Corefile's problems. An unusable Corefile becomes one more problem, so that the rest of the page still

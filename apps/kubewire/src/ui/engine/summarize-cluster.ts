@@ -119,7 +119,7 @@ export function summarizeCluster(
   const all = [...services, ...missing].sort(
     (a, b) => compareText(a.ref.namespace ?? '', b.ref.namespace ?? '') || compareText(a.ref.name, b.ref.name),
   )
-  const written = (kind: string): number => document.objects.filter((object) => object.kind === kind).length
+  const countOfKind = (kind: string): number => document.objects.filter((object) => object.kind === kind).length
   return {
     source: document.source,
     generation: document.generation,
@@ -131,7 +131,7 @@ export function summarizeCluster(
     counts: (
       [
         ['namespaces', new Set(all.map(({ ref }) => ref.namespace)).size],
-        ['nodes', written('Node')],
+        ['nodes', countOfKind('Node')],
         ['services', all.length],
         ['ingresses', snapshot.ingresses.size],
         [
@@ -141,8 +141,8 @@ export function summarizeCluster(
             0,
           ),
         ],
-        ['endpoint slices', written('EndpointSlice')],
-        ['pods', written('Pod')],
+        ['endpoint slices', countOfKind('EndpointSlice')],
+        ['pods', countOfKind('Pod')],
       ] as const
     ).filter(([, count]) => count > 0),
     services: all,

@@ -14,7 +14,7 @@ export interface FindingsView {
   show(state: PageState): void
 }
 
-const mostRows = 300
+const maxRows = 300
 
 export function createFindingsView(emit: (event: PageEvent) => void): FindingsView {
   const body = h('div', {})
@@ -43,7 +43,7 @@ export function createFindingsView(emit: (event: PageEvent) => void): FindingsVi
                   'ul',
                   { class: 'quiet' },
                   ...some
-                    .slice(0, mostRows)
+                    .slice(0, maxRows)
                     .map((one) => h('li', {}, `${printRef(one.object)}: ${one.message}; ${one.fallback}`)),
                 ),
               ),
@@ -65,9 +65,9 @@ function drawRows(rows: readonly FindingRow[], open: (ref: ObjectRef) => void): 
     const text = 'These objects pass every lint rule.'
     return [h('div', { class: 'empty' }, h('h2', {}, 'No findings'), h('p', {}, text))]
   }
-  const list = h('ul', { class: 'findings' }, ...rows.slice(0, mostRows).map((row) => drawFinding(row, open)))
-  if (rows.length <= mostRows) return [list]
-  return [list, h('p', { class: 'quiet' }, `and ${rows.length - mostRows} more; kubewire lint prints them all`)]
+  const list = h('ul', { class: 'findings' }, ...rows.slice(0, maxRows).map((row) => drawFinding(row, open)))
+  if (rows.length <= maxRows) return [list]
+  return [list, h('p', { class: 'quiet' }, `and ${rows.length - maxRows} more; kubewire lint prints them all`)]
 }
 
 /** Draws one finding as a list item. If `open` is given, the item has a button that opens the object. */

@@ -15,9 +15,9 @@ export interface MapPicture {
 }
 
 /** If the boxes have more text lines than this in total, namespaces start collapsed. */
-const mostUnfolded = 60
+const maxUnfoldedLines = 60
 /** A diagram with more boxes and arrows than this is not drawn, because it would be slow to lay out and unreadable. */
-const mostParts = 700
+const maxShapes = 700
 
 export function createMapPicture(): MapPicture {
   const element = h('div', { class: 'map-picture' })
@@ -27,7 +27,7 @@ export function createMapPicture(): MapPicture {
     const namespaces = [...groupBy(services, ({ ref }) => ref.namespace ?? '').keys()]
     const lines = buildMapGraph(services, () => false).boxes.flatMap((box) => box.lines).length
     const isFolded = (namespace: string): boolean =>
-      folded.get(namespace) ?? (namespaces.length > 1 && lines > mostUnfolded)
+      folded.get(namespace) ?? (namespaces.length > 1 && lines > maxUnfoldedLines)
     const toggle = (namespace: string): void => {
       const { scrollLeft = 0, scrollTop = 0 } = element.firstElementChild ?? {}
       folded.set(namespace, !isFolded(namespace))
@@ -35,7 +35,7 @@ export function createMapPicture(): MapPicture {
       element.firstElementChild?.scrollTo(scrollLeft, scrollTop)
     }
     const graph = buildMapGraph(services, isFolded)
-    if (graph.boxes.length + graph.arrows.length > mostParts) {
+    if (graph.boxes.length + graph.arrows.length > maxShapes) {
       folded.clear()
       element.replaceChildren(h('p', { class: 'waiting' }, 'Too many connections for one picture. Use the filter.'))
       return

@@ -49,7 +49,7 @@ export function createPathView(emit: (event: PageEvent) => void): PathView {
         drawn = undefined
         stage.replaceChildren()
         details.hidden = true
-        if (answer.kind === 'refused') verdict.replaceChildren(...drawRefusal(answer.message, summary))
+        if (answer.kind === 'refused') verdict.replaceChildren(...drawTraceError(answer.message, summary))
         else verdict.replaceChildren(h('p', { class: 'waiting' }, asked === undefined ? '' : 'Tracing …'))
         return
       }
@@ -91,7 +91,7 @@ function drawAssumptions(assumptions: NonNullable<PathAnswer['assumptions']>): H
   )
 }
 
-function drawRefusal(message: string, summary: ClusterSummary | undefined): readonly HTMLElement[] {
+function drawTraceError(message: string, summary: ClusterSummary | undefined): readonly HTMLElement[] {
   const samples = summary === undefined ? [] : sampleTraces(summary)
   return [
     h(

@@ -43,7 +43,7 @@ export function walkChains(
 ): ChainWalk {
   const visits = new Map<string, ChainVisit>()
   const ways = new Map<string, ChainTransition>()
-  const go = (from: string, to: string, share: number): void => {
+  const addTransition = (from: string, to: string, share: number): void => {
     const transition = ways.get(`${from}\0${to}`)
     if (transition === undefined) ways.set(`${from}\0${to}`, { from, to, share })
     else transition.share += share
@@ -57,14 +57,14 @@ export function walkChains(
       if (`${table} ${hook}` !== stage) seen = new Set()
       stage = `${table} ${hook}`
       // A return to a chain that was already visited in this table and hook is not a new transition.
-      if (!seen.has(id)) go(before, id, outcome.probability)
+      if (!seen.has(id)) addTransition(before, id, outcome.probability)
       seen.add(id)
       before = id
       const visit = visits.get(id) ?? { id, table, hook, chain, rules: new Set<number>() }
       visit.rules.add(position)
       visits.set(id, visit)
     }
-    go(before, endOf(outcome), outcome.probability)
+    addTransition(before, endOf(outcome), outcome.probability)
   }
   return { visits, ways: [...ways.values()] }
 }

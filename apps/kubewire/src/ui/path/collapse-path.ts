@@ -4,21 +4,21 @@
 import type { Card, Path, Wire } from './path.ts'
 
 /**
- * Limits each column to `most` cards, preferring the lit ones (those that the request passes). Columns whose cards have
+ * Limits each column to `maxCards` cards, preferring the lit ones (those that the request passes). Columns whose cards have
  * fixed rows are not collapsed.
  */
-export function collapsePath(path: Path, most = 8): Path {
+export function collapsePath(path: Path, maxCards = 8): Path {
   const columns = new Map<number, Card[]>()
   for (const card of path.cards) columns.set(card.layer, [...(columns.get(card.layer) ?? []), card])
   const replacements = new Map<string, string>()
   const cards: Card[] = []
   for (const [layer, members] of columns) {
-    if (members.length <= most || members.some(({ row }) => row !== undefined)) {
+    if (members.length <= maxCards || members.some(({ row }) => row !== undefined)) {
       cards.push(...members)
       continue
     }
     const ordered = [...members].sort((a, b) => Number(b.isLit) - Number(a.isLit))
-    const kept = new Set(ordered.slice(0, most - 1))
+    const kept = new Set(ordered.slice(0, maxCards - 1))
     const rest = members.filter((card) => !kept.has(card))
     const more = moreCard(layer, rest)
     for (const { id } of rest) replacements.set(id, more.id)

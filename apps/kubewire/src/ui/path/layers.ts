@@ -20,9 +20,9 @@ export function layersOf(ids: readonly string[], wires: readonly LayerWire[]): R
   for (let round = 0; round < ids.length; round++) {
     let isStable = true
     for (const { from, to, span = 1 } of wires) {
-      const least = (layers.get(from) ?? 0) + span
-      if ((layers.get(to) ?? 0) >= least) continue
-      layers.set(to, least)
+      const minLayer = (layers.get(from) ?? 0) + span
+      if ((layers.get(to) ?? 0) >= minLayer) continue
+      layers.set(to, minLayer)
       isStable = false
     }
     if (isStable) break

@@ -97,9 +97,9 @@ function outcomeCard(
 ): Card {
   const { code, records } = readReply(explanation)
   const objects = uniqueRefs(records.flatMap((record) => index.ofAddress(record.split(/\s+/).at(-1) ?? '')))
-  const [behind] = objects
+  const [owner] = objects
   const note =
-    records.length > 1 ? records.map(dataOf).join(', ') : behind === undefined ? noteOf(code) : printRef(behind)
+    records.length > 1 ? records.map(dataOf).join(', ') : owner === undefined ? noteOf(code) : printRef(owner)
   return {
     ...plainCard,
     ...position,
@@ -148,20 +148,20 @@ function readReply(explanation: QueryExplanation | undefined): {
   readonly records: readonly string[]
 } {
   const what = explanation?.what ?? ''
-  if (explanation?.outcome === 'forwarded') return { code: elsewhere, records: [] }
+  if (explanation?.outcome === 'forwarded') return { code: forwardedCode, records: [] }
   const reply = what.slice(what.indexOf('→') + 1).trim()
   const [, code = reply, records] = /^([A-Z]+), (.*)$/s.exec(reply) ?? []
   return { code, records: records === undefined ? [] : records.split(' | ') }
 }
 
 // Used instead of a response code when the query is forwarded, because the upstream's response is not known.
-const elsewhere = 'forwarded'
+const forwardedCode = 'forwarded'
 
 function headline(code: string, records: readonly string[]): string {
   const [first = ''] = records
   if (records.length === 1) return `Answers ${dataOf(first)}`
   if (records.length > 1) return `Answers ${records.length} records: ${records.map(dataOf).join(', ')}`
-  if (code === elsewhere) return 'Forwarded to an upstream resolver; its response is not known offline'
+  if (code === forwardedCode) return 'Forwarded to an upstream resolver; its response is not known offline'
   if (code === 'NXDOMAIN') return 'The name does not exist (NXDOMAIN)'
   if (code.startsWith('NODATA')) return 'The name exists, but has no record of this type'
   return `Answers ${code}`

@@ -84,7 +84,7 @@ export function gatewayPath(
       note: printMatch(match),
       isLit,
       layer: 2,
-      lines: isLit ? stepLines(inRule(branches[0].trace)) : [],
+      lines: isLit ? stepLines(withoutRoutingSteps(branches[0].trace)) : [],
       objects: [route],
     })
     drawing.wires.push({ from: 'listener', to: id, isLit })
@@ -117,7 +117,7 @@ export function gatewayPath(
  * Returns the trace without the routing steps, which the rule's card already represents. Routing ends with the jump to
  * the settings class, the nginx location that routes with the same directives share.
  */
-function inRule(trace: Trace): Trace {
+function withoutRoutingSteps(trace: Trace): Trace {
   const last = trace.steps.findLastIndex(({ fact }) => fact === 'enters-class')
   return { ...trace, steps: trace.steps.slice(last + 1) }
 }
@@ -303,10 +303,10 @@ function toneOf(status: number | undefined): Tone {
   return status >= 400 ? 'bad' : status >= 300 ? 'plain' : 'good'
 }
 
-/** Returns up to `around` items centred on the index `chosen`, each with its index. */
-function neighbours<T>(all: readonly T[], chosen: number, around: number): readonly (readonly [number, T])[] {
-  const first = Math.max(0, Math.min(chosen - Math.floor(around / 2), all.length - around))
-  return [...all.entries()].slice(first, first + around)
+/** Returns up to `count` items centred on the index `chosen`, each with its index. */
+function neighbours<T>(all: readonly T[], chosen: number, count: number): readonly (readonly [number, T])[] {
+  const first = Math.max(0, Math.min(chosen - Math.floor(count / 2), all.length - count))
+  return [...all.entries()].slice(first, first + count)
 }
 
 function namesOf(server: SourceNode): readonly string[] {

@@ -21,7 +21,7 @@ const files: readonly (readonly [path: string, name: string, contentType: string
 ]
 
 // After bundling, this code is either in the main file or in a chunk one directory below it.
-const folders = ['./ui/', '../ui/'].map((path) => fileURLToPath(new URL(path, import.meta.url)))
+const directories = ['./ui/', '../ui/'].map((path) => fileURLToPath(new URL(path, import.meta.url)))
 
 /**
  * Reads all static files of the UI.
@@ -29,13 +29,15 @@ const folders = ['./ui/', '../ui/'].map((path) => fileURLToPath(new URL(path, im
  * @throws InputError when the program was not bundled with them
  */
 export async function readPageFiles(): Promise<readonly PageFile[]> {
-  for (const folder of folders) {
+  for (const directory of directories) {
     const bodies = await Promise.all(
-      files.map(([, name]) => readFile(`${folder}${name}`, 'utf8').catch(() => undefined)),
+      files.map(([, name]) => readFile(`${directory}${name}`, 'utf8').catch(() => undefined)),
     )
     if (bodies.every((body) => body !== undefined)) {
       return files.map(([path, , contentType], at) => ({ path, contentType, body: bodies[at] ?? '' }))
     }
   }
-  throw new InputError(`the UI assets are missing from ${folders[0]}; build them with 'node tools/bundle.mjs kubewire'`)
+  throw new InputError(
+    `the UI assets are missing from ${directories[0]}; build them with 'node tools/bundle.mjs kubewire'`,
+  )
 }

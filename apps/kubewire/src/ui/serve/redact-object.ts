@@ -8,7 +8,7 @@ import type { KubeObject, Secret } from '@kubewire/kube-model'
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
 
 // The Secret keys whose content is not confidential: certificates, revocation lists and Diffie-Hellman parameters.
-const publicKeys: ReadonlySet<string> = new Set(['tls.crt', 'ca.crt', 'ca.crl', 'dhparam.pem'])
+const publicSecretKeys: ReadonlySet<string> = new Set(['tls.crt', 'ca.crt', 'ca.crl', 'dhparam.pem'])
 
 const hidden = Buffer.from('hidden\n').toString('base64')
 
@@ -25,7 +25,7 @@ export function redactObject(object: KubeObject): KubeObject {
 }
 
 function redactEntry([key, base64]: readonly [string, string]): readonly [string, string] {
-  if (publicKeys.has(key)) return [key, withoutPrivateKeys(base64)]
+  if (publicSecretKeys.has(key)) return [key, withoutPrivateKeys(base64)]
   if (key === 'tls.key') return [key, publicHalf(base64)]
   return [key, hidden]
 }
@@ -49,8 +49,12 @@ function publicHalf(base64: string): string {
     const isRsa = createPublicKey(pem).asymmetricKeyType === 'rsa'
     // RSA: SEQUENCE { version 0, modulus }. EC: SEQUENCE { version 1, empty private key, [1] public key }.
     const der = isRsa
-      ? der30(der02(0), firstInteger(bits))
-      : der30(der02(1), tlv(0x04, Buffer.alloc(0)), tlv(0xa1, tlv(0x03, Buffer.concat([Buffer.of(0), bits]))))
+      ? derSequence(derInteger(0), firstInteger(bits))
+      : derSequence(
+          derInteger(1),
+          tlv(0x04, Buffer.alloc(0)),
+          tlv(0xa1, tlv(0x03, Buffer.concat([Buffer.of(0), bits]))),
+        )
     const body = der.toString('base64').replaceAll(/(.{64})/g, '$1\n')
     const label = isRsa ? 'RSA PRIVATE KEY' : 'EC PRIVATE KEY'
     return Buffer.from(`-----BEGIN ${label}-----\n${body}\n-----END ${label}-----\n`).toString('base64')
@@ -85,11 +89,11 @@ function content(der: Buffer): Buffer {
   return der.subarray(first < 0x80 ? 2 : 2 + (first & 0x7f), lengthOf(der))
 }
 
-function der30(...parts: readonly Buffer[]): Buffer {
+function derSequence(...parts: readonly Buffer[]): Buffer {
   return tlv(0x30, Buffer.concat(parts))
 }
 
-function der02(value: number): Buffer {
+function derInteger(value: number): Buffer {
   return tlv(0x02, Buffer.of(value))
 }
 

@@ -61,13 +61,13 @@ const headers = {
 
 function guarded(handler: EndpointHandler): EndpointHandler {
   return async (request) => {
-    const reply = refusal(request) ?? (await handler(request))
+    const reply = rejectionOf(request) ?? (await handler(request))
     return { ...reply, headers: { ...headers, ...reply.headers } }
   }
 }
 
 /** Returns the error response for a request that is not allowed, or `undefined` if it is allowed. */
-export function refusal({
+export function rejectionOf({
   method,
   headers: requestHeaders,
 }: Pick<EndpointRequest, 'method' | 'headers'>): EndpointReply | undefined {

@@ -13,13 +13,13 @@ export async function watchPaths(paths: readonly string[], isRecursive: boolean)
   const watched: Observable<unknown>[] = []
   for (const path of paths) {
     // A missing path is not an error here. Reading the input reports it.
-    const isFolder = await stat(path).then(
+    const isDirectory = await stat(path).then(
       (info) => info.isDirectory(),
       () => false,
     )
     const match = (name: string): boolean => /\.(?:ya?ml|json)$/.test(name) && (isRecursive || !name.includes('/'))
     // Skip the first value, which is the current content.
-    watched.push(isFolder ? watchDirectory(path, { match }).pipe(skip(1)) : watchFile(path).pipe(skip(1)))
+    watched.push(isDirectory ? watchDirectory(path, { match }).pipe(skip(1)) : watchFile(path).pipe(skip(1)))
   }
   return merge(...watched)
 }

@@ -16,8 +16,8 @@ export function printAddress(address: Address): string {
   if (address.view !== 'path') return `#${address.view}`
   const { question, card } = address
   const fields = new URLSearchParams()
-  const add = (name: string, value: string, usual = ''): void => {
-    if (value !== usual) fields.append(name, value)
+  const add = (name: string, value: string, defaultValue = ''): void => {
+    if (value !== defaultValue) fields.append(name, value)
   }
   switch (question.kind) {
     case 'explain':
@@ -48,7 +48,7 @@ export function printAddress(address: Address): string {
 export function parseAddress(hash: string): Address {
   const [, viewName = '', query = ''] = /^#?([a-z]*)(?:\?(.*))?$/s.exec(hash) ?? []
   const fields = new URLSearchParams(query)
-  const get = (name: string, usual = ''): string => fields.get(name) ?? usual
+  const get = (name: string, defaultValue = ''): string => fields.get(name) ?? defaultValue
   const card = get('at')
   switch (viewName) {
     case 'findings':

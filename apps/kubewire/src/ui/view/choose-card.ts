@@ -37,10 +37,10 @@ export function cardTowards(layout: PathLayout, id: string, arrow: ArrowKey): st
     const aside = Math.abs(isSideways ? middleY(to) - middleY(from) : middleX(to) - middleX(from))
     if (along * sign <= 1) continue
     // Sideways distance counts triple, so that a card straight ahead is preferred.
-    const far = along * sign + 3 * aside
-    if (far >= distance) continue
+    const weightedDistance = along * sign + 3 * aside
+    if (weightedDistance >= distance) continue
     best = to
-    distance = far
+    distance = weightedDistance
   }
   return best?.card.id ?? id
 }

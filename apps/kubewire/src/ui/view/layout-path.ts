@@ -34,12 +34,12 @@ export interface PathLayout {
   readonly wires: readonly PlacedWire[]
 }
 
-const leastWidth = 140
-const goodWidth = 190
-const mostWidth = 236
-const leastGap = 28
-const mostGap = 64
-const leastHeight = 74
+const minWidth = 140
+const preferredWidth = 190
+const maxWidth = 236
+const minGap = 28
+const maxGap = 64
+const minHeight = 74
 // Titles are monospaced and wrap at any character, so their height can be computed from their length.
 const titleCharWidth = 8.3
 const titleLineHeight = 18
@@ -54,15 +54,15 @@ const margin = 2
 /** Lays out a diagram for the available width. */
 export function layoutPath(path: Path, width: number): PathLayout {
   const layers = Math.max(0, ...path.cards.map(({ layer }) => layer)) + 1
-  const isWideEnough = layers * leastWidth + (layers - 1) * leastGap <= width - 2 * margin
+  const isWideEnough = layers * minWidth + (layers - 1) * minGap <= width - 2 * margin
   return isWideEnough && !path.isList ? across(path, width, layers) : down(path, width)
 }
 
 function across(path: Path, width: number, layers: number): PathLayout {
   const room = width - 2 * margin
-  const gap = Math.min(mostGap, Math.max(leastGap, (room - layers * goodWidth) / Math.max(1, layers - 1)))
-  const cardWidth = Math.min(mostWidth, Math.floor((room - gap * (layers - 1)) / layers))
-  const cardHeight = leastHeight + Math.max(0, ...path.cards.map((card) => wrappedHeight(card, cardWidth)))
+  const gap = Math.min(maxGap, Math.max(minGap, (room - layers * preferredWidth) / Math.max(1, layers - 1)))
+  const cardWidth = Math.min(maxWidth, Math.floor((room - gap * (layers - 1)) / layers))
+  const cardHeight = minHeight + Math.max(0, ...path.cards.map((card) => wrappedHeight(card, cardWidth)))
   const columns = columnsOf(path, layers)
   const hasRows = path.cards.some(({ row }) => row !== undefined)
   const rows = hasRows
@@ -82,7 +82,7 @@ function across(path: Path, width: number, layers: number): PathLayout {
     }
   }
   const used = margin * 2 + layers * cardWidth + (layers - 1) * gap
-  return { flow: 'across', width: used, height, ...joined(path, placedCards, lineAcross) }
+  return { flow: 'across', width: used, height, ...withWires(path, placedCards, lineAcross) }
 }
 
 function down(path: Path, width: number): PathLayout {
@@ -93,7 +93,7 @@ function down(path: Path, width: number): PathLayout {
     .sort((a, b) => (a.card.row ?? 0) - (b.card.row ?? 0) || a.card.layer - b.card.layer || a.at - b.at)
   let y = margin
   for (const { card } of ordered) {
-    const height = (card.isLit ? leastHeight : dimHeight) + wrappedHeight(card, width - gutter - margin)
+    const height = (card.isLit ? minHeight : dimHeight) + wrappedHeight(card, width - gutter - margin)
     placedCards.set(card.id, {
       card,
       x: gutter,
@@ -104,7 +104,7 @@ function down(path: Path, width: number): PathLayout {
     })
     y += height + stackGap
   }
-  return { flow: 'down', width, height: Math.max(0, y - stackGap + margin), ...joined(path, placedCards, lineDown) }
+  return { flow: 'down', width, height: Math.max(0, y - stackGap + margin), ...withWires(path, placedCards, lineDown) }
 }
 
 /** Returns the extra height that a title needs beyond its first line. */
@@ -146,7 +146,7 @@ function shareOf({ wires }: Path, id: string): string | undefined {
 /** Returns the `d` attribute of the SVG path between two cards. */
 type Line = (from: PlacedCard, to: PlacedCard) => string
 
-function joined(
+function withWires(
   path: Path,
   placedCards: ReadonlyMap<string, PlacedCard>,
   lineOf: Line,

@@ -54,7 +54,7 @@ interface Call {
   readonly connection: MapConnection | undefined
 }
 
-const mostLines = 10
+const maxLines = 10
 const verdictOfAccess = { allowed: 'reaches', 'partly allowed': 'partly', 'not known': 'unknown' } as const
 const mostOpenFirst: readonly EntryPointVerdict[] = ['reaches', 'partly', 'unknown', 'restricted', 'login', 'fails']
 
@@ -70,7 +70,7 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
   // Group Services by the workloads behind them, so that a workload with several Services gets one box.
   const podsOf = ({ ref, workloads }: Surveyed): string => workloads.map(printRef).join() || printRef(ref)
   const siblings = groupBy(services, podsOf)
-  const likeness = (service: Surveyed): string => {
+  const groupKey = (service: Surveyed): string => {
     const { namespace = '' } = service.ref
     if (isFolded(namespace)) return namespace
     const callers = (siblings.get(podsOf(service)) ?? [])
@@ -83,21 +83,21 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
   }
   const boxes = new Map<string, Box>()
   // The box of each Service and workload, by `printRef`.
-  const homes = new Map<string | undefined, Box>()
-  for (const alike of groupBy(services, likeness).values()) {
+  const boxByRef = new Map<string | undefined, Box>()
+  for (const alike of groupBy(services, groupKey).values()) {
     const namespace = alike[0]?.ref.namespace ?? ''
     const box = isFolded(namespace)
       ? foldedBox(namespace, alike)
       : servicesBox(`services ${boxes.size}`, namespace, alike)
     boxes.set(box.id, box)
-    for (const ref of alike.flatMap((one) => [one.ref, ...one.workloads])) homes.set(printRef(ref), box)
+    for (const ref of alike.flatMap((one) => [one.ref, ...one.workloads])) boxByRef.set(printRef(ref), box)
   }
   const arrows = new Map<string, MapArrow>()
   for (const { service, client, workload, verdict, connection } of calls.toSorted(
     (a, b) => mostOpenFirst.indexOf(a.verdict) - mostOpenFirst.indexOf(b.verdict),
   )) {
-    const from = homes.get(workload) ?? boxes.get(`folded ${client.namespace}`) ?? client
-    const to = homes.get(printRef(service.ref))?.id ?? ''
+    const from = boxByRef.get(workload) ?? boxes.get(`folded ${client.namespace}`) ?? client
+    const to = boxByRef.get(printRef(service.ref))?.id ?? ''
     boxes.set(from.id, from)
     if (from.id !== to && !arrows.has(`${from.id} ${to}`))
       arrows.set(`${from.id} ${to}`, { from: from.id, to, verdict, connection })
@@ -160,8 +160,8 @@ function servicesBox(id: string, namespace: string, services: readonly Surveyed[
     ]
   })
   const shown =
-    lines.length > mostLines + 1
-      ? [...lines.slice(0, mostLines), { text: `… ${lines.length - mostLines} more in the table` }]
+    lines.length > maxLines + 1
+      ? [...lines.slice(0, maxLines), { text: `… ${lines.length - maxLines} more in the table` }]
       : lines
   return { id, kind: 'services', namespace, lines: shown }
 }

@@ -91,7 +91,7 @@ export interface PageStep {
 }
 
 // The number of Services that the map shows at first, and that "Show more" adds.
-const mapPortion = 300
+const mapPageSize = 300
 
 /** The initial state. */
 export const emptyPage: PageState = {
@@ -112,7 +112,7 @@ export const emptyPage: PageState = {
   problems: undefined,
   findings: undefined,
   filter: '',
-  shown: mapPortion,
+  shown: mapPageSize,
   object: undefined,
   failure: undefined,
 }
@@ -127,34 +127,34 @@ export function stepPage(state: PageState, event: PageEvent): PageStep {
       return { state: again.state, effects: [...again.effects, { kind: 'check' }] }
     }
     case 'surveyed':
-      return only({ ...state, surveys: { ...state.surveys, [printRef(event.ref)]: event.survey } })
+      return withoutEffects({ ...state, surveys: { ...state.surveys, [printRef(event.ref)]: event.survey } })
     case 'checked':
-      return only({ ...state, problems: event.problems, findings: event.findings })
+      return withoutEffects({ ...state, problems: event.problems, findings: event.findings })
     case 'failed':
-      return only({ ...state, failure: event.message })
+      return withoutEffects({ ...state, failure: event.message })
     case 'moved':
       return move(state, event.address)
     case 'drafted':
-      return only({ ...state, form: event.question.kind, drafts: draft(state.drafts, event.question) })
+      return withoutEffects({ ...state, form: event.question.kind, drafts: draft(state.drafts, event.question) })
     case 'form-chosen':
-      return only({ ...state, form: event.form })
+      return withoutEffects({ ...state, form: event.form })
     case 'asked': {
       const step = ask({ ...state, view: 'path', card: '', object: undefined }, event.question)
       const hash = printAddress({ view: 'path', question: event.question, card: '' })
       return { state: step.state, effects: [...step.effects, { kind: 'go', hash, isNew: true }] }
     }
     case 'answered':
-      if (event.turn !== state.turn) return only(state)
-      return only({ ...state, answer: { kind: 'answered', answer: event.answer } })
+      if (event.turn !== state.turn) return withoutEffects(state)
+      return withoutEffects({ ...state, answer: { kind: 'answered', answer: event.answer } })
     case 'refused':
-      if (event.turn !== state.turn) return only(state)
-      return only({ ...state, answer: { kind: 'refused', message: event.message } })
+      if (event.turn !== state.turn) return withoutEffects(state)
+      return withoutEffects({ ...state, answer: { kind: 'refused', message: event.message } })
     case 'card-chosen':
       return chooseCard(state, event.card)
     case 'filtered':
-      return only({ ...state, filter: event.filter, shown: mapPortion })
+      return withoutEffects({ ...state, filter: event.filter, shown: mapPageSize })
     case 'more-wanted':
-      return only({ ...state, shown: state.shown + mapPortion })
+      return withoutEffects({ ...state, shown: state.shown + mapPageSize })
     case 'object-wanted':
       return {
         state: { ...state, object: { ref: event.ref, text: undefined } },
@@ -163,14 +163,14 @@ export function stepPage(state: PageState, event: PageEvent): PageStep {
     case 'object-read':
       // Compare by value, because references come back from the worker as copies.
       return state.object !== undefined && printRef(state.object.ref) === printRef(event.ref)
-        ? only({ ...state, object: { ref: event.ref, text: event.text } })
-        : only(state)
+        ? withoutEffects({ ...state, object: { ref: event.ref, text: event.text } })
+        : withoutEffects(state)
     case 'object-closed':
-      return only({ ...state, object: undefined })
+      return withoutEffects({ ...state, object: undefined })
   }
 }
 
-function only(state: PageState): PageStep {
+function withoutEffects(state: PageState): PageStep {
   return { state, effects: [] }
 }
 
@@ -192,16 +192,16 @@ function ask(state: PageState, question: TraceRequest): PageStep {
 
 /** Handles a change of the URL fragment, caused by a link or the browser's back and forward buttons. */
 function move(state: PageState, address: Address): PageStep {
-  if (address.view !== 'path') return only({ ...state, view: address.view, object: undefined })
+  if (address.view !== 'path') return withoutEffects({ ...state, view: address.view, object: undefined })
   const shown = { ...state, view: 'path', card: address.card, object: undefined } as const
   const isSame = state.asked !== undefined && isSameRequest(state.asked, address.question)
-  return isSame ? only(shown) : ask(shown, address.question)
+  return isSame ? withoutEffects(shown) : ask(shown, address.question)
 }
 
 // Selects a card. This replaces the current history entry, so that Back leads to the previous trace.
 function chooseCard(state: PageState, card: string): PageStep {
   const next = { ...state, card }
-  if (state.asked === undefined) return only(next)
+  if (state.asked === undefined) return withoutEffects(next)
   const hash = printAddress({ view: 'path', question: state.asked, card })
   return { state: next, effects: [{ kind: 'go', hash, isNew: false }] }
 }

@@ -57,17 +57,17 @@ export function suggestions(summary: ClusterSummary, field: SuggestField): reado
 }
 
 /**
- * Returns up to `most` suggestions that contain the typed text. Matches at the start come first, then matches after a
+ * Returns up to `limit` suggestions that contain the typed text. Matches at the start come first, then matches after a
  * `.` or `/`, then the others.
  */
-export function matchSuggestions(all: readonly Suggestion[], typed: string, most = 8): readonly Suggestion[] {
+export function matchSuggestions(all: readonly Suggestion[], typed: string, limit = 8): readonly Suggestion[] {
   const wanted = typed.trim().toLowerCase()
-  if (wanted === '') return all.slice(0, most)
+  if (wanted === '') return all.slice(0, limit)
   const ranked = all
     .map((suggestion, at) => ({ suggestion, at, rank: rankOf(suggestion.value.toLowerCase(), wanted) }))
     .filter(({ rank }) => rank < 3)
     .sort((a, b) => a.rank - b.rank || a.at - b.at)
-  return ranked.slice(0, most).map(({ suggestion }) => suggestion)
+  return ranked.slice(0, limit).map(({ suggestion }) => suggestion)
 }
 
 function rankOf(value: string, wanted: string): number {

@@ -20,14 +20,18 @@ import { dnsCheck } from './dns-check.ts'
 import { curlHost } from './ingress.ts'
 
 // The demo's own infrastructure Services, which are not checked.
-const ownNamespaces = new Set(['default/kubernetes', 'kube-system/kube-dns', 'ingress-nginx/ingress-nginx-controller'])
+const infrastructureServices = new Set([
+  'default/kubernetes',
+  'kube-system/kube-dns',
+  'ingress-nginx/ingress-nginx-controller',
+])
 
 // At most this many Services and Ingresses are checked, which is enough to show that the demo works.
 const maxOfEach = 15
 
 /** Returns checks for the Services and Ingresses of the running cluster, up to `maxOfEach` of each. */
 export async function anyClusterChecks(world: DemoWorld): Promise<readonly DemoCheck[]> {
-  const { snapshot, services, ingresses } = await ownObjects(world)
+  const { snapshot, services, ingresses } = await userObjects(world)
   const settings = snapshot.configMaps.get('ingress-nginx-controller', 'ingress-nginx')?.data
   return [
     ...services.flatMap((service) => serviceChecks(snapshot, service)),
@@ -36,11 +40,11 @@ export async function anyClusterChecks(world: DemoWorld): Promise<readonly DemoC
 }
 
 /** Returns a snapshot of the running cluster, and the first `maxOfEach` of the user's Services and Ingresses. */
-export async function ownObjects(
+export async function userObjects(
   world: DemoWorld,
 ): Promise<{ snapshot: ClusterSnapshot; services: readonly Service[]; ingresses: readonly Ingress[] }> {
   const snapshot = await snapshotOfCluster(world)
-  const services = sortedObjects(snapshot.services).filter((service) => !ownNamespaces.has(keyOf(service)))
+  const services = sortedObjects(snapshot.services).filter((service) => !infrastructureServices.has(keyOf(service)))
   return {
     snapshot,
     services: services.slice(0, maxOfEach),
@@ -74,31 +78,31 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   const { name = '', namespace = '' } = service.metadata ?? {}
   const dnsName = `${name}.${namespace}.svc.cluster.local`
   const isReady = readyEndpoints(slicesOf(snapshot, service)).length > 0
-  const isAnswered = { isInTour: true }
-  const isReached = { isInTour: true, needsNode: true }
+  const dnsOptions = { isInTour: true }
+  const connectionOptions = { isInTour: true, needsNode: true }
   if (type === 'ExternalName') {
     const target = service.spec?.externalName ?? ''
     const digest = (output: string): string => output.split('\n')[0] ?? ''
     return [
       dnsCheck(`${namespace}/${name} resolves to a CNAME`, [dnsName], `${target.replace(/\.$/, '')}.`, {
-        ...isAnswered,
+        ...dnsOptions,
         digest,
       }),
     ]
   }
   if (clusterIP === 'None') {
     return isReady
-      ? [dnsCheck(`${namespace}/${name} resolves to its endpoints`, [dnsName], /^[0-9a-f.:\n]+$/, isAnswered)]
+      ? [dnsCheck(`${namespace}/${name} resolves to its endpoints`, [dnsName], /^[0-9a-f.:\n]+$/, dnsOptions)]
       : []
   }
-  const checks = [dnsCheck(`${namespace}/${name} resolves to its cluster IP`, [dnsName], clusterIP, isAnswered)]
+  const checks = [dnsCheck(`${namespace}/${name} resolves to its cluster IP`, [dnsName], clusterIP, dnsOptions)]
   const port = ports.find(({ protocol = 'TCP' }) => protocol === 'TCP')?.port
   if (port === undefined) return checks
   const url = `http://${joinHostPort(clusterIP, port)}/`
   // curl's exit code 7 means that it could not connect.
   const curl = ['curl', '-sS', '-g', '--max-time', '10'] as const
   const answers = isReady
-    ? programCheck(`${namespace}/${name} answers`, 'client', [...curl, url], / got GET \/ host /, isReached)
+    ? programCheck(`${namespace}/${name} answers`, 'client', [...curl, url], / got GET \/ host /, connectionOptions)
     : programCheck(
         `${namespace}/${name} has no endpoints and refuses connections`,
         'client',

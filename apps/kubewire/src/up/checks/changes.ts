@@ -14,14 +14,14 @@ const slicePath = '/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices/tea-
 export const editedFile = '40-data.yaml'
 
 const ingressesPath = '/apis/networking.k8s.io/v1/namespaces/shop/ingresses'
-const added = '10.244.1.13'
+const addedAddress = '10.244.1.13'
 
 /** The order matters, because a check may depend on the changes that earlier ones made. */
 export const changeChecks: readonly DemoCheck[] = [
   {
     name: 'a new endpoint gets connections',
     expected: /10\.244\.1\.13[\s\S]* after /,
-    asked: () => `PATCH endpointslice tea-a with ${added}; [client] curl http://10.96.10.1/`,
+    asked: () => `PATCH endpointslice tea-a with ${addedAddress}; [client] curl http://10.96.10.1/`,
     ask: async (world) => {
       await addEndpoint(world)
       const command = ['curl', '-sS', '--max-time', '5', '-H', 'Connection: close', 'http://10.96.10.1/[1-40]'] as const
@@ -113,12 +113,12 @@ export const changeChecks: readonly DemoCheck[] = [
 ]
 
 function hasAdded(answer: string): boolean {
-  return answer.split('\n').includes(`${added}:8080`)
+  return answer.split('\n').includes(`${addedAddress}:8080`)
 }
 
 async function addEndpoint(world: DemoWorld): Promise<void> {
   const slice = await world.cluster.request<{ endpoints: object[] }>({ method: 'GET', path: slicePath })
-  const endpoint = { addresses: [added], nodeName: demoNetwork.nodeName, conditions: { ready: true } }
+  const endpoint = { addresses: [addedAddress], nodeName: demoNetwork.nodeName, conditions: { ready: true } }
   await world.cluster.request({
     method: 'PATCH',
     path: slicePath,

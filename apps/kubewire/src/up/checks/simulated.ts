@@ -106,7 +106,7 @@ export const simulatedPackets: readonly DemoCheck<ClusterSnapshot>[] = packetRow
 /** The replacement for the HTTP checks, when nginx is not installed either. */
 export const simulatedRequests: readonly DemoCheck<ClusterSnapshot>[] = requestRows.map(requestCheck)
 
-const noFlags = { node: 'node-1', 'cluster-cidr': ['10.244.0.0/16', 'fd00:10:244::/48'], 'masquerade-all': false }
+const proxyValues = { node: 'node-1', 'cluster-cidr': ['10.244.0.0/16', 'fd00:10:244::/48'], 'masquerade-all': false }
 
 function packetCheck([from, to, expected, name]: PacketRow): DemoCheck<ClusterSnapshot> {
   return {
@@ -116,8 +116,8 @@ function packetCheck([from, to, expected, name]: PacketRow): DemoCheck<ClusterSn
     ask: async (snapshot) => {
       const source = parseConnectionEnd(from, snapshot)
       const target = parseConnectionEnd(to, snapshot)
-      const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, noFlags, target.ip.family))
-      const machine = { localAddresses: localAddresses(nodeOf(snapshot, noFlags)) }
+      const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, proxyValues, target.ip.family))
+      const machine = { localAddresses: localAddresses(nodeOf(snapshot, proxyValues)) }
       const isLocal = machine.localAddresses.some((cidr) => contains(cidr, source.ip))
       const packet = {
         entry: isLocal ? ('local' as const) : ('arriving' as const),

@@ -27,18 +27,18 @@ type ConnectionSample = SampleDescription & Pick<EffectChange, 'subject' | 'ques
 export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 300): AccessComparison {
   const [before, after] = [createExplainContext(inputs[0], options), createExplainContext(inputs[1], options)]
   const { checks, omittedUrls } = connectionChecks(inputs, urlBudget)
-  const followed = checks.flatMap((one) => {
+  const followedEntries = checks.flatMap((one) => {
     // The client is put on the private network, so that it reaches internal load balancers too.
     const answerIn = (context: ExplainContext): AccessAnswer =>
       hopsAnswer(one.follow({ ...context, isOnPrivateNetwork: true }))
     const [old, now] = [answerIn(before), answerIn(after)]
     // The suggested `explain` command uses a client on the internet, so it is omitted if only a client on the private
     // network sees the change.
-    const isInternal = old.outcome !== now.outcome && hopsAnswer(one.follow(before)).outcome !== old.outcome
-    return entriesOf(inputs, isInternal ? { ...one, explain: undefined } : one, old, now)
+    const isSeenOnlyPrivately = old.outcome !== now.outcome && hopsAnswer(one.follow(before)).outcome !== old.outcome
+    return entriesOf(inputs, isSeenOnlyPrivately ? { ...one, explain: undefined } : one, old, now)
   })
   return {
-    entries: [...lostEndpoints(inputs), ...followed, ...uncheckedPorts(inputs)],
+    entries: [...lostEndpoints(inputs), ...followedEntries, ...uncheckedPorts(inputs)],
     notCompared: omittedUrls === 0 ? [] : [`the verdicts of ${omittedUrls} more URLs in the changed namespaces`],
   }
 }
@@ -91,14 +91,14 @@ export function lostEndpoints(inputs: Inputs): readonly AccessEntry[] {
  */
 function uncheckedPorts(inputs: Inputs): readonly AccessEntry[] {
   const [before, after] = inputs
-  const ruleOf = ({ question, service }: Publication): string => `${question.to} ${printRef(service)}`
+  const ruleKeyOf = ({ question, service }: Publication): string => `${question.to} ${printRef(service)}`
   // A publication is one backend of an Ingress or route rule. Its `question` is a sample request for that rule.
-  const published = groupBy(publicationsOf(before), ruleOf)
+  const oldByRule = groupBy(publicationsOf(before), ruleKeyOf)
   return publicationsOf(after).flatMap((one) => {
     const { owner, service, port, question, isOtherScheme } = one
     // An Ingress rule is listed for both HTTP and HTTPS, so the copy for the secondary scheme is skipped.
     if (isOtherScheme || after.snapshot.services.get(service.name, service.namespace) !== undefined) return []
-    const ports = published.get(ruleOf(one))?.map((was) => was.port)
+    const ports = oldByRule.get(ruleKeyOf(one))?.map((was) => was.port)
     if (ports === undefined || ports.includes(port)) return []
     const { to } = question
     const subject = `host ${readTarget(question).host}`

@@ -30,10 +30,8 @@ export interface PolicyEntry extends AccessEntry {
 export function connectionEntries(inputs: readonly [Input, Input]): AccessComparison {
   const { entries, notCompared } = serviceEntries(inputs)
   const covered = new Set(entries.flatMap(({ section, concerns }) => concerns.map((one) => `${section} ${one}`)))
-  const workloadOnly = workloadEntries(inputs).filter(
-    ({ section, concerns }) => !covered.has(`${section} ${concerns[0]}`),
-  )
-  return { entries: [...entries, ...workloadOnly], notCompared }
+  const remaining = workloadEntries(inputs).filter(({ section, concerns }) => !covered.has(`${section} ${concerns[0]}`))
+  return { entries: [...entries, ...remaining], notCompared }
 }
 
 /**
@@ -57,21 +55,21 @@ export function serviceEntries(
     ]
     if (callee === undefined || old === now) return []
     // Connections from a workload to a Service that only the workload itself backs are not reported.
-    const isSelf =
+    const isOwnService =
       workloadsBehind(callee).every((one) => one === name) && callee.ends.every(({ peer }) => peer.kind === 'pod')
     // This client represents Pods that are not in the input. Their labels are unknown, so `unknown` is no evidence of a
     // change.
     const isInconclusive = name === otherNamespacesClient && [old, now].some(({ outcome }) => outcome === 'unknown')
     // If the Pods of one side are only assumed from the Service's selector, they cannot be compared with the known Pods
     // of the other side.
-    if (isSelf || isInconclusive || isAssumed(was) !== isAssumed(callee)) return []
+    if (isOwnService || isInconclusive || isAssumed(was) !== isAssumed(callee)) return []
     return classify(old, now, { kind: 'policy' }).map(({ section }) => ({ section, key, callee, name, old, now }))
   })
   const groups = groupBy(findings, ({ key, old, now }) => `${key} ${old.outcome} ${now.outcome}`)
-  const entries = [...groups.values()].flatMap(([first, ...workloadOnly]) => {
+  const entries = [...groups.values()].flatMap(([first, ...remaining]) => {
     if (first === undefined) return []
     const { section, key, callee, name, old, now } = first
-    const clients = [first, ...workloadOnly].map((one) => one.name)
+    const clients = [first, ...remaining].map((one) => one.name)
     const shown = `${clients.slice(0, 5).join(', ')}${clients.length > 5 ? ` and ${clients.length - 5} more` : ''}`
     const objects = (): readonly ObjectRef[] =>
       [after, before].flatMap((side) => [

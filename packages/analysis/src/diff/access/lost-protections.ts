@@ -36,21 +36,23 @@ export function lostOnRule(
 ): readonly EffectChange[] {
   const { hostname, old, now, finding } = compared
   const { protection = '', isGone } = finding
-  const named = (name: string): EffectChange => ({
+  const entryNamed = (name: string): EffectChange => ({
     subject: `host ${hostname}`,
     question: `${pathOf(old.rule ?? now.rule)}: ${name}`,
     ...evidenceOf(compared),
     ...(isGone && { after: 'none' }),
     witness,
   })
-  const kept = new Set(declaredGuards(after, now).map(({ name }) => name))
-  const removed = declaredGuards(before, old)
-    .filter(({ name }) => !kept.has(name) && mayProvide(name, protection))
-    .map(({ name, text = 'applies' }) => ({ ...named(name), before: text, after: 'none' }))
+  const keptGuardNames = new Set(declaredGuards(after, now).map(({ name }) => name))
+  const removedGuardEntries = declaredGuards(before, old)
+    .filter(({ name }) => !keptGuardNames.has(name) && mayProvide(name, protection))
+    .map(({ name, text = 'applies' }) => ({ ...entryNamed(name), before: text, after: 'none' }))
   // The protection gets no entry of its own if a removed annotation or filter, or `lostOnRequest`, already reports the
   // loss.
-  const isNamedElsewhere = removed.length > 0 || isOfSimulatedRoute(compared)
-  return isNamedElsewhere && !alwaysNamed.includes(protection) ? removed : [named(protection), ...removed]
+  const isNamedElsewhere = removedGuardEntries.length > 0 || isOfSimulatedRoute(compared)
+  return isNamedElsewhere && !alwaysNamed.includes(protection)
+    ? removedGuardEntries
+    : [entryNamed(protection), ...removedGuardEntries]
 }
 
 /** Reports whether the request is simulated on both sides and matches a Gateway API route on at least one. */

@@ -37,13 +37,13 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
       inputs.flatMap(publicationsOf).some(({ service }) => printRef(service) === subject) ||
       [...oldPorts.values(), ...newPorts.values()].flat().some((path) => path.target === target && path.what !== what))
   return [...new Set([...newPorts.keys(), ...oldPorts.keys()])].flatMap((key) => {
-    const [was = [], is = []] = [oldPorts.get(key), newPorts.get(key)]
-    const paths = [...is, ...was]
+    const [oldPaths = [], newPaths = []] = [oldPorts.get(key), newPorts.get(key)]
+    const paths = [...newPaths, ...oldPaths]
     const { subject = '', what = '', target } = paths[0] ?? {}
     const findings = addressesFor(paths)
       .flatMap((address) => clientsAt(address, paths))
       .flatMap((client) => {
-        const [old, now] = [answerFor(was, client, closed), answerFor(is, client, closed)]
+        const [old, now] = [answerFor(oldPaths, client, closed), answerFor(newPaths, client, closed)]
         return classify(old, now, context).map((finding) => ({ client, old, now, finding }))
       })
       // Only changes of access are reported here, and not the other differences in the section `changes`.

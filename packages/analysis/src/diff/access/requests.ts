@@ -31,10 +31,10 @@ import { firstOfEach } from '../samples/clients.ts'
 import { trustedProxies, withOffloadedRequests } from '../samples/offloaded-requests.ts'
 import {
   hostnameOf,
+  httpsSocket,
   routeSamples,
   type Sample,
   sampleRequests,
-  secure,
   serverSamples,
   writtenSamples,
 } from '../samples/sample-requests.ts'
@@ -61,29 +61,29 @@ export function compareRequests(
   { hasAllControllers }: Pick<EvaluationScope, 'hasAllControllers'>,
 ): RequestComparison {
   const [old, now] = sides
-  const ofRoutes = sides.flatMap((side) => sampledRoutes(side, hasAllControllers))
-  const changed = new Set([
+  const fromRoutes = sides.flatMap((side) => sampledRoutes(side, hasAllControllers))
+  const changedNames = new Set([
     ...changedHostnames(hostsOf(old), hostsOf(now)),
-    ...ofRoutes.map(({ hostname }) => hostname),
+    ...fromRoutes.map(({ hostname }) => hostname),
   ])
   // A host is affected if it changed, or if a wildcard that covers it changed.
-  const isAffected = (hostname: string): boolean => coveringHostnames(hostname).some((name) => changed.has(name))
-  const covering = new Set([...changed].flatMap(coveringHostnames))
+  const isAffected = (hostname: string): boolean => coveringHostnames(hostname).some((name) => changedNames.has(name))
+  const coveringNames = new Set([...changedNames].flatMap(coveringHostnames))
   // The simulation also needs the servers of the wildcards that cover a changed host, because a request may fall back
   // to them.
-  const isNeeded = (name: string): boolean => covering.has(hostnameOf(name)) || isAffected(hostnameOf(name))
+  const isNeeded = (name: string): boolean => coveringNames.has(hostnameOf(name)) || isAffected(hostnameOf(name))
   const isWanted = (server: Server): boolean =>
     hasPatternName(server) || [server.host, ...server.aliases].some(isNeeded)
   const reachedRules = new Set<string>()
-  if (changed.size === 0) return { findings: [], reachedRules }
+  if (changedNames.size === 0) return { findings: [], reachedRules }
 
   const samples = [
     ...sides.flatMap((side) => hostsOf(side).models.flatMap((model) => serverSamples(model, isWanted))),
-    ...ofRoutes,
+    ...fromRoutes,
     ...(hasAllControllers ? sides.flatMap(sampledIngresses) : []),
   ]
   const scope = { isWanted, hasAllControllers }
-  const recording =
+  const withRuleRecording =
     (evaluate: RequestEvaluator): RequestEvaluator =>
     (request) => {
       const entryPoints = evaluate(request)
@@ -91,14 +91,17 @@ export function compareRequests(
         for (const { answer } of paths) reachedRules.add(answer.rule?.source ?? '')
       return entryPoints
     }
-  const evaluators = [recording(createEvaluator(old, now, scope)), recording(createEvaluator(now, old, scope))] as const
+  const evaluators = [
+    withRuleRecording(createEvaluator(old, now, scope)),
+    withRuleRecording(createEvaluator(now, old, scope)),
+  ] as const
   const proxies = trustedProxies([old.model, now.model])
-  const routed = new Set(ofRoutes.map(({ hostname }) => hostname))
-  const findings = sampleRequests(samples, isAffected).flatMap((direct) => {
+  const routedHostnames = new Set(fromRoutes.map(({ hostname }) => hostname))
+  const findings = sampleRequests(samples, isAffected).flatMap((directRequests) => {
     // Requests from a TLS-terminating proxy are added only for hosts with routes, because all Ingresses handle the
     // forwarded scheme in the same way.
-    const hasRoute = coveringHostnames(direct.hostname).some((name) => routed.has(name))
-    const hostRequests = hasRoute ? withOffloadedRequests(direct, proxies) : direct
+    const hasRoute = coveringHostnames(directRequests.hostname).some((name) => routedHostnames.has(name))
+    const hostRequests = hasRoute ? withOffloadedRequests(directRequests, proxies) : directRequests
     const host = hostRequests.requests[0]?.host ?? ''
     let isServedElsewhere: boolean | undefined
     // A request that matches no rule may still be served by an unrendered chart or by another product's object that
@@ -143,7 +146,7 @@ function sampledRoutes(side: DiffSide, hasAllControllers: boolean): readonly Sam
   const gateways = hasAllControllers ? new Set([...specifiedGateways(side).values()].flat()) : []
   const specified = [...gateways].flatMap(({ listeners, isAssumed }) => {
     const samples = routeSamples(servedRules({ gateway: { ports: [{ listeners }] } }))
-    return isAssumed ? samples.map((sample) => ({ ...sample, sockets: [secure] })) : samples
+    return isAssumed ? samples.map((sample) => ({ ...sample, sockets: [httpsSocket] })) : samples
   })
   return [...routeSamples(servedRules(side.model)), ...specified]
 }
@@ -173,17 +176,17 @@ function isPreflight({ request }: RequestFinding): boolean {
  */
 export function requestEntries(
   inputs: readonly [Input, Input],
-  all: readonly RequestFinding[],
+  allFindings: readonly RequestFinding[],
 ): readonly AccessEntry[] {
-  const converts = isConversion(inputs)
+  const isMigration = isConversion(inputs)
   const lostProtections = (compared: RequestFinding): readonly EffectChange[] => {
     const witness = requestWitness(inputs, compared)
     if (!isOfSimulatedRoute(compared)) return lostOnRule(inputs, compared, witness)
     // A conversion from Ingress to Gateway API removes every annotation, so listing the removed ones would not show
     // what is lost.
-    return [lostOnRequest(compared, witness), ...(converts ? [] : lostOnRule(inputs, compared, witness))]
+    return [lostOnRequest(compared, witness), ...(isMigration ? [] : lostOnRule(inputs, compared, witness))]
   }
-  const entries = all.flatMap((compared): readonly AccessEntry[] => {
+  const entries = allFindings.flatMap((compared): readonly AccessEntry[] => {
     const { hostname, request, old, now, finding } = compared
     const { section, protection } = finding
     if (section === 'changes' || isPreflight(compared)) return []
@@ -213,14 +216,14 @@ export function requestEntries(
  */
 export function requestChanges(
   inputs: readonly [Input, Input],
-  all: readonly RequestFinding[],
+  allFindings: readonly RequestFinding[],
 ): { readonly [part in 'lost' | 'ofRoutes' | 'ofIngresses']: readonly EffectChange[] } {
-  const simulated = all.filter(({ old, now }) => !old.rule?.isBySpecification && !now.rule?.isBySpecification)
+  const simulated = allFindings.filter(({ old, now }) => !old.rule?.isBySpecification && !now.rule?.isBySpecification)
   const routedHosts = new Set(
     simulated.filter(({ old, now }) => old.rule?.isRoute || now.rule?.isRoute).map(({ hostname }) => hostname),
   )
   const lost: EffectChange[] = []
-  const ofRoutes: EffectChange[] = []
+  const fromRoutes: EffectChange[] = []
   const ofIngresses: EffectChange[] = []
   for (const compared of simulated) {
     const { hostname, old, now, finding } = compared
@@ -234,7 +237,7 @@ export function requestChanges(
       lost.push(lostOnRequest(compared, requestWitness(inputs, compared)))
     else {
       const isImplementationSpecific = old.rule?.isUncertain || now.rule?.isUncertain
-      ofRoutes.push({
+      fromRoutes.push({
         subject,
         verdict: isImplementationSpecific ? 'implementation-specific' : 'different',
         question: isImplementationSpecific ? `${question} (depends on the implementation)` : question,
@@ -245,9 +248,13 @@ export function requestChanges(
       })
     }
   }
-  const once = (changes: readonly EffectChange[]): readonly EffectChange[] =>
+  const withoutDuplicates = (changes: readonly EffectChange[]): readonly EffectChange[] =>
     firstOfEach(changes, ({ subject, question, before, after }) => [subject, question, before, after])
-  return { lost: once(lost), ofRoutes: once(ofRoutes), ofIngresses: once(ofIngresses) }
+  return {
+    lost: withoutDuplicates(lost),
+    ofRoutes: withoutDuplicates(fromRoutes),
+    ofIngresses: withoutDuplicates(ofIngresses),
+  }
 }
 
 const ingressesByHostname = oncePer(({ snapshot }: Input) =>

@@ -152,9 +152,9 @@ function isOnlyDefaultCertificate(
 /** Classifies two answers that both admit the client, by comparing their guards, backends and details. */
 function classifyAdmitted(old: AccessAnswer, now: AccessAnswer, context: ClassifyContext): readonly DiffFinding[] {
   const texts = { before: old.text, after: now.text }
-  const lost = weakenedGuards(old, now).map((one): DiffFinding => ({ section: 'lostProtections', ...one }))
+  const losses = weakenedGuards(old, now).map((one): DiffFinding => ({ section: 'lostProtections', ...one }))
   if (old.nodePort !== undefined && now.nodePort !== undefined && old.nodePort !== now.nodePort)
-    lost.push({ section: 'cut', before: `node port ${old.nodePort}`, after: `node port ${now.nodePort}` })
+    losses.push({ section: 'cut', before: `node port ${old.nodePort}`, after: `node port ${now.nodePort}` })
   const sections: DiffFinding['section'][] = []
   // The request now falls through to a broader rule and misses a backend that it used to reach.
   if (isBroader(now.rule, old.rule) && reachesMore(now, old, {})) sections.push('cut')
@@ -164,7 +164,7 @@ function classifyAdmitted(old: AccessAnswer, now: AccessAnswer, context: Classif
   // Two Ingresses are also compared field by field. If a route is involved, only this comparison would report a lost
   // setting.
   const details = sections.length === 0 || involvesRoute(old, now) ? changedDetails(old, now) : []
-  return [...lost, ...sections.map((section) => ({ section, ...shown })), ...details]
+  return [...losses, ...sections.map((section) => ({ section, ...shown })), ...details]
 }
 
 function involvesRoute(old: AccessAnswer, now: AccessAnswer): boolean {
@@ -232,10 +232,12 @@ function isOtherBackend(
     ({ workload, port }) => !oldEnds.some((one) => one.workload === workload && one.port === port),
   )
   // A renamed Service is the same backend if it leads to the same Pods.
-  const same = backends.filter((one) => isSamePort(one, backend) || (backend.ends.length > 0 && newEnds.length === 0))
+  const sameBackends = backends.filter(
+    (one) => isSamePort(one, backend) || (backend.ends.length > 0 && newEnds.length === 0),
+  )
   const isOtherPath = ({ path }: ReachedBackend): boolean => path !== undefined && (backend.path ?? path) !== path
-  // This is also true if `same` is empty.
-  if (same.every(isOtherPath)) return true
+  // This is also true if `sameBackends` is empty.
+  if (sameBackends.every(isOtherPath)) return true
   // A workload that was renamed or moved to a new port exposes nothing that existed before, so only existing workloads
   // and ports count.
   return newEnds.some(({ workload, port }) => {
@@ -254,10 +256,10 @@ function isSamePort(a: ReachedBackend, b: ReachedBackend): boolean {
  * none.
  */
 function changedDetails(old: AccessAnswer, now: AccessAnswer): readonly DiffFinding[] {
-  const gained = weakenedGuards(now, old)
-  const [was, is] = [old.details ?? {}, now.details ?? {}]
-  const names = Object.keys({ ...was, ...is }).filter((name) => {
-    const [before = '', after = ''] = [was[name], is[name]]
+  const gainedGuards = weakenedGuards(now, old)
+  const [oldDetails, newDetails] = [old.details ?? {}, now.details ?? {}]
+  const names = Object.keys({ ...oldDetails, ...newDetails }).filter((name) => {
+    const [before = '', after = ''] = [oldDetails[name], newDetails[name]]
     // Secrets differ only if both sides name some and have none in common: a listener may list the certificates of
     // several hosts, and an Ingress may rely on another's certificate.
     if (name === 'TLS Secret')
@@ -268,20 +270,20 @@ function changedDetails(old: AccessAnswer, now: AccessAnswer): readonly DiffFind
     )
     return before !== after && (bothUseExternalAuth || !name.startsWith('external-auth.'))
   })
-  if (names.length + gained.length === 0) return []
-  const print = (details: typeof was, side: 'before' | 'after'): string =>
+  if (names.length + gainedGuards.length === 0) return []
+  const print = (details: typeof oldDetails, side: 'before' | 'after'): string =>
     [
       ...names.map((name) => `${name}: ${details[name] || 'not set'}`),
-      ...gained.map((one) => `${one.protection}: ${one[side]}`),
+      ...gainedGuards.map((one) => `${one.protection}: ${one[side]}`),
     ].join('; ')
-  // `gained` was computed with the sides swapped, so its `before` and `after` are swapped too.
+  // `gainedGuards` was computed with the sides swapped, so its `before` and `after` are swapped too.
   return [
     {
       section: 'changes',
       isDetail: true,
-      about: [names, gained.map(({ protection }) => protection)],
-      before: print(was, 'after'),
-      after: print(is, 'before'),
+      about: [names, gainedGuards.map(({ protection }) => protection)],
+      before: print(oldDetails, 'after'),
+      after: print(newDetails, 'before'),
     },
   ]
 }

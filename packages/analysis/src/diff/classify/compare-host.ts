@@ -41,7 +41,7 @@ interface SentRequest {
 export function classifyHost(
   { hostname, sockets, requests }: HostRequests,
   [evaluateOld, evaluateNew]: readonly [RequestEvaluator, RequestEvaluator],
-  known: Pick<ClassifyContext, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
+  baseContext: Pick<ClassifyContext, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
 ): readonly RequestFinding[] {
   const rounds = requests.flatMap((shape) => {
     const send = (clientAddress: string): readonly SentRequest[] =>
@@ -60,7 +60,7 @@ export function classifyHost(
       sent: address === outsideAddress ? first : send(address),
     }))
   })
-  const context: ClassifyContext = { kind: 'entry', ...known }
+  const context: ClassifyContext = { kind: 'entry', ...baseContext }
   return rounds.flatMap(({ address, sent }) =>
     clientsAt(address, sent.flatMap(pathsOfBoth)).flatMap((client) =>
       sent.flatMap((one) =>
@@ -105,19 +105,19 @@ function compareRequest(
   const schemes = { isSecure: request.scheme === 'https', oldOther: otherAnswer('old'), newOther: otherAnswer('now') }
   // A client can choose its entry point, so each is compared separately. Otherwise an open one would hide a change at
   // another.
-  const kept = [...old.keys()].filter((name) => now.has(name))
-  const pairs = kept.map((name) => [old.get(name) ?? [], now.get(name) ?? []])
+  const keptEntryPoints = [...old.keys()].filter((name) => now.has(name))
+  const pairs = keptEntryPoints.map((name) => [old.get(name) ?? [], now.get(name) ?? []])
   // If an entry point was added or removed, all paths of the old side are also compared with all paths of the new side.
-  if (kept.length < old.size || kept.length < now.size) pairs.push([pathsOf(old), pathsOf(now)])
+  if (keptEntryPoints.length < old.size || keptEntryPoints.length < now.size) pairs.push([pathsOf(old), pathsOf(now)])
   const compared = (
-    was: readonly AccessPath[],
-    is: readonly AccessPath[],
+    oldPaths: readonly AccessPath[],
+    newPaths: readonly AccessPath[],
     isEntryPointGone = false,
   ): ReturnType<typeof compareRequest> => {
-    const answers = { old: answerFor(was, client), now: answerFor(is, client) }
+    const answers = { old: answerFor(oldPaths, client), now: answerFor(newPaths, client) }
     const findings = classify(answers.old, answers.now, { ...context, schemes, isEntryPointGone })
     if (findings.length === 0) return []
-    const paths = [...was, ...is]
+    const paths = [...oldPaths, ...newPaths]
     const sources = new Set(paths.map(({ answer }) => answer.rule?.source))
     const isAtOneAddress = pathsOfBoth({ request, old, now }).some(
       ({ answer: { rule } }) => rule && !sources.has(rule.source),
@@ -125,13 +125,13 @@ function compareRequest(
     return findings.map((finding) => ({ request, ...answers, finding, paths, isAtOneAddress }))
   }
   // If entry points were only removed, each one that no other entry point replaces is checked for a cut.
-  const gone = [...old].filter(
+  const removedEntryPoints = [...old].filter(
     ([name, paths]) =>
-      kept.length === now.size && !now.has(name) && !pathsOf(now).some((path) => takesOver(path, paths)),
+      keptEntryPoints.length === now.size && !now.has(name) && !pathsOf(now).some((path) => takesOver(path, paths)),
   )
   return [
-    ...pairs.flatMap(([was = [], is = []]) => compared(was, is)),
-    ...gone.flatMap(([, was]) => compared(was, pathsOf(now), true)),
+    ...pairs.flatMap(([oldPaths = [], newPaths = []]) => compared(oldPaths, newPaths)),
+    ...removedEntryPoints.flatMap(([, oldPaths]) => compared(oldPaths, pathsOf(now), true)),
   ]
 }
 

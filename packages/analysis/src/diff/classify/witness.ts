@@ -36,8 +36,8 @@ export function witnessOf(
   now: AccessAnswer,
   otherObjects: () => readonly ObjectRef[] = () => [],
 ): Witness {
-  const own = changedFields(inputs, [...(now.objects ?? []), ...(old.objects ?? [])])
-  const fields = own.length > 0 ? own : changedFields(inputs, otherObjects())
+  const directFields = changedFields(inputs, [...(now.objects ?? []), ...(old.objects ?? [])])
+  const fields = directFields.length > 0 ? directFields : changedFields(inputs, otherObjects())
   return {
     client,
     request,
@@ -104,9 +104,9 @@ function changedFields(inputs: readonly [Input, Input], refs: readonly ObjectRef
   return [...new Set(refs.map(printRef))]
     .filter((name) => differing.has(name))
     .flatMap((name) => {
-      const [was, is] = inputs.map((input) => objectsByName(input).get(name))
-      if (was === undefined || is === undefined) return `${name} (${was ? 'removed' : 'added'})`
-      const [old, now] = [leafDigests(relevantPart(was)), leafDigests(relevantPart(is))]
+      const [oldObject, newObject] = inputs.map((input) => objectsByName(input).get(name))
+      if (oldObject === undefined || newObject === undefined) return `${name} (${oldObject ? 'removed' : 'added'})`
+      const [old, now] = [leafDigests(relevantPart(oldObject)), leafDigests(relevantPart(newObject))]
       return differingPaths(old, now).map((path) => `${name} ${path}`)
     })
 }

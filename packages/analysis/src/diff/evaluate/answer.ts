@@ -161,23 +161,23 @@ export function answerFor(
     ranges: printRanges(accessPath),
     probability: accessPath.probability ?? 1,
   }))
-  const open = answers.filter(mayBeAdmitted)
+  const admitting = answers.filter(mayBeAdmitted)
   // The result is based on a path that admits the client, otherwise on one where a protection denies it, otherwise on
   // any path.
-  const [first = otherwise] = [...open, ...answers.filter(({ barrier }) => barrier !== undefined), ...answers]
+  const [first = otherwise] = [...admitting, ...answers.filter(({ barrier }) => barrier !== undefined), ...answers]
   if (answers.length < 2) return first
   const objects = answers.flatMap((one) => one.objects ?? [])
-  if (open.length === 0) return { ...first, objects }
+  if (admitting.length === 0) return { ...first, objects }
   const byText = groupBy(answers, ({ text }) => text)
-  const texts = [...byText].map(([text, alike]) => {
-    const share = alike.reduce((sum, { probability }) => sum + probability, 0)
+  const texts = [...byText].map(([text, matching]) => {
+    const share = matching.reduce((sum, { probability }) => sum + probability, 0)
     return byText.size > 1 && share < 1 ? `${text} [${printPercent(share)}]` : text
   })
   return {
     ...first,
     text: texts.sort().join(' or '),
-    backends: open.flatMap(({ backends = [] }) => backends),
-    guards: (first.guards ?? []).flatMap((guard) => weakestOnAll(guard, open) ?? []),
+    backends: admitting.flatMap(({ backends = [] }) => backends),
+    guards: (first.guards ?? []).flatMap((guard) => weakestOnAll(guard, admitting) ?? []),
     objects,
   }
 }
@@ -189,8 +189,8 @@ export function matchingGuard({ name, id }: Guard, { guards = [] }: AccessAnswer
 
 /** Returns the most permissive version of a guard among the answers, or `undefined` if one of them lacks the guard. */
 function weakestOnAll(guard: Guard, answers: readonly AccessAnswer[]): Guard | undefined {
-  const alike = answers.flatMap((answer) => matchingGuard(guard, answer) ?? [])
-  return alike.length < answers.length ? undefined : alike.sort((a, b) => (b.level ?? 0) - (a.level ?? 0))[0]
+  const matching = answers.flatMap((answer) => matchingGuard(guard, answer) ?? [])
+  return matching.length < answers.length ? undefined : matching.sort((a, b) => (b.level ?? 0) - (a.level ?? 0))[0]
 }
 
 /** Applies the network, source range and authentication conditions of one path to a client. */

@@ -15,22 +15,22 @@ import type { ReachedBackend } from './answer.ts'
 export function backendAt(
   input: Input,
   { name, namespace = 'default' }: Omit<ObjectRef, 'kind'>,
-  written: string | number | undefined,
+  portRef: string | number | undefined,
   protocol = 'TCP',
 ): ReachedBackend {
   const key = keyOf({ metadata: { name, namespace } })
   const { ports = [], externalName } = input.snapshot.services.get(name, namespace)?.spec ?? {}
-  const text = String(written)
-  const entry =
+  const text = String(portRef)
+  const servicePort =
     ports.find((one) => String(one.port) === text || one.name === text) ??
     ports.find((one) => String(one.targetPort) === text)
   // `callees` has the endpoints of each Service port.
-  const callee = workloadsOf(input).callees.get(`Service ${key} ${protocol} ${entry?.port}`)
-  const number = entry?.port ?? Number(written)
+  const callee = workloadsOf(input).callees.get(`Service ${key} ${protocol} ${servicePort?.port}`)
+  const number = servicePort?.port ?? Number(portRef)
   return {
     service: externalName === undefined ? key : `${key} (${externalName})`,
     port: Number.isInteger(number) ? String(number) : undefined,
-    isAbsent: written !== undefined && entry === undefined && ports.length > 0 && externalName === undefined,
+    isAbsent: portRef !== undefined && servicePort === undefined && ports.length > 0 && externalName === undefined,
     ends: callee === undefined ? [] : endsOf(callee),
   }
 }

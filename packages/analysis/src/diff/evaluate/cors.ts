@@ -5,7 +5,7 @@ import type { SimulatedRequest, Trace } from '@kubewire/nginx-gen'
 import { unknownOrigin } from '../samples/sample-requests.ts'
 import type { AccessAnswer, Guard } from './answer.ts'
 
-const levels = ['origin not allowed', 'origin allowed', 'origin allowed with credentials']
+const levelTexts = ['origin not allowed', 'origin allowed', 'origin allowed with credentials']
 
 /**
  * Returns a guard (a protection that `diff` compares by level, where higher is more permissive) that says whether a
@@ -19,8 +19,14 @@ export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
   else if (allowed === '*') level = 1
   // Replacing `*` with a list of origins is the safe way to enable credentials, so it does not count as a loss.
   // `unknownOrigin` is a sample origin that no rule lists, so allowing credentials for it is always a loss.
-  const mayBeNamed = allowed === '*' && offersCredentials && origin !== unknownOrigin
-  return { name: 'CORS', level, text: levels[level] ?? '', isImplicit: true, ...(mayBeNamed && { acceptedLevel: 2 }) }
+  const mayBecomeListed = allowed === '*' && offersCredentials && origin !== unknownOrigin
+  return {
+    name: 'CORS',
+    level,
+    text: levelTexts[level] ?? '',
+    isImplicit: true,
+    ...(mayBecomeListed && { acceptedLevel: 2 }),
+  }
 }
 
 /**

@@ -107,16 +107,16 @@ export function createEvaluator(
     return own && !hasFailed && !isAmong(unserved) ? [own] : [{ name, rank, paths }]
   }
 
-  return (given) => {
-    const request = withPassword(given)
+  return (sampleRequest) => {
+    const request = withPassword(sampleRequest)
     const ofClasses = side.otherControllers.map(({ translation: { value: model } }) =>
       entryPointOf(model, request, { gateway: undefined, branches: [simulateIngresses(simulated(model), request)] }),
     )
     const ofGateways = [
       ...new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? [])),
     ].flatMap((gateway) => gatewayEntryPoints(gateway, request))
-    const usual = defaultEntryPoint(request)
-    const all = [usual, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(
+    const mainEntryPoint = defaultEntryPoint(request)
+    const all = [mainEntryPoint, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(
       ({ paths }) => paths.length > 0,
     )
     // Only the entry points that match the host most specifically receive the request.
@@ -124,9 +124,9 @@ export function createEvaluator(
     const entryPoints = new Map(all.filter(({ rank }) => rank === best).map(({ name, paths }) => [name, paths]))
     // A Gateway of ingress-ts may share its address with the Ingresses. At that address an Ingress keeps a host even if
     // a route matches it more specifically, and the routes serve the hosts that no Ingress has.
-    const mayShare = managedGateways.some((name) => entryPoints.has(name)) && !side.foreign.has(usual.name)
+    const mayShare = managedGateways.some((name) => entryPoints.has(name)) && !side.foreign.has(mainEntryPoint.name)
     const isOfIngresses = hasCatchAll || [side, otherSide].some(({ model }) => hasIngressHost(model, request.host))
-    if (mayShare && isOfIngresses) entryPoints.set(classEntryPointName(side.model), usual.paths)
+    if (mayShare && isOfIngresses) entryPoints.set(classEntryPointName(side.model), mainEntryPoint.paths)
     return entryPoints
   }
 }
@@ -188,20 +188,20 @@ function isServed(side: DiffSide, name: string): boolean {
 
 /** Returns the Ingresses that no simulated controller selects. */
 export const foreignIngresses: (side: DiffSide) => readonly Ingress[] = oncePer((side: DiffSide) => {
-  const leftByEach = side.otherControllers.map(({ others }) => new Set(others.map(keyOf)))
-  return side.others.filter((ingress) => leftByEach.every((left) => left.has(keyOf(ingress))))
+  const ignoredByEach = side.otherControllers.map(({ others }) => new Set(others.map(keyOf)))
+  return side.others.filter((ingress) => ignoredByEach.every((ignored) => ignored.has(keyOf(ingress))))
 })
 
 /**
  * Returns a function that evaluates a request against the Ingresses that are not simulated: those of other classes, and
- * the rejected ones named in `meant`. Each class gives a public and an internal entry point, as needed.
+ * the rejected ones named in `meantToBeServed`. Each class gives a public and an internal entry point, as needed.
  */
 function createClassEvaluator(
   side: DiffSide,
-  meant: ReadonlySet<string>,
+  meantToBeServed: ReadonlySet<string>,
 ): (request: SimulatedRequest) => readonly RankedEntryPoint[] {
-  const isMeant = (ingress: Ingress): boolean => meant.has(printRef(refOf(ingress, 'Ingress')))
-  const ingresses = [...foreignIngresses(side), ...[...side.snapshot.ingresses].filter(isMeant)].filter(
+  const isMeantToBeServed = (ingress: Ingress): boolean => meantToBeServed.has(printRef(refOf(ingress, 'Ingress')))
+  const ingresses = [...foreignIngresses(side), ...[...side.snapshot.ingresses].filter(isMeantToBeServed)].filter(
     ({ metadata }) => metadata?.annotations?.[`${nginxPrefix}canary`] !== 'true',
   )
   const byHost = groupBy(rulesIn(ingresses), ({ host }) => host)

@@ -43,9 +43,9 @@ export interface PodPolicies {
  * @param at - 0 for the old side, 1 for the new one
  */
 export function podPolicies({ context }: Workloads, at: 0 | 1, { subject, direction }: PolicyChecks): PodPolicies {
-  const own = subject.peers[at]
-  const namespace = own.kind === 'pod' ? own.pod.namespace : ''
-  const policies = own.kind === 'pod' ? context.policies.isolating(own.pod, direction) : []
+  const subjectPeer = subject.peers[at]
+  const namespace = subjectPeer.kind === 'pod' ? subjectPeer.pod.namespace : ''
+  const policies = subjectPeer.kind === 'pod' ? context.policies.isolating(subjectPeer.pod, direction) : []
   const rules = policies.flatMap((policy) => rulesOf(policy, direction) ?? [])
   const answer = ({ other, protocol, ports }: PolicyConnection): AccessAnswer => {
     if (policies.length === 0) return answers.allowed
@@ -56,7 +56,7 @@ export function podPolicies({ context }: Workloads, at: 0 | 1, { subject, direct
       ...context.policies.environment,
       ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }),
     }
-    const ends = direction === 'ingress' ? { from: peer, to: own } : { from: own, to: peer }
+    const ends = direction === 'ingress' ? { from: peer, to: subjectPeer } : { from: subjectPeer, to: peer }
     const flow = { ...ends, protocol, port: ports[at] }
     const matches = rules.map((rule) =>
       allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, environment)]),

@@ -40,9 +40,12 @@ export function portPaths(side: DiffSide): readonly PortPath[] {
 }
 
 /** Returns the result for a client that can connect. `how` describes what serves the port, such as `every node`. */
-function open(how: string, more: Pick<AccessAnswer, 'backends' | 'guards' | 'objects' | 'nodePort'>): AccessAnswer {
-  const text = more.backends?.length ? `goes to ${more.backends.map(printBackend).join(' or ')}` : 'connects'
-  return { outcome: 'in', text, rule: { path: '', how }, ...more }
+function openAnswer(
+  how: string,
+  fields: Pick<AccessAnswer, 'backends' | 'guards' | 'objects' | 'nodePort'>,
+): AccessAnswer {
+  const text = fields.backends?.length ? `goes to ${fields.backends.map(printBackend).join(' or ')}` : 'connects'
+  return { outcome: 'in', text, rule: { path: '', how }, ...fields }
 }
 
 function servicePaths(input: Input, service: Service): readonly PortPath[] {
@@ -67,7 +70,7 @@ function servicePaths(input: Input, service: Service): readonly PortPath[] {
         target,
         isInternal,
         filters: [{ allowed: balancerRanges(service) }],
-        answer: open(isInternal ? 'an internal load balancer' : 'a public load balancer', { ...behind, guards }),
+        answer: openAnswer(isInternal ? 'an internal load balancer' : 'a public load balancer', { ...behind, guards }),
       })
     // A LoadBalancer Service has node ports too, unless it turns their allocation off and sets none explicitly.
     if (type === 'NodePort' || (type === 'LoadBalancer' && (allocateLoadBalancerNodePorts !== false || nodePort)))
@@ -75,14 +78,17 @@ function servicePaths(input: Input, service: Service): readonly PortPath[] {
         subject,
         what: `${name} on a node port`,
         target: type === 'NodePort' ? target : undefined,
-        answer: open('every node', { ...behind, nodePort: portOf(written, port, protocol)?.nodePort || undefined }),
+        answer: openAnswer('every node', {
+          ...behind,
+          nodePort: portOf(written, port, protocol)?.nodePort || undefined,
+        }),
       })
     for (const ip of externalIPs)
       paths.push({
         subject,
         what: `${name} on ${ip}`,
         target: `${ip.includes(':') ? `[${ip}]` : ip}:${port}${suffix}`,
-        answer: open('an external IP', behind),
+        answer: openAnswer('an external IP', behind),
       })
   }
   return paths
@@ -114,7 +120,7 @@ function hostPortPaths({ objects }: Input): readonly PortPath[] {
     (spec.hostNetwork ? ['every port, by hostNetwork'] : hostPortsOf(spec)).map((what) => ({
       subject: printRef(ref),
       what,
-      answer: open('the nodes that run it', { objects: [ref] }),
+      answer: openAnswer('the nodes that run it', { objects: [ref] }),
     })),
   )
 }
@@ -135,7 +141,7 @@ function routeStreams(input: Input): readonly PortPath[] {
           what: `${listenerText}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
           isInternal,
           filters: [...filters, { allowed, denied }],
-          answer: open(`${printRef(route)}${isInternal ? ' (internal)' : ''}`, {
+          answer: openAnswer(`${printRef(route)}${isInternal ? ' (internal)' : ''}`, {
             backends: [backendAt(input, backend, backend.port, protocol === 'UDP' ? 'UDP' : 'TCP')],
             objects: [...objects, route],
           }),
@@ -155,7 +161,7 @@ function configMapStreams({ input, model, otherControllers }: DiffSide): readonl
       return {
         subject: `the controller of class ${options.ingressClass}`,
         what: `port ${port}/${protocol}`,
-        answer: open(`ConfigMap ${namespace}/${name}`, {
+        answer: openAnswer(`ConfigMap ${namespace}/${name}`, {
           backends: [backendAt(input, service, servicePort, protocol)],
           objects: [{ kind: 'ConfigMap', namespace, name }, service],
         }),

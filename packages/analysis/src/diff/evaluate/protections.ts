@@ -96,14 +96,14 @@ export function backendTlsGuards({ outcome, server, location }: Trace): readonly
 /**
  * Returns a guard for preserving the client's address, without which source ranges do not work.
  *
- * @param replacing - the Services in front of nginx that replace the client's address with a node's
+ * @param snatServices - the Services in front of nginx that replace the client's address with a node's
  */
-export function clientAddressGuard(replacing: readonly Service[]): Guard {
+export function clientAddressGuard(snatServices: readonly Service[]): Guard {
   const text =
-    replacing.length === 0
+    snatServices.length === 0
       ? "the source ranges see the client's address"
-      : `the source ranges see a node's address, behind Service ${replacing.map(keyOf).join(' and ')}`
-  return { name: 'client address', level: replacing.length, text, isImplicit: true }
+      : `the source ranges see a node's address, behind Service ${snatServices.map(keyOf).join(' and ')}`
+  return { name: 'client address', level: snatServices.length, text, isImplicit: true }
 }
 
 /**

@@ -76,14 +76,14 @@ export function hasGatewayObjects({ objects }: Input): boolean {
 export function completeSides(
   inputs: readonly [Input, Input],
   options: IngressOptions,
-  converts: boolean = isConversion(inputs),
+  isMigration: boolean = isConversion(inputs),
 ): readonly [DiffSide, DiffSide] {
   const ingresses = inputs.flatMap(({ snapshot }) => [...snapshot.ingresses])
   const hasSettings = inputs.some(({ snapshot }) => controllerConfigMaps(snapshot).length > 0)
   const hasSnippet = ingresses.some((one) => vendorAnnotations(one).some((key) => key.endsWith('-snippet')))
   const added: KubeObject[] = [...assumedServices(inputs), ...assumedSecrets(inputs)]
   if (hasSnippet && !hasSettings) added.push(permissiveSettings)
-  if (converts)
+  if (isMigration)
     for (const one of inputs.flatMap(({ objects }) => appliedObjects(objects.filter(isReadKind))))
       if (one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) added.push(one)
 
@@ -91,7 +91,7 @@ export function completeSides(
   const isMeantForNginx = (ingress: Ingress): boolean =>
     classOf(ingress) === undefined && vendorAnnotations(ingress).some((key) => key.startsWith(nginxPrefix))
   const flags =
-    converts || ingresses.some(isMeantForNginx) ? { watchWithoutClass: true, ...definedOptions(options) } : options
+    isMigration || ingresses.some(isMeantForNginx) ? { watchWithoutClass: true, ...definedOptions(options) } : options
   return [sideOf(inputs[0], added, flags), sideOf(inputs[1], added, flags)]
 }
 
@@ -99,10 +99,10 @@ function sideOf(input: Input, added: readonly KubeObject[], options: IngressOpti
   const completed = added.length === 0 ? input : toInput([...added, ...input.objects.filter(isReadKind)])
   // The first translation shows which classes and Gateways the controller handles with the given options. The second
   // one, below, also serves the Gateways of every other class.
-  const own = findController(completed, options)
-  const classes = options.ingressClass === undefined ? nginxClasses(own) : []
+  const initialController = findController(completed, options)
+  const classes = options.ingressClass === undefined ? nginxClasses(initialController) : []
   // If the controller accepts no Ingress, the first other class that appears to be ingress-nginx becomes the main one.
-  const mainClass = own.translation.accepted.length === 0 ? classes[0] : undefined
+  const mainClass = initialController.translation.accepted.length === 0 ? classes[0] : undefined
   const flags: IngressOptions = {
     ...options,
     ...(mainClass !== undefined && { ingressClass: mainClass }),
@@ -111,8 +111,8 @@ function sideOf(input: Input, added: readonly KubeObject[], options: IngressOpti
   const controller = findController(completed, flags)
   const gatewaysOf = ({ translation }: InferredController): readonly string[] =>
     translation.value.gateway?.resolution.gateways.map(({ ref }) => printRef(ref)) ?? []
-  const handled = new Set(gatewaysOf(own))
-  const foreign = new Set(gatewaysOf(controller).filter((name) => !handled.has(name)))
+  const handledGateways = new Set(gatewaysOf(initialController))
+  const foreign = new Set(gatewaysOf(controller).filter((name) => !handledGateways.has(name)))
   const model = controller.translation.value
   // Only the main controller takes the Ingresses without a class.
   const { watchWithoutClass: _takenByMain, ...ofOthers } = options
@@ -139,7 +139,7 @@ const permissiveSettings: ConfigMap = {
 
 /** Returns a placeholder for each Service that an Ingress or route refers to and that neither input contains. */
 function assumedServices(inputs: readonly Input[]): readonly Service[] {
-  const uses = inputs.flatMap(({ snapshot }) => [
+  const references = inputs.flatMap(({ snapshot }) => [
     ...[...snapshot.ingresses].flatMap(({ metadata, spec }) =>
       [
         spec?.defaultBackend,
@@ -152,11 +152,11 @@ function assumedServices(inputs: readonly Input[]): readonly Service[] {
       routeServices(route).map((one) => ({ ...one, protocol: route.kind === 'UDPRoute' ? 'UDP' : 'TCP' })),
     ),
   ])
-  const absent = groupBy(
-    uses.filter(({ name, namespace }) => !inputs.some(({ snapshot }) => snapshot.services.get(name, namespace))),
+  const missingServices = groupBy(
+    references.filter(({ name, namespace }) => !inputs.some(({ snapshot }) => snapshot.services.get(name, namespace))),
     ({ namespace, name }) => objectKey(namespace, name),
   )
-  return [...absent].map(([key, ofService]) => {
+  return [...missingServices].map(([key, ofService]) => {
     const [namespace = '', name = ''] = key.split('/')
     const ports = new Map(
       ofService.flatMap(({ port, protocol }) =>

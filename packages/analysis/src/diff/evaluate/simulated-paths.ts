@@ -55,11 +55,11 @@ interface RuleMatch extends Exposure {
  */
 export function simulatedPaths(simulation: Simulation, { gateway, branches }: ControllerResult): readonly AccessPath[] {
   const { input, snapshot, model, request } = simulation
-  const matched = gateway === undefined ? byIngress(simulation, branches[0]) : byRoute(simulation, gateway)
+  const matched = gateway === undefined ? ingressMatchOf(simulation, branches[0]) : routeMatchOf(simulation, gateway)
   const { rule, filters } = matched
   // The LoadBalancer and NodePort Services through which clients reach nginx.
-  const front = simulation.isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
-  const isInternal = matched.isInternal || (front.length > 0 && front.every(isInternalBalancer))
+  const frontingServices = simulation.isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
+  const isInternal = matched.isInternal || (frontingServices.length > 0 && frontingServices.every(isInternalBalancer))
   return branches.flatMap((branch): readonly AccessPath[] => {
     // `model.plain` has the settings of an Ingress without annotations.
     const { probability, trace, decision, features = model.plain, target } = branch
@@ -70,7 +70,7 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
     const objects = [
       ...matched.objects,
       ...settingsObjects(model),
-      ...front.map((one) => refOf(one, 'Service')),
+      ...frontingServices.map((one) => refOf(one, 'Service')),
       ...(target?.filters.extensions ?? []).map(extensionOf),
     ]
     const served = (isPassthrough ? decision.targets : decision.backends).filter(
@@ -90,7 +90,9 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
       ...(isPassthrough ? [] : guardsOf({ model, request, trace, protections, certificateMode, ...matched })),
       // Other implementations do not set the client certificate headers.
       ...(simulation.isForeign ? [] : identityGuard(trace, certificateMode)),
-      ...(hasRanges && front.length > 0 ? [clientAddressGuard(servicesWithSnat(front, model))] : []),
+      ...(hasRanges && frontingServices.length > 0
+        ? [clientAddressGuard(servicesWithSnat(frontingServices, model))]
+        : []),
     ]
     const details = {
       ...changedSettings(model)(features),
@@ -126,15 +128,15 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
 /** Returns the answer for a request that reaches no backend: a denial, a redirect or an error from nginx. */
 export function nginxResponse(request: SimulatedRequest, { outcome, steps }: Trace, hasRanges: boolean): AccessAnswer {
   const { scheme, host, path } = request
-  const has = (fact: string): boolean => steps.some((step) => step.fact === fact)
-  if (has('address-denied'))
+  const hasStep = (fact: string): boolean => steps.some((step) => step.fact === fact)
+  if (hasStep('address-denied'))
     return { outcome: 'out', text: 'answers 403', barrier: hasRanges ? 'source ranges' : 'denial' }
   if (outcome.kind === 'other') return { outcome: 'out', text: printOutcome(outcome) }
   if (outcome.kind !== 'answer') return notServed
   const { status, location } = outcome
   if (location === undefined) {
     // A 503 is a denial by the controller, unless the backend merely has no endpoints. 444 closes the connection.
-    const isDenial = [401, 403, 444, 503].includes(status) && !has('no-endpoints')
+    const isDenial = [401, 403, 444, 503].includes(status) && !hasStep('no-endpoints')
     return { outcome: 'out', text: printOutcome(outcome), status, barrier: isDenial ? 'denial' : undefined }
   }
   const secureUrl = `https://${host}${path}`
@@ -160,7 +162,7 @@ export function nginxResponse(request: SimulatedRequest, { outcome, steps }: Tra
   }
 }
 
-function byIngress({ input, model, request }: Simulation, { decision }: RequestBranch): RuleMatch {
+function ingressMatchOf({ input, model, request }: Simulation, { decision }: RequestBranch): RuleMatch {
   const { server, location } = decision
   const owner = location?.route.ingress
   const ingress: Ingress = (owner && input.snapshot.ingresses.get(owner.name, owner.namespace)) ?? {}
@@ -198,7 +200,7 @@ function byIngress({ input, model, request }: Simulation, { decision }: RequestB
   }
 }
 
-function byRoute({ input, request, isForeign }: Simulation, traced: GatewayTrace): RuleMatch {
+function routeMatchOf({ input, request, isForeign }: Simulation, traced: GatewayTrace): RuleMatch {
   const { rules, branches, port, listener, others } = traced
   const [winner] = rules
   const [{ target }] = branches
@@ -262,12 +264,12 @@ function settingsObjects({ options }: Model): readonly ObjectRef[] {
  */
 const changedSettings = oncePer(({ plain }: Model) => {
   const defaults = flattenValue(plain)
-  const isHidden = (leaf: string): boolean =>
+  const isUntraced = (leaf: string): boolean =>
     /^(affinity|balancing|mirror|error-handling|proxy|external-auth)\./.test(leaf) &&
     !/\.(bodySize|requestBuffering|url|host|responseHeaders)$/.test(leaf)
   return oncePer((features: Model['plain']) =>
     Object.fromEntries(
-      [...flattenValue(features)].filter(([leaf, value]) => isHidden(leaf) && defaults.get(leaf) !== value),
+      [...flattenValue(features)].filter(([leaf, value]) => isUntraced(leaf) && defaults.get(leaf) !== value),
     ),
   )
 })

@@ -14,12 +14,12 @@ export type AnnotationCauses = (ingress: ObjectRef, leaf: string) => readonly st
 
 /** Creates the lookup function for the Ingresses of a snapshot. The result for each Ingress is cached. */
 export function createAnnotationCauses(snapshot: ClusterSnapshot, model: Model): AnnotationCauses {
-  const known = new Map<string, ReadonlyMap<string, readonly string[]>>()
+  const cache = new Map<string, ReadonlyMap<string, readonly string[]>>()
   return (ref, leaf) => {
     const key = printRef(ref)
     const leaves =
-      known.get(key) ?? annotationsOfLeaves(snapshot.ingresses.get(ref.name, ref.namespace), snapshot, model)
-    known.set(key, leaves)
+      cache.get(key) ?? annotationsOfLeaves(snapshot.ingresses.get(ref.name, ref.namespace), snapshot, model)
+    cache.set(key, leaves)
     const names = leaves.get(leaf) ?? []
     return names.length === 0 ? [] : [`${key} ${names.join(', ')}`]
   }
@@ -31,20 +31,21 @@ function annotationsOfLeaves(
   snapshot: ClusterSnapshot,
   model: Model,
 ): ReadonlyMap<string, readonly string[]> {
-  const found = new Map<string, string[]>()
-  if (ingress === undefined) return found
-  const all = flattenValue(ingressFeatures(ingress, snapshot, model))
+  const namesByLeaf = new Map<string, string[]>()
+  if (ingress === undefined) return namesByLeaf
+  const withAnnotation = flattenValue(ingressFeatures(ingress, snapshot, model))
   for (const name of annotationNames) {
-    const full = `${model.options.annotationsPrefix}/${name}`
-    const { [full]: text, ...others } = ingress.metadata?.annotations ?? {}
+    const annotationKey = `${model.options.annotationsPrefix}/${name}`
+    const { [annotationKey]: text, ...others } = ingress.metadata?.annotations ?? {}
     if (text === undefined) continue
-    const bare = { ...ingress, metadata: { ...ingress.metadata, annotations: others } }
-    const without = flattenValue(ingressFeatures(bare, snapshot, model))
-    for (const leaf of new Set([...all.keys(), ...without.keys()])) {
-      if (all.get(leaf) !== without.get(leaf)) found.set(leaf, [...(found.get(leaf) ?? []), name])
+    const strippedIngress = { ...ingress, metadata: { ...ingress.metadata, annotations: others } }
+    const withoutAnnotation = flattenValue(ingressFeatures(strippedIngress, snapshot, model))
+    for (const leaf of new Set([...withAnnotation.keys(), ...withoutAnnotation.keys()])) {
+      if (withAnnotation.get(leaf) !== withoutAnnotation.get(leaf))
+        namesByLeaf.set(leaf, [...(namesByLeaf.get(leaf) ?? []), name])
     }
   }
-  return found
+  return namesByLeaf
 }
 
 const annotationNames: readonly string[] = annotations.flatMap(({ names }) => names)

@@ -59,16 +59,16 @@ function assumedAddresses({ objects, snapshot }: Input): Pools {
 function movesBetween(before: Pools, after: Pools): ReadonlyMap<string, string> {
   return new Map(
     after.flatMap((pool, at) => {
-      const back = new Map(
+      const oldByNew = new Map(
         [...pool].flatMap(([owner, address]) => {
           const old = before[at]?.get(owner)
           return old === undefined || address === undefined || old === address ? [] : [[address, old] as const]
         }),
       )
-      const taken = new Set(back.values())
-      const freed = [...back.keys()].filter((address) => !taken.has(address))
-      const displaced = [...taken].filter((address) => !back.has(address))
-      return [...back, ...displaced.map((address, index) => [address, freed[index] ?? address] as const)]
+      const taken = new Set(oldByNew.values())
+      const freed = [...oldByNew.keys()].filter((address) => !taken.has(address))
+      const displaced = [...taken].filter((address) => !oldByNew.has(address))
+      return [...oldByNew, ...displaced.map((address, index) => [address, freed[index] ?? address] as const)]
     }),
   )
 }

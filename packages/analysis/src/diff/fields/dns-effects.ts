@@ -39,21 +39,23 @@ function configurationChanges(before: ClusterSnapshot, after: ClusterSnapshot): 
     const [old = {}, now = {}] = [before, after].map(({ configMaps }) => configMaps.get(name, 'kube-system')?.data)
     // For a ConfigMap, the `question` of a change is the key, such as `Corefile`.
     return Object.keys({ ...old, ...now }).flatMap((question) => {
-      const [a, b] = [significantLines(old[question]), significantLines(now[question])]
+      const [oldLines, newLines] = [significantLines(old[question]), significantLines(now[question])]
       // Drops the lines that both versions have at the end.
-      while (a.length > 0 && a.at(-1) === b.at(-1)) {
-        a.pop()
-        b.pop()
+      while (oldLines.length > 0 && oldLines.at(-1) === newLines.at(-1)) {
+        oldLines.pop()
+        newLines.pop()
       }
-      const first = (a.length > b.length ? a : b).findIndex((_, at) => a[at] !== b[at])
-      if (first < 0) return []
-      const [was, is] = [a, b].map((lines) => lines.slice(first).join('; '))
+      const firstDifference = (oldLines.length > newLines.length ? oldLines : newLines).findIndex(
+        (_, at) => oldLines[at] !== newLines[at],
+      )
+      if (firstDifference < 0) return []
+      const [oldText, newText] = [oldLines, newLines].map((lines) => lines.slice(firstDifference).join('; '))
       return [
         {
           subject: `ConfigMap kube-system/${name}`,
           question,
-          ...(was ? { before: was } : {}),
-          ...(is ? { after: is } : {}),
+          ...(oldText ? { before: oldText } : {}),
+          ...(newText ? { after: newText } : {}),
         },
       ]
     })

@@ -24,7 +24,7 @@ export function foreignEffects(
     ({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [],
   )
   const foreign = new Set(others)
-  const own = [
+  const ownEffects = [
     ...[...new Set(rejected)].flatMap((ingress) => fieldEffects(ingress, 'not served as written')),
     ...[...snapshot.ingresses]
       .filter((ingress) => !foreign.has(ingress))
@@ -40,16 +40,16 @@ export function foreignEffects(
         ),
       ),
   ]
-  if (!includesOthers) return own
+  if (!includesOthers) return ownEffects
   const configMaps = controllerConfigMaps(snapshot).filter((one) => keyOf(one) !== translation.value.options.configMap)
   return [
-    ...own,
+    ...ownEffects,
     ...others.flatMap((ingress) => fieldEffects(ingress, 'of another controller')),
     ...configMaps.flatMap((one) => leafEffects(`${printRef(refOf(one))} (of another controller)`, one.data)),
   ]
 }
 
-function fieldEffects(ingress: Ingress, why: string): readonly ObservedEffect[] {
+function fieldEffects(ingress: Ingress, label: string): readonly ObservedEffect[] {
   const { rules = [], ...spec } = withSortedKeys(ingress.spec ?? {})
   const annotations = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith('kubectl.'))
   const paths = rules.flatMap(({ host = '*', http }) =>
@@ -58,7 +58,7 @@ function fieldEffects(ingress: Ingress, why: string): readonly ObservedEffect[] 
       backend ?? 'no backend',
     ]),
   )
-  return leafEffects(`${printRef(refOf(ingress))} (${why})`, {
+  return leafEffects(`${printRef(refOf(ingress))} (${label})`, {
     // The paths are reversed so that the first of two equal paths is kept, because `Object.fromEntries` keeps the last.
     ...Object.fromEntries([...annotations, ...paths.reverse()]),
     spec,

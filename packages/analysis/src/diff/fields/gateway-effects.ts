@@ -28,21 +28,21 @@ export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff 
   const inputs = sides.map(({ input }) => input)
   if (!inputs.some(hasGatewayObjects)) return undefined
   const [before = [], after = []] = inputs.map(({ objects }) => appliedObjects(objects.filter(gatewayKindOf)))
-  const converts = isConversion(inputs)
-  const routed = new Set(sides.flatMap(({ model }) => servedRules(model).map(({ hostname }) => hostname)))
+  const isMigration = isConversion(inputs)
+  const routedHostnames = new Set(sides.flatMap(({ model }) => servedRules(model).map(({ hostname }) => hostname)))
   // A host has moved if an Ingress serves it on only one side, and a route covers it on either side.
   const moved = sides
     .flatMap(({ model }) => model.servers.flatMap(({ host, aliases }) => [host, ...aliases]))
     .filter((host) => hasIngressHost(sides[0].model, host) !== hasIngressHost(sides[1].model, host))
-    .filter((host) => coveringHostnames(host).some((name) => routed.has(name)))
+    .filter((host) => coveringHostnames(host).some((name) => routedHostnames.has(name)))
   const isOnBothSides = before.length > 0 && after.length > 0
   return {
-    isConversion: converts,
+    isConversion: isMigration,
     moved: new Set(moved.map((host) => `host ${host}`)),
-    errors: diffEffects(errorEffects(sides[0], converts), errorEffects(sides[1], converts)),
+    errors: diffEffects(errorEffects(sides[0], isMigration), errorEffects(sides[1], isMigration)),
     fields: isOnBothSides ? diffEffects(before.flatMap(specEffects), after.flatMap(specEffects)) : [],
     notCompared: [
-      ...(converts || moved.length > 0 ? limitationsOf(sides, inputs, converts) : []),
+      ...(isMigration || moved.length > 0 ? limitationsOf(sides, inputs, isMigration) : []),
       ...unservedRoutes(sides[1]),
     ],
   }

@@ -83,7 +83,10 @@ export function unservedRoutes({ model }: DiffSide): readonly string[] {
     .map(({ hostname }) => hostname)
     .filter((host) => hasIngressHost(model, host))
   return [
-    ...named('routes for hosts that an Ingress of the new side still serves (remove it to compare them)', hosts),
+    ...lineWithNames(
+      'routes for hosts that an Ingress of the new side still serves (remove it to compare them)',
+      hosts,
+    ),
     ...gatewayFaults(model)
       .filter(({ type }) => type === 'Programmed')
       .map(({ object, message }) => `the routes of ${printRef(object)}, which are not served: ${message}`),
@@ -111,21 +114,21 @@ export function limitationsOf(
   return [
     "ingress-nginx's defaults, which routes do not have: the 1 MB body limit, the HSTS header and the fallback certificate",
     ...(hasRegex ? ['all requests that a regex matches: regexes are only sampled'] : []),
-    ...named(
+    ...lineWithNames(
       'regex precedence, URL normalization and defaults of the implementation behind Gateways of another class',
       sides.flatMap(({ foreign }) => [...foreign]),
     ),
-    ...named(
+    ...lineWithNames(
       'vendor policies and stream routes, which may restore what is listed as lost',
       inputs.flatMap(({ objects }) => objects.filter(isPolicy)).map((one) => printRef(refOf(one))),
     ),
     ...(isConversion
       ? [
-          ...named(
+          ...lineWithNames(
             'Ingresses of another class (see --ingress-class)',
             sides.flatMap(({ others }) => others.map(keyOf)),
           ),
-          ...named(
+          ...lineWithNames(
             'TCP and UDP services',
             sides.flatMap(({ model }) => model.stream.map(({ port, protocol }) => `${port}/${protocol}`)),
           ),
@@ -134,6 +137,6 @@ export function limitationsOf(
   ]
 }
 
-function named(what: string, names: readonly string[]): readonly string[] {
+function lineWithNames(what: string, names: readonly string[]): readonly string[] {
   return names.length === 0 ? [] : [`${what}: ${listNames(names)}`]
 }

@@ -22,15 +22,15 @@ export function ingressChanges(before: InferredController, after: InferredContro
 /** Returns the effects of the first controller, limited to what can differ from the second. */
 function effectsAgainst(
   { snapshot, translation: { value: model } }: InferredController,
-  { translation: { value: other } }: InferredController,
+  { translation: { value: otherModel } }: InferredController,
 ): readonly ObservedEffect[] {
-  const otherServers = new Map(other.servers.map((server) => [server.host, server]))
+  const otherServers = new Map(otherModel.servers.map((server) => [server.host, server]))
   const changed = model.servers.filter(
-    (server) => !deepEqual(hostState(model, server), hostState(other, otherServers.get(server.host))),
+    (server) => !deepEqual(hostState(model, server), hostState(otherModel, otherServers.get(server.host))),
   )
   // Only backends on both sides are compared. An added or removed one appears as a change of the route or setting that
   // refers to it.
-  const kept = model.backends.filter(({ name }) => backendsByName(other).has(name))
+  const kept = model.backends.filter(({ name }) => backendsByName(otherModel).has(name))
   return [
     ...hostEffects(snapshot, { ...model, servers: changed }),
     ...kept.flatMap(({ name, endpoints, service, port: _inTheName, servicePort: _likewise, ...rest }) =>
@@ -65,7 +65,10 @@ function routeEffects({ host, locations }: Server): readonly ObservedEffect[] {
     place: rulePath,
     question: 'backend',
     answer: [...groupBy(ofPath, ({ backend }) => backend)]
-      .map(([backend, own]) => `${backend} (${own.map(({ match, path }) => `${match} ${path}`).join(', ')})`)
+      .map(
+        ([backend, backendRoutes]) =>
+          `${backend} (${backendRoutes.map(({ match, path }) => `${match} ${path}`).join(', ')})`,
+      )
       .join(', '),
   }))
 }
@@ -82,13 +85,13 @@ function requestEffects(model: Model): readonly ObservedEffect[] {
         const { trace, decision } = simulateIngresses(model, request)
         const { backends: serving } = decision
         // Passes `http` to omit the certificate, which belongs to the host and would be repeated for every path.
-        const behind = explainDataPlane(model, serving, { ...request, scheme: 'http' })
+        const dataPlaneSteps = explainDataPlane(model, serving, { ...request, scheme: 'http' })
         return {
           subject: `host ${host}`,
           question: `GET ${scheme}://${name}${path}`,
           answer: [
             printAnswer(model, trace.outcome, serving),
-            ...behind.map(({ where, what }) => `${where}: ${what}`),
+            ...dataPlaneSteps.map(({ where, what }) => `${where}: ${what}`),
           ].join('; '),
         }
       }),
@@ -103,6 +106,6 @@ function requestEffects(model: Model): readonly ObservedEffect[] {
 function examplesOf(path: string, match: Model['servers'][number]['locations'][number]['route']['match']): string[] {
   if (match === 'exact') return [path]
   if (match === 'prefix') return [path, `${path.replace(/\/$/, '')}/below`]
-  const [plain = '/'] = /^\/[\w/.-]*/.exec(path) ?? []
-  return [plain, `${plain.replace(/\/$/, '')}/below`]
+  const [literalPrefix = '/'] = /^\/[\w/.-]*/.exec(path) ?? []
+  return [literalPrefix, `${literalPrefix.replace(/\/$/, '')}/below`]
 }

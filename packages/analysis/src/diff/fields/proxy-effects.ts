@@ -23,7 +23,7 @@ import { slicesOf, unknownTargets } from '../../input/slices-of.ts'
 import { summarizeOutcomes } from '../../layers/packet-summary.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
-import { flattenValue, nothing } from '../report/flatten-value.ts'
+import { emptyListText, flattenValue } from '../report/flatten-value.ts'
 import { frontEnds, outsideAddress } from '../samples/front-ends.ts'
 import { balancerEffects } from '../uncompared/not-modelled.ts'
 
@@ -83,10 +83,10 @@ function proxyEffects(
   return services.flatMap((service) => {
     // Builds the rules of one Service at a time, because each simulated packet would otherwise traverse the rules of
     // all Services.
-    const alone = snapshotOf([{ ...service, kind: 'Service' }, ...slicesOf(snapshot, service)])
+    const serviceSnapshot = snapshotOf([{ ...service, kind: 'Service' }, ...slicesOf(snapshot, service)])
     const spec = { trafficDistribution: service.spec?.trafficDistribution, ...unknownTargets(snapshot, service) }
     return [
-      ...families.flatMap(({ options, node }) => familyEffects(alone, options, node)),
+      ...families.flatMap(({ options, node }) => familyEffects(serviceSnapshot, options, node)),
       ...balancerEffects(service),
       ...leafEffects(printRef(refOf(service, 'Service')), { spec, endpoint: placement(snapshot, service) }),
     ]
@@ -131,13 +131,13 @@ function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: S
       clients.flatMap(([from, source]): ObservedEffect[] => {
         if (source === undefined) return []
         // Without local traffic detection, the rules of a cluster IP treat Pods and external clients alike.
-        const isForAll = options.detector === undefined && ip === view.facts.clusterIp
+        const isForAnyClient = options.detector === undefined && ip === view.facts.clusterIp
         const protocol = view.facts.protocol.toLowerCase()
         const packet = { entry: 'arriving', protocol, source, destination: ip, destinationPort: port } as const
         return [
           {
             subject: printRef(view.facts.service),
-            question: `${protocol} to ${name} ${isForAll ? 'from any client' : from}`,
+            question: `${protocol} to ${name} ${isForAnyClient ? 'from any client' : from}`,
             answer: summarizeOutcomes(simulatePacket(ruleset, packet, node).outcomes),
           },
         ]
@@ -165,12 +165,12 @@ function nodeFor(
   family: IpFamily,
 ): SimulatedNode {
   const node = nodeOf(snapshot, values)
-  const known = localAddresses(node)
+  const knownAddresses = localAddresses(node)
   if (nodeNetworks(node).some((cidr) => cidr.family === family))
-    return { ip: nodeIp, name: nodeIp?.text ?? '', localAddresses: known }
+    return { ip: nodeIp, name: nodeIp?.text ?? '', localAddresses: knownAddresses }
   const ip = parseIp(assumedNodeIps[family])
   const own = ip === undefined ? [] : [cidrOf(ip, familyBits(family))]
-  return { ip, name: node?.metadata?.name ?? 'a node without endpoints', localAddresses: [...known, ...own] }
+  return { ip, name: node?.metadata?.name ?? 'a node without endpoints', localAddresses: [...knownAddresses, ...own] }
 }
 
 /**
@@ -196,6 +196,6 @@ function policyEffects({ facts: servicePort }: PortView, family: IpFamily): read
     place: family === 4 ? name : `${name} over IPv6`,
     question: fieldNames[setting] ?? setting,
     answer,
-    isDefault: answer === 'false' || answer === nothing,
+    isDefault: answer === 'false' || answer === emptyListText,
   }))
 }

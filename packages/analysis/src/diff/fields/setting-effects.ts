@@ -8,7 +8,7 @@ import { type Backend, type Location, type Model, type Server, settings } from '
 import { explainCertificate } from '../../layers/ingress-backend.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { leafEffects } from '../report/effect.ts'
-import { flattenValue, nothing } from '../report/flatten-value.ts'
+import { emptyListText, flattenValue } from '../report/flatten-value.ts'
 import { type AnnotationCauses, createAnnotationCauses } from './annotation-causes.ts'
 
 /**
@@ -40,11 +40,11 @@ function locationReader(snapshot: ClusterSnapshot, model: Model, causesOf: Annot
   // `model.plain` has the settings of an Ingress without annotations.
   const defaults = flattenValue(model.plain)
   // The flattened settings are cached, because thousands of locations share a few settings objects.
-  const known = new Map<Location['features'], ReadonlyMap<string, string>>()
+  const leafCache = new Map<Location['features'], ReadonlyMap<string, string>>()
   const canaries = canariesOf(snapshot, model)
   return ({ host }, { features, denied, route }) => {
-    const leaves = known.get(features) ?? settingLeaves(features)
-    known.set(features, leaves)
+    const leaves = leafCache.get(features) ?? settingLeaves(features)
+    leafCache.set(features, leaves)
     const subject = `host ${host}`
     const pathLabel = route.pathType === 'Exact' ? `= ${route.rulePath}` : route.rulePath
     const effects = [...leaves].map(
@@ -113,7 +113,7 @@ function serverEffects(server: Server, model: Model): readonly ObservedEffect[] 
       place: 'every path',
       question: leaf,
       answer,
-      isDefault: answer === 'false' || answer === nothing,
+      isDefault: answer === 'false' || answer === emptyListText,
     }),
   )
   if (certificate === undefined) return effects
@@ -136,7 +136,7 @@ function globalEffects({ settings: values, global, options }: Model): readonly O
     subject: 'every host',
     question,
     answer,
-    isDefault: answer === nothing || fallbacks.get(question) === answer,
+    isDefault: answer === emptyListText || fallbacks.get(question) === answer,
     because,
   }))
 }

@@ -142,8 +142,8 @@ function changeOf(
   return {
     subject,
     question,
-    ...(a === undefined ? {} : { before: shown(a) }),
-    ...(b === undefined ? {} : { after: shown(b) }),
+    ...(a === undefined ? {} : { before: printAnswer(a) }),
+    ...(b === undefined ? {} : { after: printAnswer(b) }),
     ...(because.length === 0 ? {} : { because }),
   }
 }
@@ -156,7 +156,7 @@ function isSame(a: ObservedEffect | undefined, b: ObservedEffect | undefined): b
   return a?.answer === b?.answer || [a, b].every((effect) => effect === undefined || effect.isDefault === true)
 }
 
-function shown({ answer, isDefault }: ObservedEffect): string {
+function printAnswer({ answer, isDefault }: ObservedEffect): string {
   return isDefault === true ? `${answer} (the default)` : answer
 }
 
@@ -177,7 +177,7 @@ export function printChanges(
   if (format === 'markdown') {
     const rows = changes.map(
       (change) =>
-        `${markdownRow([subjectOf(change), [[headOf(change), change.curl ?? []].flat().join(': '), ...witnessLines(change)].join('; '), change.before ?? '–', change.after ?? '–'])}\n`,
+        `${markdownRow([subjectOf(change), [[headingOf(change), change.curl ?? []].flat().join(': '), ...witnessLines(change)].join('; '), change.before ?? '–', change.after ?? '–'])}\n`,
     )
     const none = notCompared.length === 0 ? 'No difference.\n' : 'No difference in what was compared.\n'
     const table = `| subject | what | before | after |\n| --- | --- | --- | --- |\n${rows.join('')}`
@@ -186,7 +186,7 @@ export function printChanges(
   const subjects = changes.map(subjectOf)
   const lines = changes.flatMap((change, at) => [
     ...(subjects[at] === subjects[at - 1] ? [] : [subjectOf(change)]),
-    `  ${headOf(change)}${change.isAccepted ? ' (accepted)' : ''}`,
+    `  ${headingOf(change)}${change.isAccepted ? ' (accepted)' : ''}`,
     ...(change.before === undefined ? [] : [`  - ${change.before}`]),
     ...(change.after === undefined ? [] : [`  + ${change.after}`]),
     ...witnessLines(change).map((line) => `    ${line}`),
@@ -211,7 +211,7 @@ function witnessLines({ witness, question, before, after, environment }: EffectC
   return lines
 }
 
-function headOf({ question, because = [] }: EffectChange): string {
+function headingOf({ question, because = [] }: EffectChange): string {
   if (because.length === 0) return question
   const causes = because.join('; ')
   // The cause may already end with the path of the Ingress rule, which is then not repeated.

@@ -35,12 +35,12 @@ function collect(given: unknown, path: string, leaves: Map<string, string>): voi
 
 function leafText(value: unknown): string {
   if (!Array.isArray(value)) return typeof value === 'string' ? plainText(value) : String(value)
-  if (value.length === 0) return nothing
+  if (value.length === 0) return emptyListText
   return value.every(isScalar) ? value.map(leafText).join(', ') : JSON.stringify(value, jsonValue)
 }
 
 /** The text of a leaf that is an empty list. */
-export const nothing = 'none'
+export const emptyListText = 'none'
 
 function isScalar(value: unknown): boolean {
   return typeof value !== 'object' || value === null

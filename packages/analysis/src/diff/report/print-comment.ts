@@ -59,7 +59,7 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
     changes.length === 0 ? '' : `\nOther changes:\n\n${printChanges(acrossEnvironments(changes), 'markdown')}`,
     markdownList('Not compared:', notCompared.map(uncomparedSentence)),
   ]
-  const folded = (summary: string): string =>
+  const collapsed = (summary: string): string =>
     `<details><summary>${summary}</summary>\n\n${details.join('').trim()}\n\n</details>\n`
   const failing = [
     ...(problems.length > 0 ? ['a file cannot be read'] : []),
@@ -67,13 +67,13 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
   ]
   if (failing.length + sentences.length === 0) {
     const line = `Kubewire passes: no change of access${notCompared.length > 0 ? ' in what was compared' : ''}.`
-    return changes.length === 0 ? `${line}\n` : folded(line)
+    return changes.length === 0 ? `${line}\n` : collapsed(line)
   }
   const verdict =
     failing.length > 0
       ? `**Kubewire fails:** ${failing.join('; ')}.`
       : '**Kubewire passes:** the gate allows these changes.'
-  return `${verdict}\n\n${sentences.join('')}\n${folded(hidden.length > 0 ? `${hidden.length} more, and details` : 'Details')}`
+  return `${verdict}\n\n${sentences.join('')}\n${collapsed(hidden.length > 0 ? `${hidden.length} more, and details` : 'Details')}`
 }
 
 /**
@@ -85,8 +85,8 @@ function sentencesOf(entries: readonly Labelled[]): readonly string[] {
   const ofOneRequest = groupBy(entries, ({ environment, subject, question, url, witness }) =>
     JSON.stringify([environment, url ?? subject, witness, witness?.before === witness?.after && question]),
   )
-  const distinct = [...ofOneRequest.values()].flatMap((alike) =>
-    alike.slice(0, 1).map((one) => ({ ...one, label: [...new Set(alike.map(({ label }) => label))].join(', ') })),
+  const distinct = [...ofOneRequest.values()].flatMap((group) =>
+    group.slice(0, 1).map((one) => ({ ...one, label: [...new Set(group.map(({ label }) => label))].join(', ') })),
   )
   // Then merges the entries that have the same changed fields. The namespace is removed from each field first.
   const ofOneEdit = groupBy(distinct, ({ label, subject, question, before, after, url, witness }) => {
@@ -134,8 +134,8 @@ function printWitness(change: Labelled): string {
 function acrossEnvironments(changes: readonly EffectChange[]): readonly EffectChange[] {
   const plain = changes.map(({ witness: _witness, curl: _curl, ...change }) => change)
   const groups = groupBy(plain, ({ environment: _, ...change }) => JSON.stringify(change))
-  return [...groups.values()].flatMap((alike) =>
-    alike.slice(0, 1).map((one) => (one.environment ? { ...one, environment: environmentsOf(alike) } : one)),
+  return [...groups.values()].flatMap((group) =>
+    group.slice(0, 1).map((one) => (one.environment ? { ...one, environment: environmentsOf(group) } : one)),
   )
 }
 

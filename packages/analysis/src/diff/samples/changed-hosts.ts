@@ -22,8 +22,10 @@ export interface ControllerModels {
 export function changedHostnames(old: ControllerModels, now: ControllerModels): ReadonlySet<string> {
   const [oldState, newState] = [old, now].map(({ input, models }) => models.map((model) => globalState(input, model)))
   if (!deepEqual(oldState, newState)) return new Set([hostnameOf('')])
-  const [was, is] = [stateByHostname(old), stateByHostname(now)]
-  return new Set([...was.keys(), ...is.keys()].filter((name) => !deepEqual(was.get(name), is.get(name))))
+  const [oldStates, newStates] = [stateByHostname(old), stateByHostname(now)]
+  return new Set(
+    [...oldStates.keys(), ...newStates.keys()].filter((name) => !deepEqual(oldStates.get(name), newStates.get(name))),
+  )
 }
 
 /**
@@ -41,8 +43,8 @@ function globalState(input: Input, model: Model): unknown {
   // The ConfigMap and the Gateway API objects are compared by their content, and `keyMatches` is a function.
   const { keyMatches: _code, gateway: _byItsObjects, configMap: _byItsKeys, ...flags } = model.options
   const values = Object.entries(model.settings).filter(([key]) => accessKeys.includes(key))
-  const replacing = servicesWithSnat(frontServices(input, model), model)
-  return [flags, values, replacing.length, model.servers.filter(hasPatternName).map(({ aliases }) => aliases)]
+  const snatServices = servicesWithSnat(frontServices(input, model), model)
+  return [flags, values, snatServices.length, model.servers.filter(hasPatternName).map(({ aliases }) => aliases)]
 }
 
 /** Returns, for each hostname, everything that can affect its requests, in a form that is used only for comparison. */
@@ -61,11 +63,12 @@ function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<strin
   for (const model of models) {
     const backends = backendsByName(model)
     for (const server of model.servers) {
-      const behind = server.locations
+      const backendStates = server.locations
         .flatMap(({ route }) => [route.backend, ...(backends.get(route.backend)?.alternatives ?? [])])
         .map((name) => backends.get(name))
         .map((one) => [one?.name, one?.canary, serviceState(one?.service?.name, one?.service?.namespace)])
-      for (const name of [server.host, ...server.aliases]) add(name, [server, behind, server.host in model.tls.hosts])
+      for (const name of [server.host, ...server.aliases])
+        add(name, [server, backendStates, server.host in model.tls.hosts])
     }
     for (const redirect of model.wwwRedirects) add(redirect.from, redirect)
   }

@@ -43,9 +43,9 @@ export function connectionChecks(
   if (changed.size === 0) return { checks: [], omittedUrls: 0 }
   const namespaces = new Set([...changed.values()].map(({ metadata }) => metadata?.namespace || 'default'))
   // A publication is one backend of an Ingress or route rule, and its `question` is a sample request for that rule.
-  const known = new Set(publicationsOf(inputs[0]).map(({ question }) => question.to))
+  const oldUrls = new Set(publicationsOf(inputs[0]).map(({ question }) => question.to))
   const ranked = publicationsOf(inputs[1])
-    .filter(({ question, isOtherScheme }) => !isOtherScheme && known.has(question.to))
+    .filter(({ question, isOtherScheme }) => !isOtherScheme && oldUrls.has(question.to))
     .map(({ owner, service, question }) => {
       const isChanged = [owner, service].some((ref) => changed.has(printRef(ref)))
       const isNear = [owner, service].some(({ namespace = '' }) => namespaces.has(namespace))
@@ -66,7 +66,7 @@ export function connectionChecks(
     }
   })
   return {
-    checks: [...urls, ...servicePorts(inputs, namespaces), ...lookups(inputs)],
+    checks: [...urls, ...servicePorts(inputs, namespaces), ...dnsChecks(inputs)],
     omittedUrls: distinct.slice(urlBudget).filter(({ distance }) => distance < 2).length,
   }
 }
@@ -105,12 +105,12 @@ function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<s
 /**
  * Returns a check for each workload on both sides, which has a hop only if the workload does not use the cluster DNS.
  */
-function lookups([before, after]: readonly [Input, Input]): readonly ConnectionCheck[] {
-  return [...workloadsOf(after).clients].flatMap(([subject, is]) => {
-    const was = workloadsOf(before).clients.get(subject)
-    if (was === undefined) return []
+function dnsChecks([before, after]: readonly [Input, Input]): readonly ConnectionCheck[] {
+  return [...workloadsOf(after).clients].flatMap(([subject, newPod]) => {
+    const oldPod = workloadsOf(before).clients.get(subject)
+    if (oldPod === undefined) return []
     const follow = (context: ExplainContext): readonly Hop[] => {
-      const pod = context.input === before ? was : is
+      const pod = context.input === before ? oldPod : newPod
       return usesClusterDns(pod.spec, context.snapshot) ? [] : [withoutClusterDns(pod)]
     }
     return { subject, question: 'the names of Services', client: subject, request: 'a DNS query for a Service', follow }

@@ -25,7 +25,7 @@ export interface Party {
 export type WorkloadSides = readonly [old: Workloads, now: Workloads]
 
 const nameLabel = 'kubernetes.io/metadata.name'
-const unnamed = '(another)'
+const unnamedNamespace = '(another)'
 /** The maximum number of workloads per group and side. More would give the same results. */
 const maxExamples = 5
 
@@ -62,7 +62,11 @@ export function syntheticParty(
   const what = Object.keys(labels).length === 0 ? 'any Pod' : `a Pod with ${printLabels(labels)}`
   const labelled = printLabels(namespaceLabels ?? {})
   const where =
-    namespace !== unnamed ? `namespace ${namespace}` : labelled ? `a namespace with ${labelled}` : 'any namespace'
+    namespace !== unnamedNamespace
+      ? `namespace ${namespace}`
+      : labelled
+        ? `a namespace with ${labelled}`
+        : 'any namespace'
   // The port numbers are arbitrary, because only the names matter.
   const ports = portNames.flatMap((name, at) =>
     ['TCP', 'UDP', 'SCTP'].map((protocol) => ({ name, protocol, containerPort: 65_535 - at })),
@@ -101,19 +105,19 @@ export function podClasses(
     )
   const parties = candidates.flatMap(({ name, namespaceLabels, labels, isExcluded }): readonly Party[] => {
     const synthetic = { ...syntheticParty(name, labels, portNames, namespaceLabels), isExcluded }
-    const [was = [], is = []] = sides.map(({ context }) => context.pods.select(name, { matchLabels: labels }))
-    const kept = was.flatMap((pod) => now.clients.get(printRef(pod.ref)) ?? [])
-    const examples = [...kept.slice(0, maxExamples), ...is.slice(0, maxExamples)].map((pod) =>
+    const [oldPods = [], newPods = []] = sides.map(({ context }) => context.pods.select(name, { matchLabels: labels }))
+    const kept = oldPods.flatMap((pod) => now.clients.get(printRef(pod.ref)) ?? [])
+    const examples = [...kept.slice(0, maxExamples), ...newPods.slice(0, maxExamples)].map((pod) =>
       workloadParty(sides, pod),
     )
     // A selector that drops a label allows more Pods, even if no workload of the input is among them.
     const isWider = candidates.some((other) => other.name === name && isProperSubset(labels, other.labels))
-    const isVague = was.length + is.length === 0 || Object.keys(labels).length === 0
+    const isVague = oldPods.length + newPods.length === 0 || Object.keys(labels).length === 0
     return isVague || isWider || isExcluded ? [...examples, synthetic] : examples
   })
   // Two Pods without labels are always included: one in some other namespace, and one in the policies' own namespace.
   const arbitraryPods = [
-    { ...syntheticParty(unnamed, {}, portNames, {}), isExcluded: true },
+    { ...syntheticParty(unnamedNamespace, {}, portNames, {}), isExcluded: true },
     syntheticParty(
       namespace,
       {},
@@ -144,18 +148,21 @@ interface NamespaceClass {
 function namespacesOf(
   { context }: Workloads,
   selector: LabelSelector | undefined,
-  own: string,
+  policyNamespace: string,
 ): readonly NamespaceClass[] {
-  if (selector === undefined) return [{ name: own, isException: false }]
+  if (selector === undefined) return [{ name: policyNamespace, isException: false }]
   return labelSets(selector).map(({ labels, isException }) => {
     const { [nameLabel]: named, ...others } = labels
-    const known = [...context.snapshot.namespaces].find(
+    const matchingNamespace = [...context.snapshot.namespaces].find(
       ({ metadata }) =>
         Object.keys(labels).length > 0 &&
         selects({ matchLabels: labels }, { ...metadata?.labels, [nameLabel]: metadata?.name ?? '' }),
     )?.metadata?.name
-    const isKnown = known !== undefined && context.policies.environment.namespaceLabels(known) !== undefined
-    return isKnown ? { name: known, isException } : { name: named ?? unnamed, namespaceLabels: others, isException }
+    const isKnown =
+      matchingNamespace !== undefined && context.policies.environment.namespaceLabels(matchingNamespace) !== undefined
+    return isKnown
+      ? { name: matchingNamespace, isException }
+      : { name: named ?? unnamedNamespace, namespaceLabels: others, isException }
   })
 }
 

@@ -82,8 +82,8 @@ function connectionsOf(sides: WorkloadSides, subject: Party, direction: Directio
   const rules = [...oldRules, ...newRules]
   const peers = rules.flatMap((rule) => rule.peers)
   const oldPeers = oldRules.flatMap((rule) => rule.peers)
-  const [own] = subject.peers
-  const namespace = own.kind === 'pod' ? own.pod.namespace : ''
+  const [subjectPeer] = subject.peers
+  const namespace = subjectPeer.kind === 'pod' ? subjectPeer.pod.namespace : ''
   const others = [
     ...podClasses(sides, namespace, peers, oldPeers, portNames(rules)),
     ...addressClasses(peers, oldPeers),
@@ -105,11 +105,15 @@ function portNames(rules: readonly PolicyRule[]): readonly string[] {
  */
 function addressClasses(peers: readonly PolicyPeer[], oldPeers: readonly PolicyPeer[]): readonly Party[] {
   const blocks = peers.flatMap(({ ipBlock }) => ipBlock ?? [])
-  const named = blocks.flatMap(({ cidr = '' }) => (cidr.endsWith('/0') ? [] : cidr))
+  const specificCidrs = blocks.flatMap(({ cidr = '' }) => (cidr.endsWith('/0') ? [] : cidr))
   const excepted = oldPeers.flatMap(({ ipBlock }) => ipBlock?.except ?? [])
   return addressesAround(blocks.flatMap(({ cidr = '', except = [] }) => [[cidr], except])).map((address) => {
     const peer: Peer = { kind: 'address', ip: parseIp(address) as Ip }
-    return { name: address, peers: [peer, peer], isExcluded: isListed(excepted, address) || !isListed(named, address) }
+    return {
+      name: address,
+      peers: [peer, peer],
+      isExcluded: isListed(excepted, address) || !isListed(specificCidrs, address),
+    }
   })
 }
 

@@ -35,9 +35,9 @@ export interface HostRequests {
   readonly requests: readonly SimulatedRequest[]
 }
 
-const plain: SchemePort = { scheme: 'http', port: 80 }
+const httpSocket: SchemePort = { scheme: 'http', port: 80 }
 /** HTTPS on its default port. */
-export const secure: SchemePort = { scheme: 'https', port: 443 }
+export const httpsSocket: SchemePort = { scheme: 'https', port: 443 }
 
 /**
  * Expands the samples into requests, for each hostname that `isWanted` accepts. A hostname also gets the samples of the
@@ -59,11 +59,11 @@ export function sampleRequests(
           ? ['unknown.invalid']
           : [...new Set(['any', 'deep.any'].map((labels) => hostname.replace(/^\*/, labels)))]
       const covering = [...new Set(coveringHostnames(hostname))].flatMap((name) => samples.get(name) ?? [])
-      const hidden = new Set(covering.flatMap(({ paths, isExact }) => (isExact ? paths : [])))
+      const exactPaths = new Set(covering.flatMap(({ paths, isExact }) => (isExact ? paths : [])))
       const shapes = covering.flatMap(({ paths, conditions, isExact }) => {
         const [first = '/'] = paths
         // If an Exact match shadows the rule's own path, its conditions are also tested on a path below it.
-        const targets = hidden.has(first) && !isExact ? [first, first.replace(/\/?$/, '/below')] : [first]
+        const targets = exactPaths.has(first) && !isExact ? [first, first.replace(/\/?$/, '/below')] : [first]
         return [
           ...paths.map((path) => ({ path })),
           ...targets.flatMap((path) => conditions.map(({ query = '', ...rest }) => ({ ...rest, path: path + query }))),
@@ -85,7 +85,7 @@ export function sampleRequests(
  * HTTPS first if the Ingress has TLS.
  */
 export function pathSample(host: string, path: string, isRegex: boolean, hasTls: boolean): Sample {
-  const sockets = hasTls ? [secure, plain] : [plain, secure]
+  const sockets = hasTls ? [httpsSocket, httpSocket] : [httpSocket, httpsSocket]
   return { hostname: hostnameOf(host), sockets, paths: pathsOf(path, isRegex), conditions: [] }
 }
 
@@ -143,14 +143,14 @@ function corsConditions(cors: unknown): readonly Conditions[] {
  */
 export function serverSamples(model: Model, isWanted: (server: Server) => boolean = () => true): readonly Sample[] {
   const backends = backendsByName(model)
-  const on = (host: string, path: string, isRegex: boolean): Sample =>
+  const sampleOn = (host: string, path: string, isRegex: boolean): Sample =>
     pathSample(host, path, isRegex, host !== '_' && Object.hasOwn(model.tls.hosts, host))
   const ofServers = model.servers.filter(isWanted).flatMap(({ host, aliases, locations, snippet = '' }) =>
     [host, ...aliases].flatMap((name) => [
       ...locations
         .filter(({ route }) => route.ingress !== undefined)
         .map(({ route, features }) => ({
-          ...on(name, route.rulePath, route.match === 'regex'),
+          ...sampleOn(name, route.rulePath, route.match === 'regex'),
           conditions: [
             ...canaryConditions(backends.get(backends.get(route.backend)?.alternatives[0] ?? '')),
             ...corsConditions(features['cors']),
@@ -158,11 +158,11 @@ export function serverSamples(model: Model, isWanted: (server: Server) => boolea
         })),
       // A server snippet may define further locations.
       ...[...snippet.matchAll(/\blocation\s+([=^~*]*)\s*"?([^\s"{]+)/g)].map(([, modifier = '', path = '']) =>
-        on(name, path, modifier.startsWith('~')),
+        sampleOn(name, path, modifier.startsWith('~')),
       ),
     ]),
   )
-  return [...ofServers, ...model.wwwRedirects.map(({ from }) => on(from, '/', false))]
+  return [...ofServers, ...model.wwwRedirects.map(({ from }) => sampleOn(from, '/', false))]
 }
 
 function canaryConditions(backend: Backend | undefined): readonly Conditions[] {
@@ -202,10 +202,12 @@ function matchConditions({ method, headers, queryParams }: ResolvedMatch): reado
     Object.fromEntries(
       matches.map(({ type, name, value }) => [name, type === 'RegularExpression' ? regexExample(value) : value]),
     )
-  const met = {
+  const matchingConditions = {
     ...(headers.length > 0 ? { headers: examples(headers) } : {}),
     query: queryParams.length > 0 ? `?${new URLSearchParams(examples(queryParams))}` : '',
   }
   // POST and DELETE serve as examples of methods that do not match.
-  return method === undefined ? [met] : [method, 'POST', 'DELETE'].map((one) => ({ ...met, method: one }))
+  return method === undefined
+    ? [matchingConditions]
+    : [method, 'POST', 'DELETE'].map((one) => ({ ...matchingConditions, method: one }))
 }

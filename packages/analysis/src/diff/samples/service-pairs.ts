@@ -11,7 +11,7 @@ import type { Workloads } from './workloads.ts'
 /** The key of a Service port in `Workloads.callees`, and the name of a client. */
 export type ServiceClientPair = readonly [key: string, name: string]
 
-const outside = 'clients outside the cluster'
+const outsideClient = 'clients outside the cluster'
 /** The name of the client that represents the Pods that are not in the input. */
 export const otherNamespacesClient = 'Pods of other namespaces'
 const minPartners = 10
@@ -29,38 +29,40 @@ export function servicePairs(
   pairBudget: number,
 ): { readonly pairs: readonly ServiceClientPair[]; readonly limit: number | undefined } {
   if (old.context.policies.all.length + now.context.policies.all.length === 0) return { pairs: [], limit: undefined }
-  const names = [...now.clients.keys()].filter((name) => old.clients.has(name))
-  const keys = [...now.callees.keys()].filter((key) => old.callees.has(key))
-  const differs = (of: (side: Workloads) => unknown): boolean => !deepEqual(of(old), of(now))
-  const changedClients = names.filter((name) => differs((side) => policyProfile(side, clientIn(side, name), 'egress')))
-  const changedKeys = keys.filter((key) =>
+  const clientNames = [...now.clients.keys()].filter((name) => old.clients.has(name))
+  const calleeKeys = [...now.callees.keys()].filter((key) => old.callees.has(key))
+  const differs = (propertyOf: (side: Workloads) => unknown): boolean => !deepEqual(propertyOf(old), propertyOf(now))
+  const changedClients = clientNames.filter((name) =>
+    differs((side) => policyProfile(side, clientIn(side, name), 'egress')),
+  )
+  const changedKeys = calleeKeys.filter((key) =>
     differs((side) =>
       side.callees.get(key)?.ends.map(({ peer, port }) => [port, policyProfile(side, peer, 'ingress')]),
     ),
   )
   const limit = Math.max(minPartners, Math.floor(pairBudget / (changedClients.length + changedKeys.length)))
   const namespaceOf = (peer: Peer | undefined): string => (peer?.kind === 'pod' ? peer.pod.namespace : '')
-  const ofClient = (name: string): string => namespaceOf(clientIn(now, name))
-  const ofCallee = (key: string): string => namespaceOf(now.callees.get(key)?.ends[0]?.peer)
-  const [clientsIn, calleesIn] = [groupBy(names, ofClient), groupBy(keys, ofCallee)]
+  const clientNamespace = (name: string): string => namespaceOf(clientIn(now, name))
+  const calleeNamespace = (key: string): string => namespaceOf(now.callees.get(key)?.ends[0]?.peer)
+  const [clientsIn, calleesIn] = [groupBy(clientNames, clientNamespace), groupBy(calleeKeys, calleeNamespace)]
   const nearest = (all: readonly string[], near: readonly string[] = []): readonly string[] =>
     all.length <= limit ? all : [...new Set([...near.slice(0, limit), ...all.slice(0, limit)])].slice(0, limit)
   const pairs = [
     ...changedKeys.flatMap((key) =>
       [
-        ...nearest(names, clientsIn.get(ofCallee(key))),
-        now.callees.get(key)?.isExposed ? outside : otherNamespacesClient,
+        ...nearest(clientNames, clientsIn.get(calleeNamespace(key))),
+        now.callees.get(key)?.isExposed ? outsideClient : otherNamespacesClient,
       ].map((name): ServiceClientPair => [key, name]),
     ),
     ...changedClients.flatMap((name) =>
       // `commonCallees` are the cluster DNS and the internet.
-      [...nearest(keys, calleesIn.get(ofClient(name))), ...commonCallees.keys()].map(
+      [...nearest(calleeKeys, calleesIn.get(clientNamespace(name))), ...commonCallees.keys()].map(
         (key): ServiceClientPair => [key, name],
       ),
     ),
   ]
   const isSampled =
-    (changedKeys.length > 0 && names.length > limit) || (changedClients.length > 0 && keys.length > limit)
+    (changedKeys.length > 0 && clientNames.length > limit) || (changedClients.length > 0 && calleeKeys.length > limit)
   return {
     pairs: [...new Map(pairs.map((pair) => [pair.join(' '), pair])).values()],
     limit: isSampled ? limit : undefined,

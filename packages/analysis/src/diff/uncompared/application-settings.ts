@@ -94,9 +94,9 @@ function accessSettings({ data }: ConfigMap): NamedDigests[1] {
  * each start with a name, optionally in INI or TOML sections.
  */
 function settingsIn(key: string, text: string): readonly (readonly [path: string, digest: string])[] {
-  const meaning = /\.(?:ya?ml|json)$/.test(key) ? parseOrText(text) : text
-  if (typeof meaning !== 'string')
-    return Object.entries(leafDigests(meaning)).map(([path, digest]) => [`${key}.${path}`, digest])
+  const parsed = /\.(?:ya?ml|json)$/.test(key) ? parseOrText(text) : text
+  if (typeof parsed !== 'string')
+    return Object.entries(leafDigests(parsed)).map(([path, digest]) => [`${key}.${path}`, digest])
   if (!text.includes('\n')) return [[key, digestOf(text)]]
   const digests = new Map<string, string>()
   let section = key

@@ -43,26 +43,29 @@ export function changedValues(
   const [old, now] = [groupBy(before, ([name]) => name), groupBy(after, ([name]) => name)]
   const result = { differing: [] as string[], harmless: [] as string[], paths: [] as string[] }
   for (const name of [...new Set([...old.keys(), ...now.keys()])].sort()) {
-    const [was, is] = [old.get(name), now.get(name)]
-    if (was === undefined || is === undefined) {
-      result.differing.push(`${name} (${was ? 'removed' : 'added'})`)
+    const [oldDefinitions, newDefinitions] = [old.get(name), now.get(name)]
+    if (oldDefinitions === undefined || newDefinitions === undefined) {
+      result.differing.push(`${name} (${oldDefinitions ? 'removed' : 'added'})`)
       continue
     }
-    const paths = changedPaths(was, is)
+    const paths = changedPaths(oldDefinitions, newDefinitions)
     // The empty path represents the whole content, which can never be declared harmless.
-    const others = paths.filter((path) => path === '' || !harmless.some((pattern) => endsLike(path, pattern)))
+    const nonHarmlessPaths = paths.filter((path) => path === '' || !harmless.some((pattern) => endsLike(path, pattern)))
     // List indexes are replaced by `*`, because inserting one item shifts all later ones.
-    const named = [
+    const shownPaths = [
       ...new Set(
-        (others.length > 0 ? others : paths).filter(Boolean).map((path) => path.replaceAll(/\[\d+\]/g, '[*]')),
+        (nonHarmlessPaths.length > 0 ? nonHarmlessPaths : paths)
+          .filter(Boolean)
+          .map((path) => path.replaceAll(/\[\d+\]/g, '[*]')),
       ),
     ]
-    const decidesAccess = is.some(([, , decides]) => decides)
-    if (others.length > 0 && !decidesAccess) result.paths.push(...named.filter(mayBeHarmless))
+    const decidesAccess = newDefinitions.some(([, , decides]) => decides)
+    if (nonHarmlessPaths.length > 0 && !decidesAccess) result.paths.push(...shownPaths.filter(mayBeHarmless))
     const list =
-      named.slice(0, maxPaths).join(', ') + (named.length > maxPaths ? ` and ${named.length - maxPaths} more` : '')
+      shownPaths.slice(0, maxPaths).join(', ') +
+      (shownPaths.length > maxPaths ? ` and ${shownPaths.length - maxPaths} more` : '')
     if (paths.length > 0)
-      result[others.length > 0 ? 'differing' : 'harmless'].push(`${name} (changed)${list && ` [${list}]`}`)
+      result[nonHarmlessPaths.length > 0 ? 'differing' : 'harmless'].push(`${name} (changed)${list && ` [${list}]`}`)
   }
   return result
 }
@@ -72,16 +75,16 @@ export function changedValues(
  * rest are compared in order. Returns the empty path if the two sides have different numbers of them.
  */
 function changedPaths(before: readonly NamedDigests[], after: readonly NamedDigests[]): readonly string[] {
-  const is = after.map(([, values]) => values)
-  const was = before
+  const newDefinitions = after.map(([, values]) => values)
+  const oldDefinitions = before
     .map(([, values]) => values)
     .filter((values) => {
-      const at = is.findIndex((other) => deepEqual(values, other))
-      if (at >= 0) is.splice(at, 1)
+      const at = newDefinitions.findIndex((other) => deepEqual(values, other))
+      if (at >= 0) newDefinitions.splice(at, 1)
       return at < 0
     })
-  if (was.length !== is.length) return ['']
-  return [...new Set(was.flatMap((values, at) => differingPaths(values, is[at] ?? {})))].sort()
+  if (oldDefinitions.length !== newDefinitions.length) return ['']
+  return [...new Set(oldDefinitions.flatMap((values, at) => differingPaths(values, newDefinitions[at] ?? {})))].sort()
 }
 
 /**

@@ -32,20 +32,23 @@ export function changedObjectValues(
     const hosts = object.kind === 'Ingress' && Array.isArray(rules) ? rules.map((rule) => rule?.host) : hostnames
     return digestOf([object.kind, object.metadata?.namespace, hosts, selector, values])
   }
-  const alone = (all: readonly ObjectValues[], others: typeof old): readonly ObjectValues[] =>
+  const onlyOnOneSide = (all: readonly ObjectValues[], others: typeof old): readonly ObjectValues[] =>
     all.filter(({ object }) => !others?.has(nameOfObject(object)))
-  const [removed, added] = [alone(before, now), alone(after, old)]
+  const [removed, added] = [onlyOnOneSide(before, now), onlyOnOneSide(after, old)]
   const [removedIds, addedIds] = [new Set(removed.map(identityOf)), new Set(added.map(identityOf))]
   const renamed = new Set(
     [...removed, ...added].filter((one) => removedIds.has(identityOf(one)) && addedIds.has(identityOf(one))),
   )
-  const valued = (own: readonly ObjectValues[], absent: readonly ObjectValues[]): readonly NamedDigests[] => [
-    ...own
+  const namedDigestsOf = (
+    present: readonly ObjectValues[],
+    absent: readonly ObjectValues[],
+  ): readonly NamedDigests[] => [
+    ...present
       .filter((one) => !renamed.has(one))
       .map(({ object, values }): NamedDigests => [nameOfObject(object), digests(values)]),
     ...absent.filter((one) => !renamed.has(one)).map(({ object }): NamedDigests => [nameOfObject(object), {}]),
   ]
-  return changedValues(valued(before, added), valued(after, removed), harmless)
+  return changedValues(namedDigestsOf(before, added), namedDigestsOf(after, removed), harmless)
 }
 
 function digests(values: ObjectValues['values']): NamedDigests[1] {
@@ -67,11 +70,11 @@ export function foreignAnnotationChanges(before: Input, after: Input): ChangedVa
       .filter((object) => /^(?:Service|Ingress|Gateway|\w+Route)$/.test(object.kind ?? '') && isReadKind(object))
       .map((object) => {
         const { annotations = {} } = object.metadata ?? {}
-        const acted = vendorAnnotations(object).filter(
+        const vendorKeys = vendorAnnotations(object).filter(
           (key) => object.kind !== 'Ingress' || !key.startsWith(nginxPrefix),
         )
-        const published = Object.keys(annotations).filter((key) => key.startsWith('external-dns.'))
-        const keys = [...acted.filter((key) => !knownHarmless.test(key) || /auth/.test(key)), ...published]
+        const externalDnsKeys = Object.keys(annotations).filter((key) => key.startsWith('external-dns.'))
+        const keys = [...vendorKeys.filter((key) => !knownHarmless.test(key) || /auth/.test(key)), ...externalDnsKeys]
         return { object, values: Object.fromEntries(keys.map((key) => [key, annotations[key]])) }
       })
   return changedObjectValues(valuesOf(before), valuesOf(after), before.harmlessValues)

@@ -17,10 +17,12 @@ import { foreignAnnotationChanges } from './object-values.ts'
 import { pairedName } from './remote-bases.ts'
 
 /**
- * The parts of an input that are compared only as written, keyed by their title in the report. `whole` contains the
+ * The parts of an input that are compared only as written, keyed by their title in the report. `allObjects` contains the
  * objects of both sides.
  */
-const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObject[]) => readonly NamedDigests[] } = {
+const parts: {
+  readonly [title: string]: (input: Input, allObjects: readonly KubeObject[]) => readonly NamedDigests[]
+} = {
   'objects of other APIs': ({ objects }) =>
     objects
       .filter(isOfOtherApi)
@@ -30,7 +32,8 @@ const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObje
       one.digest === undefined ? [] : [[pairedName(one), one.values ?? { '': one.digest }]],
     ),
   'settings of proxies and network plugins': ({ objects }) => objects.flatMap(proxySettings).map(asOneValue),
-  'labels that other policies may select by': ({ objects }, whole) => selectedLabels(objects, whole).map(asOneValue),
+  'labels that other policies may select by': ({ objects }, allObjects) =>
+    selectedLabels(objects, allObjects).map(asOneValue),
 }
 
 const uncomparedBetween = oncePer((before: Input) => oncePer((after: Input) => uncomparedChanges([before, after])))
@@ -45,22 +48,24 @@ export function uncomparedOf([before, after]: readonly [Input, Input]): ChangedV
  * the old side.
  */
 export function uncomparedChanges([before, given]: readonly [Input, Input]): ChangedValues {
-  const whole = [...before.objects, ...given.objects]
+  const allObjects = [...before.objects, ...given.objects]
   // If the old input is a live cluster, only the kinds and namespaces that were listed there can be compared.
   const [after, unlisted] = splitByListed(given, before.wasAskedFor)
-  const unknown = unlisted ? Object.values(parts).flatMap((of) => of(unlisted, whole).map(([name]) => name)) : []
+  const unlistedNames = unlisted
+    ? Object.values(parts).flatMap((digestsIn) => digestsIn(unlisted, allObjects).map(([name]) => name))
+    : []
   // The source of an unrendered release is already among its compared values, so a changed source is not reported
   // twice.
   const isComparedByValues = (id: string): boolean =>
     [before, after].every(({ skipped }) => skipped?.some((one) => one.id === id && one.values !== undefined))
   // `origins` says how each directory, file and release is deployed.
-  const moved = [...(before.origins ?? [])].filter(
+  const changedOrigins = [...(before.origins ?? [])].filter(
     ([id, origin]) => (after.origins?.get(id) ?? origin) !== origin && !isComparedByValues(id),
   )
   const changes = [
-    ...Object.entries(parts).map(([title, of]) => ({
+    ...Object.entries(parts).map(([title, digestsIn]) => ({
       title,
-      ...changedValues(of(before, whole), of(after, whole), before.harmlessValues),
+      ...changedValues(digestsIn(before, allObjects), digestsIn(after, allObjects), before.harmlessValues),
     })),
     { title: 'annotations that other controllers act on', ...foreignAnnotationChanges(before, after) },
   ]
@@ -74,9 +79,9 @@ export function uncomparedChanges([before, given]: readonly [Input, Input]): Cha
       ...templates.differing,
       ...listed(
         'what is deployed in another way',
-        moved.map(([id, origin]) => `${id} (was ${origin}, is ${after.origins?.get(id)})`),
+        changedOrigins.map(([id, origin]) => `${id} (was ${origin}, is ${after.origins?.get(id)})`),
       ),
-      ...listed('what may differ from the cluster, which was not asked for it', [...new Set(unknown)].sort()),
+      ...listed('what may differ from the cluster, which was not asked for it', [...new Set(unlistedNames)].sort()),
     ],
     harmless: [
       ...listed(
@@ -149,11 +154,11 @@ const meshLabel = /istio|linkerd|kuma\.io|cilium/
  * Returns the labels of Namespaces and Pod templates that a service mesh or a vendor's policy may select by, and the
  * mesh's annotations. For Namespaces, it also returns the labels that NetworkPolicies mention.
  */
-function selectedLabels(objects: readonly KubeObject[], whole: readonly KubeObject[]): readonly Version[] {
+function selectedLabels(objects: readonly KubeObject[], allObjects: readonly KubeObject[]): readonly Version[] {
   const keysIn = (policies: readonly KubeObject[]): ReadonlySet<string> =>
     new Set(policies.flatMap((one) => JSON.stringify(contentOf(one)).split(/[^\w./-]+/)))
-  const ofVendors = keysIn(whole.filter(isVendorNetworking))
-  const ofPolicies = keysIn(whole.filter(({ kind }) => kind === 'NetworkPolicy'))
+  const ofVendors = keysIn(allObjects.filter(isVendorNetworking))
+  const ofPolicies = keysIn(allObjects.filter(({ kind }) => kind === 'NetworkPolicy'))
   return objects.flatMap((object): readonly Version[] => {
     const isNamespace = object.kind === 'Namespace'
     const { labels = {}, annotations = {} } =

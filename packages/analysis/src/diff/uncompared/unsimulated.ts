@@ -64,7 +64,7 @@ export function unsimulatedChanges(
     isMissed: (object) => notSimulated.has(nameOf(object)) || unreached.has(nameOf(object)),
     hasUnreachedRule: (object) => unreached.has(nameOf(object)),
   }
-  const attached = new Set(
+  const usedConfigMaps = new Set(
     sides
       .flatMap((side) => [side, ...side.otherControllers])
       .flatMap(({ translation: { value } }) => [
@@ -75,7 +75,7 @@ export function unsimulatedChanges(
   )
   const valuesOf = (side: DiffSide): readonly ObjectValues[] => [
     ...[...side.input.snapshot.ingresses].map((ingress) => ingressValues(side, ingress, coverage)),
-    ...settingsValues(side, attached),
+    ...settingsValues(side, usedConfigMaps),
     ...gatewayValues(side.input, coverage),
   ]
   const { differing, harmless } = changedObjectValues(valuesOf(sides[0]), valuesOf(sides[1]), inputs[0].harmlessValues)
@@ -129,13 +129,13 @@ function unsimulatedValues(
   // A `simulated` setting still counts if the sample requests missed its object.
   const isUnsimulated = (key: string): boolean =>
     accessOf(key) !== 'harmless' && (accessOf(key) !== 'simulated' || isMissed)
-  const withNamed = (value: unknown): unknown => {
+  const withReferencedData = (value: unknown): unknown => {
     const [name = '', namespace = metadata?.namespace] = String(value).split('/').reverse()
     const secret = snapshot.secrets.get(name, namespace)?.data
     return [value, snapshot.configMaps.get(name, namespace)?.data, secret?.['ca.crt'], secret?.['ca.crl']]
   }
   return Object.fromEntries(
-    entries.filter(([key]) => isUnsimulated(key)).map(([key, value]) => [key, withNamed(value)]),
+    entries.filter(([key]) => isUnsimulated(key)).map(([key, value]) => [key, withReferencedData(value)]),
   )
 }
 
@@ -160,11 +160,11 @@ function ingressValues({ input, model }: DiffSide, ingress: Ingress, coverage: C
  * Returns the unsimulated values of the controllers' settings ConfigMaps, and of TCP/UDP ConfigMaps that no simulated
  * controller reads.
  *
- * @param attached - the ConfigMaps that a simulated controller reads, as `namespace/name`
+ * @param usedConfigMaps - the ConfigMaps that a simulated controller reads, as `namespace/name`
  */
 function settingsValues(
   { input, model }: DiffSide,
-  attached: ReadonlySet<string | undefined>,
+  usedConfigMaps: ReadonlySet<string | undefined>,
 ): readonly ObjectValues[] {
   const all = [...input.snapshot.configMaps]
   const ofSettings = new Set([
@@ -179,10 +179,10 @@ function settingsValues(
       object,
       Object.entries(object.data ?? {}),
       (key) => settingAccess.get(key),
-      !attached.has(keyOf(object)),
+      !usedConfigMaps.has(keyOf(object)),
     ),
   })
-  return [...ofSettings, ...ofStreams.filter((one) => !attached.has(keyOf(one)))].map(read)
+  return [...ofSettings, ...ofStreams.filter((one) => !usedConfigMaps.has(keyOf(one)))].map(read)
 }
 
 /** The filter types whose effect on access the sample requests show. */

@@ -34,7 +34,7 @@ spec:
       .map((problem) => ({
         object: problem.object,
         path: problem.path,
-        message: `${problem.message}; ${problem.fallback}${problem.reason === 'InvalidPathRegex' ? blocksUpstream : ''}`,
+        message: `${problem.message}; ${problem.fallback}${problem.reason === 'InvalidPathRegex' ? ingressNginxConsequence : ''}`,
         ...incompleteNote(snapshot, problem),
       }))
       .sort((a, b) => compareText(printRef(a.object), printRef(b.object))),
@@ -58,4 +58,4 @@ function incompleteNote(
     : {}
 }
 
-const blocksUpstream = '; in ingress-nginx this fails nginx -t and blocks updates to every Ingress'
+const ingressNginxConsequence = '; in ingress-nginx this fails nginx -t and blocks updates to every Ingress'

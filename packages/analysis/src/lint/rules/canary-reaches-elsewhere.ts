@@ -4,7 +4,7 @@
 
 import { type ClusterSnapshot, groupBy, type Ingress, printRef, sortedObjects } from '@kubewire/kube-model'
 import { defaultBackendName } from '@kubewire/nginx-gen'
-import { canaryOfATenth, exampleIngress, exampleService } from '../example-objects.ts'
+import { exampleIngress, exampleService, tenPercentCanary } from '../example-objects.ts'
 import { isCanary } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { outcomeOf, translationOf } from '../translation-of.ts'
@@ -29,7 +29,7 @@ export const canaryReachesElsewhere: LintRule = {
     '---\n' +
     exampleIngress({
       name: 'front-canary',
-      annotations: canaryOfATenth,
+      annotations: tenPercentCanary,
       rules: [['shop.example.org', '/', 'tea-next']],
     }),
   check: (snapshot) => {

@@ -2,7 +2,7 @@
 // canary is only an alternative backend of an existing path, so its own paths are then not served.
 
 import { type ClusterSnapshot, compareText, type ObjectRef, printRef } from '@kubewire/kube-model'
-import { canaryOfATenth, exampleIngress, exampleService } from '../example-objects.ts'
+import { exampleIngress, exampleService, tenPercentCanary } from '../example-objects.ts'
 import type { LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
@@ -18,7 +18,7 @@ export const canaryWithoutMain: LintRule = {
     exampleService('tea-next') +
     exampleIngress({
       name: 'front-canary',
-      annotations: canaryOfATenth,
+      annotations: tenPercentCanary,
       rules: [['shop.example.org', '/', 'tea-next']],
     }),
   check: (snapshot) =>

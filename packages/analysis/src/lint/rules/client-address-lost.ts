@@ -28,13 +28,13 @@ data: {whitelist-source-range: 10.0.0.0/8}
 `,
   check: (snapshot, objects = []) => {
     const { value: model } = translationOf(snapshot)
-    const replacing = servicesWithSnat(frontServices({ snapshot, objects }, model), model)
-    if (replacing.length === 0) return []
+    const snatServices = servicesWithSnat(frontServices({ snapshot, objects }, model), model)
+    if (snatServices.length === 0) return []
     const ofIngresses = model.servers.flatMap(({ locations }) => locations.map(({ features }) => features))
     // Source ranges may come from the ConfigMap (`model.plain`), from an Ingress, or from a Gateway or route.
     const hasRanges = [model.plain, ...ofIngresses, ...Object.values(model.gateway?.features ?? {})]
       .map((features) => protectionsOf(model, features, ''))
       .some(({ allowed, denied }) => allowed.length + denied.length > 0)
-    return hasRanges ? replacing.map((one) => finding(one, 'spec.externalTrafficPolicy', printSnatWarning(one))) : []
+    return hasRanges ? snatServices.map((one) => finding(one, 'spec.externalTrafficPolicy', printSnatWarning(one))) : []
   },
 }

@@ -25,7 +25,7 @@ spec: {type: NodePort, ports: [{port: 80, nodePort: 30080}]}
     for (const service of sortedObjects(snapshot.services)) {
       // The API server allocates node ports by number, regardless of protocol. Only within one Service may two
       // protocols share a number.
-      const own = new Set<string>()
+      const seenInService = new Set<string>()
       const { ports = [], healthCheckNodePort } = service.spec ?? {}
       const requests = [
         ...ports.map(({ nodePort, protocol = 'TCP' }, i) => ({
@@ -38,12 +38,12 @@ spec: {type: NodePort, ports: [{port: 80, nodePort: 30080}]}
       for (const { nodePort, protocol, path } of requests) {
         if (nodePort === undefined) continue
         const owner = owners.get(nodePort) ?? service
-        if (owner !== service || own.has(`${protocol} ${nodePort}`)) {
+        if (owner !== service || seenInService.has(`${protocol} ${nodePort}`)) {
           const message = `node port ${nodePort} is also used by ${printRef(refOf(owner))}: the API server rejects one of them`
           findings.push(finding(service, path, message))
         }
         owners.set(nodePort, owner)
-        own.add(`${protocol} ${nodePort}`)
+        seenInService.add(`${protocol} ${nodePort}`)
       }
     }
     return findings

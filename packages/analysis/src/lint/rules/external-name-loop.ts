@@ -42,7 +42,7 @@ spec: {type: ExternalName, externalName: a.shop.svc.cluster.local}
 function loopFrom(snapshot: ClusterSnapshot, start: Service): readonly string[] | undefined {
   const first = keyOf(start)
   const chain = [first]
-  for (let next = followed(snapshot, start); next !== undefined; next = followed(snapshot, next)) {
+  for (let next = targetServiceOf(snapshot, start); next !== undefined; next = targetServiceOf(snapshot, next)) {
     chain.push(keyOf(next))
     if (keyOf(next) === first) return chain
     // Gives up on a very long chain, or on a loop that does not include `start`. That loop is reported for its own
@@ -53,7 +53,7 @@ function loopFrom(snapshot: ClusterSnapshot, start: Service): readonly string[] 
 }
 
 /** Returns the Service that an ExternalName Service points to, if it is in the snapshot. */
-function followed(snapshot: ClusterSnapshot, { spec }: Service): Service | undefined {
+function targetServiceOf(snapshot: ClusterSnapshot, { spec }: Service): Service | undefined {
   if (spec?.type !== 'ExternalName') return undefined
   const [, name = '', namespace = ''] =
     /^([^.]+)\.([^.]+)\.svc(?:\.cluster\.local)?\.?$/.exec(spec.externalName ?? '') ?? []

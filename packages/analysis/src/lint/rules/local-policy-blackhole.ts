@@ -62,11 +62,15 @@ function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[
   // Endpoints without a node name do not show which nodes have one. A Service without any endpoint is reported by
   // `service-without-endpoints`.
   if (endpoints.length === 0 || endpoints.some(({ nodeName }) => nodeName === undefined)) return []
-  const alone = snapshotOf([service, ...slices])
+  const serviceSnapshot = snapshotOf([service, ...slices])
   const nodes = sortedObjects(snapshot.nodes)
-  const dropping = (destinationOf: (node: Node) => Ip | undefined, port: number, entry: 'arriving' | 'local'): string =>
+  const droppingNodeNames = (
+    destinationOf: (node: Node) => Ip | undefined,
+    port: number,
+    entry: 'arriving' | 'local',
+  ): string =>
     nodes
-      .filter((node) => drops(alone, node, destinationOf(node), port, entry))
+      .filter((node) => drops(serviceSnapshot, node, destinationOf(node), port, entry))
       .map(({ metadata }) => metadata?.name)
       .join(', ')
   const findings: LintFinding[] = []
@@ -74,7 +78,7 @@ function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[
   const [first] = ports.filter(({ protocol = 'TCP' }) => protocol === 'TCP')
   if (first === undefined) return []
   if (externalTrafficPolicy === 'Local' && first.nodePort !== undefined) {
-    const names = dropping(addressOf, first.nodePort, 'arriving')
+    const names = droppingNodeNames(addressOf, first.nodePort, 'arriving')
     if (names !== '')
       findings.push(
         finding(
@@ -85,7 +89,7 @@ function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[
       )
   }
   if (internalTrafficPolicy === 'Local') {
-    const names = dropping(() => parseIp(clusterIP), first.port, 'local')
+    const names = droppingNodeNames(() => parseIp(clusterIP), first.port, 'local')
     if (names !== '')
       findings.push(
         finding(

@@ -35,23 +35,25 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
     const servicesOf = groupBy(served, ({ pod }) => pod)
     // Returns a message if the rule's port at index `at` is a port of one of the Pod's Services, and the rule does not
     // allow the corresponding targetPort.
-    const mistake = (rule: PolicyRule, at: number, pod: KnownPod): string | undefined => {
+    const describeMistake = (rule: PolicyRule, at: number, pod: KnownPod): string | undefined => {
       const { port, protocol = 'TCP', endPort } = rule.ports[at] ?? {}
       const declared = declaredPorts(pod)
       if (port === undefined || endPort !== undefined || declared.some((one) => one.port === port || one.name === port))
         return undefined
-      const all = (servicesOf.get(pod) ?? []).flatMap(({ service }) =>
+      const servicePorts = (servicesOf.get(pod) ?? []).flatMap(({ service }) =>
         (service.spec?.ports ?? []).map((one) => ({ ...one, service })),
       )
-      if (all.some((one) => (one.targetPort ?? one.port) === port)) return undefined
-      const named = all.find((one) => (one.port === port || one.name === port) && (one.protocol ?? 'TCP') === protocol)
-      const { targetPort = named?.port } = named ?? {}
+      if (servicePorts.some((one) => (one.targetPort ?? one.port) === port)) return undefined
+      const servicePort = servicePorts.find(
+        (one) => (one.port === port || one.name === port) && (one.protocol ?? 'TCP') === protocol,
+      )
+      const { targetPort = servicePort?.port } = servicePort ?? {}
       const target =
         typeof targetPort === 'number' ? targetPort : declared.find(({ name }) => name === targetPort)?.port
-      if (named === undefined || target === undefined) return undefined
+      if (servicePort === undefined || target === undefined) return undefined
       const to = { kind: 'pod', pod } as const
       if (matchPorts(rule, { from: to, to, port: target, protocol }) === true) return undefined
-      return `${port} is a port of Service ${keyOf(named.service)}; its Pods get these connections on port ${target}, which the rule does not allow`
+      return `${port} is a port of Service ${keyOf(servicePort.service)}; its Pods get these connections on port ${target}, which the rule does not allow`
     }
     return policies.flatMap((policy) =>
       (['ingress', 'egress'] as const).flatMap((direction) =>
@@ -71,7 +73,7 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
             // If any selected Pod declares the port, the rule is probably meant for that Pod.
             if (targets.some((pod) => declaredPorts(pod).some((one) => one.port === port || one.name === port)))
               return []
-            const message = targets.map((pod) => mistake(rule, at, pod)).find(Boolean)
+            const message = targets.map((pod) => describeMistake(rule, at, pod)).find(Boolean)
             return message === undefined ? [] : [finding(policy, `${rule.path}.ports[${at}].port`, message)]
           })
         }),

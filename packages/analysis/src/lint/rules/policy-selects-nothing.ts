@@ -33,15 +33,15 @@ spec: {podSelector: {matchLabels: {app: tee}}}
         if (selector === undefined || requirements.length === 0 || pods.select(namespace, selector).length > 0)
           return []
         const message = `${printSelector(requirements)} matches no Pod in namespace ${namespace}`
-        const close = pods
+        const nearMatch = pods
           .select(namespace, {})
           .map((pod) => ({ pod, label: misspeltLabel(selector.matchLabels ?? {}, pod.labels) }))
           .find(({ label }) => label !== undefined)
         // Without a likely typo, the Pods may be defined elsewhere, so the finding gets a milder message for incomplete
         // input.
-        return close === undefined
+        return nearMatch === undefined
           ? [finding(policy, path, message, `${message} of the files; they must be defined elsewhere`)]
-          : [finding(policy, path, `${message}; ${printRef(close.pod.ref)} has ${close.label}`)]
+          : [finding(policy, path, `${message}; ${printRef(nearMatch.pod.ref)} has ${nearMatch.label}`)]
       }
       const peers = (['ingress', 'egress'] as const)
         .flatMap((direction) => rulesOf(policy, direction) ?? [])

@@ -27,14 +27,14 @@ export const rewriteDropsPath: LintRule = {
         const hasTls = (ingress.spec?.tls ?? []).length > 0
         const found = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
           (http?.paths ?? []).flatMap(({ path = '/', pathType }): LintFinding[] => {
-            const [plain = ''] = /^[\w/.-]*/.exec(path) ?? []
+            const [literalPrefix = ''] = /^[\w/.-]*/.exec(path) ?? []
             // If the path continues with a group of literal alternatives, as in `/(tea)`, the sample requests would not
             // match it.
-            if (/^\(\w/.test(path.slice(plain.length))) return []
-            const base = plain.replace(/\/$/, '')
+            if (/^\(\w/.test(path.slice(literalPrefix.length))) return []
+            const base = literalPrefix.replace(/\/$/, '')
             // Sends two different paths below the rule's literal prefix. If the backend receives the same path for
             // both, the rest is dropped.
-            const [one, other] = [`${base}/a`, `${base}/b`].map((target) => {
+            const [firstBackendPath, secondBackendPath] = [`${base}/a`, `${base}/b`].map((target) => {
               const request = {
                 scheme: hasTls ? 'https' : 'http',
                 host: host.replace(/^\*/, 'any'),
@@ -43,12 +43,13 @@ export const rewriteDropsPath: LintRule = {
               const outcome = outcomeOf(snapshot, request)
               return outcome.kind === 'proxy' ? outcome.path : target
             })
-            if (pathType === 'Exact' || one !== other || one === undefined) return []
+            if (pathType === 'Exact' || firstBackendPath !== secondBackendPath || firstBackendPath === undefined)
+              return []
             return [
               finding(
                 ingress,
                 annotationPath('rewrite-target'),
-                `${host}${base}/a and ${base}/b both reach the backend as ${one}`,
+                `${host}${base}/a and ${base}/b both reach the backend as ${firstBackendPath}`,
               ),
             ]
           }),

@@ -21,7 +21,7 @@ spec:
   rules: [{host: shop.example.org}]
 `,
   check: (snapshot, objects = []) => {
-    const awaited = new Set(objects.flatMap(certificateSecret))
+    const pendingSecrets = new Set(objects.flatMap(certificateSecret))
     return sortedObjects(snapshot.ingresses).flatMap((ingress): LintFinding[] => {
       const { namespace, annotations = {} } = ingress.metadata ?? {}
       // cert-manager issues the Secrets of an Ingress that has one of these annotations.
@@ -34,7 +34,7 @@ spec:
       return (ingress.spec?.tls ?? []).flatMap(({ secretName = '' }, i) =>
         secretName === '' ||
         snapshot.secrets.get(secretName, namespace) !== undefined ||
-        awaited.has(`${namespace}/${secretName}`)
+        pendingSecrets.has(`${namespace}/${secretName}`)
           ? []
           : [
               finding(

@@ -27,17 +27,17 @@ export async function blockHints(
   if (zone === undefined) return []
   const hints: Explanation[] = []
   for (const block of listener.blocks) {
-    const other = zoneOf(block, listener, query)
-    if (other === undefined || other.length >= zone.length) continue
+    const blockZone = zoneOf(block, listener, query)
+    if (blockZone === undefined || blockZone.length >= zone.length) continue
     const alternative = await queryBlock(block, listener, snapshot, query)
     const renamed = alternative === undefined ? undefined : changedQuestion(alternative)
     if (alternative === undefined || (alternative.outcome !== 'records' && renamed === undefined)) continue
     const answer =
       alternative.outcome === 'records' ? alternative.what.slice(alternative.what.indexOf('→')) : `→ ${renamed}`
-    const [is, takes] = [blockName(listener, other), blockName(listener, zone)]
+    const [otherBlock, handlingBlock] = [blockName(listener, blockZone), blockName(listener, zone)]
     hints.push({
       where: 'hint',
-      what: `server block ${is} has rules for this name (${answer}), but ${takes} is the longest matching zone and handles the query`,
+      what: `server block ${otherBlock} has rules for this name (${answer}), but ${handlingBlock} is the longest matching zone and handles the query`,
     })
   }
   return hints

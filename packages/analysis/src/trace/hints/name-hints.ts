@@ -33,15 +33,17 @@ export async function nameHints(
   // The name exists, but has no record of this type.
   if (outcome === 'no records') return `${bare}.` === clusterZone ? [zoneHint] : []
 
-  const [, service = '', ofService] = /^(?:[a-z0-9-]+\.)?([^.]+)\.([^.]+)\.svc\.cluster\.local$/.exec(bare) ?? []
-  if (context.snapshot.services.get(service, ofService) !== undefined) return whyNoAddress(context, bare)
+  const [, service = '', serviceNamespace] = /^(?:[a-z0-9-]+\.)?([^.]+)\.([^.]+)\.svc\.cluster\.local$/.exec(bare) ?? []
+  if (context.snapshot.services.get(service, serviceNamespace) !== undefined) return whyNoAddress(context, bare)
   const [label = '', namespace = ''] = bare.split('.')
   const names = similarServices(context.snapshot.services, label, namespace)
     .slice(0, 3)
     .map(({ metadata }) => `${metadata?.name}.${metadata?.namespace}.svc.cluster.local`)
   if (names.length === 0) return []
-  const walk = bare.endsWith('.cluster.local') ? '' : '; --client pod/NAMESPACE/NAME applies the search list of a Pod'
-  return [{ where: 'hint', what: `did you mean ${names.join(' or ')}?${walk}` }]
+  const searchListHint = bare.endsWith('.cluster.local')
+    ? ''
+    : '; --client pod/NAMESPACE/NAME applies the search list of a Pod'
+  return [{ where: 'hint', what: `did you mean ${names.join(' or ')}?${searchListHint}` }]
 }
 
 /** Runs the DNS step of the `explain` engine for a hypothetical Pod, and returns the cause that it finds. */

@@ -23,18 +23,18 @@ export function unservedHost(
   requestHost: string,
 ): readonly Explanation[] {
   const host = requestHost.replace(/:[0-9]+$/, '').toLowerCase()
-  const counted = new Set(accepted.map(printRef))
+  const acceptedNames = new Set(accepted.map(printRef))
   // A `server` for the host is not enough: a rejected Ingress with access rules gets one too, which denies requests.
   const isServed = model.servers
     .filter((server) => server.host === host || server.aliases.includes(host))
-    .some(({ locations }) => locations.some(({ route }) => route.ingress && counted.has(printRef(route.ingress))))
+    .some(({ locations }) => locations.some(({ route }) => route.ingress && acceptedNames.has(printRef(route.ingress))))
   const prefix = model.options.annotationsPrefix
   return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
     if (!namesHost(ingress, host, prefix)) return []
     const object = refOf(ingress, 'Ingress')
     const lost = lostClaim(ingress, host, prefix, problems)
     if (lost !== undefined) return reasonOf(object, [lost])
-    return isServed || counted.has(printRef(object)) ? [] : reasonOf(object, problems)
+    return isServed || acceptedNames.has(printRef(object)) ? [] : reasonOf(object, problems)
   })
 }
 
@@ -57,8 +57,8 @@ function namesHost(ingress: Ingress, host: string, prefix: string): boolean {
 }
 
 function reasonOf(object: ObjectRef, problems: Translation['problems']): Explanation {
-  const own = problems.filter((problem) => printRef(problem.object) === printRef(object))
-  const { path, message, fallback } = own.find(({ severity }) => severity === 'error') ?? own[0] ?? {}
+  const ofObject = problems.filter((problem) => printRef(problem.object) === printRef(object))
+  const { path, message, fallback } = ofObject.find(({ severity }) => severity === 'error') ?? ofObject[0] ?? {}
   const because = message === undefined ? '' : `: ${path === '' ? '' : `${path}: `}${message}; ${fallback}`
   return { where: 'why', what: `${printRef(object)} defines this host but is ignored${because}`, origin: [object] }
 }

@@ -91,8 +91,13 @@ export function contextView(config: LoadedKubeConfig, context?: string): LoadedK
  * ones, because inherited read-only properties cannot be assigned.
  */
 function writableView(config: LoadedKubeConfig): LoadedKubeConfig {
-  const readOnly = Object.entries(Object.getOwnPropertyDescriptors(config)).filter(([, one]) => one.writable === false)
-  return Object.create(config, Object.fromEntries(readOnly.map(([name, one]) => [name, { ...one, writable: true }])))
+  const readOnly = Object.entries(Object.getOwnPropertyDescriptors(config)).filter(
+    ([, descriptor]) => descriptor.writable === false,
+  )
+  return Object.create(
+    config,
+    Object.fromEntries(readOnly.map(([name, descriptor]) => [name, { ...descriptor, writable: true }])),
+  )
 }
 
 // Returns a view of `config` whose user has no exec plugin. This package runs the plugin itself, because client-node

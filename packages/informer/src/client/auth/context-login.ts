@@ -44,13 +44,13 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
       const token =
         fromPlugin?.token ?? (await fromProvider?.()) ?? (files.token ? (await files.token.read()).trim() : user.token)
       const tls: TlsMaterial = {
-        ...material('ca', cluster['certificate-authority-data'], await files.ca?.read()),
-        ...material(
+        ...tlsOption('ca', cluster['certificate-authority-data'], await files.ca?.read()),
+        ...tlsOption(
           'cert',
           user['client-certificate-data'],
           fromPlugin?.clientCertificateData ?? (await files.cert?.read()),
         ),
-        ...material('key', user['client-key-data'], fromPlugin?.clientKeyData ?? (await files.key?.read())),
+        ...tlsOption('key', user['client-key-data'], fromPlugin?.clientKeyData ?? (await files.key?.read())),
         ...(cluster['insecure-skip-tls-verify'] === true ? { rejectUnauthorized: false } : {}),
         ...(cluster['tls-server-name'] ? { servername: cluster['tls-server-name'] } : {}),
       }
@@ -74,7 +74,7 @@ function hasOwnCredentials(user: UserEntry): boolean {
 }
 
 // Returns one TLS option. As in client-go, inline base64 data takes precedence over a file.
-function material(name: 'ca' | 'cert' | 'key', data: string | undefined, fromFile: string | undefined): TlsMaterial {
+function tlsOption(name: 'ca' | 'cert' | 'key', data: string | undefined, fromFile: string | undefined): TlsMaterial {
   if (data) return { [name]: Buffer.from(data, 'base64') }
   return fromFile ? { [name]: fromFile } : {}
 }

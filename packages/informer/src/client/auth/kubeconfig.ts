@@ -54,9 +54,9 @@ type Located<T> = T & { readonly directory: string }
  * context or server is missing, or if a field has the wrong type.
  */
 export async function readKubeconfig(options: KubeconfigOptions = {}): Promise<KubeconfigContext> {
-  const found = await findContext(options)
-  if (found instanceof WatchError) throw found
-  return found
+  const contextOrError = await findContext(options)
+  if (contextOrError instanceof WatchError) throw contextOrError
+  return contextOrError
 }
 
 /**
@@ -65,9 +65,9 @@ export async function readKubeconfig(options: KubeconfigOptions = {}): Promise<K
  */
 export async function findContext(options: KubeconfigOptions): Promise<KubeconfigContext | WatchError> {
   const { path, text, env = process.env } = options
-  const named = path || env['KUBECONFIG']
-  const paths = named || join(env['HOME'] || homeDirectory(), '.kube', 'config')
-  const files = text === undefined ? await readFiles(paths, !named) : [parseFile(text, 'text', '.')]
+  const explicitPaths = path || env['KUBECONFIG']
+  const paths = explicitPaths || join(env['HOME'] || homeDirectory(), '.kube', 'config')
+  const files = text === undefined ? await readFiles(paths, !explicitPaths) : [parseFile(text, 'text', '.')]
   const contextName = options.context || files.map((file) => file['current-context']).find(Boolean) || ''
   const context = findEntry(files, 'contexts', contextName)?.context
   const cluster = findEntry(files, 'clusters', context?.cluster)

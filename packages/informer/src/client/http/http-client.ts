@@ -61,7 +61,7 @@ const rememberedWarnings = 100
 export function createHttpClient(auth: Login, options: HttpClientOptions = {}): HttpClient {
   const { clock = systemClock } = options
   const transport = createTransport(options)
-  const warn = onceEach(options.onWarning ?? ((text) => process.emitWarning(text, 'KubernetesWarning')))
+  const warn = withoutRepeats(options.onWarning ?? ((text) => process.emitWarning(text, 'KubernetesWarning')))
   // `close` aborts this controller, which cancels the pending delays and credential plugins.
   let closing = sharedController()
 
@@ -162,7 +162,7 @@ function sharedController(): AbortController {
 }
 
 /** Wraps `report` to suppress repeated texts. */
-function onceEach(report: (text: string) => void): (text: string) => void {
+function withoutRepeats(report: (text: string) => void): (text: string) => void {
   const seen = new Set<string>()
   return (text) => {
     if (seen.has(text)) return

@@ -20,10 +20,10 @@ export function createHttpCluster(auth: Login, options: HttpClientOptions = {}):
   const { clock = systemClock } = options
   const client = withRateLimit(createHttpClient(auth, options), options, clock)
   const retrying = withRetries(client)
-  const running = new Set<() => void | Promise<void>>()
+  const closeHandlers = new Set<() => void | Promise<void>>()
   const onClose: NonNullable<Cluster['onClose']> = (stop) => {
-    running.add(stop)
-    return () => void running.delete(stop)
+    closeHandlers.add(stop)
+    return () => void closeHandlers.delete(stop)
   }
   return {
     source: <T extends KubeObject>(resource: Resource<T>, scope?: Scope): ResourceSource<T> => ({
@@ -33,8 +33,8 @@ export function createHttpCluster(auth: Login, options: HttpClientOptions = {}):
     request: (request) => sendRequest(retrying, request),
     onClose,
     async close() {
-      const stopped = [...running].map((stop) => stop())
-      running.clear()
+      const stopped = [...closeHandlers].map((stop) => stop())
+      closeHandlers.clear()
       await Promise.all([...stopped, client.close()])
     },
   }

@@ -29,15 +29,15 @@ export interface ObjectParser {
 export function createObjectParser(options: { readonly keepsManagedFields?: boolean } = {}): ObjectParser {
   // The last search: its buffer, its start offset, and the offset of the match or -1. The result still applies to a
   // later `start` that is not past the match.
-  let searched: Buffer | undefined
+  let searchedBuffer: Buffer | undefined
   let searchedFrom = 0
-  let found = -1
+  let foundAt = -1
   const nextManagedFields = (bytes: Buffer, start: number): number => {
-    if (bytes === searched && start >= searchedFrom && (found < 0 || found >= start)) return found
-    searched = bytes
+    if (bytes === searchedBuffer && start >= searchedFrom && (foundAt < 0 || foundAt >= start)) return foundAt
+    searchedBuffer = bytes
     searchedFrom = start
-    found = bytes.indexOf(managedFields, start)
-    return found
+    foundAt = bytes.indexOf(managedFields, start)
+    return foundAt
   }
   return {
     parse: (bytes, start, end, metadataDepth) => {

@@ -41,8 +41,8 @@ export function readPage<T extends KubeObject>(
       }
       const { kind, metadata = {} } = envelope as Envelope
       // Reject other documents, such as a Table or a Status. They have no items and would empty the store.
-      const found = String(kind ?? 'List')
-      if (!found.endsWith('List')) throw new TypeError(`${found.slice(0, 80)} is not a list`)
+      const documentKind = String(kind ?? 'List')
+      if (!documentKind.endsWith('List')) throw new TypeError(`${documentKind.slice(0, 80)} is not a list`)
       page.resourceVersion = metadata.resourceVersion ?? ''
       if (metadata.continue) page.continue = metadata.continue
       if (metadata.remainingItemCount !== undefined) page.remainingItemCount = metadata.remainingItemCount

@@ -34,101 +34,104 @@ export interface ListSplitter {
 /** Creates a splitter. It splits only the top-level `items` field, which may be at any position in the object. */
 export function createListSplitter(options: { readonly keepsManagedFields?: boolean } = {}): ListSplitter {
   const parser = createObjectParser(options)
-  // `head` is the text up to and including `"items":[`. `rest` is the unparsed text; at the end it holds what follows
+  // `head` is the text up to and including `"items":[`. `unparsed` is the unparsed text; at the end it holds what follows
   // the items, which includes `metadata` for custom resources.
   let head: Buffer | undefined
-  let rest: Buffer = empty
-  // The chunks that have arrived but are not yet appended to `rest`.
-  let waiting: Buffer[] = []
-  let waitingBytes = 0
+  let unparsed: Buffer = empty
+  // The chunks that have arrived but are not yet appended to `unparsed`.
+  let pendingChunks: Buffer[] = []
+  let pendingBytes = 0
   let separator: Buffer | undefined
 
-  // Parses the complete items at the start of `rest` and removes them from it. `isLast` is true at the end of the
+  // Parses the complete items at the start of `unparsed` and removes them from it. `isLast` is true at the end of the
   // response.
   const takeItems = (isLast: boolean): unknown[] => {
     const items: unknown[] = []
     let start = 0
     for (;;) {
-      separator ??= separatorOf(rest, start)
-      const hit = separator === undefined ? -1 : rest.indexOf(separator, start)
-      if (hit < 0) break
+      separator ??= separatorOf(unparsed, start)
+      const separatorAt = separator === undefined ? -1 : unparsed.indexOf(separator, start)
+      if (separatorAt < 0) break
       // The separator starts with `},`, so the item ends after its first byte, and the next item starts after its
       // second.
-      const item = tryParse(start, hit + 1)
+      const item = tryParse(start, separatorAt + 1)
       if (item === undefined) break
       items.push(item)
-      start = hit + 2
+      start = separatorAt + 2
     }
     // The fast path found no more items. If the next separator has simply not arrived yet, wait for it. Otherwise count
     // brackets: the list has ended, there is no usable separator, or a match was not the end of an item.
-    const isGuessing =
-      separator !== undefined && rest.length - start < longestGuessBytes && rest.indexOf(separator, start) < 0
-    if (isLast || !isGuessing) {
-      const cut = cutByBrackets(rest, start)
-      for (const [from, to] of cut.items) items.push(parser.parse(rest, from, to, 1))
+    const awaitsSeparator =
+      separator !== undefined && unparsed.length - start < longestGuessBytes && unparsed.indexOf(separator, start) < 0
+    if (isLast || !awaitsSeparator) {
+      const cut = cutByBrackets(unparsed, start)
+      for (const [from, to] of cut.items) items.push(parser.parse(unparsed, from, to, 1))
       start = cut.next
     }
-    rest = rest.subarray(start)
+    unparsed = unparsed.subarray(start)
     return items
   }
   const tryParse = (start: number, end: number): unknown => {
     try {
-      return parser.parse(rest, start, end, 1)
+      return parser.parse(unparsed, start, end, 1)
     } catch {
       return undefined
     }
   }
-  const gather = (): void => {
-    rest = waiting.length === 1 && rest.length === 0 ? (waiting[0] as Buffer) : Buffer.concat([rest, ...waiting])
-    waiting = []
-    waitingBytes = 0
+  const appendPendingChunks = (): void => {
+    unparsed =
+      pendingChunks.length === 1 && unparsed.length === 0
+        ? (pendingChunks[0] as Buffer)
+        : Buffer.concat([unparsed, ...pendingChunks])
+    pendingChunks = []
+    pendingBytes = 0
   }
   // Completes the item that spans the previous chunk and this one. Only that item is concatenated, to avoid copying the
   // whole chunk.
   const finishCutItem = (chunk: Buffer): { readonly item: unknown; readonly next: number } | undefined => {
-    const hit = separator === undefined ? -1 : chunk.indexOf(separator)
-    if (hit < 0 || rest.length === 0 || waiting.length > 0) return undefined
-    const whole = rest
-    rest = Buffer.concat([rest, chunk.subarray(0, hit + 1)])
-    const item = tryParse(0, rest.length)
+    const separatorAt = separator === undefined ? -1 : chunk.indexOf(separator)
+    if (separatorAt < 0 || unparsed.length === 0 || pendingChunks.length > 0) return undefined
+    const previous = unparsed
+    unparsed = Buffer.concat([unparsed, chunk.subarray(0, separatorAt + 1)])
+    const item = tryParse(0, unparsed.length)
     if (item === undefined) {
-      rest = whole
+      unparsed = previous
       return undefined
     }
-    rest = empty
-    return { item, next: hit + 2 }
+    unparsed = empty
+    return { item, next: separatorAt + 2 }
   }
 
   return {
     push: (chunk) => {
       const cut = finishCutItem(chunk)
       if (cut !== undefined) {
-        rest = chunk.subarray(cut.next)
+        unparsed = chunk.subarray(cut.next)
         return [cut.item, ...takeItems(false)]
       }
-      waiting.push(chunk)
-      waitingBytes += chunk.length
+      pendingChunks.push(chunk)
+      pendingBytes += chunk.length
       // For an item larger than a chunk, concatenate only when the buffered size has doubled. This keeps copying
       // linear.
-      if (waitingBytes < rest.length) return []
-      gather()
+      if (pendingBytes < unparsed.length) return []
+      appendPendingChunks()
       if (head === undefined) {
-        const items = findItems(rest)
+        const items = findItems(unparsed)
         if (items === undefined) return []
-        head = rest.subarray(0, items)
-        rest = rest.subarray(items)
+        head = unparsed.subarray(0, items)
+        unparsed = unparsed.subarray(items)
       }
       return takeItems(false)
     },
     end: () => {
-      gather()
-      const at = head === undefined ? findItems(rest) : 0
+      appendPendingChunks()
+      const at = head === undefined ? findItems(unparsed) : 0
       // The document has no `items` array, so all of it is the envelope.
-      if (at === undefined) return { items: [], envelope: JSON.parse(rest.toString('utf8')) as unknown }
-      head ??= rest.subarray(0, at)
-      rest = rest.subarray(at)
+      if (at === undefined) return { items: [], envelope: JSON.parse(unparsed.toString('utf8')) as unknown }
+      head ??= unparsed.subarray(0, at)
+      unparsed = unparsed.subarray(at)
       const items = takeItems(true)
-      return { items, envelope: JSON.parse(head.toString('utf8') + rest.toString('utf8')) as unknown }
+      return { items, envelope: JSON.parse(head.toString('utf8') + unparsed.toString('utf8')) as unknown }
     },
   }
 }

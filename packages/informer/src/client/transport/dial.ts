@@ -46,22 +46,22 @@ export type Dial = (signal: AbortSignal) => Promise<HttpConnection>
  */
 export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
   // The TLS options for the proxy and for the server. `undefined` means that this peer does not use TLS.
-  const toProxy = proxy?.protocol === 'https:' ? proxyTrust(socketAddress(proxy).host, tls, env) : undefined
-  const toServer = server.protocol === 'https:' ? serverTrust(socketAddress(server).host, tls, env) : undefined
+  const proxyTls = proxy?.protocol === 'https:' ? proxyTrust(socketAddress(proxy).host, tls, env) : undefined
+  const serverTls = server.protocol === 'https:' ? serverTrust(socketAddress(server).host, tls, env) : undefined
   // client-go honours the same environment variable.
   const ALPNProtocols = env['DISABLE_HTTP2'] ? ['http/1.1'] : ['h2', 'http/1.1']
   const direct = { headers: { host: server.host }, pathPrefix: '' }
 
-  const negotiate = async (tcp: Socket, signal: AbortSignal, trust = toServer): Promise<HttpConnection> => {
-    const socket = toProxy ? await step('the TLS handshake', signal, () => handshake(tcp, toProxy)) : tcp
+  const negotiate = async (tcp: Socket, signal: AbortSignal, trust = serverTls): Promise<HttpConnection> => {
+    const socket = proxyTls ? await step('the TLS handshake', signal, () => handshake(tcp, proxyTls)) : tcp
     // Plain HTTP through an HTTP proxy needs no tunnel. Each request goes to the proxy with an absolute URL.
-    if (proxy && !isSocks(proxy) && !toServer)
+    if (proxy && !isSocks(proxy) && !serverTls)
       return http1Connection(socket, {
         headers: { ...direct.headers, ...proxyHeaders(proxy) },
         pathPrefix: server.origin,
       })
     if (proxy) await step("the proxy's tunnel", signal, () => openTunnel(socket, proxy, server))
-    if (!toServer) return http1Connection(socket, direct)
+    if (!serverTls) return http1Connection(socket, direct)
     const secure = await step('the TLS handshake', signal, () => handshake(socket, { ...trust, ALPNProtocols }))
     if (secure.alpnProtocol !== 'h2') return http1Connection(secure, direct)
     return step('the HTTP/2 settings', signal, () => http2Connection(secure, server.origin))
@@ -82,9 +82,9 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
       // cluster's CA signed the certificate, dial once more with options that trust it. `trust` is set only in that
       // second attempt.
       const peer = trust === undefined && error instanceof Error ? rejectedForUsage.get(error) : undefined
-      const second = peer && anyUsageTrust(socketAddress(server).host, tls, peer)
-      if (second === undefined) throw error
-      return dial(signal, second)
+      const retryTrust = peer && anyUsageTrust(socketAddress(server).host, tls, peer)
+      if (retryTrust === undefined) throw error
+      return dial(signal, retryTrust)
     }
   }
   return (signal) => dial(signal)

@@ -44,16 +44,16 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
   })
   session.setLocalWindowSize(connectionWindowBytes)
 
-  const open = new Set<Http2Exchange>()
+  const openExchanges = new Set<Http2Exchange>()
   let isRetired = false
   const destroy = (error: Error): void => {
     isRetired = true
-    for (const exchange of open) exchange.fail(error)
+    for (const exchange of openExchanges) exchange.fail(error)
     socket.destroy()
   }
   // Once no request is open, closes a retired connection, or else lets the process exit while the connection is idle.
-  const release = (): void => {
-    if (open.size > 0) return
+  const releaseIfIdle = (): void => {
+    if (openExchanges.size > 0) return
     if (isRetired || session.closed) destroy(lostError())
     else socket.unref()
   }
@@ -64,7 +64,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
   session.once('close', () => destroy(lostError()))
   // After a GOAWAY with an error code, Node destroys every stream, so save the complete responses first.
   session.on('goaway', () => {
-    for (const exchange of open) exchange.keepIfWhole()
+    for (const exchange of openExchanges) exchange.keepIfWhole()
   })
   void closed.then(async () => {
     clearInterval(timer)
@@ -72,13 +72,13 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
     destroy(socket.errored ?? lostError())
     wire.destroy()
   })
-  release()
+  releaseIfIdle()
   return {
     isMultiplexed: true,
     closed,
     canSend: () => {
       const isOpen = !isRetired && !socket.destroyed && !session.closed && !session.destroyed
-      return isOpen && open.size < (session.remoteSettings.maxConcurrentStreams ?? Number.POSITIVE_INFINITY)
+      return isOpen && openExchanges.size < (session.remoteSettings.maxConcurrentStreams ?? Number.POSITIVE_INFINITY)
     },
     send: (request) => {
       const { method, path, headers, body } = request
@@ -87,17 +87,17 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
         { endStream: body === undefined },
       )
       const exchange = startExchange(stream, request)
-      open.add(exchange)
+      openExchanges.add(exchange)
       socket.ref()
       stream.once('close', () => {
-        open.delete(exchange)
-        release()
+        openExchanges.delete(exchange)
+        releaseIfIdle()
       })
       return exchange.response
     },
     retire: () => {
       isRetired = true
-      release()
+      releaseIfIdle()
     },
     destroy: () => destroy(abortError()),
   }

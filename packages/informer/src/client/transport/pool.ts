@@ -10,7 +10,7 @@ import type { Dial } from './dial.ts'
  * its connections: they take no new requests, and close when their open ones end.
  */
 const suspectAfterMs = 1000
-const maxRepeats = 3
+const maxRetries = 3
 
 /** A connection attempt, which is aborted when no request waits for it any more. */
 interface Dialing {
@@ -45,7 +45,7 @@ export class HttpConnectionPool {
    * of a GET on a reused connection.
    */
   async send(request: WireRequest): Promise<WireResponse> {
-    for (let repeats = 0; ; repeats++) {
+    for (let retries = 0; ; retries++) {
       let connection = this.#available()
       const wasOpen = connection !== undefined
       while (connection === undefined) {
@@ -57,7 +57,7 @@ export class HttpConnectionPool {
       } catch (error) {
         // The server may have closed an idle connection just as it was reused.
         const isStale = wasOpen && request.method === 'GET' && errorCode(error) === 'ECONNRESET'
-        if (repeats === maxRepeats || !(isStale || errorCode(error) === 'REFUSED_STREAM')) throw error
+        if (retries === maxRetries || !(isStale || errorCode(error) === 'REFUSED_STREAM')) throw error
       }
     }
   }

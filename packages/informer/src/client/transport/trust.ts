@@ -13,7 +13,7 @@ import type { TlsMaterial } from './tls-material.ts'
  * none.
  */
 export function serverTrust(host: string, material: TlsMaterial, env: EnvironmentVariables): ConnectionOptions {
-  const authorities = (): Authorities => (material.ca?.length ? listedIn(material) : systemAuthorities(env))
+  const authorities = (): Authorities => (material.ca?.length ? clusterAuthorities(material) : systemAuthorities(env))
   return trust(material.servername || host, authorities, material)
 }
 
@@ -22,7 +22,7 @@ export function serverTrust(host: string, material: TlsMaterial, env: Environmen
  * verified separately inside the tunnel.
  */
 export function proxyTrust(host: string, material: TlsMaterial, env: EnvironmentVariables): ConnectionOptions {
-  return trust(host, () => [...listedIn(material), ...systemAuthorities(env)], material)
+  return trust(host, () => [...clusterAuthorities(material), ...systemAuthorities(env)], material)
 }
 
 /** The OIDs of the extended key usages anyExtendedKeyUsage and serverAuth. */
@@ -68,7 +68,7 @@ type Authorities = (string | Buffer)[]
 /**
  * Returns the certificates in `ca` one by one, and also the whole text, for the other PEM formats that OpenSSL reads.
  */
-function listedIn({ ca }: TlsMaterial): Authorities {
+function clusterAuthorities({ ca }: TlsMaterial): Authorities {
   return ca ? [ca, ...certificatesIn(String(ca))] : []
 }
 

@@ -29,13 +29,13 @@ export async function confirmSuspects<S extends Suspect>(
   running?: ConfigCheck,
   parallel = 1,
 ): Promise<readonly S[]> {
-  const fresh = suspects.filter(({ isServed }) => !isServed)
+  const newSuspects = suspects.filter(({ isServed }) => !isServed)
   // If any suspect is new, examine only the new ones, because they may have broken the others.
-  let remaining = fresh.length > 0 ? fresh : suspects
+  let remaining = newSuspects.length > 0 ? newSuspects : suspects
   const controls = new Set(remaining.map(({ without }) => without))
-  if (fresh.length === 0 && running !== undefined) controls.add(running)
+  if (newSuspects.length === 0 && running !== undefined) controls.add(running)
   // Alternate control tests and suspect tests, beginning and ending with the controls.
-  for (let rounds = fresh.length > 0 ? 1 : 2; remaining.length > 0; rounds--) {
+  for (let rounds = newSuspects.length > 0 ? 1 : 2; remaining.length > 0; rounds--) {
     for (const control of controls) if ((await control()) !== undefined) return []
     if (rounds === 0) break
     remaining = await rejectedOf(remaining, parallel)

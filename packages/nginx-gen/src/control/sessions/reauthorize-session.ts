@@ -27,26 +27,26 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
   const { owner, services } = session
   if (owner === undefined) return { refusal: checkWithoutOwner(session, rules) }
   // Only an HTTP session has a `uri`.
-  const all = 'uri' in session ? findRequestRules(session, rules) : findStreamRules(session, rules)
+  const matching = 'uri' in session ? findRequestRules(session, rules) : findStreamRules(session, rules)
   // nginx would choose the first certain match, or one of the uncertain matches before it.
-  const chosenAt = all.findIndex(({ isCertain }) => isCertain)
-  const chosen = all[chosenAt] ?? deadEnd
-  const possible = chosenAt < 0 ? all : all.slice(0, chosenAt + 1)
-  const own = all.find((one) => isOwner(session, one.owner))
+  const chosenAt = matching.findIndex(({ isCertain }) => isCertain)
+  const chosen = matching[chosenAt] ?? deadEnd
+  const possible = chosenAt < 0 ? matching : matching.slice(0, chosenAt + 1)
+  const ownRule = matching.find((one) => isOwner(session, one.owner))
 
-  const same = possible.filter(({ hasSameService }) => hasSameService)
-  const admitting = same.find((one) => one.check() === undefined)
+  const sameServiceRules = possible.filter(({ hasSameService }) => hasSameService)
+  const admitting = sameServiceRules.find((one) => one.check() === undefined)
   // If the session's own object no longer matches, the object of the admitting rule takes the session over.
-  if (admitting !== undefined) return own === undefined && admitting.isCertain ? { heir: admitting.owner } : {}
+  if (admitting !== undefined) return ownRule === undefined && admitting.isCertain ? { heir: admitting.owner } : {}
   // If the session's own object now certainly leads to another Service, a denial by an uncertain rule does not count.
-  const mayHaveMovedOn = !chosen.hasSameService && isOwner(session, chosen.owner)
-  if (same.length > 0 && !mayHaveMovedOn) return { refusal: same.at(-1)?.check() }
+  const ownerChangedService = !chosen.hasSameService && isOwner(session, chosen.owner)
+  if (sameServiceRules.length > 0 && !ownerChangedService) return { refusal: sameServiceRules.at(-1)?.check() }
 
   // No rule that leads to the same Service decides, so the session depends on its own Ingress or route.
-  if (own === undefined) return { refusal: { cause: 'gone', object: owner } }
-  if (owner.kind !== 'Ingress' && services.length > 0 && !rules.permits(printOrigin(own.owner ?? owner, services)))
+  if (ownRule === undefined) return { refusal: { cause: 'gone', object: owner } }
+  if (owner.kind !== 'Ingress' && services.length > 0 && !rules.permits(printOrigin(ownRule.owner ?? owner, services)))
     return { refusal: { cause: 'grant', object: services[0] } }
-  return { refusal: (chosen === deadEnd ? own : chosen).check() }
+  return { refusal: (chosen === deadEnd ? ownRule : chosen).check() }
 }
 
 /** Lists the matching rules in the order of lua/kubewire/route.lua and of nginx's server name matching. */

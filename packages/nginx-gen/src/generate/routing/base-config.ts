@@ -80,17 +80,17 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
   if (whyNoRouter(model) !== undefined) return undefined
   // `hosts` has one plan for each server, in the same order.
   const routed = model.servers.filter((_, at) => hosts[at]?.kind === 'routed')
-  const own = model.servers.filter((_, at) => hosts[at]?.kind !== 'routed')
+  const withBlocks = model.servers.filter((_, at) => hosts[at]?.kind !== 'routed')
   const [asServers, asRoutes] = areRedirectsServers(model) ? [model.wwwRedirects, []] : [[], model.wwwRedirects]
   // The routed names that a server block could otherwise match. An additional server lists them in `server_name`.
-  const names = listedNames([...namesOfHosts(routed, asRoutes), ...otherNames(model)], own, asServers)
+  const names = listedNames([...namesOfHosts(routed, asRoutes), ...otherNames(model)], withBlocks, asServers)
   // The router is nginx's default server, unless the catch-all host needs a server block.
-  const isDefault = routed.some(({ host }) => host === catchAllHost)
-  if (!isDefault && names.length === 0 && !model.gateway?.ports.length) return undefined
-  const rest = { ...render, model: { ...model, servers: own, wwwRedirects: asServers } }
+  const isDefaultServer = routed.some(({ host }) => host === catchAllHost)
+  if (!isDefaultServer && names.length === 0 && !model.gateway?.ports.length) return undefined
+  const blocksRender = { ...render, model: { ...model, servers: withBlocks, wwwRedirects: asServers } }
   // nginx rejects a request for a host with client certificates over another host's connection (421) only if the SNI
   // name matched some `server_name`. So the router must then match every name.
-  const matchesEverySni = own.some(
+  const matchesEverySni = withBlocks.some(
     ({ clientAuth, snippet }) => clientAuth !== undefined || snippet?.includes('ssl_verify_client'),
   )
   const treeWith = (classes: readonly SettingsClass[]): ConfigTree => {
@@ -100,11 +100,11 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
       const head = [...routerParts(render, name).head, ...more, ...shared.head]
       return routerServer({ head, own: [] }, classes, matchesEverySni && name === catchAllHost, shared.router)
     }
-    const listing = names.length > 0 || !isDefault ? serverOf(listingName, renderNames(names)) : undefined
-    const last = isDefault
+    const listing = names.length > 0 || !isDefaultServer ? serverOf(listingName, renderNames(names)) : undefined
+    const last = isDefaultServer
       ? serverOf(catchAllHost, [])
       : { server: comment('an Ingress has the default server'), http: listing?.http ?? [] }
-    const tree = renderTree(render, { ...last, listing: listing && { server: listing.server, names } }, rest)
+    const tree = renderTree(render, { ...last, listing: listing && { server: listing.server, names } }, blocksRender)
     const more = gateway === undefined ? [] : renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render)
     return withRouterHttp(withSharedAddress(tree, model, classes), more)
   }
@@ -142,18 +142,21 @@ function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Rendere
   // Requests that match no rule get the default server's responses, unless an Ingress without a host uses that server.
   const unmatched = hasCatchAllIngress(render.model) ? [] : servers.filter(({ host }) => host === catchAllHost)
   const aliases = servers.flatMap((server) => server.aliases.flatMap(aliasPatterns))
-  const mayBeTaken = createNeedsListing(aliases.filter(({ match }) => match !== 'exact'))
+  const overlapsAlias = createNeedsListing(aliases.filter(({ match }) => match !== 'exact'))
   const solvers = servers.filter((_, at) => hosts[at]?.kind === 'routed')
-  const rest = { ...render, model: { ...render.model, servers: servers.filter((one) => !solvers.includes(one)) } }
+  const blocksRender = {
+    ...render,
+    model: { ...render.model, servers: servers.filter((one) => !solvers.includes(one)) },
+  }
   const names = [
-    ...listedNames(otherNames(render.model).filter(mayBeTaken), servers, render.model.wwwRedirects),
+    ...listedNames(otherNames(render.model).filter(overlapsAlias), servers, render.model.wwwRedirects),
     ...namesOfHosts(solvers, []),
   ]
   const treeWith = (all: readonly SettingsClass[]): ConfigTree => {
     const listing =
       names.length > 0 ? { server: renderListingServer(renderNames(names), all, render), names } : undefined
     const router = { server: comment('only Gateways are routed'), http: all.flatMap(({ http }) => http), listing }
-    return withRouterHttp(withSharedAddress(renderTree(render, router, rest), render.model, all), [
+    return withRouterHttp(withSharedAddress(renderTree(render, router, blocksRender), render.model, all), [
       ...withSecondTry(renderSharedServers(gateway, all, render), sharedSource(render.model)),
       ...renderGatewayHttp(gateway, all.filter(isGatewaySettingsClass), render),
     ])
@@ -166,11 +169,11 @@ function withoutRouter({ render }: Routing): RenderedParts {
   return { treeWith: () => tree, table: {}, used: new Map() }
 }
 
-function planModel({ render: { model }, inspectServer: lookAt }: Routing): readonly HostPlan[] {
-  const whole = whyNoRouter(model)
-  const solvers = new Set(whole === undefined ? [] : solversBesideRoutes(model))
+function planModel({ render: { model }, inspectServer: inspectHost }: Routing): readonly HostPlan[] {
+  const noRouterReason = whyNoRouter(model)
+  const solvers = new Set(noRouterReason === undefined ? [] : solversOnRouteHosts(model))
   return model.servers.map((server): HostPlan => {
-    const reason = (solvers.has(server) ? undefined : whole) ?? lookAt(server).reason
+    const reason = (solvers.has(server) ? undefined : noRouterReason) ?? inspectHost(server).reason
     return reason === undefined ? { host: server.host, kind: 'routed' } : { host: server.host, kind: 'static', reason }
   })
 }
@@ -179,16 +182,16 @@ function planModel({ render: { model }, inspectServer: lookAt }: Routing): reado
  * Returns the servers that have only ACME challenge paths and whose other paths belong to a Gateway API route. They
  * must be routed, because a server block would take all paths of the host.
  */
-function solversBesideRoutes(model: Model): readonly Server[] {
+function solversOnRouteHosts(model: Model): readonly Server[] {
   if (whyNoGateways(model) !== undefined) return []
   const names = otherNames(model)
   const isNamed = createOverlapTest(names)
   // A route without hostnames (pattern `unclaimed`) gets the requests for every host that nothing else names.
-  const takesAll = !hasCatchAllIngress(model) && names.some(({ match }) => match === 'unclaimed')
+  const hasHostlessRoute = !hasCatchAllIngress(model) && names.some(({ match }) => match === 'unclaimed')
   const isCovered = createOverlapTest(blockPatterns(model.servers).filter(({ match }) => match === 'one-label'))
   return model.servers.filter((server) => {
     const name = hostPattern(server.host)
-    return solverPaths(server) !== undefined && (takesAll || isNamed(name)) && !isCovered(name)
+    return solverPaths(server) !== undefined && (hasHostlessRoute || isNamed(name)) && !isCovered(name)
   })
 }
 
