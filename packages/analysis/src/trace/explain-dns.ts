@@ -4,11 +4,11 @@
 import { createExplainContext } from '../engine/explain-context.ts'
 import { type Corefile, corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
 import { type Source, toInput } from '../input/to-input.ts'
-import { assumedAddressNote } from '../layers/proxy-place.ts'
+import { assumedAddressNote } from '../layers/connection-end.ts'
 import type { Explained } from './explained.ts'
 import { blockHints } from './hints/block-hints.ts'
 import { aliasHints, nameHints } from './hints/name-hints.ts'
-import { resolveClientOrDestination } from './resolve-place.ts'
+import { resolveClientOrDestination } from './resolve-client-or-destination.ts'
 import { explainNameAnswer, simulateLookup } from './simulate-lookup.ts'
 
 /** The DNS lookup that `explainDns` traces. */

@@ -9,14 +9,14 @@ import { ArgumentError } from '../errors.ts'
 import { findController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
+import { parseConnectionEnd } from '../layers/connection-end.ts'
 import { explainAnswer, requestOf } from '../layers/http-request.ts'
-import { parseConnectionEnd } from '../layers/proxy-place.ts'
 import { explainGateway, routeHints } from './explain-gateway.ts'
 import type { Explained } from './explained.ts'
 import { noEndpointReason } from './hints/no-endpoint-reason.ts'
 import { runtimeWarnings } from './hints/runtime-warnings.ts'
 import { unservedHost } from './hints/unserved-host.ts'
-import { resolveClientOrDestination } from './resolve-place.ts'
+import { resolveClientOrDestination } from './resolve-client-or-destination.ts'
 
 /** The HTTP request that `explainIngress` traces. */
 export interface HttpRequest {

@@ -6,7 +6,7 @@ import { type ClusterSnapshot, joinHostPort, type KubeObject, printRef, refOf, s
 import type { CaseFile } from '@kubewire/kube-model/cases'
 import { manifestObjects } from '@kubewire/kube-model/infer'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
-import { parseConnectionEnd } from '../layers/proxy-place.ts'
+import { parseConnectionEnd } from '../layers/connection-end.ts'
 
 /**
  * Returns the scenario's data with the complete `cluster`, and with all placeholders replaced.

@@ -5,7 +5,7 @@ import type { Packet } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, contains, type Ip, type Node, parseCidr, sortedObjects } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
 import { localAddresses, nodeNetworks } from '../input/proxy-input.ts'
-import { parseConnectionEnd } from '../layers/proxy-place.ts'
+import { parseConnectionEnd } from '../layers/connection-end.ts'
 
 /** The source and destination of a packet, in the syntax of `parseConnectionEnd`, such as `pod/shop/tea` or `10.0.0.1:80`. */
 export interface PacketEnds {

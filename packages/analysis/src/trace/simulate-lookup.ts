@@ -4,8 +4,8 @@
 import { explainQuery, type Listener, type Query, type QueryExplanation, queryOf, typeNumber } from '@kubewire/dns-core'
 import type { ClusterSnapshot, Explanation, KubeObject } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
+import { parseConnectionEnd } from '../layers/connection-end.ts'
 import { podResolver, podSpecOf, usesClusterDns } from '../layers/pod-resolver.ts'
-import { parseConnectionEnd } from '../layers/proxy-place.ts'
 import { searchNames } from '../layers/search-list.ts'
 
 /** The name, record type and client of a lookup. */

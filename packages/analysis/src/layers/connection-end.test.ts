@@ -1,7 +1,7 @@
 import { type EndpointSlice, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, node, pod, service } from '@kubewire/kube-model/testing'
 import { describe, expect, test } from 'vitest'
-import { firstPortNote, parseConnectionEnd } from './proxy-place.ts'
+import { firstPortNote, parseConnectionEnd } from './connection-end.ts'
 
 const ports = [
   { name: 'http', port: 80 },

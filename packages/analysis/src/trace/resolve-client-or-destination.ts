@@ -4,7 +4,7 @@
 import { type ResolvedConnectionEnd, resolveConnectionEnd as resolve } from '@kubewire/kube-model/internal'
 import { isReadKind } from '../input/api-versions.ts'
 import type { Input } from '../input/input.ts'
-import { asArgument } from '../layers/proxy-place.ts'
+import { asArgument } from '../layers/connection-end.ts'
 
 /**
  * Resolves the source or destination of a connection. `preferred` is the namespace for a name that has none.
