@@ -5,7 +5,6 @@ import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
 import type { TraceKind } from '../engine/question.ts'
 import { parseAddress } from '../view/address.ts'
 import { emptyPage, type PageEffect, type PageEvent, type PageState, stepPage } from '../view/page-state.ts'
-import { createTraceForm } from './ask-form.ts'
 import { byId } from './element.ts'
 import { createFindingsView } from './findings-view.ts'
 import { followChanges } from './follow-changes.ts'
@@ -14,6 +13,7 @@ import { createObjectDialog } from './object-dialog.ts'
 import { createPageHead } from './page-head.ts'
 import { createPathView } from './path-view.ts'
 import { createShortcuts } from './shortcuts.ts'
+import { createTraceForm } from './trace-form.ts'
 
 let state: PageState = emptyPage
 let isDrawing = false

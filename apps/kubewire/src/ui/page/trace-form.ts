@@ -5,6 +5,8 @@ import type { TraceKind } from '../engine/question.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
 import { readTyped } from '../view/read-typed.ts'
 import { suggestions } from '../view/suggest.ts'
+import { createCombobox } from './combobox.ts'
+import { h } from './element.ts'
 import {
   createConnectionFields,
   createExplainFields,
@@ -12,9 +14,7 @@ import {
   createUrlFields,
   type MakeCombobox,
   type TraceFields,
-} from './ask-fields.ts'
-import { createCombobox } from './combobox.ts'
-import { h } from './element.ts'
+} from './trace-fields.ts'
 
 /** The form with its tabs. */
 export interface TraceForm {

@@ -1,4 +1,4 @@
-// The input fields of the web UI's four trace forms, which ask-form.ts combines.
+// The input fields of the web UI's four trace forms, which trace-form.ts combines.
 
 import type {
   ConnectionTraceRequest,
