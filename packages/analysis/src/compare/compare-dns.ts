@@ -35,7 +35,7 @@ import {
   type SampleResult,
   same,
 } from './comparison.ts'
-import { dnsQuestions, printSampleQuery, type SampleQuery } from './dns-questions.ts'
+import { dnsQuestions, printSampleQuery, type SampleQuery } from './sample-queries.ts'
 
 /** The I/O that `compareDns` needs from its caller. */
 export interface DnsComparePorts {
