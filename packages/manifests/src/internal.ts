@@ -27,7 +27,6 @@ export {
 } from './load-environment.ts'
 export { loadFiles } from './load-files.ts'
 export { loadPaths } from './load-manifests.ts'
-export { validateObject } from './object-faults.ts'
 export { proposeEnvironments } from './propose-environments.ts'
 export { checkSize, isChart, isDirectory, readFileText, unreadable } from './read-file.ts'
 export {
@@ -41,4 +40,5 @@ export {
   sequenceOf,
 } from './schema.ts'
 export type { UnreadFile } from './unread-files.ts'
+export { validateObject } from './validate-object.ts'
 export { isInstalled } from './workspace.ts'

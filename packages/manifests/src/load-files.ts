@@ -4,7 +4,7 @@
 import { type Input, InputError, readManifests } from '@kubewire/analysis'
 import { describeSkipped } from '@kubewire/analysis/internal'
 import { type FileValues, type FoundFiles, findFiles, type ReadHooks } from './find-files.ts'
-import { validateObject } from './object-faults.ts'
+import { validateObject } from './validate-object.ts'
 
 // Parsing a larger file may block for seconds, so its progress message is shown beforehand.
 const manyBytes = 1_000_000

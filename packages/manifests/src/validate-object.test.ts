@@ -1,6 +1,6 @@
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { expect, it, test } from 'vitest'
-import { validateObject, validationProblems } from './object-faults.ts'
+import { validateObject, validationProblems } from './validate-object.ts'
 
 test.each([
   ['one port needs no name', '{port: 80}', []],
