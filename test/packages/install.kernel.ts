@@ -1,7 +1,7 @@
 // The two documented ways to install outside the checkout. The git route installs the last commit.
 
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -15,6 +15,11 @@ import { readmeExample } from './readme-example.ts'
 const root = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '')
 const timeoutMs = 900_000
 const yarnCache = join(root, 'node_modules/.cache/yarn')
+
+// `pnpm run` exports this repository's settings, such as strictDepBuilds. A user's project has the defaults.
+for (const [setting] of readFileSync(join(root, 'pnpm-workspace.yaml'), 'utf8').matchAll(/^\w+(?=:)/gm))
+  delete process.env[`npm_config_${setting.replace(/[A-Z]/g, '_$&').toLowerCase()}`]
+
 let dir = ''
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'kwtest-install-'))
@@ -123,8 +128,7 @@ describe('the packed libraries', () => {
         'own.test.js': usersTest,
         'rules.test.ts': readmeExample('testing', 'Test runners'),
       })
-    // vitest 5 asks for Node 22, and `pnpm run` passes this repository's engineStrict on. By default that is a warning.
-    mustInstall(dir, '--strict-peer-dependencies', '--config.engine-strict=false')
+    mustInstall(dir, '--strict-peer-dependencies')
     for (const major of majors) {
       const cwd = join(dir, `vitest-${major}`)
       cpSync(join(root, 'examples/ci/manifests'), join(cwd, 'k8s'), { recursive: true })
