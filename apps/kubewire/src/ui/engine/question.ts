@@ -46,7 +46,7 @@ export type TraceRequest = ExplainTraceRequest | NameTraceRequest | ConnectionTr
 
 export type TraceKind = TraceRequest['kind']
 
-/** Formats a Pod or workload for `ExplainAsked.from`, such as `deploy/shop/web`. */
+/** Formats a Pod or workload for `ExplainTraceRequest.from`, such as `deploy/shop/web`. */
 export function clientName({ kind, namespace, name }: ObjectRef): string {
   return `${kind.toLowerCase().replace(/^deployment$/, 'deploy')}/${namespace}/${name}`
 }

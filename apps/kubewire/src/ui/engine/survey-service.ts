@@ -14,7 +14,7 @@ export type EntryPointVerdict = Diagnosis['verdict'] | 'login' | 'restricted'
 
 /** The callers of a Service, and the verdicts for its entry points from outside. */
 export interface ServiceSurvey extends ServiceCallers {
-  /** The verdicts by `MapWay.url`. */
+  /** The verdicts by `MapEntryPoint.url`. */
   readonly verdicts: { readonly [url: string]: { readonly verdict: EntryPointVerdict; readonly summary: string } }
 }
 
