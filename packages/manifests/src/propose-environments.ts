@@ -187,18 +187,18 @@ function withNames(all: readonly Source[]): Settings['environments'] {
     all.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
   const joined = all.flatMap(beside)
   const sources = all.filter((one) => !joined.includes(one))
-  const words = sources.map((source) =>
+  const nameParts = sources.map((source) =>
     (source.values?.[0] ?? pathOfSource(source))
       .replace(/\.ya?ml$/, '')
       .split('/')
-      .map((word) => word.replace(/[.-]?values[._-]?/, '').replaceAll(/^\W+|[^\w.-]/g, ''))
+      .map((segment) => segment.replace(/[.-]?values[._-]?/, '').replaceAll(/^\W+|[^\w.-]/g, ''))
       .filter(Boolean),
   )
   const entries = sources.map((source, at) => {
-    const own = words[at] ?? []
+    const own = nameParts[at] ?? []
     const end = (parts: readonly string[], count: number): string => parts.slice(-count).join('-') || 'default'
     const count = [1, ...own.map((_, index) => index + 2)].find((length) =>
-      words.every((other) => other === own || end(other, length) !== end(own, length)),
+      nameParts.every((other) => other === own || end(other, length) !== end(own, length)),
     )
     return [
       count === undefined ? `${end(own, 1)}-${at + 1}` : end(own, count),
