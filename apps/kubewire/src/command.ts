@@ -16,7 +16,7 @@ export interface Invocation<T extends FlagTable> {
 }
 
 /** A command without the types of its flags, so that the registry can list all commands together. */
-export interface Command {
+export interface CliCommand {
   /** The part of the usage line after the command's name, such as `NAME [TYPE]`. */
   readonly usage: string
   /** Whether the command takes positional arguments. If not, they are a usage error. */
@@ -37,6 +37,6 @@ export function defineCommand<const T extends FlagTable>(definition: {
   readonly choosesEnvironments?: boolean
   readonly flags: T
   readonly run: (invocation: Invocation<T>) => Promise<ExitCode>
-}): Command {
-  return definition as unknown as Command
+}): CliCommand {
+  return definition as unknown as CliCommand
 }

@@ -5,7 +5,7 @@ import { ArgumentError } from '@kubewire/analysis/errors'
 import { parseFlags, printFlags } from '@kubewire/daemon-kit'
 import { escapeLine, groupBy, isOneEditAway, quoteFound } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
-import type { Command } from './command.ts'
+import type { CliCommand } from './command.ts'
 import { type CommandEntry, commands } from './commands/registry.ts'
 import { ClusterError, type ExitCode, exitCode, InputError, printInternalError, UsageError } from './exit-code.ts'
 import type { OriginValues } from './input/environment-values.ts'
@@ -47,7 +47,7 @@ async function runCompletion(shell: string, output: Output): Promise<ExitCode> {
 
 async function runCommandLine(
   entry: CommandEntry,
-  command: Command,
+  command: CliCommand,
   argv: readonly string[],
   output: Output,
 ): Promise<ExitCode> {
@@ -93,7 +93,7 @@ async function runCommandLine(
  * Returns the flag values for a command, with an environment of kubewire.yaml applied unless the command chooses its
  * own.
  */
-async function valuesFor(command: Command, parsed: object, given: ReadonlySet<string>): Promise<object> {
+async function valuesFor(command: CliCommand, parsed: object, given: ReadonlySet<string>): Promise<object> {
   // Leave `--allow-downloads` undefined if it was not given. `-k` downloads by default, and only an explicit `false`
   // forbids that.
   const values = { ...parsed, ...(!given.has('allow-downloads') && { 'allow-downloads': undefined }) }
@@ -149,7 +149,7 @@ function printOverview(entries: readonly CommandEntry[]): string {
   ].join('\n')
 }
 
-async function printCommandHelp(entry: CommandEntry, command: Command): Promise<string> {
+async function printCommandHelp(entry: CommandEntry, command: CliCommand): Promise<string> {
   const { ingressFlags } = await import('./input/ingress-flags.ts')
   const { proxyFlags } = await import('./input/proxy-flags.ts')
   const { dnsFlags } = await import('./input/dns-input.ts')

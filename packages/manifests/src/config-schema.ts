@@ -95,7 +95,7 @@ export const configSchema = mapping(
 )
 
 /** The validated content of kubewire.yaml. */
-export type Settings = v.InferOutput<typeof configSchema>
+export type ProjectSettings = v.InferOutput<typeof configSchema>
 
 /** A chart, kustomization, directory or file of an environment. */
-export type Source = v.InferOutput<typeof source>
+export type EnvironmentSource = v.InferOutput<typeof source>

@@ -4,7 +4,7 @@ import { existsSync, lstatSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis'
 import { quoteFound } from '@kubewire/kube-model'
-import { configSchema, type Settings, type Source } from './config-schema.ts'
+import { configSchema, type EnvironmentSource, type ProjectSettings } from './config-schema.ts'
 import { isInside, repositoryRoot } from './kustomizations.ts'
 import { isDirectory, readFileText } from './read-file.ts'
 import { readYamlFile, type SchemaError } from './schema.ts'
@@ -17,11 +17,11 @@ export interface Config {
   readonly directory: string
   /** The absolute path of the repository root. */
   readonly root: string
-  readonly settings: Settings
+  readonly settings: ProjectSettings
 }
 
 /** An environment of kubewire.yaml, with its name and the file that declares it. */
-export type Environment = Settings['environments'][string] & { readonly name: string; readonly config: Config }
+export type Environment = ProjectSettings['environments'][string] & { readonly name: string; readonly config: Config }
 
 /**
  * Reads the kubewire.yaml at `path`, which is the file itself or its directory. Returns `undefined` if there is none.
@@ -34,7 +34,7 @@ export function configAt(path: string): Config | undefined {
   // A Kubernetes manifest, such as the one that installs Kubewire, may also be called kubewire.yaml.
   if (!existsSync(file) || /^apiVersion:|^\s*\{[^{]*"apiVersion"/m.test(readFileText(file))) return undefined
   const location = { directory, root: repositoryRoot(directory) }
-  const checkPathsInside = (settings: Settings): readonly SchemaError[] =>
+  const checkPathsInside = (settings: ProjectSettings): readonly SchemaError[] =>
     namedPaths(settings)
       .filter(({ text }) => !staysInside(location, text))
       .map(({ path, text }) => ({ path, message: `expected a path in the repository, found ${quoteFound(text)}` }))
@@ -86,7 +86,7 @@ export function chooseEnvironment(config: Config, name = ''): Environment {
 }
 
 /** Returns the path of a source, whichever kind it is. */
-export const pathOfSource = ({ chart, kustomization, directory, file }: Source): string =>
+export const pathOfSource = ({ chart, kustomization, directory, file }: EnvironmentSource): string =>
   chart ?? kustomization ?? directory ?? file ?? '.'
 
 /** Returns the paths of an environment's sources and values files. */
@@ -100,7 +100,7 @@ function namedPaths({
   environments,
   diff,
   lint,
-}: Settings): readonly { readonly path: SchemaError['path']; readonly text: string }[] {
+}: ProjectSettings): readonly { readonly path: SchemaError['path']; readonly text: string }[] {
   return [
     ...Object.entries(environments).flatMap(([name, { sources }]) =>
       sources.flatMap((one, at) =>

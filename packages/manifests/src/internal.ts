@@ -13,7 +13,7 @@ export {
   environmentsOf,
   pathOfSource,
 } from './config.ts'
-export { configSchema, diffSections, type Settings, severities } from './config-schema.ts'
+export { configSchema, diffSections, type ProjectSettings, severities } from './config-schema.ts'
 export { type FileIndex, indexFiles } from './environment-files.ts'
 export type { FileValues } from './find-files.ts'
 export { checkChartValues } from './find-files.ts'

@@ -8,7 +8,7 @@ import { optionsOfControllerFlags } from '@kubewire/analysis/internal'
 import { definedOptions } from '@kubewire/kube-model/internal'
 import ignore from 'ignore'
 import { type Config, configName, type Environment, pathOfSource } from './config.ts'
-import type { Source } from './config-schema.ts'
+import type { EnvironmentSource } from './config-schema.ts'
 import { type ReadHooks, walk } from './find-files.ts'
 import { unresolvedVariables } from './flux.ts'
 import { kustomizationFile } from './kustomizations.ts'
@@ -153,7 +153,7 @@ export function checkedWhole({ name }: Environment, input: Input): Input {
   return input
 }
 
-function releaseOf(source: Source, { directory, root }: Config): Release {
+function releaseOf(source: EnvironmentSource, { directory, root }: Config): Release {
   const { chart, kustomization, file, values = [], set = {}, release = 'release-name', namespace } = source
   const name = pathOfSource(source)
   const path = resolve(directory, name)

@@ -5,7 +5,7 @@ import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
 import { isRejection } from '@kubewire/analysis/internal'
 import { compareText, groupBy } from '@kubewire/kube-model'
 import { type Config, type Environment, pathOfSource } from './config.ts'
-import type { Settings, Source } from './config-schema.ts'
+import type { EnvironmentSource, ProjectSettings } from './config-schema.ts'
 import { indexFiles } from './environment-files.ts'
 import { otherValuesFiles, walk } from './find-files.ts'
 import { isInside, kustomizationFile, readKustomization, repositoryRoot } from './kustomizations.ts'
@@ -23,7 +23,7 @@ import { fitOf, valueKeysOf } from './values-files.ts'
 export function proposeEnvironments(
   directory: string,
   render: (environment: Environment) => Input = loadEnvironment,
-): Settings['environments'] {
+): ProjectSettings['environments'] {
   const root = repositoryRoot(directory)
   const tree = walk(
     directory,
@@ -44,14 +44,15 @@ export function proposeEnvironments(
   const local = (path: string): string => relative(directory, path) || '.'
   const config: Config = { directory, root, settings: { environments: {} } }
   const index = indexFiles(config)
-  const filesOf = (source: Source): ReadonlySet<string> => index.filesOf({ name: '', config, sources: [source] })
-  let chosen: readonly { readonly source: Source; readonly own: readonly string[] }[] = []
+  const filesOf = (source: EnvironmentSource): ReadonlySet<string> =>
+    index.filesOf({ name: '', config, sources: [source] })
+  let chosen: readonly { readonly source: EnvironmentSource; readonly own: readonly string[] }[] = []
   const used = new Set<string>()
   /**
    * Adds a source, unless the sources that are already chosen read all of its `own` files. Chosen sources that the new
    * one covers in the same way are removed.
    */
-  const choose = (source: Source, own: readonly string[]): void => {
+  const choose = (source: EnvironmentSource, own: readonly string[]): void => {
     const isIn = (paths: ReadonlySet<string>, files: readonly string[]): boolean =>
       files.length > 0 && files.every((file) => paths.has(resolve(file)))
     if (isIn(used, own)) return
@@ -86,7 +87,7 @@ export function proposeEnvironments(
       .filter(({ file, fields }) => fields['kind'] !== 'Component' && !included.has(resolve(dirname(file))))
       .map(({ file }) => ({ own: [file], source: { kustomization: local(dirname(file)) } })),
     ...[...groupBy(loose, ({ name }) => dirname(name))].flatMap(
-      ([path, files]): readonly { own: string[]; source: Source }[] =>
+      ([path, files]): readonly { own: string[]; source: EnvironmentSource }[] =>
         // A directory source includes its subdirectories, so list the files individually if a chart or kustomization is
         // below it.
         [...tree.kustomizations, ...tree.charts].some((one) => isInside(one, path))
@@ -182,8 +183,8 @@ function chartOfValues(
  * Turns sources into environments, each named by the shortest unique suffix of its path. A directory of manifests that
  * contains a chart's values.yaml joins that chart's environment.
  */
-function withNames(all: readonly Source[]): Settings['environments'] {
-  const beside = ({ values }: Source): readonly Source[] =>
+function withNames(all: readonly EnvironmentSource[]): ProjectSettings['environments'] {
+  const beside = ({ values }: EnvironmentSource): readonly EnvironmentSource[] =>
     all.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
   const joined = all.flatMap(beside)
   const sources = all.filter((one) => !joined.includes(one))

@@ -11,7 +11,7 @@ import {
   proxyConfigurationsIn,
   proxyConfigurationsOf,
 } from '@kubewire/analysis/internal'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags, namesCluster } from '../input/cluster-flags.ts'
 import { ignoredControllerFlags, ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
@@ -38,7 +38,7 @@ const flags = {
  * The audit is an inventory, so its entries never make the command fail. Only problems with the input affect the exit
  * code.
  */
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '-f FILE [flags]',
   flags,
   run: async ({ values, given, output }) => {

@@ -6,7 +6,7 @@ import { failingSections } from '@kubewire/analysis/internal'
 import { parseFlags } from '@kubewire/daemon-kit'
 import { quoteFound } from '@kubewire/kube-model'
 import { diffSections } from '@kubewire/manifests/internal'
-import { type Command, defineCommand, type Invocation } from '../command.ts'
+import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
 import { exitCode, InputError, UsageError } from '../exit-code.ts'
 import type { AcceptedFile } from '../input/accepted-file.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
@@ -37,7 +37,7 @@ const flags = {
   ...ingressFlags,
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags], where each is a path, REVISION or REVISION:PATH',
   takesWords: true,
   choosesEnvironments: true,

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { compareDns, type DnsComparePorts } from '@kubewire/analysis/internal'
 import { type Ip, parseIp } from '@kubewire/kube-model'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { comparisonFlags, comparisonReporter } from '../compare/compare-command.ts'
 import { createDnsClient } from '../compare/dns-client.ts'
 import { UsageError } from '../exit-code.ts'
@@ -23,7 +23,7 @@ const flags = {
   ...comparisonFlags,
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '--server ADDRESS (-f FILE | --context NAME) [flags]',
   flags,
   run: async ({ values, output }) => {

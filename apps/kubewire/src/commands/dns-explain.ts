@@ -3,7 +3,7 @@
 
 import { explainDns } from '@kubewire/analysis'
 import { typeNumber } from '@kubewire/dns-core'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { corefileFor, dnsFlags, pluginFlags } from '../input/dns-input.ts'
@@ -23,7 +23,7 @@ const flags = {
   output: { kind: 'string', default: 'text', help: 'text or json', shorthand: 'o' },
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: 'NAME [TYPE] -f FILE [flags]',
   takesWords: true,
   flags,

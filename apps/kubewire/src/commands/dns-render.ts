@@ -2,7 +2,7 @@
 
 import { forwardZones } from '@kubewire/analysis/internal'
 import { type DnsRecord, printZone } from '@kubewire/dns-core'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags, dnsInput, pluginFlags } from '../input/dns-input.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
@@ -17,7 +17,7 @@ const flags = {
   ...textOrJson,
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '-f FILE [flags]',
   flags,
   run: async ({ values, output }) => {

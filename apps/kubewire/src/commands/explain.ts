@@ -12,7 +12,7 @@ import {
   probe,
   readTarget,
 } from '@kubewire/analysis/internal'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { exitCode, UsageError } from '../exit-code.ts'
 import { clusterFlags, namesCluster } from '../input/cluster-flags.ts'
 import { dnsFlags, readCorefile } from '../input/dns-input.ts'
@@ -65,7 +65,7 @@ const flags = {
   ...ingressFlags,
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '[METHOD] URL|HOST:PORT --from CLIENT [-f FILE] [flags]',
   takesWords: true,
   flags,

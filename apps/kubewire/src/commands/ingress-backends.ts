@@ -3,12 +3,12 @@
 
 import { joinHostPort } from '@kubewire/kube-model'
 import type { Backend, Model } from '@kubewire/nginx-gen'
-import type { Command } from '../command.ts'
+import type { CliCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { printTable } from '../output/print-table.ts'
 import { defineModelCommand } from './ingress-model-command.ts'
 
-export const command: Command = defineModelCommand({
+export const command: CliCommand = defineModelCommand({
   usage: '[NAME] -f FILE [flags]',
   takesWords: true,
   flags: {},

@@ -3,7 +3,7 @@
 
 import { printRef } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
-import type { Command } from '../command.ts'
+import type { CliCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { printTable } from '../output/print-table.ts'
 import { defineModelCommand } from './ingress-model-command.ts'
@@ -19,7 +19,7 @@ interface ShownCertificate {
   readonly issuer?: string
 }
 
-export const command: Command = defineModelCommand({
+export const command: CliCommand = defineModelCommand({
   usage: '[HOST] -f FILE [flags]',
   takesWords: true,
   flags: {},

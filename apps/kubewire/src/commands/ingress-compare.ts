@@ -2,7 +2,7 @@
 // same objects.
 
 import { compareIngress } from '@kubewire/analysis/internal'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { comparisonFlags, comparisonReporter, readDump } from '../compare/compare-command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { ignoredControllerFlags, ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
@@ -17,7 +17,7 @@ const flags = {
   ...comparisonFlags,
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '--config FILE (-f FILE | --context NAME) [flags]',
   flags,
   run: async ({ values, given, output }) => {

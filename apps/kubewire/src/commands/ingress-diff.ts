@@ -1,14 +1,14 @@
 // `kubewire ingress diff` reports the routes, backends and settings that differ between two sets of manifests.
 
 import { diffIngress } from '@kubewire/analysis'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { diffFlags, runDiff } from './run-diff.ts'
 
 const flags = { ...diffFlags, ...clusterFlags, ...ingressFlags } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
   takesWords: true,
   choosesEnvironments: true,

@@ -5,7 +5,7 @@ import { explainIngress } from '@kubewire/analysis'
 import { explainAnswer, parseConnectionEnd, requestOf } from '@kubewire/analysis/internal'
 import { type ClusterSnapshot, emptySnapshot, type Problem, printProblem } from '@kubewire/kube-model'
 import { type ConfigTree, checkConfig, parseConfig, simulateRequest } from '@kubewire/nginx-gen'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { InputError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
@@ -28,7 +28,7 @@ const flags = {
   output: { kind: 'string', default: 'text', help: 'text or json', shorthand: 'o' },
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '[METHOD] URL (-f FILE | --config FILE) [flags]',
   takesWords: true,
   flags,

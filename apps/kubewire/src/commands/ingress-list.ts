@@ -11,7 +11,7 @@ import {
   type Model,
   type Server,
 } from '@kubewire/nginx-gen'
-import type { Command } from '../command.ts'
+import type { CliCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { printTable } from '../output/print-table.ts'
 import { defineModelCommand } from './ingress-model-command.ts'
@@ -26,7 +26,7 @@ interface Row {
   readonly endpoints: number
 }
 
-export const command: Command = defineModelCommand({
+export const command: CliCommand = defineModelCommand({
   usage: '[HOST] -f FILE [flags]',
   takesWords: true,
   flags: {},

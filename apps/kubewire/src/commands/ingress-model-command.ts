@@ -4,7 +4,7 @@
 import { findController } from '@kubewire/analysis/internal'
 import type { FlagTable, FlagValues } from '@kubewire/daemon-kit'
 import type { Model } from '@kubewire/nginx-gen'
-import { type Command, defineCommand, type Invocation } from '../command.ts'
+import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
@@ -23,7 +23,7 @@ export function defineModelCommand<const T extends FlagTable>(definition: {
   /** A message for standard error when `text` returns nothing. */
   readonly none?: string
   readonly json: (model: Model, argument: string | undefined) => unknown
-}): Command {
+}): CliCommand {
   const { usage, takesWords = false, text, json, none } = definition
   return defineCommand({
     usage,

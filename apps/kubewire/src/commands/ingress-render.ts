@@ -3,12 +3,12 @@
 // server block per host instead.
 
 import { type ConfigTree, catchAllHost, type Model, printConfig, renderConfig, renderRouted } from '@kubewire/nginx-gen'
-import type { Command } from '../command.ts'
+import type { CliCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { printRoutes } from '../output/print-routes.ts'
 import { defineModelCommand } from './ingress-model-command.ts'
 
-export const command: Command = defineModelCommand({
+export const command: CliCommand = defineModelCommand({
   usage: '-f FILE [flags]',
   flags: {
     host: {

@@ -13,12 +13,12 @@ import {
   environmentsOf,
   isDirectory,
   loadEnvironment,
+  type ProjectSettings,
   pathOfSource,
   proposeEnvironments,
   repositoryRoot,
-  type Settings,
 } from '@kubewire/manifests/internal'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { exitCode, InputError, UsageError } from '../exit-code.ts'
 import { noteLines, type Output } from '../output/output.ts'
 import { writing } from '../output/write-file.ts'
@@ -55,7 +55,7 @@ const flags = {
 
 type Render = (environment: Environment) => Input
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '[DIRECTORY] [flags]',
   takesWords: true,
   flags,
@@ -128,7 +128,7 @@ function cachedRenderer(output: Output): Render {
 }
 
 function proposeConfig(directory: string, render: Render): Config {
-  const configOf = (environments: Settings['environments']): Config => ({
+  const configOf = (environments: ProjectSettings['environments']): Config => ({
     directory,
     root: repositoryRoot(directory),
     settings: { environments, lint: { failOn: 'error' } },

@@ -13,7 +13,7 @@ import {
   unreadPath,
 } from '@kubewire/analysis/internal'
 import { type Config, severities } from '@kubewire/manifests/internal'
-import { type Command, defineCommand, type Invocation } from '../command.ts'
+import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import { matchBaseline, updateBaseline } from '../input/baseline.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
@@ -45,7 +45,7 @@ const flags = {
   output: { kind: 'string', default: 'text', help: 'text, json, sarif, github or junit', shorthand: 'o' },
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '[-f FILE] [flags]',
   choosesEnvironments: true,
   flags,

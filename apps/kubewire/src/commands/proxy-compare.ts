@@ -1,7 +1,7 @@
 // `kubewire proxy compare` compares the rules saved on a node with those that kube-proxy-ts would install there.
 
 import { compareProxy } from '@kubewire/analysis/internal'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { comparisonFlags, comparisonReporter, readDump } from '../compare/compare-command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
@@ -22,7 +22,7 @@ const flags = {
   ...comparisonFlags,
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '--rules FILE --node NAME (-f FILE | --context NAME) [flags]',
   flags,
   run: async ({ values, output }) => {

@@ -2,14 +2,14 @@
 
 import { diffProxy } from '@kubewire/analysis'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { diffFlags, runDiff } from './run-diff.ts'
 
 const flags = { ...diffFlags, ...clusterFlags, ...proxyFlags } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
   takesWords: true,
   choosesEnvironments: true,

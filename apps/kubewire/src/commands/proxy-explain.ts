@@ -2,7 +2,7 @@
 // a node (`--rules`).
 
 import { explainProxy } from '@kubewire/analysis'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags, namesCluster } from '../input/cluster-flags.ts'
 import { layoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
@@ -38,7 +38,7 @@ const flags = {
   output: { kind: 'string', default: 'text', help: 'text or json', shorthand: 'o' },
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '--from PLACE --to PLACE (-f FILE | --rules FILE) [flags]',
   flags,
   run: async ({ values, output }) => {

@@ -4,7 +4,7 @@
 import { checkNode, nftOptionsOf, printJson, usesNftables } from '@kubewire/analysis/internal'
 import { buildNftTable, buildRuleset, planNftLoad, printRestore, printSave } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { layoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
@@ -25,7 +25,7 @@ const flags = {
   },
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '-f FILE [flags]',
   flags,
   run: async ({ values, output }) => {

@@ -1,7 +1,7 @@
 // The list of all commands, for run-cli.ts and shell completion. A command's module is loaded on demand, so `kubewire
 // --help` loads none.
 
-import type { Command } from '../command.ts'
+import type { CliCommand } from '../command.ts'
 
 /** What `--help` needs to know about a command, without loading its module. */
 export interface CommandEntry {
@@ -14,7 +14,7 @@ export interface CommandEntry {
   readonly example: string
   /** Whether the command is listed in the first group of `--help`. */
   readonly isEveryday?: boolean
-  readonly load: () => Promise<{ readonly command: Command }>
+  readonly load: () => Promise<{ readonly command: CliCommand }>
 }
 
 /** The commands, in the order of `kubewire --help`. */

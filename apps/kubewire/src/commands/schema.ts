@@ -4,7 +4,7 @@ import { configSchema } from '@kubewire/manifests/internal'
 import { toJsonSchema } from '@valibot/to-json-schema'
 import { type GenericSchema, union } from 'valibot'
 import { caseAreas } from '../cases/case-areas.ts'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { exitCode, UsageError } from '../exit-code.ts'
 import { baselineSchema } from '../input/baseline.ts'
 
@@ -14,7 +14,7 @@ const schemas = new Map<string, GenericSchema>([
   ['baseline', baselineSchema],
 ])
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: `(${[...schemas.keys()].join(' | ')})`,
   takesWords: true,
   flags: {},

@@ -8,7 +8,7 @@ import { exampleFiles } from '../cases/example-files.ts'
 import { findCaseFiles } from '../cases/find-case-files.ts'
 import { readCase } from '../cases/read-case.ts'
 import { runCase } from '../cases/run-case.ts'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import { readText } from '../input/read-text.ts'
 import type { Output } from '../output/output.ts'
@@ -25,7 +25,7 @@ const flags = {
   output: { kind: 'string', default: 'tap', help: 'tap, junit or json', shorthand: 'o' },
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '[DIR…] [flags]',
   takesWords: true,
   choosesEnvironments: true,

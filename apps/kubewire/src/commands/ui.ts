@@ -2,7 +2,7 @@
 // an HTTP request.
 
 import { NEVER } from 'rxjs'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { exitCode, UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags } from '../input/dns-input.ts'
@@ -34,7 +34,7 @@ const flags = {
   port: { kind: 'int', default: 0, help: 'port on 127.0.0.1; default: any free one' },
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '[-f FILE] [flags]',
   flags,
   run: async ({ values, given, output }) => {

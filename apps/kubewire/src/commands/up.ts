@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { type Command, defineCommand } from '../command.ts'
+import { type CliCommand, defineCommand } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
 import { editedFile } from '../up/checks/changes.ts'
@@ -31,7 +31,7 @@ const flags = {
   name: { kind: 'string', default: '', help: 'prefix of the network namespaces; default kubewire' },
 } as const
 
-export const command: Command = defineCommand({
+export const command: CliCommand = defineCommand({
   usage: '-f PATH [--once]',
   choosesEnvironments: true,
   flags,

@@ -31,8 +31,8 @@ import {
   indexFiles,
   loadEnvironment,
   loadWholeEnvironment,
+  type ProjectSettings,
   pathOfSource,
-  type Settings,
 } from '@kubewire/manifests/internal'
 import { InputError, UsageError } from '../exit-code.ts'
 import { noteLines, type Output } from '../output/output.ts'
@@ -70,7 +70,7 @@ export interface DiffSides {
   readonly rest?: OutsideChanges
   readonly accepted?: AcceptedFile | undefined
   /** The `diff` settings of the old side's kubewire.yaml, so that a change cannot relax the checks that apply to it. */
-  readonly settings?: Settings['diff']
+  readonly settings?: ProjectSettings['diff']
 }
 
 /** Reads OLD and NEW, each a path or git revision. With `--live`, `args` has only NEW, and OLD is the cluster. */
@@ -189,7 +189,7 @@ interface DeclaredSide {
   readonly side: DiffSide
   readonly config: Config
   /** The content of this side's own kubewire.yaml, if it has one. */
-  readonly written: Settings | undefined
+  readonly written: ProjectSettings | undefined
   /** Whether this side has no kubewire.yaml, and uses the environments of the other side. */
   readonly isBorrowed: boolean
 }

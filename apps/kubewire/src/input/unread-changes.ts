@@ -16,7 +16,7 @@ import {
   parseOrText,
   unrenderedChanges,
 } from '@kubewire/analysis/internal'
-import type { FileIndex, Settings, UnreadFile } from '@kubewire/manifests/internal'
+import type { FileIndex, ProjectSettings, UnreadFile } from '@kubewire/manifests/internal'
 
 /** The files of the old or the new side. */
 export interface SideFiles {
@@ -36,7 +36,7 @@ export interface OutsideChanges extends ChangedValues {
 }
 
 /** Lists the templates without output and the unread files that differ between the sides. */
-export function unreadChanges(old: SideFiles, now: SideFiles, settings: Settings['diff']): OutsideChanges {
+export function unreadChanges(old: SideFiles, now: SideFiles, settings: ProjectSettings['diff']): OutsideChanges {
   const leftovers = new Set(old.unread.filter((file) => isRemovedLeftover(file, old, now)).map(({ id }) => id))
   // Compare content, not membership of `unread`. A file may be unread on one side only because an environment started
   // or stopped reading it.

@@ -9,7 +9,7 @@ import { type JsonObject, objectAt } from '../api/json.ts'
 import type { FieldPath } from '../decode/document.ts'
 import { isLabelKey, isLabelValue } from '../labels.ts'
 import { nearestWord } from '../nearest-word.ts'
-import type { InputError } from './why-unusable.ts'
+import type { UnusableObject } from './why-unusable.ts'
 
 interface Part {
   readonly steps: FieldPath
@@ -25,9 +25,9 @@ export function lostProtections(
   decoded: DecodedFields,
   home: readonly string[],
   keys: readonly string[],
-): readonly InputError[] {
+): readonly UnusableObject[] {
   const inPlace = mappingAt(decoded.object, home)
-  const errors: InputError[] = []
+  const errors: UnusableObject[] = []
   // A work queue: the loop appends the children of each part, and so visits them too.
   const queue = rejectedParts(decoded, home)
   const seen = new Set<unknown>()

@@ -17,16 +17,16 @@ import { kindOf, receivedObjects, whyTooLarge } from '../received.ts'
 import { isLookalikeResource } from '../snapshot.ts'
 import { findInvalid } from './invalid-values.ts'
 import { type Item, typedObject } from './source-items.ts'
-import { type InputError, meantField, whyUnusable } from './why-unusable.ts'
+import { meantField, type UnusableObject, whyUnusable } from './why-unusable.ts'
 
 /** A generator's findings about one object's access restrictions. */
 export interface ProtectionCheck {
   /** True if the object has a setting that restricts access. */
   readonly isProtected: boolean
   /** Restrictions that have no effect because they are misplaced or misspelt. They cause the object to be skipped. */
-  readonly misplaced: readonly InputError[]
+  readonly misplaced: readonly UnusableObject[]
   /** Other mistakes that could widen access. They also cause the object to be skipped. */
-  readonly mistakes?: readonly InputError[]
+  readonly mistakes?: readonly UnusableObject[]
   /** The fields that the object has only under a wrong name or in a wrong position. */
   readonly lostFields?: readonly string[]
   readonly warnings?: readonly Problem[]
@@ -157,7 +157,12 @@ function withGeneratedName(object: KubeObject): KubeObject {
   return { ...object, metadata: { ...object.metadata, name: generateName.slice(0, 58) + suffix } }
 }
 
-function errorOf({ positionOf }: Item, object: KubeObject, { steps, message }: InputError, fallback: string): Problem {
+function errorOf(
+  { positionOf }: Item,
+  object: KubeObject,
+  { steps, message }: UnusableObject,
+  fallback: string,
+): Problem {
   const location = { object: refOf(object), path: steps.join('.'), ...(positionOf && { position: positionOf(steps) }) }
   return { code: 'MODEL_FIELD_TYPE', severity: 'error', ...location, message, fallback }
 }

@@ -18,7 +18,7 @@ export { assumeNamespaces } from '../infer/assume-namespaces.ts'
 export { changedObjects, indexObjects } from './index-objects.ts'
 export { lostProtections } from './lost-protections.ts'
 export type { FindProtections, ProtectionCheck, Unread } from './read-item.ts'
-export { type InputError, meantField } from './why-unusable.ts'
+export { meantField, type UnusableObject } from './why-unusable.ts'
 
 /** The result of `readObjects`. */
 export interface ReadObjects {

@@ -11,13 +11,13 @@ import type { Service } from '../objects/service.ts'
 import { quoteFound } from '../problem.ts'
 
 /** An error message, with the path of the field that it is about. */
-export interface InputError {
+export interface UnusableObject {
   readonly steps: FieldPath
   readonly message: string
 }
 
 /** Returns the first reason why the object must be skipped, if there is one. */
-export function whyUnusable(object: KubeObject, { misfits }: DecodedFields): InputError | undefined {
+export function whyUnusable(object: KubeObject, { misfits }: DecodedFields): UnusableObject | undefined {
   const { apiVersion, kind, metadata } = object
   if (kind === 'IngressClass') return undefined
   if (/^(?:extensions|\w+\.k8s\.io)\/v1beta1$/.test(String(apiVersion)))
@@ -58,18 +58,18 @@ const typeNames: { readonly [kind: string]: string } = {
 }
 
 /** Describes a type error. The message omits the value, which may be part of a Secret. */
-export function typeError({ steps, key, type, value }: WrongValue): InputError {
+export function typeError({ steps, key, type, value }: WrongValue): UnusableObject {
   const message = `expected ${typeNames[type.kind] ?? 'string'}, got ${Array.isArray(value) ? 'array' : typeof value}`
   return { steps: key === undefined ? steps : [...steps, key], message }
 }
 
 /** Returns an error unless the value is empty or one of the allowed values. */
-export function noneOf(steps: FieldPath, value: string | undefined, ...allowed: string[]): InputError | undefined {
+export function noneOf(steps: FieldPath, value: string | undefined, ...allowed: string[]): UnusableObject | undefined {
   if (!value || allowed.includes(value)) return undefined
   return { steps, message: `expected one of ${allowed.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
 }
 
-function serviceError({ spec }: Service): InputError | undefined {
+function serviceError({ spec }: Service): UnusableObject | undefined {
   return (
     noneOf(['spec', 'type'], spec?.type, 'ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName') ??
     noneOf(['spec', 'externalTrafficPolicy'], spec?.externalTrafficPolicy, 'Cluster', 'Local') ??
@@ -77,7 +77,7 @@ function serviceError({ spec }: Service): InputError | undefined {
   )
 }
 
-function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: Ingress): InputError | undefined {
+function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: Ingress): UnusableObject | undefined {
   for (const [i, { http }] of rules.entries())
     for (const [j, { path = '/', pathType, backend }] of (http?.paths ?? []).entries()) {
       const at = (field: string): FieldPath => ['spec', 'rules', i, 'http', 'paths', j, field]
@@ -94,7 +94,7 @@ function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: I
   return defaultBackend && backendError(['spec', 'defaultBackend'], defaultBackend)
 }
 
-function backendError(steps: FieldPath, backend: IngressBackend | undefined): InputError | undefined {
+function backendError(steps: FieldPath, backend: IngressBackend | undefined): UnusableObject | undefined {
   if (backend === undefined) return { steps, message: 'expected object, got undefined' }
   const { service, resource } = backend
   if (resource !== undefined || (service?.name && (service.port?.number || service.port?.name))) return undefined

@@ -7,9 +7,9 @@ import { isAccessRule } from '@kubewire/kube-model/internal'
 import {
   type DecodedFields,
   type FindProtections,
-  type InputError,
   lostProtections,
   meantField,
+  type UnusableObject,
 } from '@kubewire/kube-model/internal/input'
 import { annotations } from '../read/annotations/registry.ts'
 import { settings } from '../read/config-map/registry.ts'
@@ -76,7 +76,10 @@ const narrowingFields: readonly string[] = ['host', 'path', 'pathType', 'ingress
  * Returns the routing fields (`host`, `path`, …) that an Ingress lacks because they are misspelled or in the wrong
  * place.
  */
-function lostFields(decoded: DecodedFields, ingress: Ingress): readonly (InputError & { readonly field: string })[] {
+function lostFields(
+  decoded: DecodedFields,
+  ingress: Ingress,
+): readonly (UnusableObject & { readonly field: string })[] {
   const unknown = [...decoded.unknown, ...fieldsInMetadata(decoded, ingress)]
   if (unknown.length === 0) return []
   const { spec } = ingress
@@ -126,7 +129,7 @@ function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingres
  * Returns an error for each rule without paths, and each path that can match no request. An API server rejects these;
  * here the requests would go to another Ingress.
  */
-function unmatchedPaths({ spec }: Ingress): readonly InputError[] {
+function unmatchedPaths({ spec }: Ingress): readonly UnusableObject[] {
   return (spec?.rules ?? []).flatMap(({ http }, i) => {
     const steps = ['spec', 'rules', i, 'http', 'paths']
     if (http !== undefined && !http.paths?.length) return { steps, message: 'expected a path, got none' }
