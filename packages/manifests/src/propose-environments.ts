@@ -184,9 +184,9 @@ function chartOfValues(
  * contains a chart's values.yaml joins that chart's environment.
  */
 function withNames(all: readonly EnvironmentSource[]): ProjectSettings['environments'] {
-  const beside = ({ values }: EnvironmentSource): readonly EnvironmentSource[] =>
+  const companionDirectories = ({ values }: EnvironmentSource): readonly EnvironmentSource[] =>
     all.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
-  const joined = all.flatMap(beside)
+  const joined = all.flatMap(companionDirectories)
   const sources = all.filter((one) => !joined.includes(one))
   const nameParts = sources.map((source) =>
     (source.values?.[0] ?? pathOfSource(source))
@@ -203,7 +203,7 @@ function withNames(all: readonly EnvironmentSource[]): ProjectSettings['environm
     )
     return [
       count === undefined ? `${end(own, 1)}-${at + 1}` : end(own, count),
-      { sources: [source].concat(beside(source)) },
+      { sources: [source].concat(companionDirectories(source)) },
     ] as const
   })
   return Object.fromEntries(entries.sort(([a], [b]) => compareText(a, b)))

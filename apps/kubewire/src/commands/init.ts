@@ -79,11 +79,11 @@ export const command: CliCommand = defineCommand({
       )
     }
     // With `--ci`, an existing kubewire.yaml is used instead of the proposal, and is not overwritten.
-    const kept = values.ci ? configAt(directory) : undefined
-    if (existsSync(file) && !values['dry-run'] && kept === undefined)
+    const existingConfig = values.ci ? configAt(directory) : undefined
+    if (existsSync(file) && !values['dry-run'] && existingConfig === undefined)
       throw new UsageError(`${file} already exists; --dry-run prints a new proposal`)
     const proposal = proposeConfig(directory, render)
-    const config = kept ?? proposal
+    const config = existingConfig ?? proposal
     const all = environmentsOf(config).map((one) => tryRendering(one, render))
     if (all.length === 0) throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
     noteLines(output, [
@@ -94,7 +94,7 @@ export const command: CliCommand = defineCommand({
       ),
     ])
     // An environment that does not render would fail every run of the workflow, so it is written commented out.
-    const broken = values.ci && kept === undefined ? all.filter(({ input }) => input === undefined) : []
+    const broken = values.ci && existingConfig === undefined ? all.filter(({ input }) => input === undefined) : []
     const used = all.filter((one) => !broken.includes(one))
     if (used.length === 0)
       throw new InputError('no environment renders; run kubewire init without --ci, and edit its file')
@@ -107,9 +107,9 @@ export const command: CliCommand = defineCommand({
       ),
       ...notes,
     ])
-    const gaps = kept ? configGaps(all, proposal, render) : []
+    const gaps = existingConfig ? configGaps(all, proposal, render) : []
     for (const one of [{ path: file, content: printConfig(written, commented), gaps }, ...files])
-      deliver(one, values, output)
+      writeOrPrint(one, values, output)
     return exitCode.fine
   },
 })
@@ -172,7 +172,7 @@ function configGaps(declared: readonly Rendered[], proposal: Config, render: Ren
  * Writes one file, or prints it with `--dry-run`. With `--ci`, an existing file is kept, and `gaps` says what it lacks.
  * Content that is not text is the set of files of the kubewire copy.
  */
-function deliver(
+function writeOrPrint(
   { path, content, gaps }: StarterFile,
   { ci, 'dry-run': isDryRun }: { readonly ci: boolean; readonly 'dry-run': boolean },
   output: Output,

@@ -36,14 +36,14 @@ export interface OutsideChanges extends ChangedValues {
 }
 
 /** Lists the templates without output and the unread files that differ between the sides. */
-export function unreadChanges(old: SideFiles, now: SideFiles, settings: ProjectSettings['diff']): OutsideChanges {
-  const leftovers = new Set(old.unread.filter((file) => isRemovedLeftover(file, old, now)).map(({ id }) => id))
+export function unreadChanges(old: SideFiles, newSide: SideFiles, settings: ProjectSettings['diff']): OutsideChanges {
+  const leftovers = new Set(old.unread.filter((file) => isRemovedLeftover(file, old, newSide)).map(({ id }) => id))
   // Compare content, not membership of `unread`. A file may be unread on one side only because an environment started
   // or stopped reading it.
   const differs = ({ id }: { readonly id: string }): boolean =>
-    old.index.hashOf(id) !== now.index.hashOf(id) && !leftovers.has(id)
+    old.index.hashOf(id) !== newSide.index.hashOf(id) && !leftovers.has(id)
   const valuesFiles = new Set(
-    [...old.unread, ...now.unread].filter((one) => differs(one) && one.isValues()).map(({ id }) => id),
+    [...old.unread, ...newSide.unread].filter((one) => differs(one) && one.isValues()).map(({ id }) => id),
   )
   const templatesOf = ({ templates, unread }: SideFiles): Input['templates'] =>
     [...templates, ...unread.map(({ id, text }) => ({ id, text, hasOutput: false, includes: [] }))].filter(
@@ -51,25 +51,25 @@ export function unreadChanges(old: SideFiles, now: SideFiles, settings: ProjectS
     )
   const valuesOf = ({ unread }: SideFiles): Parameters<typeof changedValues>[0] =>
     unread.filter(({ id }) => valuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(parseOrText(text))])
-  const ofTemplates = unrenderedChanges([templatesOf(old), templatesOf(now)])
-  const ofValues = changedValues(valuesOf(old), valuesOf(now), settings?.harmlessValues)
+  const templateChanges = unrenderedChanges([templatesOf(old), templatesOf(newSide)])
+  const valueChanges = changedValues(valuesOf(old), valuesOf(newSide), settings?.harmlessValues)
   const title = 'changed values files that no environment reads'
   return {
-    differing: [...ofTemplates.differing, ...listed(title, ofValues.differing)],
+    differing: [...templateChanges.differing, ...listed(title, valueChanges.differing)],
     harmless: [
-      ...ofTemplates.harmless,
-      ...listed(`${title}, with harmless changes`, ofValues.harmless),
+      ...templateChanges.harmless,
+      ...listed(`${title}, with harmless changes`, valueChanges.harmless),
       ...listed('removed files that no environment deployed', [...leftovers]),
     ],
-    paths: ofValues.paths,
+    paths: valueChanges.paths,
     edits: [
-      ...changedTemplates(templatesOf(old), templatesOf(now)).differing.map((id) => ({
+      ...changedTemplates(templatesOf(old), templatesOf(newSide)).differing.map((id) => ({
         name: id,
         path: '',
         before: digestWithIncludes(old, id),
-        after: digestWithIncludes(now, id),
+        after: digestWithIncludes(newSide, id),
       })),
-      ...editedValues(valuesOf(old), valuesOf(now), settings?.harmlessValues),
+      ...editedValues(valuesOf(old), valuesOf(newSide), settings?.harmlessValues),
     ],
   }
 }
@@ -80,8 +80,9 @@ export function unreadChanges(old: SideFiles, now: SideFiles, settings: ProjectS
  * Removing a policy, or a route that guards part of a host, may let more clients in. So may removing a values file,
  * because the chart falls back to its defaults, unless the chart is removed too.
  */
-function isRemovedLeftover(file: UnreadFile, old: SideFiles, now: SideFiles): boolean {
-  const isRemoved = (id: string): boolean => old.index.hashOf(id) !== undefined && now.index.hashOf(id) === undefined
+function isRemovedLeftover(file: UnreadFile, old: SideFiles, newSide: SideFiles): boolean {
+  const isRemoved = (id: string): boolean =>
+    old.index.hashOf(id) !== undefined && newSide.index.hashOf(id) === undefined
   const isInRemovedChart = (path: string): boolean =>
     path !== dirname(path) && (isRemoved(join(dirname(path), 'Chart.yaml')) || isInRemovedChart(dirname(path)))
   if (old.isBorrowed || !isRemoved(file.id)) return false

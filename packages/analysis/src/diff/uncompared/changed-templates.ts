@@ -4,7 +4,7 @@ import { groupBy } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { isOfOtherApi } from '../../input/vendor-objects.ts'
 import type { ChangedValues } from './changed-values.ts'
-import { proxies, proxyDirective } from './known-proxies.ts'
+import { proxyDirective, proxyNamePattern } from './known-proxies.ts'
 
 const networkingKind =
   /\bkind"?: *["']?(Service|\w*Ingress\w*|\w*Route|\w*Gateway|ListenerSet|ReferenceGrant|\w*(?:Network|Authorization|Security)Policy|VirtualService|HTTPProxy|Middleware|HelmRelease|Application(?:Set)?)\b/g
@@ -28,7 +28,7 @@ function unmodelledKind(text: string): string | undefined {
   const name = /^metadata:.*?\bname:([^\n]*)/ms.exec(document)?.[1]
   if (kind === undefined || name === undefined) return undefined
   const mayHoldSettings = ['ConfigMap', 'Deployment', 'DaemonSet', 'StatefulSet'].includes(kind)
-  const isOfProxy = mayHoldSettings && (proxies.test(name) || proxyDirective.test(document))
+  const isOfProxy = mayHoldSettings && (proxyNamePattern.test(name) || proxyDirective.test(document))
   return isOfProxy || isOfOtherApi({ apiVersion, kind, metadata: { name } }) ? kind : undefined
 }
 
@@ -40,12 +40,12 @@ export function changedTemplates(before: Input['templates'] = [], after: Input['
   const [old, now] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
   const textOf = textWithUnrenderedIncludes(after)
   const result = { differing: [] as string[], harmless: [] as string[], paths: [] }
-  for (const [id, uses] of new Map([...old, ...now])) {
-    const [was, is] = [textOf(old.get(id)?.[0]), textOf(now.get(id)?.[0])]
-    if (was === is || uses.some(({ hasOutput }) => hasOutput)) continue
-    const both = `${was}\n---\n${is}`
-    const isProxyFile = proxies.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(both)
-    const isChanged = significantText(id, was) !== significantText(id, is)
+  for (const [id, renderings] of new Map([...old, ...now])) {
+    const [oldText, newText] = [textOf(old.get(id)?.[0]), textOf(now.get(id)?.[0])]
+    if (oldText === newText || renderings.some(({ hasOutput }) => hasOutput)) continue
+    const both = `${oldText}\n---\n${newText}`
+    const isProxyFile = proxyNamePattern.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(both)
+    const isChanged = significantText(id, oldText) !== significantText(id, newText)
     const mayMatter = (isProxyFile || networkingKindsIn(both).length > 0) && isChanged
     result[mayMatter ? 'differing' : 'harmless'].push(id)
   }

@@ -2,7 +2,7 @@
 // workloads, so `diff` flags changes to it.
 
 /** Matches the name or image of such a product. */
-export const proxies: RegExp =
+export const proxyNamePattern: RegExp =
   /traefik|cloudflare|tunnel|envoy|haproxy|istio|linkerd|oauth2?-proxy|authelia|cilium|calico|metallb|kong|caddy|contour|tailscale|ingress|rbac-proxy/
 
 /** Matches a line that is typical of the configuration of nginx, Apache, Caddy, HAProxy, Envoy or oauth2-proxy. */

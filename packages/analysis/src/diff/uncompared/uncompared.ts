@@ -11,7 +11,7 @@ import type { Input } from '../../input/input.ts'
 import { isOfOtherApi, isVendorNetworking } from '../../input/vendor-objects.ts'
 import { changedTemplates } from './changed-templates.ts'
 import { type ChangedValues, changedValues, listed, type NamedDigests } from './changed-values.ts'
-import { proxies, proxyDirective } from './known-proxies.ts'
+import { proxyDirective, proxyNamePattern } from './known-proxies.ts'
 import { asOneValue, contentOf, type Version } from './not-modelled.ts'
 import { foreignAnnotationChanges } from './object-values.ts'
 import { pairedName } from './remote-bases.ts'
@@ -130,10 +130,10 @@ function proxySettings(object: KubeObject): readonly Version[] {
   if (object.kind === 'ConfigMap')
     return configuresProxy(object as ConfigMap) ? [[configMapName(object), contentOf(object)]] : []
   const { containers = [], initContainers = [] } = podTemplateOf(object)?.spec ?? {}
-  const isProxy = proxies.test(object.metadata?.name ?? '')
+  const isProxy = proxyNamePattern.test(object.metadata?.name ?? '')
   // If the workload is named after a proxy, all of its containers count.
   const settings = [...containers, ...initContainers]
-    .filter(({ name, image }) => isProxy || proxies.test(`${name} ${image}`))
+    .filter(({ name, image }) => isProxy || proxyNamePattern.test(`${name} ${image}`))
     .map(({ command, args, env }) => [command, args, env])
   return settings.length > 0 ? [[nameOfObject(object), settings]] : []
 }
@@ -144,7 +144,8 @@ export function configuresProxy({ metadata: { name = '' } = {}, data = {} }: Con
   if (/ingress-(?:nginx|ts)/.test(name)) return false
   // A dashboard is often named after the proxy that it monitors.
   return (
-    (proxies.test(name) && !name.includes('dashboard')) || Object.values(data).some((text) => proxyDirective.test(text))
+    (proxyNamePattern.test(name) && !name.includes('dashboard')) ||
+    Object.values(data).some((text) => proxyDirective.test(text))
   )
 }
 
