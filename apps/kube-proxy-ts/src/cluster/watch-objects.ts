@@ -11,7 +11,7 @@ import {
 } from '@kubewire/informer'
 import { EndpointSlices, ServiceCidrs } from '@kubewire/informer/resources'
 import type { EndpointSlice, KubeObject, Service, ServiceCidr } from '@kubewire/kube-model'
-import type { ProxyServeOptions } from '../shared.ts'
+import type { ProxyServeOptions } from '../proxy-context.ts'
 import { serviceSource } from './service-source.ts'
 
 /** The informers from which the rules are generated. */

@@ -10,7 +10,7 @@ import { createIptablesBackend } from '../kernel/iptables-backend.ts'
 import { createNftBackend } from '../kernel/nft-backend.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
-import type { ProxyContext } from '../shared.ts'
+import type { ProxyContext } from '../proxy-context.ts'
 import { createLeftoverRemoval, type LeftoverRemoval, removingAfterApply } from '../sync/leftover-removal.ts'
 
 export interface BackendParts {

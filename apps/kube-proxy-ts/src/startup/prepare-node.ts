@@ -7,7 +7,7 @@ import type { Node } from '@kubewire/kube-model'
 import { hasIpvsInterface } from '../kernel/ipvs-cleanup.ts'
 import { type UsableFamily, usableFamilies, writeSysctls } from '../kernel/platform.ts'
 import { readSysctl, routeLocalnet, writeSysctl } from '../kernel/sysctls.ts'
-import type { ProxyServeOptions } from '../shared.ts'
+import type { ProxyServeOptions } from '../proxy-context.ts'
 
 /** The properties of the node that the rules depend on. `isTcpLiberal` is the sysctl `nf_conntrack_tcp_be_liberal`. */
 export interface PreparedNode {

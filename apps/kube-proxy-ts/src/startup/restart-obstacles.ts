@@ -6,7 +6,7 @@ import { detectNodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
 import { checkStart, untriedChanges, whyUnsupported } from '@kubewire/iptables-gen/internal'
 import { type Node, printProblem } from '@kubewire/kube-model'
 import { usableFamilies } from '../kernel/platform.ts'
-import { clusterOptions, type ProxyServeOptions } from '../shared.ts'
+import { clusterOptions, type ProxyServeOptions } from '../proxy-context.ts'
 
 type Running = Pick<ProxyServeOptions, 'configuration' | 'loadText' | 'master' | 'nftablesLayout'>
 

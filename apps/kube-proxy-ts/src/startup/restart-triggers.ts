@@ -4,7 +4,7 @@
 import { type NodeBaseline, nodeRestartMessages, nodeRestartReason } from '@kubewire/iptables-gen/internal'
 import { objectKey } from '@kubewire/kube-model'
 import { watchConfig } from '../config/watch-config.ts'
-import type { ProxyContext } from '../shared.ts'
+import type { ProxyContext } from '../proxy-context.ts'
 import { restartObstacles } from './restart-obstacles.ts'
 
 /**

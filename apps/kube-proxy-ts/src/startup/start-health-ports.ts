@@ -5,8 +5,8 @@ import type { IpFamily } from '@kubewire/kube-model'
 import { createHealthPorts, type HealthPorts } from '../health/health-ports.ts'
 import { isHealthy } from '../health/proxy-health.ts'
 import { familyName } from '../kernel/platform.ts'
+import type { ProxyContext } from '../proxy-context.ts'
 import { recordEvent } from '../report/events.ts'
-import type { ProxyContext } from '../shared.ts'
 
 /** Creates the ports' servers, which listen on the addresses that serve NodePorts, and closes them at shutdown. */
 export function startHealthPorts(

@@ -3,8 +3,8 @@
 import { type Node, objectKey } from '@kubewire/kube-model'
 import { isNodeEligible } from '../health/proxy-health.ts'
 import { listenUntilBound, serveHealth, serveMetrics } from '../health/servers.ts'
+import type { ProxyContext } from '../proxy-context.ts'
 import { recordEvent } from '../report/events.ts'
-import type { ProxyContext } from '../shared.ts'
 
 /**
  * Starts both servers. If an address cannot be bound and `bindAddressHardFail` is set, this rejects. Without that

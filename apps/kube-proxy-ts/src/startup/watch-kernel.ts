@@ -5,7 +5,7 @@ import { chainNames } from '@kubewire/iptables-gen'
 import { watchCanary } from '../kernel/canary.ts'
 import { watchForeignChanges } from '../kernel/foreign-changes.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
-import type { ProxyContext } from '../shared.ts'
+import type { ProxyContext } from '../proxy-context.ts'
 import type { RunningFamily } from './start-family.ts'
 
 /** Starts the polling loops of every IP family. They run until shutdown. */

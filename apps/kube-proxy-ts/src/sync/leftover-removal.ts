@@ -4,7 +4,7 @@
 
 import { failedRemoval, type Leftover, mayBeActive } from '../kernel/cleanup-table.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
-import type { ProxyContext } from '../shared.ts'
+import type { ProxyContext } from '../proxy-context.ts'
 
 /** A removal that is retried every `syncPeriod` until it succeeds. */
 export interface LeftoverRemoval {

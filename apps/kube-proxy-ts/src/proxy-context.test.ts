@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { clusterOptions } from './shared.ts'
+import { clusterOptions } from './proxy-context.ts'
 
 it.each([
   ['', '', {}],
