@@ -3,7 +3,7 @@ import { endpointSlice, ingress, namespace, node, pod, service } from '@kubewire
 import { describe, expect, test } from 'vitest'
 import type { ClusterDocument } from '../cluster-document.ts'
 import { createEngine } from './create-engine.ts'
-import type { TraceRequest } from './question.ts'
+import type { TraceRequest } from './trace-request.ts'
 
 const objects: readonly KubeObject[] = [
   namespace('shop'),

@@ -55,6 +55,8 @@ import { createObjectIndex } from '../path/object-index.ts'
 import type { PathAnswer } from '../path/path.ts'
 import { gatewayPath, urlPath } from '../path/url-path.ts'
 import { assumedAddresses, withoutAddresses } from './assumed-addresses.ts'
+import { type ClusterSummary, type MapService, summarizeCluster } from './summarize-cluster.ts'
+import { type ServiceSurvey, surveyService } from './survey-service.ts'
 import {
   type ConnectionTraceRequest,
   clientName,
@@ -62,9 +64,7 @@ import {
   type NameTraceRequest,
   type TraceRequest,
   type UrlTraceRequest,
-} from './question.ts'
-import { type ClusterSummary, type MapService, summarizeCluster } from './summarize-cluster.ts'
-import { type ServiceSurvey, surveyService } from './survey-service.ts'
+} from './trace-request.ts'
 
 /** The operations that the page can request. */
 export interface Engine {

@@ -3,9 +3,9 @@
 import type { RuleFinding } from '@kubewire/analysis'
 import type { ObjectRef, Problem } from '@kubewire/kube-model'
 import type { PathAnswer } from '../path/path.ts'
-import type { TraceRequest } from './question.ts'
 import type { ClusterSummary } from './summarize-cluster.ts'
 import type { ServiceSurvey } from './survey-service.ts'
+import type { TraceRequest } from './trace-request.ts'
 
 /**
  * A message from the page to the worker. The reply to `ask` repeats its `turn`, so that the page can discard outdated

@@ -3,9 +3,9 @@
 
 import type { CalledPorts, Callers } from '@kubewire/analysis/internal'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
-import { clientName, serviceAddress } from '../engine/question.ts'
 import type { MapEntryPoint, MapService } from '../engine/summarize-cluster.ts'
 import type { ServiceSurvey } from '../engine/survey-service.ts'
+import { clientName, serviceAddress } from '../engine/trace-request.ts'
 import { printAddress } from '../view/address.ts'
 import type { FindingRow } from '../view/finding-rows.ts'
 import { type Child, h } from './element.ts'

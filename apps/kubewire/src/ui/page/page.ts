@@ -2,7 +2,7 @@
 // returns the next state and the effects to run. Each view then redraws from that state.
 
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
-import type { TraceKind } from '../engine/question.ts'
+import type { TraceKind } from '../engine/trace-request.ts'
 import { parseAddress } from '../view/address.ts'
 import { emptyPage, type PageEffect, type PageEvent, type PageState, stepPage } from '../view/page-state.ts'
 import { byId } from './element.ts'

@@ -6,7 +6,7 @@ import type {
   NameTraceRequest,
   TraceRequest,
   UrlTraceRequest,
-} from '../engine/question.ts'
+} from '../engine/trace-request.ts'
 import type { Drafts } from '../view/page-state.ts'
 import type { SuggestField } from '../view/suggest.ts'
 import type { Combobox } from './combobox.ts'

@@ -1,7 +1,7 @@
 // The web UI's trace form, with one tab each for an end-to-end explanation, a DNS query, a packet and an HTTP request.
 // Each tab keeps its input while another is shown.
 
-import type { TraceKind } from '../engine/question.ts'
+import type { TraceKind } from '../engine/trace-request.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
 import { readTyped } from '../view/read-typed.ts'
 import { suggestions } from '../view/suggest.ts'

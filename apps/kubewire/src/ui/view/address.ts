@@ -1,6 +1,6 @@
 // Converts between the web UI's current view and the URL fragment, so that a trace can be shared as a link.
 
-import type { TraceRequest } from '../engine/question.ts'
+import type { TraceRequest } from '../engine/trace-request.ts'
 
 /** A view of the UI. For a trace, `card` is the ID of the selected box in the diagram. */
 export type Address =

@@ -1,9 +1,9 @@
 // Builds the boxes and arrows of the web UI's map. An arrow means that NetworkPolicy allows a call, or that a Service
 // has an entry point from outside the cluster.
 import { groupBy, printRef } from '@kubewire/kube-model'
-import { clientName, serviceAddress } from '../engine/question.ts'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import type { EntryPointVerdict, ServiceSurvey } from '../engine/survey-service.ts'
+import { clientName, serviceAddress } from '../engine/trace-request.ts'
 
 /** The client and destination of the trace that a click opens. An empty `from` is an external client. */
 export interface MapConnection {

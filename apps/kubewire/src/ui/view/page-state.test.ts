@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { TraceRequest } from '../engine/question.ts'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
+import type { TraceRequest } from '../engine/trace-request.ts'
 import type { PathAnswer } from '../path/path.ts'
 import { emptyPage, type PageEvent, type PageState, type PageStep, stepPage } from './page-state.ts'
 

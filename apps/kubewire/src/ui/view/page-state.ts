@@ -3,6 +3,8 @@
 
 import type { RuleFinding } from '@kubewire/analysis'
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
+import type { ClusterSummary } from '../engine/summarize-cluster.ts'
+import type { ServiceSurvey } from '../engine/survey-service.ts'
 import type {
   ConnectionTraceRequest,
   ExplainTraceRequest,
@@ -10,9 +12,7 @@ import type {
   TraceKind,
   TraceRequest,
   UrlTraceRequest,
-} from '../engine/question.ts'
-import type { ClusterSummary } from '../engine/summarize-cluster.ts'
-import type { ServiceSurvey } from '../engine/survey-service.ts'
+} from '../engine/trace-request.ts'
 import type { PathAnswer } from '../path/path.ts'
 import { type Address, printAddress } from './address.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { TraceRequest } from '../engine/question.ts'
+import type { TraceRequest } from '../engine/trace-request.ts'
 import { readTyped } from './read-typed.ts'
 
 describe('one line as it is typed or pasted', () => {

@@ -1,7 +1,7 @@
 // Recognizes which kind of trace a line typed into the web UI describes: a URL, a connection with an arrow, or
 // otherwise a DNS name.
 
-import type { TraceRequest } from '../engine/question.ts'
+import type { TraceRequest } from '../engine/trace-request.ts'
 
 /**
  * Parses a line such as `GET https://…`, `pod/shop/tea-1 → service/shop/milk` or `tea.shop AAAA`. Returns `undefined`

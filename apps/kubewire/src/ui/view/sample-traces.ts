@@ -1,7 +1,7 @@
 // Builds example traces from the current cluster. The web UI offers them when a request cannot be traced.
 
-import type { TraceRequest } from '../engine/question.ts'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
+import type { TraceRequest } from '../engine/trace-request.ts'
 
 /** An example trace, with the text of its link. */
 export interface SampleTrace {
