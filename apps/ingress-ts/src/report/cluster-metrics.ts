@@ -12,8 +12,8 @@ import { isRejectedSetting } from './problem-reporter.ts'
 
 export interface ClusterMetrics {
   /**
-   * Marks the metrics that are derived from the model, nginx-gen's description of all served hosts and backends, as out
-   * of date.
+   * Makes the next `update` recompute the metrics that come from the model, which is nginx-gen's description of all
+   * served hosts and backends.
    */
   invalidate(): void
   update(model: Model): void

@@ -1,5 +1,5 @@
 // `kubewire lint` checks manifests or a cluster for networking misconfigurations. With a kubewire.yaml, it checks every
-// environment unless `--env` selects one.
+// environment (a named set of manifests) in that file, unless `--env` selects one.
 
 import { join } from 'node:path'
 import { type FindingsFormat, type LintResult, lint, printFindings, type RuleFinding } from '@kubewire/analysis'
@@ -98,7 +98,8 @@ async function runLint(
   }
   const found = results.flatMap((one) => one.findings)
   const problems = results.flatMap((one) => one.problems)
-  // The findings that the baseline applies to: not suppressed by an annotation, and not a note unless notes fail.
+  // The findings that the baseline applies to. Those suppressed by an annotation are excluded, and so are notes, except
+  // with `--fail-on note`.
   const unsuppressed = found.filter(
     ({ suppression, severity }) =>
       suppression === undefined && (severity !== 'note' || failingSeverities.includes('note')),
@@ -124,8 +125,8 @@ async function runLint(
 }
 
 /**
- * Applies the `lint` settings of kubewire.yaml. `--fail-on` and `--baseline` override them. The skipped rules are added
- * to `--skip`, except those named by `--only`.
+ * Applies the `lint` settings of kubewire.yaml. `--fail-on` and `--baseline` override them. The rules that the file
+ * skips are added to `--skip`, except those named by `--only`.
  */
 function withSettings(
   values: LintInvocation['values'],

@@ -77,7 +77,7 @@ export function versionsOf(nodes: readonly SourceNode[]): {
 } {
   const has = (predicate: (node: SourceNode) => boolean, level = nodes): boolean =>
     level.some((node) => predicate(node) || has(predicate, node.children))
-  // Since 1.12, the Lua call takes no table of settings.
+  // Before 1.12, the settings were passed as a Lua table: `lua_ingress.rewrite({…})`.
   if (!has(({ code = '' }) => code.includes(`${rewriteCode}{`)))
     return has(({ args }) => args[0] === 'X-Original-Forwarded-Host')
       ? { name: '1.13 or later', since: '1.13' }

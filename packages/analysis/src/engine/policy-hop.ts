@@ -1,5 +1,6 @@
-// The NetworkPolicy step of `explain`. If a connection is denied, it reports the policy that comes closest to allowing
-// it as the cause.
+// The NetworkPolicy step of `explain`. It returns *hops*, the reported steps of a connection, each of which passes,
+// fails or is unknown. If a connection is denied, the policy that comes closest to allowing it is reported as the
+// cause.
 
 import { type Explanation, printRef, refOf } from '@kubewire/kube-model'
 import { type KnownPod, misspeltLabel } from '../input/pod-index.ts'
@@ -28,7 +29,10 @@ export function policyHop(context: ExplainContext, { flow, directions, call }: S
   return directions.flatMap((direction) => oneSide(context, flow, direction, call))
 }
 
-/** Checks one direction. Returns no hop if the end that the policies would select is not a Pod of the input. */
+/**
+ * Checks one direction. Returns no hop unless the client (for egress) or the destination (for ingress) is a Pod of the
+ * input.
+ */
 function oneSide(
   context: ExplainContext,
   flow: Flow,
@@ -122,8 +126,8 @@ function denial(
     rules.find(({ ports, rule }) => ports === true && rule.ports.length > 0) ??
     rules.find(({ ports }) => ports === true)
   const namesServicePort = wrongPort?.rule.ports.some(({ port }) => port === servicePort)
-  // A rule that is open to all namespaces, such as one for metrics, is less likely to be meant for this connection than
-  // a rule for this port.
+  // Whether the `wrongPort` rule restricts its peers. A rule that is open to all namespaces, such as one for metrics,
+  // is probably not meant for this connection, so `wrongPeer` is then the better guess.
   const namesClient = wrongPort?.rule.peers.some(
     ({ ipBlock, podSelector, namespaceSelector }) => ipBlock ?? podSelector ?? Object.keys(namespaceSelector ?? {})[0],
   )

@@ -70,8 +70,8 @@ async function objectionTo(
 }
 
 /**
- * Returns the input with an object replaced or added. The endpoints of a changed Service are inferred from the Pods
- * again.
+ * Returns the input with an object replaced or added. If it is a Service with a selector, its endpoints are inferred
+ * from the Pods again.
  */
 function applied(input: Input, object: KubeObject): Input {
   const { name, namespace } = object.metadata ?? {}

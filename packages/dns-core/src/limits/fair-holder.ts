@@ -1,6 +1,6 @@
 // Shares a memory budget among *holders*, such as the upstreams and custom plugins that queries wait for. Any holder
-// may use the whole budget. When it is full, a new reservation evicts the oldest one of a failing holder, or else of
-// the holder that uses the most. `ByteBudget.holder` creates the holders.
+// may use the whole budget. When it is full, a new reservation can evict the oldest ones of a failing holder or of one
+// that uses more; see `victimFor`. `ByteBudget.holder` creates the holders.
 
 import { WaitingList, type WaitingListNode } from './waiting-list.ts'
 
@@ -77,9 +77,9 @@ export function createFairHolder(budget: ByteSource, activeHolders: WaitingList<
 function ignore(): void {}
 
 /**
- * Chooses the holder to evict from, so that `holder` can reserve `bytes`. A healthy holder evicts from any failing one.
- * Otherwise it chooses the largest holder with the same `isFailing`, provided that this uses more than `holder` would
- * after the reservation.
+ * Chooses the holder to evict from, so that `holder` can reserve `bytes`. If `holder` is healthy, any failing holder
+ * comes first. The next choice is the largest holder with the same `isFailing`, but only if it uses more than `holder`
+ * would after the reservation.
  */
 function victimFor(holder: HolderState, bytes: number, activeHolders: Iterable<HolderState>): HolderState | undefined {
   let largest: HolderState | undefined

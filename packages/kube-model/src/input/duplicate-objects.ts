@@ -6,7 +6,7 @@ import { type KubeObject, refOf } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
 import { printLine } from './duplicate-keys.ts'
 
-/** The part of a `Reading` that is compared. */
+/** One occurrence of an object in the input. `object` is absent if it could not be read. */
 interface Definition {
   readonly object?: KubeObject
   readonly item: { readonly positionOf?: ManifestObject['positionOf'] | undefined }

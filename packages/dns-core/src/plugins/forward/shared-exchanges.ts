@@ -1,6 +1,6 @@
 // Merges identical concurrent queries of the `forward` plugin into one upstream exchange. A query can join an exchange
 // only during its first 100 ms. If there is no reply by then, one more exchange is started for the queries that joined,
-// so a lost packet delays them by at most that long.
+// so that they need not wait for the timeout of a lost packet.
 
 import type { Query } from '../../message/query.ts'
 import { opcode, rrType } from '../../message/record-types.ts'
@@ -91,9 +91,11 @@ export class SharedExchanges {
 }
 
 /**
- * Returns a key that is equal for queries that an upstream cannot distinguish, or `undefined` if the query must not be
- * merged. EDNS options are specific to a client, and the HINFO probe of `loop` must be forwarded each time it comes
- * back. Merging also defeats birthday attacks (RFC 5452 §5).
+ * Returns a key that is equal for queries that an upstream cannot distinguish. Merging them also defeats birthday
+ * attacks (RFC 5452 §5). Returns `undefined` for the queries that are never merged:
+ * - those with EDNS options, which are specific to a client;
+ * - HINFO, because the probe of the `loop` plugin must be forwarded each time it comes back;
+ * - IXFR, and opcodes other than QUERY.
  */
 function mergeKey(query: Query): string | undefined {
   const { edns, type } = query

@@ -18,7 +18,7 @@ export interface LineSplitter {
   readonly restBytes: number
 }
 
-/** Creates a splitter whose `push` throws a `RangeError` for a line longer than `maxBytes`. */
+/** Creates a splitter whose `push` throws a `RangeError` once an incomplete line exceeds `maxBytes`. */
 export function createLineSplitter(maxBytes: number = longestLineBytes): LineSplitter {
   let rest: Buffer[] = []
   let restBytes = 0

@@ -70,7 +70,7 @@ export function withTlsPool(
   const keepalive = hasVariable ? withoutReuse : renderKeepalive(model)
   const name = `upstream_balancer_${hashText(text + JSON.stringify(keepalive))}`
   return {
-    // nginx's default for the TLS server name is the name of the upstream, so the name of the shared one is restored.
+    // nginx uses the upstream's name as the default TLS server name. Keep the name that the shared upstream would give.
     body: passTo(name, [directive(`${prefix}_name`, 'upstream_balancer')]),
     http: [block('upstream', [name], [...luaUpstream(), ...keepalive])],
   }

@@ -118,7 +118,7 @@ export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
   resolve: (read, context) => {
     const name = read(proxySslSecret)
     if (name === undefined) {
-      // Read with `ignore`, because without a Secret the annotation has no effect and an invalid value must not deny.
+      // Without a Secret, `proxy-ssl-verify` has no effect, so a malformed value is ignored instead of causing 503.
       if (!context.has(proxySslSecret) && read({ ...proxySslVerify, invalid: 'ignore' }) === 'on')
         context.warn(proxySslVerify, 'it needs proxy-ssl-secret', 'the certificate of the backend is not verified')
       return undefined
@@ -146,8 +146,8 @@ export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
 }
 
 /**
- * Renders the backend TLS directives for a `server` block. COMPAT: `proxy_ssl_server_name` is omitted unless
- * `proxy-ssl-name` is set (template, SERVER).
+ * Renders the backend TLS directives for a `server` block. COMPAT: as in the SERVER section of ingress-nginx's
+ * template, `proxy_ssl_server_name` is omitted unless `proxy-ssl-name` is set.
  */
 export function renderServerProxyTls(value: ProxyTls, filePath: (name: string) => string): ConfigNode[] {
   const nodes = renderProxyTls(value, filePath, false)
