@@ -26,8 +26,8 @@ import { suggestFix } from './report/suggest-fix.ts'
 import { serve } from './serve.ts'
 import { version } from './version.ts'
 
-// Make V8 optimize later. The first sync finishes before optimized code pays off, and takes twice the CPU with Node
-// 20's default budget. Later versions of V8 do not have this flag.
+// Delay V8's optimizing compiler. With Node 20's default budget, the first sync takes twice the CPU, and ends before
+// the optimized code pays off. Later versions of V8 do not have this flag.
 if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=1000000')
 
 process.exitCode = await main(process.argv.slice(2))

@@ -34,7 +34,7 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
   const printChain = oncePer(({ name, rules }: Chain) =>
     [...rules.map((rule) => `-A ${name}${printRestoreArguments(rule, family)}`), ''].join('\n'),
   )
-  // A maker generates a Service's own chains and its rules in the shared chains. This wrapper caches both.
+  // A `PartMaker` generates a Service's own chains and its rules in the shared chains. This wrapper caches both.
   const cachingMaker = oncePer((maker: PartMaker<TablePart>) => ({
     ...maker,
     own: oncePer(maker.own),
@@ -47,7 +47,7 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
     options,
     build(snapshot) {
       const built = builder.build(snapshot, options)
-      // Rebuild everything when the cluster crosses the large-cluster threshold. Otherwise unchanged Services would
+      // Rebuild everything when the cluster crosses that threshold. Otherwise the rules of unchanged Services would
       // keep or omit their comments as before.
       const rewritesAll = wasLarge === !built.isLargeCluster
       wasLarge = built.isLargeCluster
@@ -67,7 +67,7 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
       const texts = (step?.edits ?? []).map((edit) => {
         let text = ''
         for (const part of printEdit(edit, family, Number.POSITIVE_INFINITY, printChain)) text += part.text
-        // The planner only estimates the size of new chains, so a table's edit may turn out to be empty.
+        // The planner only estimates how many rules a new chain has, so it may plan an edit that prints nothing.
         return text === `*${edit.table}\nCOMMIT\n` ? '' : text
       })
       return { value: texts.join(''), problems: saved.problems }

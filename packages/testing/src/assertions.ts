@@ -21,17 +21,20 @@ import { toIsolate, toReach, toRequireLogin } from './match-reach.ts'
  */
 export const matchers: {
   /**
-   * Asserts the reply of cluster DNS to the query `NAME. TYPE`. It must be awaited. The expectation is the object whose
-   * addresses are the answer, a response code such as `NXDOMAIN`, or the records in any order.
+   * Asserts the reply of cluster DNS to the query `NAME. TYPE`. It must be awaited. The expected reply is one of:
+   *
+   * - the object whose addresses are the answer;
+   * - a response code, such as `NXDOMAIN`;
+   * - the records, in any order.
    *
    * @example
    * await assertThat(cluster).toAnswer('api.shop.svc.cluster.local. A', 'svc/shop/api')
    */
   readonly toAnswer: typeof dnsMatchers.toAnswer
   /**
-   * Asserts where kube-proxy's rules send a new connection, without NetworkPolicy. The client is a workload, a Pod, an
-   * address or `node`. It lands on workloads or `ADDRESS:PORT`, separated by spaces, or is `rejected`, `dropped` or
-   * `untouched`.
+   * Asserts where kube-proxy's rules send a new connection, ignoring NetworkPolicy. The client is a workload, a Pod, an
+   * address or `node`. The expected result is a space-separated list of workloads or `ADDRESS:PORT`, or else
+   * `rejected`, `dropped` or `untouched` (not redirected).
    *
    * @example
    * assertThat(cluster).toDeliver('deploy/shop/web', 'svc/shop/api:80', 'deploy/shop/api:8080')

@@ -15,8 +15,8 @@ export type ReachOptions = Pick<Question, 'method' | 'headers' | 'credentials'>
 export type LoginOptions = Pick<Question, 'from' | 'method' | 'headers'>
 
 /**
- * Passes if the client reaches the destination. Throws if the result is `unknown` or `partly`, or if the Service is not
- * in the input.
+ * Passes if the client reaches the destination. Throws if the verdict is `unknown` or `partly` (only some connections
+ * succeed), or if the Service is not in the input.
  */
 export async function toReach(
   cluster: ClusterUnderTest,

@@ -63,7 +63,8 @@ export function endpointsOf(allSites: readonly Site[]): Map<string, ListenEndpoi
     for (const network of scheme === 'dns' ? (['udp', 'tcp'] as const) : (['tcp'] as const)) {
       for (const address of addresses) {
         const key = `${network} ${port} ${address}`
-        // The first key has an empty address: an existing wildcard endpoint on this port takes over the site.
+        // Look for the wildcard endpoint of this port first, whose key has an empty address. If it exists, it serves
+        // this site too.
         const existing = endpoints.get(`${network} ${port} `) ?? endpoints.get(key)
         if (existing?.sites.has(address))
           throw new Error(`listen ${network} ${address}:${port}: bind: address already in use`)

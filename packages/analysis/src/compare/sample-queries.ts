@@ -18,7 +18,7 @@ export interface SampleQuery {
    * an upstream server.
    */
   readonly isListed: boolean
-  /** True if the name comes from a Service or the Corefile. The report lists such a name if its query is skipped. */
+  /** True if the name is written in a Service or the Corefile. If such a query is skipped, the report says so. */
   readonly isWritten?: boolean
 }
 

@@ -1,6 +1,6 @@
 // Lists the fields that differ between two inputs, with digests of their old and new values. A team can record intended
-// changes in a file of accepted changes, so that they do not fail CI. That file stores these fields because they
-// identify a change more exactly than the report does: two different snippets, for example, give the same report line.
+// changes in a file, so that they do not fail CI. Each entry of that file includes the edited fields, because the line
+// in the `diff` report is less exact: two different snippets, for example, give the same line.
 
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -28,13 +28,14 @@ const tuningAnnotations = annotations
   .map((name) => `annotations[${JSON.stringify(nginxPrefix + name)}]`)
 
 /**
- * Returns the fields that differ, except those that cannot affect access and those that the old side declares harmless.
+ * Returns the fields that differ. It omits those that cannot affect access, and those that `before` lists in
+ * `harmlessValues`.
  */
 export function editedFields(before: Input, after: Input): readonly EditedField[] {
   const { harmlessValues = [] } = before
   const harmlessIn = (object: KubeObject): readonly string[] => {
     if (podTemplateOf(object) !== undefined) return [...releaseFields, ...workloadFields, ...harmlessValues]
-    // Kubewire analyses the kinds that `isReadKind` accepts, so `harmlessValues` applies only to the other kinds.
+    // `harmlessValues` must not hide a change to a kind that Kubewire analyses (`isReadKind`), other than a workload.
     return [...releaseFields, ...(isReadKind(object) ? tuningAnnotations : harmlessValues)]
   }
   const [old, now] = [groupBy(before.objects, nameOfObject), groupBy(after.objects, nameOfObject)]

@@ -99,8 +99,8 @@ export function assume(
 }
 
 /**
- * Returns the hop for an object that is not in the input: `fails` if the object is known not to exist, and `unknown`
- * otherwise.
+ * Returns the hop (the result of one step) for an object that is not in the input. Its verdict is `fails` if the object
+ * is known not to exist, and `unknown` otherwise.
  */
 export function missing(
   context: ExplainContext,

@@ -41,8 +41,8 @@ const addressAnnotation = /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIP
 
 /** Returns an `EntryPoint` (a candidate to receive the request) for each Gateway. */
 export function gatewayEntryPoints(context: ExplainContext, model: Model, request: WebRequest): readonly EntryPoint[] {
-  // The Gateways that ingress-ts serves. `others` has the rest, including those that routes refer to but the input
-  // lacks.
+  // `ownResolution` has the Gateways that ingress-ts serves. `others` has the rest, including those that routes refer
+  // to but the input lacks.
   const ownResolution = model.gateway?.resolution
   const others = resolveOtherGateways(context.snapshot, ownResolution)
   const services = groupBy([...context.snapshot.services], (service) => {
@@ -124,8 +124,8 @@ function entryPointOf(
     carries: port.carries,
     // Use `next` and not `request`, because they differ after a redirect.
     route: (from, next) => {
-      // If the credentials are known, the request is simulated, and the simulation applies nginx's source ranges. Omit
-      // the model in that case, so that the ranges are not applied twice.
+      // A request with credentials is simulated later, and that simulation applies nginx's source ranges. Omit the
+      // model then, so that the ranges are not applied twice.
       const isSimulated = next.credentials !== undefined && port.carries === 'requests'
       const access = sourceRangeHops(
         context,
@@ -214,9 +214,12 @@ function routesForHost(
 }
 
 /**
- * Ranks how closely a Gateway matches the host; lower is closer. A route gives 0 for the exact host, 1 for a wildcard
- * and 2 for any host. A route of the wrong kind for the port adds 1.5, and a listener for the exact host gives 1.5 even
- * without a route.
+ * Ranks how closely a Gateway matches the host. The lowest value that applies is the rank:
+ *
+ * - A route gives 0 for the exact host, 1 for a wildcard and 2 for any host. If its kind does not fit the port, 1.5 is
+ *   added.
+ * - A listener for the exact host gives 1.5, even without a route.
+ * - A TCP or UDP listener gives 2.
  */
 function rankOf(parent: ParentGateway, { carries, listener }: PortUse, request: WebRequest): number {
   if (carries === undefined && !isHttp(request)) return unmatchedRank

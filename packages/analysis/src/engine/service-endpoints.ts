@@ -52,7 +52,8 @@ export function endpointsOf(
           ? context.pods.named(targetRef.namespace ?? metadata?.namespace ?? '', targetRef.name ?? '')
           : undefined
         const addressOwner = pod === undefined ? peerAt(context, ip) : ({ kind: 'pod', pod, ip } as const)
-        // An endpoint is certainly not a Pod if it has no Pod as its `targetRef` and lies outside the Pod networks.
+        // The endpoint is certainly not a Pod if no known Pod has its address, its `targetRef` is not a Pod, and it
+        // lies outside the Pod networks.
         const isOutside =
           addressOwner.kind === 'address' &&
           !isPod &&
@@ -66,7 +67,10 @@ export function endpointsOf(
   })
 }
 
-/** Prints the number of endpoints and the first three, for example `2 ready endpoints (10.0.0.1:80, 10.0.0.2:80)`. */
+/**
+ * Prints the number of endpoints and the first three, for example `2 ready endpoints (10.0.0.1:80, 10.0.0.2:80)`. A Pod
+ * whose address is only assumed is shown by name.
+ */
 export function printBackends(backends: readonly ServiceEndpoint[]): string {
   const shown = backends
     .slice(0, 3)

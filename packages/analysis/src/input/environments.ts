@@ -20,9 +20,10 @@ export function directoriesWith(input: Input, names: ReadonlySet<string>): reado
 }
 
 /**
- * Returns the input as it would be deployed with the `chosen` directory. If both `chosen` and another directory name
- * their cluster, the other directory is kept only if the cluster is the same. Otherwise it is kept unless it is in
- * `conflicting`.
+ * Returns the input as it would be deployed with the `chosen` directory. Each other directory is kept as follows:
+ *
+ * - If it and `chosen` both name their cluster, it is kept if the cluster is the same.
+ * - Otherwise, it is kept unless it is in `conflicting`.
  */
 export function environmentOf(input: Input, chosen: Input, conflicting: readonly Input[]): Input {
   const isKept = ({ cluster, directory }: Input): boolean =>

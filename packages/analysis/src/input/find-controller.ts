@@ -57,8 +57,8 @@ function readController(input: Input, given: IngressOptions): InferredController
   const installed = objects.flatMap(argumentsOf)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
   const namedControllerClass = classes.find(({ metadata }) => metadata?.name === given.ingressClass)?.spec?.controller
-  // Prefers the controller in the input that has the requested class. Otherwise takes the one that the requested
-  // IngressClass names or, if no class was requested, the first.
+  // Prefers the controller in the input that has the requested class, by default `nginx`. Failing that, takes the
+  // controller that the requested IngressClass names. If no class was requested, the fallback is the first controller.
   const installedArgs =
     installed.find(({ ingressClass = 'nginx' }) => ingressClass === (given.ingressClass ?? 'nginx')) ??
     installed.find(

@@ -35,7 +35,7 @@ export function regexExample(pattern: string, choice = 0): string {
   return group()
 }
 
-/** Returns a character that a single token, such as `a`, `\d` or `[a-z]`, matches. */
+/** Returns a character that a single token, such as `a`, `\d` or `[a-z]`, matches, or `''` if none is found. */
 function characterOf(token: string): string {
   if (token.length === 1) return token === '.' ? 'x' : token
   try {

@@ -13,7 +13,7 @@ import { diagnoseReadiness } from './readiness.ts'
 
 /** Objects from the offline prediction that may be the cause of an observed failure. */
 export interface CandidateCauses {
-  /** A policy that may apply but is not evaluated. */
+  /** A policy that may apply to the connection, but that the prediction could not evaluate. */
   readonly policy: ObjectRef | undefined
   /** The Ingress or route that the request passes through. */
   readonly route: ObjectRef | undefined
@@ -99,8 +99,9 @@ export function diagnoseReply(
   const { status, outcome } = reply
   const { otherScheme, otherHost } = seen
   const isPlain = check.kind === 'http'
-  // The peer speaks the other scheme if the retry with HTTP and HTTPS swapped got a response other than 400, or a TLS
-  // handshake.
+  // The probe retries with HTTP and HTTPS swapped, and `otherScheme` is the reply to that retry. The peer speaks the
+  // other scheme if the retry got a status other than 400, or if a retry with HTTPS revealed any protocol but plain
+  // HTTP.
   const isOtherScheme =
     (otherScheme?.status && otherScheme.status !== 400) ||
     (isPlain && otherScheme?.speaks !== 'plain' && otherScheme?.speaks)
@@ -299,8 +300,8 @@ function blocked(
   const { pod, check } = backend
   const { sockets, forwarded } = seen
   const isRefused = direct.outcome === 'refused'
-  // Without a socket list, a refused connection is the only sign that nothing listens. If the port-forward was
-  // accepted, the process listens on loopback.
+  // Without a socket list, a refused connection is the only sign that nothing listens. If the Pod refused the direct
+  // connection but not the port-forward, the process listens on loopback only.
   if (sockets === undefined && (forwarded?.outcome === 'refused' || (isRefused && pod && forwarded === undefined)))
     return forwarded
       ? notListening(name, backend, undefined)

@@ -132,8 +132,8 @@ function candidateCausesOf({ hops }: Diagnosis): CandidateCauses {
 }
 
 /**
- * Combines the predicted and observed hops into one path. Predictions that were refuted or became irrelevant are
- * appended to `notes`.
+ * Combines the predicted and observed hops into one path. A predicted failure that was refuted is appended to `notes`.
+ * So is an `unknown` prediction that an observed failure made irrelevant.
  */
 function merge(
   predicted: readonly Hop[],
@@ -174,8 +174,8 @@ function merge(
   const failure = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
   const isFirst = (hop: Hop): boolean =>
     hop.stage === 'dns' && (hop.verdict === 'reaches' || (!failure && hop === marked[0]))
-  // A predicted failure names the field to fix, so it precedes the observed failures. Of those, keep only the ones that
-  // may be separate problems: at a backend, or in DNS unless the prediction already blames DNS.
+  // A predicted failure names the field to fix, so it comes first. An observed failure follows it only if it may be a
+  // separate problem: one at a backend, or one in DNS when the predicted failure is elsewhere.
   const isFurther = (hop: Hop): boolean =>
     hop.verdict !== 'reaches' && (hop.stage === 'backend' || (hop.stage === 'dns' && failure?.stage !== 'dns'))
   return [...marked.filter(isFirst), ...kept, ...marked.filter((hop) => !isFirst(hop) && (!failure || isFurther(hop)))]

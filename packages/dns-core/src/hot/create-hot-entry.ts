@@ -21,13 +21,16 @@ export interface HotEntryOptions
 /**
  * Creates an entry and stores its bytes in `table`.
  *
- * A reply of the kubernetes plugin is normally compressed, so its names point into the question and take on the
- * client's letter case. Two kinds of replies are not forced to be compressed. A cached reply is encoded as the plugin
- * chain would send it. An NXDOMAIN that covers a whole subtree cannot point into the question, whose length varies.
+ * Compression is forced, so that the reply's names point into the question and take on each client's letter case. There
+ * are two exceptions:
+ *
+ * - A reply of the cache plugin is encoded as the plugin chain would send it.
+ * - An NXDOMAIN that covers a whole subtree cannot point into the question, whose length varies.
  */
 export function createHotEntry(query: Query, reply: Reply, entryOptions: HotEntryOptions, table: HotTable): HotEntry {
   const { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = entryOptions
-  // The subject is a string for a reply of the kubernetes plugin, and a `Repeat` for a reply of the cache plugin.
+  // `subject` is a string for a reply of the kubernetes plugin. For a reply of the cache plugin it is a `Repeat`, which
+  // counts each hit and supplies the remaining TTL.
   const repeat = typeof subject === 'string' ? undefined : subject
   const isCached = repeat !== undefined
   // Encode as for TCP without EDNS, so that the response is not truncated and has no OPT record.

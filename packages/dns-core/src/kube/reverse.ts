@@ -33,7 +33,8 @@ export function addressOfReverseName(name: Name): string | undefined {
 export function reverseTargets(index: ZoneIndex, options: ZoneOptions, address: string): readonly Name[] {
   const zone = primaryZone(options)
   if (zone === undefined) return []
-  // COMPAT: results are filtered only if `namespaces` is set, so `namespace_labels` has no effect here.
+  // COMPAT: results are filtered only if the `namespaces` option is set, so `namespace_labels` alone has no effect
+  // here.
   const isAllowed = (namespace: string): boolean =>
     options.namespaces.size === 0 || isExposed(index, options, namespace)
   for (const service of index.servicesByAddress(address)) {

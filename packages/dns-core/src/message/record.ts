@@ -41,7 +41,10 @@ export interface SoaData {
   readonly minimumSeconds: number
 }
 
-/** One resource record. `name` types are NS, CNAME, PTR and DNAME; `text` types are TXT, SPF and HINFO. */
+/**
+ * One resource record. `data.kind` is `name` for NS, CNAME, PTR and DNAME records, and `text` for TXT, SPF and HINFO
+ * records.
+ */
 export interface DnsRecord {
   readonly name: Name
   readonly type: number

@@ -1,5 +1,6 @@
-// Makes the `previous` option of `createResolver` cheap: a new resolver takes over the zone indexes of the previous
-// one, and applies only the changed objects. If the previous resolver is queried again, it rebuilds its indexes.
+// Makes the `previous` option of `createResolver` cheap. A new resolver takes over the previous one's zone indexes (the
+// lookup tables of Services, endpoints and Pods), and applies only the changed objects. If the previous resolver is
+// queried again, it rebuilds its indexes.
 
 import { type ClusterSnapshot, emptySnapshot, type KubeObject, keyOf, objectKey } from '@kubewire/kube-model'
 import { changedObjects } from '@kubewire/kube-model/internal/input'
@@ -13,7 +14,7 @@ interface FilledIndex {
   readonly snapshot: ClusterSnapshot
 }
 
-/** The indexes of one resolver, one for each watch request of its Corefile. */
+/** The indexes of one resolver: one for each `WatchRequest`, the set of kinds that a plugin of the Corefile watches. */
 export class KeptIndexes {
   readonly #snapshot: ClusterSnapshot
   readonly #filled = new Map<string, FilledIndex>()
@@ -23,7 +24,8 @@ export class KeptIndexes {
   constructor(snapshot: ClusterSnapshot, before?: KeptIndexes) {
     this.#snapshot = snapshot
     if (before === undefined) return
-    // Skip indexes that `before` never opened, because they belong to an older Corefile.
+    // An index that reflects an older snapshot was inherited by `before` but never opened, so its Corefile no longer
+    // needs it.
     for (const [key, filled] of before.#filled) if (filled.snapshot === before.#snapshot) this.#filled.set(key, filled)
     before.#filled.clear()
   }

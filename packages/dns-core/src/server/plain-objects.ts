@@ -1,5 +1,5 @@
-// Simulates watches offline: feeds a fixed set of objects to plugins that call `Ports.watchObjects`. `plainPorts` and
-// the test-case runner use it.
+// Simulates watches offline: feeds a fixed set of objects to the sink (the receiver of watch events) that a plugin
+// passes to `Ports.watchObjects`. `plainPorts` and the test-case runner use it.
 
 import { type ClusterSnapshot, type KubeObject, keyOf, matchesSelector, parseSelector } from '@kubewire/kube-model'
 import type { ObjectSink } from '../chain/plugin.ts'
@@ -7,8 +7,8 @@ import { collectionNameOf } from '../extension/watched-kinds.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 
 /**
- * Feeds a resource's objects to a sink and marks it synced. A kind that snapshots do not contain is taken from
- * `otherObjects`. If that is `undefined`, the sink never syncs.
+ * Feeds a resource's objects to a sink and marks it synced. If `ClusterSnapshot` has no collection for the kind, the
+ * objects come from `otherObjects`. If that is `undefined` too, the sink never syncs.
  */
 export function fillSink(
   resource: WatchedResource,

@@ -16,7 +16,7 @@ export const comment: MatchDefinition<CommentMatch> = defineMatch<CommentMatch>(
   place: 'module',
   modules: ['comment'],
   options: { '--comment': 1 },
-  // iptables-save quotes every comment. kube-proxy quotes only those that are more than a single name.
+  // iptables-save quotes every comment. kube-proxy omits the quotes around a single word, such as `shop/tea:http`.
   print: ({ text }, { form }) => `--comment ${form === 'save' || !bareText.test(text) ? forceQuotes(text) : text}`,
   parse: ([option]) => (option?.negated === false ? { kind: 'comment', text: option.values[0] ?? '' } : undefined),
   holds: () => true,

@@ -11,7 +11,7 @@ import { entriesOf, isMapping, scalarText } from './unread-values.ts'
 /** The ConfigMap to translate: the user's, possibly repaired, or one that denies every request. */
 export interface MainConfigMap {
   readonly configMap: ConfigMap
-  /** Each problem states the resulting behaviour, and replaces an earlier problem with the same object and path. */
+  /** The problems found. The caller lets each one replace an earlier problem with the same object and path. */
   readonly problems: readonly Problem[]
 }
 

@@ -9,9 +9,11 @@ import { leafEffects } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
 
 /**
- * Returns effects for the Ingresses that are rejected or deny all requests, perhaps only because the input lacks a
- * Secret or setting, and for TLS Secrets that are missing. With `includesOthers`, it adds the Ingresses and ConfigMaps
- * of other controllers.
+ * Returns effects for:
+ *
+ * - Ingresses that are rejected or deny all requests, perhaps only because the input lacks a Secret or setting;
+ * - TLS Secrets that are not in the input;
+ * - with `includesOthers`, the Ingresses and ConfigMaps of other controllers.
  */
 export function foreignEffects(
   { snapshot, translation, others }: InferredController,

@@ -11,7 +11,7 @@ import {
   zonesOrBlock,
 } from '../shared/zone-arguments.ts'
 
-/** The capacity and the TTL limits, in seconds, of the success or the denial cache. */
+/** The capacity and the TTL limits, in seconds, of the success cache or the denial cache (NXDOMAIN and NODATA). */
 export interface CacheClass {
   readonly capacity: number
   readonly maxTtl: number

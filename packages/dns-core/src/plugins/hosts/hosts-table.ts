@@ -46,8 +46,8 @@ export function parseHosts(text: string, zones: readonly Name[], hasReverse: boo
 }
 
 /**
- * Returns the addresses of a lower-case name in one IP family. COMPAT: each source and family falls back to its
- * wildcard independently, even if another has an exact entry.
+ * Returns the addresses of a lower-case name in one IP family. COMPAT: a table without the exact name in this family
+ * uses its wildcard entry, even if another table or the other family has the exact name.
  */
 export function addressesOf(tables: readonly HostsTable[], family: 'v4' | 'v6', name: Name): readonly string[] {
   if (!tables.some((table) => table.hasWildcards || table[family].has(name))) return noAddresses

@@ -27,8 +27,8 @@ interface LoadedUser {
 }
 
 /**
- * Returns the server and credentials of the current context. Selecting another context in `config` later has no effect
- * on them.
+ * Returns the server and credentials of the current context. If `config` has `getCurrentContext`, as client-node's
+ * does, selecting another context later has no effect on them.
  */
 export function clientNodeCredentials(config: LoadedKubeConfig): Login {
   const cluster = config.getCurrentCluster()

@@ -34,8 +34,8 @@ export interface ListSplitter {
 /** Creates a splitter. It splits only the top-level `items` field, which may be at any position in the object. */
 export function createListSplitter(options: { readonly keepsManagedFields?: boolean } = {}): ListSplitter {
   const parser = createObjectParser(options)
-  // `head` is the text up to and including `"items":[`. `unparsed` is the unparsed text; at the end it holds what follows
-  // the items, which includes `metadata` for custom resources.
+  // `head` is the text up to and including `"items":[`. When the response ends, `unparsed` holds the text after the
+  // last item, which for custom resources includes the list's `metadata`.
   let head: Buffer | undefined
   let unparsed: Buffer = empty
   // The chunks that have arrived but are not yet appended to `unparsed`.
@@ -59,8 +59,8 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
       items.push(item)
       start = separatorAt + 2
     }
-    // The fast path found no more items. If the next separator has simply not arrived yet, wait for it. Otherwise count
-    // brackets: the list has ended, there is no usable separator, or a match was not the end of an item.
+    // The fast path found no more items. If the next separator has simply not arrived yet, wait for it. Count brackets
+    // instead if the list has ended, there is no usable separator, or a match was not the end of an item.
     const awaitsSeparator =
       separator !== undefined && unparsed.length - start < longestGuessBytes && unparsed.indexOf(separator, start) < 0
     if (isLast || !awaitsSeparator) {

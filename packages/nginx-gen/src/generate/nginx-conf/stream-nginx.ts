@@ -53,7 +53,8 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
   const hasNjs = script !== undefined
   const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, maxAutomaticWorkers) }
   const settings = { ...model.settings, 'max-worker-connections': streamConnectionsOf(model) }
-  // Closing the sessions that newer access rules deny needs the njs script to record them, and Lua to close them.
+  // Whether workers close open sessions that the current access rules deny. This needs the njs script to record the
+  // sessions, and Lua to close them.
   const isWatched = hasNjs && watchesSessions(options)
   const modules = ['ngx_stream_module']
   if (hasNjs) modules.push('ngx_stream_js_module')
@@ -62,8 +63,8 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
     ({ name, text }) =>
       name === 'load_module' && text.includes('ngx_stream_') && !modules.some((one) => text.includes(one)),
   )
-  // The servers of stream snippets run in the HTTP nginx, where the controller can use `nginx -t` to find the Ingress
-  // with a broken snippet. Only the other directives are copied here.
+  // The `server` and `upstream` blocks of stream snippets run in the HTTP nginx, where the controller can use `nginx
+  // -t` to find the Ingress with a broken snippet. Only the snippets' other directives are copied here.
   const defaults = streamSnippetsOf(model)
     .flatMap(statementsOf)
     .filter(({ name }) => name !== 'server' && name !== 'upstream')

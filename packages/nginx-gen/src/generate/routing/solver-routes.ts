@@ -75,8 +75,8 @@ export function challengesOf({ challenges, resolution }: GatewayModel): readonly
 }
 
 /**
- * Adds a location for each challenge path to the server block of its host. This is needed because a host with its own
- * server block never reaches the Lua router.
+ * Adds a location for each challenge path to the server block of its host. A host with its own server block needs this,
+ * because its requests never reach the Lua router, which matches the paths of Gateway API routes.
  */
 export function withChallengeLocations(
   tree: ConfigTree,
@@ -89,7 +89,8 @@ export function withChallengeLocations(
     if (node.kind !== 'block') return node
     if (node.name === 'http')
       return { ...node, children: withChallengeLocations(node.children, challenges, classes, model) }
-    // Only the router's servers have the location `@route-variables`, and they need no additions.
+    // Skip the Lua router's own server blocks, which already match the challenges. Only they have the location
+    // `@route-variables`.
     if (node.name !== 'server' || hasArgument(node.children, 'location', '@route-variables')) return node
     const paths = challenges.filter((one) => needsLocation(node.children, one)).map(({ path }) => path)
     if (paths.length === 0) return node
@@ -98,8 +99,8 @@ export function withChallengeLocations(
 }
 
 /**
- * Reports whether this server block needs a location for the challenge. If the Ingress already has that path, it keeps
- * it, because nginx rejects a duplicate location.
+ * Reports whether this server block needs a location for the challenge. It gets none if one of its locations or
+ * snippets already has that path, because nginx rejects a duplicate location.
  */
 function needsLocation(server: readonly ConfigNode[], { serverName, path }: Challenge): boolean {
   const name = serverName.startsWith('*.') ? wildcardPattern(serverName).text : serverName

@@ -29,7 +29,7 @@ export interface DynamicData {
   readonly servers: { readonly [host: string]: string }
   /** Maps each certificate ID to its chain and private key as PEM. Never log these values. */
   readonly certificates: { readonly [id: string]: string }
-  /** The routing table. It is empty if every host has its own server block. */
+  /** The routing table, in which Lua looks up the hosts that have no server block of their own. */
   readonly routes: RouteTable
 }
 
@@ -102,8 +102,8 @@ function backendData(backend: Backend): { readonly [key: string]: unknown } {
   return {
     name: backendLabel(backend.name),
     algorithm,
-    // Selects the balancer of lua/kubewire/failover.lua for Gateway API routes. Only their backends have an underscore
-    // in the name.
+    // Selects the balancer of lua/kubewire/failover.lua for the Services of Gateway API routes. No other Service
+    // backend has an underscore in its name.
     failover: (algorithm === 'round_robin' && backend.name.includes('_') && backend.service !== undefined) || undefined,
     hashBy: balancing.kind === 'hash' ? balancing.key : undefined,
     subsetSize: balancing.kind === 'hash' ? balancing.subsetSize : undefined,

@@ -58,8 +58,8 @@ export function backtrackingSteps(source: string): (length: number) => number {
   const options = alternatives()
   const ways = choice(options).ways(endOfPattern)
   const isAnchored = tokens[0] === '^' && options.length === 1
-  // Each attempt scans the subject, and an unanchored pattern is retried at every position. The last factor grows with
-  // the size of the pattern.
+  // Each attempt scans the subject, which costs one factor of `length + 1`. An unanchored pattern is retried at every
+  // position, which costs a second. The last factor accounts for the size of the pattern.
   return (length) => ways(length) * (length + 1) ** (isAnchored ? 1 : 2) * (1 + tokens.length / 8)
 }
 
@@ -128,7 +128,8 @@ function choice(options: readonly Part[]): Part {
     mayBeEmpty: options.some(({ mayBeEmpty }) => mayBeEmpty),
     ways: (follow) => {
       const all = options.map((option) => ({ start: startOf(option, follow), ways: option.ways(follow) }))
-      // Only alternatives that can start with the same character are tried one after another.
+      // The engine may have to try all alternatives that can start with the same character, so their counts add up. The
+      // largest such sum is the bound.
       const overlapping = all.map(({ start }) => all.filter((other) => (other.start & start) !== 0n))
       return (length) => Math.max(1, ...groupTotals(overlapping, all, length))
     },
@@ -160,7 +161,8 @@ function repeat(body: Part, [min, max]: readonly [number, number]): Part {
       return (length) => {
         const rounds = Math.min(max, Math.max(min, length))
         const each = Math.max(inner(length), body.mayBeEmpty && max > 1 ? 2 : 1)
-        // An ambiguous count alone costs linear work. An ambiguous body multiplies the work in every round.
+        // If the body matches in only one way, the engine tries at most each number of repetitions. Otherwise, the
+        // body's ways multiply with every repetition.
         return each === 1 ? (hasChoice ? rounds + 1 : 1) : each ** rounds * (hasChoice ? 2 : 1)
       }
     },

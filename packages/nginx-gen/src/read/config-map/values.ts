@@ -205,7 +205,8 @@ export function allowList(
 }
 
 /**
- * Defines a list of blocked clients. Invalid items are dropped. If no item is left, the protected Ingresses return 503.
+ * Defines a list of blocked clients. Invalid items are dropped. If every item is invalid, the Ingresses that the list
+ * protects return 503.
  */
 export function denyList(item: ValueParser<string>, summary: string): Setting<readonly string[]> {
   return protective(lenientList(item, [], summary))

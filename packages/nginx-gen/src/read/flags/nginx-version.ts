@@ -1,5 +1,5 @@
-// Feature tests for all behaviour that depends on the nginx version, used by the rendering code. An unknown version
-// counts as 1.22.0. Source: nginx's CHANGES.
+// Feature tests for behaviour that depends on the nginx version, used by the rendering code. An unknown version counts
+// as 1.22.0. Source: nginx's CHANGES.
 
 import type { ControllerOptions } from './controller-options.ts'
 

@@ -18,9 +18,11 @@ import { inspect } from './select.ts'
 const marker: unique symbol = Symbol('denial')
 
 /**
- * The host-wide protection of a rejected Ingress. Client certificates apply to every request of the host, so all
- * requests now get 403. A `server-snippet` is replaced with one that returns 503, which applies only if it is the
- * host's first.
+ * The host-wide protection that a rejected Ingress had, which determines what else its denial blocks:
+ *
+ * - `client-certificates`: every request for the host gets 403.
+ * - `server-snippet`: the snippet is replaced with one that returns 503. It takes effect only if it is the host's first
+ *   `server-snippet`.
  */
 export type HostGuard = 'client-certificates' | 'server-snippet'
 
@@ -41,7 +43,8 @@ type Form = 'whole' | 'prefixes' | 'routed'
  * Returns the denial for a rejected Ingress, or `undefined` if the Ingress is a canary or has no access rules.
  *
  * @param form - `whole` keeps the paths. `prefixes` shortens each regex to its literal prefix, in case nginx cannot
- * compile it. `routed` does the same and omits the host-wide protection, so that no server block is needed.
+ * compile it. `routed` also shortens them, and omits the host-wide protection, so that Lua can route the host without a
+ * server block of its own.
  */
 export function denialOf(ingress: Ingress, context: Context, form: Form = 'whole'): Ingress | undefined {
   const prefixed = ownAnnotations(ingress, context)
@@ -96,7 +99,8 @@ function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: 
   const usesRegex = flag.parse(prefixed.get('use-regex')?.trim() || 'false') !== false || prefixed.has('rewrite-target')
   const isValid = (spec: NonNullable<Ingress['spec']>): boolean => inspect({ spec }, context.options) === undefined
   const deniedPath = ({ path = '/', pathType = 'Prefix' }: IngressPath): IngressPath => {
-    // Removes group names, because each would need an nginx variable, and the host would need a server block.
+    // Remove the names of regex groups. Each name would need an nginx variable, and the host would need its own server
+    // block.
     const pattern = withoutCaptureNames(path)
     const isKept = namedGroups(pattern).length === 0 && (!usesRegex || (form === 'whole' && isUsablePattern(pattern)))
     return { path: isKept ? pattern : literalStart(pattern) || '/', pathType }
