@@ -159,8 +159,8 @@ class Discovery {
   }
 
   /**
-   * If every top-level kustomization failed, renders their bases instead. The failures then become errors, because the
-   * bases are not what is deployed.
+   * If every top-level kustomization failed, renders their bases instead. If a base renders, the failures become
+   * errors, because the bases are not what is deployed.
    */
   #readBases(tops: readonly string[]): void {
     const { skipped, problems, files } = this.#renderer.result

@@ -27,7 +27,10 @@ const scanIntervalMs = 1000
 /** The limit on per-address sockets. A node with kube-proxy in IPVS mode has an address for every Service. */
 const maxMachineAddresses = 256
 
-/** Opens the UDP sockets of an endpoint. Rejects if a required address cannot be bound. */
+/**
+ * Opens the UDP sockets of an endpoint, which is an address and port. Each of its `sites` is one listener of the
+ * Corefile, keyed by `bind` address. Rejects if a required address cannot be bound.
+ */
 export async function listenUdp(
   { backend, checksPorts }: ListenSocketOptions,
   initialEndpoint: ListenEndpoint,
@@ -67,8 +70,8 @@ export async function listenUdp(
     } catch (cause) {
       endpoint.siteAt('').answering.boundary.report('listing network addresses', cause)
     }
-    // Scan less often when the routing table is large, so that scans use at most 1% of a core in system time. `system`
-    // is in microseconds, so a tenth of it in milliseconds is 100 times the scan's cost.
+    // Wait at least 100 times as long as the scan's system time, so that scans use at most 1% of a core. For example, a
+    // scan that took 20,000 µs (`system`) is followed by a delay of 2,000 ms.
     const delayMs = Math.max(scanIntervalMs, process.cpuUsage(before).system / 10)
     timer = setTimeout(() => {
       scanning = scan()
@@ -116,6 +119,7 @@ function receiverOf(current: () => ListenEndpoint, family: 4 | 6, wildcard: stri
     return { transport: 'udp', client: { address: withoutScope(address), port }, local }
   }
   return {
+    /** The fast path, which answers from `hot`, the cache of pre-encoded responses. Returns 0 if it has no answer. */
     answerNow(message, length, out, isFollowing, ends) {
       const bound = bindAddressOf(ends)
       const { answering } = current().siteAt(bound)

@@ -51,7 +51,8 @@ export function servicesWithSnat(services: readonly Service[], { settings }: Mod
 }
 
 /**
- * Returns the warning for such a Service. It says "may", because some network plugins preserve the client's address.
+ * Returns the warning for a Service from `servicesWithSnat`. It says "may", because some network plugins preserve the
+ * client's address.
  */
 export function printSnatWarning(service: Service): string {
   return `source ranges may see a node's address in place of the client's, since Service ${keyOf(service)} has externalTrafficPolicy: Cluster`

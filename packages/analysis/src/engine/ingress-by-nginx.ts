@@ -21,7 +21,8 @@ import { limitsOf, sentByNginx } from './sent-request.ts'
 import type { WebRequest } from './web-request.ts'
 
 /**
- * Simulates the request, and returns its hops and the next steps.
+ * Simulates the request. Returns its hops (the checks along the path, each with a verdict), including the steps that
+ * `explain` follows next.
  *
  * @param ingresses - The Ingresses of this class that match the host.
  * @param first - The Ingress with the closest host match, which is reported if no location belongs to an Ingress.
@@ -148,8 +149,8 @@ function toTarget(
 }
 
 /**
- * Returns a hop if the controller rejects one of the host's Ingresses. Prefers an `unknown` hop, because an Ingress
- * that the real settings accept may serve the path.
+ * Returns a hop if the controller rejects one of the host's Ingresses. Prefers an `unknown` hop: the controller's real
+ * settings may accept that Ingress, which may then serve the path.
  */
 function rejectedHop(
   context: ExplainContext,

@@ -46,15 +46,15 @@ export interface Input {
    */
   readonly cluster?: string
   /**
-   * How each directory, file and release is deployed, by its ID. `diff` reports a change here, because no object would
-   * show it.
+   * How each directory, file and Flux or Argo CD release is deployed, by its ID. `diff` reports a change in this map,
+   * because no object would show it.
    */
   readonly origins?: ReadonlyMap<string, string>
   /** The paths of values, such as `image.tag`, whose changes `diff` ignores when this input is the old side. */
   readonly harmlessValues?: readonly string[]
   /** The Pod CIDRs, if they are declared. */
   readonly podCidrs?: readonly string[]
-  /** For an environment: the repository paths of the files and charts that it was rendered from. */
+  /** For an environment of kubewire.yaml: the repository paths of the files and charts that it was rendered from. */
   readonly readPaths?: readonly string[]
   /** For an environment: the Flux variables in its networking objects that have no value. */
   readonly unresolvedVariables?: readonly string[]

@@ -78,7 +78,7 @@ function readRecord(
 }
 
 function readData(bytes: Uint8Array, at: number, end: number, type: number): RecordData | undefined {
-  // Empty RDATA is valid only in updates, and is kept opaque for every type.
+  // Empty record data, as in a dynamic update (RFC 2136) or an OPT record without options, is accepted for every type.
   if (at === end) return { kind: 'opaque', bytes: bytes.slice(at, end) }
   switch (type) {
     case rrType.A:

@@ -35,7 +35,10 @@ export type RareData = { readonly [K in RareKind]: { readonly kind: K; readonly 
 
 type DataOf<K extends RareKind> = Extract<Answer, { readonly type: K }>['data']
 
-/** The offset of the record data in a message with a single record whose owner is the root. */
+/**
+ * The offset of the record data in a message with a single record whose owner is the root. The data follows the header
+ * (12 bytes), the owner name (1), and the type, class, TTL and data length (10).
+ */
 const dataOffset = 12 + 1 + 10
 
 const maxDataBytes = 65_535

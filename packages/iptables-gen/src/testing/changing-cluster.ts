@@ -20,15 +20,15 @@ export interface ServiceMutation {
 }
 
 /**
- * The number of possible changes: the product of the choices for the Service, the kind of change, the type, three flags
- * and nine endpoints. `changeOf` accepts any integer below it.
+ * The number of possible changes. The factors are the Services, 4 entries for the kind of change, 3 Service types, 2^3
+ * combinations of flags and 2^9 subsets of endpoints. `changeOf` accepts any integer below it.
  */
 export const changeCount: number = serviceCount * 4 * 3 * 8 * 512
 
 /** Decodes an integer into a change, so that a test can generate changes from random numbers. */
 export function changeOf(number: number): ServiceMutation {
   let rest = number
-  // Takes the next digit of the number, in a base that is the number of choices.
+  // Takes one choice from the number: the remainder is the choice, and the quotient is left for the later ones.
   const take = (choices: number): number => {
     const choice = rest % choices
     rest = Math.floor(rest / choices)

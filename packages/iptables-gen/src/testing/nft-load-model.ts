@@ -12,7 +12,10 @@ export function emptyNftLoadModel(): NftLoadModel {
   return { chains: new Map(), containers: new Map() }
 }
 
-/** Applies one transaction. Throws if the kernel would reject it, and the model is then in an undefined state. */
+/**
+ * Applies one transaction. Throws on the errors that are modelled, such as a reference to a missing chain. The model is
+ * then in an undefined state.
+ */
 export function applyNftLoad(model: NftLoadModel, text: string): void {
   for (const line of text.split('\n')) if (line !== '') applyLine(model, line)
   // At the end of the transaction, every chain, set or map that a rule or element refers to must exist.

@@ -80,7 +80,7 @@ function readLine(line: string, chains: Map<string, OpenChain>, declared: Readon
   }
   const args = splitWords(line.replace(/^\[[0-9]+:[0-9]+\] /, ''))
   const [command, name = ''] = args
-  // These commands are accepted, but have no effect on the result.
+  // These commands are accepted, but do not create, flush or delete a chain in the result.
   if (command === '-X' || command === '-F' || command === '-N') return name !== ''
   if ((command !== '-A' && command !== '-I') || !isName(name) || !hasValidNames(args)) return false
   const chain = chains.get(name) ?? { policy: undefined, rules: [] }

@@ -15,7 +15,10 @@ export function fits(wanted: unknown, found: string | undefined): boolean {
   return new RegExp(inside, pattern[2]).test(found)
 }
 
-/** Reports whether `found` contains `wanted`. Unlike in `fits`, text between slashes is always a regex. */
+/**
+ * Reports whether `found` contains `wanted`, or matches it if `wanted` is written as `/regex/`. Unlike in `fits`, text
+ * between slashes is always a regex.
+ */
 export function holds(wanted: string, found: string | undefined): boolean {
   if (found === undefined) return false
   const pattern = /^\/(.*)\/(i?)$/s.exec(wanted)

@@ -57,8 +57,10 @@ export function planAddition(running: Reported, added: Reported): DataChange | u
     running.problems.every(({ code }) => code !== 'NGX_CANARY') &&
     added.problems.every(({ object }) => object.kind !== 'Ingress') &&
     // The running nginx.conf must already have every settings class (shared named location) that the new routes use.
+    // `rendered` lists the classes that it has.
     added.classes.every((name) => running.rendered.includes(name)) &&
     model.wwwRedirects.length + model.streamSnippets.length + externalNames(model).length === 0 &&
+    // Each new host must be `routed`: served from the routing table, without a `server` block.
     model.servers.every((server) => added.routed.has(server.host) && isNewHost(server, running)) &&
     model.backends.every((backend) => isCompatible(backend, running, data))
   if (!isIndependent) return undefined

@@ -4,8 +4,10 @@ import type { Card, Path } from '../path/path.ts'
 import type { PathLayout, PlacedCard } from './layout-path.ts'
 
 /**
- * Returns the card that best explains the result, for the initial selection. That is the failing or last hop, the
- * plugin that answers, the chosen location, or the first chain that belongs to an object.
+ * Returns the card that best explains the result, for the initial selection. In order of preference:
+ * - the first failing hop, the outcome hop, or the last hop;
+ * - among the cards that the request passes (`isLit`): the DNS plugin that answers, the nginx location, a chain that
+ *   belongs to an object, or any chain or outcome.
  */
 export function defaultCard(path: Path): Card | undefined {
   const hops = path.cards.filter(({ id }) => id.startsWith('hop-'))
@@ -36,7 +38,7 @@ export function cardTowards(layout: PathLayout, id: string, arrow: ArrowKey): st
     const along = isSideways ? middleX(to) - middleX(from) : middleY(to) - middleY(from)
     const aside = Math.abs(isSideways ? middleY(to) - middleY(from) : middleX(to) - middleX(from))
     if (along * sign <= 1) continue
-    // Sideways distance counts triple, so that a card straight ahead is preferred.
+    // The offset across the arrow's direction counts triple, so that a card straight ahead is preferred.
     const weightedDistance = along * sign + 3 * aside
     if (weightedDistance >= distance) continue
     best = to

@@ -17,7 +17,7 @@ export interface GatewayDiff {
   readonly errors: readonly EffectChange[]
   readonly fields: readonly EffectChange[]
   readonly notCompared: readonly string[]
-  /** Whether only one side has Ingresses. In that case the sample requests cover all hosts. */
+  /** Whether the diff is a migration: only one side has Ingresses. In that case the sample requests cover all hosts. */
   readonly isConversion: boolean
   /** The hosts that move between an Ingress and a Gateway, each as the subject `host NAME`. */
   readonly moved: ReadonlySet<string>

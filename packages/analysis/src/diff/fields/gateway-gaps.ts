@@ -57,8 +57,8 @@ export function errorEffects(
       .filter(({ ref }) => !foreign.has(printRef(ref)))
       .flatMap(({ listeners }) => listeners.flatMap((listener) => listener.routes.map(({ ref }) => printRef(ref)))),
   )
-  // Another controller may support what ingress-ts does not, so such errors are ignored for its Gateways and for the
-  // filters and backends of their routes.
+  // Another controller may support what ingress-ts does not. So ignore `unsupportedReasons` on its Gateways, and
+  // unknown kinds of filter or backend (`InvalidKind`) on routes that ingress-ts does not serve.
   const isOnlyUnsupported = (error: (typeof errors)[number]): boolean => {
     if (!('reason' in error) || foreign.size === 0) return false
     const name = printRef(error.object)
@@ -75,8 +75,8 @@ export function errorEffects(
 }
 
 /**
- * Returns `notCompared` lines for the routes that receive no requests, because an Ingress has their host or their
- * Gateway is not programmed.
+ * Returns lines for the report's "not compared" list. They name the routes that receive no requests, because an Ingress
+ * has their host or their Gateway is not programmed.
  */
 export function unservedRoutes({ model }: DiffSide): readonly string[] {
   const hosts = servedRules(model)
@@ -93,7 +93,7 @@ export function unservedRoutes({ model }: DiffSide): readonly string[] {
   ]
 }
 
-/** Returns `notCompared` lines for what cannot be compared when hosts move between Ingresses and routes. */
+/** Returns the lines of the "not compared" list that apply when hosts move between Ingresses and routes. */
 export function limitationsOf(
   sides: readonly DiffSide[],
   inputs: readonly Input[],

@@ -75,7 +75,7 @@ function findRule({ rules }: ResolvedRoute, wanted: ResolvedMatch): RuleMatch | 
   const covers = ({ pathType, path, method, headers, queryParams }: ResolvedMatch): boolean =>
     method === undefined &&
     headers.length + queryParams.length === 0 &&
-    // A prefix is stored without its trailing slash, so the empty path is `/`.
+    // A prefix is stored without its trailing slash, so the prefix `/` is stored as the empty string.
     (pathType === 'PathPrefix' ? path === '' || `${wanted.path}/`.startsWith(`${path}/`) : path === wanted.path)
   return (
     all.find(({ match }) => deepEqual(match, wanted)) ??

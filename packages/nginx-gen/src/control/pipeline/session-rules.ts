@@ -1,5 +1,7 @@
-// Implements `SessionRules` (../sessions/session-rules.ts) on top of the pipeline's tables. When the configuration
-// changes, the controller uses these lookups to re-authorize open sessions, such as WebSockets and TCP connections.
+// Implements `SessionRules` (../sessions/session-rules.ts) on top of the tables of the pipeline, which translates the
+// cluster's objects incrementally. When the configuration changes, the controller uses these lookups to re-authorize
+// open sessions, such as WebSockets and TCP connections. A table's `peek` returns a key's values without recording a
+// dependency.
 
 import { rangesOf } from '../../generate/nginx-conf/gateway-streams.ts'
 import { listenerKey } from '../../generate/routing/gateway-entry.ts'
@@ -23,7 +25,8 @@ import type { StageParts } from './stage-parts.ts'
 
 /**
  * Creates the rules for the pipeline's latest `update`. They become invalid after an `update` that changes more than
- * endpoints. The last argument has the models of the HTTP nginx's base configuration and of the TCP/UDP nginx.
+ * endpoints. In the last argument, `frame` is the model of the base configuration (the part of nginx.conf that is not
+ * routing data), and `streams` is the model of the TCP/UDP nginx.
  */
 export function createSessionRules(
   { outputs, view }: Pick<StageParts, 'outputs' | 'view'>,

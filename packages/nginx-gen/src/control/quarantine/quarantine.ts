@@ -65,7 +65,7 @@ export class Quarantine {
   readonly #onChange: (entry: Quarantined) => void
   #settings: SettingTexts | undefined
 
-  /** `onChange` is called when an Ingress or setting is added or released, and must mark it for recomputation. */
+  /** `add` and `release` call `onChange` for an Ingress or a setting. It must mark that entry for recomputation. */
   constructor(graph: Graph, onChange: (entry: Quarantined) => void) {
     this.#graph = graph
     this.#onChange = onChange
@@ -150,8 +150,9 @@ export class Quarantine {
   }
 
   /**
-   * Returns the last good version of an Ingress, without the snippets that the ConfigMap now forbids. Returns
-   * `undefined` if there is none, or if one of those snippets restricts access.
+   * Returns the last good version of an Ingress, without the snippets that the ConfigMap's risk level or word blocklist
+   * now forbids. Returns `undefined` if there is no version with the same UID, or if one of those snippets may restrict
+   * access.
    */
   lastGoodOf(current: Ingress, { settings, options }: ReadContext): Ingress | undefined {
     const lastGoodVersion = this.lastGood.ingresses.get(keyOf(current))

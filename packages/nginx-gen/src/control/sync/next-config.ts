@@ -13,8 +13,8 @@ import { wholeData } from './pending.ts'
 import { type AccessUpdate, pendingAccess } from './pending-access.ts'
 
 /**
- * What an nginx.conf was rendered from: its base configuration (`frame`), and its settings classes (the named locations
- * that routes share).
+ * What an nginx.conf was rendered from: its settings classes (the named locations that routes share), and its base
+ * configuration (`frame`), which is the rest of the file.
  */
 export interface RenderedConfig {
   readonly frame: WantedBaseConfig

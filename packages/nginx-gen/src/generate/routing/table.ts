@@ -46,8 +46,9 @@ export function lookupIn(table: RouteTable): RouteLookup {
   }
 }
 
-// The defaults for the fields of an entry. Most hosts have only a path or two, so empty fields are not serialized, and
-// both readers restore them. In lua/kubewire/routes.lua, all entries share one empty table.
+// The defaults for the fields of an entry. Most hosts have only a path or two, so empty fields are not serialized.
+// `lookupIn` and lua/kubewire/routes.lua restore them. `prefix` has the path prefixes that end in a slash, and `odd`
+// has the other prefixes.
 export const emptyParts: Pick<HostRoutes, 'redirects' | 'exact' | 'prefix' | 'odd' | 'patterns'> = {
   redirects: [],
   exact: {},
@@ -63,7 +64,7 @@ function textOf(entry: HostRoutes): string {
   })
 }
 
-/** Prepares an entry for serialization by dropping its empty path tables. */
+/** Prepares an entry for serialization by dropping those of `exact`, `prefix`, `odd` and `patterns` that are empty. */
 export function withoutEmptyPaths(entry: PathIndex<IndexedRoute>): object {
   const { exact, prefix, odd, patterns } = entry
   return {

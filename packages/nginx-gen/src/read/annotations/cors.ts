@@ -222,7 +222,10 @@ export function renderCors(
   }
 }
 
-/** Returns the nginx variable that is 1 if the request's origin is allowed. With dynamic routing, Lua sets it. */
+/**
+ * Returns the nginx variable that is 1 if the request's origin is allowed. If the location takes its values from the
+ * routing table (`hasRouteData`), Lua sets the variable. Otherwise a `map` does.
+ */
 function originVariable(origins: readonly string[], { hasRouteData }: RenderContext): string {
   return hasRouteData ? '$route_cors' : `$cors_${hashText(origins.join(','))}`
 }
@@ -241,7 +244,7 @@ function renderPreflight(condition: readonly (Argument | string)[], headers: rea
 }
 
 /**
- * The variables for header values that differ between applications. With dynamic routing these values are stored in the
+ * The variables for header values that differ between applications. With `hasRouteData`, these values are stored in the
  * routing table, so changing them needs no reload.
  */
 const routeVariables: Readonly<Record<string, `route_${string}`>> = {
@@ -252,8 +255,8 @@ const routeVariables: Readonly<Record<string, `route_${string}`>> = {
 }
 
 /**
- * Renders the CORS response headers. COMPAT: as in ingress-nginx, every response gets the headers of a preflight
- * response.
+ * Renders the CORS response headers. COMPAT: as in ingress-nginx, ordinary responses get the same CORS headers as
+ * preflight responses.
  */
 function renderHeaders(policy: Cors, { hasRouteData }: RenderContext): readonly ConfigNode[] {
   const headers = corsHeaders({ ...policy, origin: policy.origins === '*' ? '*' : { echoes: 'origin' } })
