@@ -1,5 +1,6 @@
-// Conditions that are true for an ordinary first packet, but that cannot be derived from a dump of the rules. The
-// simulator follows both branches of a match that depends on one, unless `Machine.presumes` lists it.
+// Conditions that are true for an ordinary first packet, but that cannot be derived from a dump of the rules. If a
+// match depends on such a condition, the simulator follows both branches, unless the caller lists the condition in
+// `Machine.presumes`.
 
 /** The name of a condition that the simulator can be told to assume, through `Machine.presumes`. */
 export type Presumption = 'new-client' | 'ephemeral-port' | 'reverse-path' | 'no-socket' | 'no-ipsec' | 'unicast'

@@ -12,8 +12,8 @@ import { localPath, type Repository } from './start-release.ts'
  * Returns digests of the release's inputs, the host names in them, and the namespace in which it may create
  * NetworkPolicies.
  *
- * @param isDeployed - whether a Flux or Argo CD object or kubewire.yaml names the release. Otherwise its target is
- * unknown, so its policies are not reported.
+ * @param isDeployed - whether a Flux or Argo CD object or kubewire.yaml names the release. If none does, it is not
+ * known where the release is installed, so its policies are not reported.
  */
 export function unrenderedContent(
   repository: Repository,
@@ -48,7 +48,10 @@ export function unrenderedContent(
   }
 }
 
-/** Returns the files and directories that a source consists of, whose content a diff compares if it does not render. */
+/**
+ * Returns the files and directories of the chart or kustomization at `path`. If it cannot be rendered, a diff compares
+ * their content instead.
+ */
 export function sourcePaths({ kustomizer }: Repository, path: string | undefined): readonly string[] {
   if (path === undefined) return []
   return kustomizer.at(path) ? kustomizer.pathsOf(path) : [path]

@@ -26,7 +26,7 @@ export interface MetricStore extends MetricsPort {
 }
 
 /**
- * A slot with the preformatted name and labels of each of its output lines, so that a scrape only appends the numbers.
+ * A slot with `heads`, the preformatted name and labels of each of its output lines. A scrape only appends the numbers.
  */
 interface PrintableSlot {
   readonly slot: MetricSlot

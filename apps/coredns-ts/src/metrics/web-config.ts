@@ -1,6 +1,6 @@
 // Applies the web configuration file of `prometheus { tls FILE }` (TLS, basic authentication, headers and rate limit)
-// to a metrics socket. http-servers.ts rereads it every second. While any setting cannot be applied, all scrapes are
-// denied.
+// to a metrics socket. http-servers.ts rereads it every second. While a setting cannot be applied, all scrapes are
+// denied. An unusable new certificate is the exception: the previous one stays in use.
 
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'

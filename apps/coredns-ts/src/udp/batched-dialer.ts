@@ -1,5 +1,5 @@
-// Opens connected UDP sockets to upstream servers for the batched backend, as raw descriptors in one epoll set. A
-// `dgram` socket costs several times more to open and to read.
+// Opens connected UDP sockets to upstream servers for the `batched` UDP backend, which calls libc directly. They are
+// raw descriptors in one epoll set, because a Node `dgram` socket costs several times more to open and to read.
 
 import type { PeerAddress } from '@kubewire/dns-core'
 import { copyOf } from '../sockets/copy-of.ts'

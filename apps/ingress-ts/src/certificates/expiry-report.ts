@@ -8,8 +8,8 @@ import type { CertificateDetails } from '../metrics/metrics.ts'
 const soonMs = 10 * 24 * 60 * 60 * 1000
 
 /**
- * Logs the warnings that have not been logged yet. Unless `isPartial` is set, `certificates` is the complete list, and
- * warnings about other certificates are forgotten.
+ * Logs the warnings that have not been logged yet. `isPartial` means that `certificates` lists only some of the served
+ * certificates. Without it, any certificate that is not listed is forgotten, and is warned about again if it returns.
  */
 export type ExpiryReport = (certificates: readonly CertificateDetails[], nowMs: number, isPartial?: boolean) => void
 

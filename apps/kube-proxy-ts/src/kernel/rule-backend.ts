@@ -20,9 +20,9 @@ export interface RuleBackend {
    */
   apply(built: BuiltRuleset, options: ProxyOptions, isFull: boolean): Promise<WrittenRules | undefined>
   /**
-   * Compares the kernel's rules, or the next few chains, with those that were installed. Resolves to a description of
-   * the difference, or `undefined` if there is none. Any number of syncs may run between two calls. Rejects if the
-   * kernel cannot be queried.
+   * Compares the kernel's rules with those that were installed. A backend may check only a few chains per call, and
+   * continue at the next call, even if syncs have run in between. Resolves to a description of the difference, or
+   * `undefined` if there is none. Rejects if the kernel cannot be queried.
    */
   audit?(): Promise<string | undefined>
 }

@@ -36,7 +36,8 @@ export function createBackend(
   const removal = createLeftoverRemoval(async () => {
     const listings: string[] = []
     const leftovers = await cleanUpOtherModes(usable, (listing) => listings.push(listing), mayHaveObsoleteChains)
-    // Continue only if the removed rules served Services: an iptables `KUBE-SERVICES` chain, or an nftables table.
+    // Log and clean up conntrack only if the other mode served Services: it had a `KUBE-SERVICES` chain or an nftables
+    // table.
     if (listings.some((listing) => /KUBE-SERVICES|^table /m.test(listing))) {
       if (leftovers.length === 0)
         log.info('Removed the rules of another proxy mode or iptables variant', { family: familyName(usable.family) })
@@ -50,7 +51,8 @@ export function createBackend(
     areOldRulesActive = mayBeActive(leftovers)
     return leftovers
   }, context)
-  // The callback receives the rules of the previous run. Chains of IPVS or userspace mode count as obsolete.
+  // The callback receives the first listing of the kernel's rules, which shows what the previous proxy left. Obsolete
+  // chains are those of IPVS or userspace mode.
   const backend = backendOf(context, usable, parts, (listing) => {
     flows.inherit(listing)
     mayHaveObsoleteChains = listsObsoleteChains(listing)

@@ -171,7 +171,7 @@ async function read(
   }
   const { readClusterInput } = await import('../input/read-cluster.ts')
   // Collect the namespaces that the client and target may name, such as `shop` in `deploy/shop/web` or `api.shop.svc`.
-  // They are tried if the user may not list objects cluster-wide.
+  // If the user may not list objects cluster-wide, these namespaces are read instead.
   const namedNamespaces = clientAndTarget.flatMap(
     (argument) =>
       /^\w+\/([^/]+)\//.exec(argument)?.[1] ??

@@ -63,8 +63,8 @@ function mayMatch(
   const sent = new Map(Object.entries(request.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]))
   const matchesValue = ({ type, value }: ResolvedMatch['headers'][number], found: string | null | undefined): boolean =>
     found != null && (type === 'RegularExpression' || found === value)
-  // The literal prefix of a regular expression, without a last character that a quantifier makes optional. An
-  // alternation has none.
+  // The literal prefix of the path's regular expression: `/api` for `^/apis?/.*`, because the `s` is optional. An
+  // expression with `|` gets an empty prefix.
   const literalPrefix = path.includes('|') ? '' : (/^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? '')
   const matchesPath =
     pathType === 'Exact'

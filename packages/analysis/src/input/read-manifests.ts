@@ -63,8 +63,8 @@ export function readManifests(source: string | readonly ManifestFile[], options:
     }
     for (const problem of parsed.problems) reading.problems.push(problem)
     const namespace = kustomizations.namespaceOf(file.name) ?? file.namespace ?? options.namespace
-    // For rendered text, an object is reported at its definition in a source file, if exactly one has its kind and
-    // name.
+    // If the file is rendered output (of Helm or kustomize), an object is reported at its definition in the source
+    // files, provided that exactly one definition has its kind and name.
     const sources = groupBy(
       (file.sources ?? []).flatMap(({ text, name }) => parseManifests(text, name).placed),
       ({ object }) => `${object.kind} ${object.metadata?.name}`,
@@ -78,7 +78,7 @@ export function readManifests(source: string | readonly ManifestFile[], options:
   return inputOf(reading)
 }
 
-/** A parsed object with its position in a file (a "placed" object), and where it was read from. */
+/** A parsed object with its position, and the directory and cluster that it was read for. */
 interface ReadObject extends ManifestObject {
   /**
    * The directory of the file that was read. For rendered text, `position` points to a source file that may be
@@ -101,7 +101,8 @@ function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOpt
     return
   }
   const { object, problems } = checkObject(placed, options)
-  // An object in a scanned directory is skipped as a template if one of its errors quotes a placeholder such as `{{`.
+  // `isDiscovered` marks a file found by scanning a directory. Its object is skipped as a template if one of its errors
+  // quotes a placeholder such as `{{`.
   const isTemplate = file.isDiscovered && problems.some(({ message }) => placeholder.test(message))
   if (isTemplate || object === undefined)
     reading.skipped.push(skippedObject(nameOf(placed), placed.object, isTemplate ? 'template' : 'invalid'))
@@ -159,7 +160,8 @@ function inNamespace(object: KubeObject, namespace: string | undefined): KubeObj
 }
 
 /**
- * Builds the `Input`. The `borrowed` objects are added only to the snapshot, so that other objects can refer to them.
+ * Builds the `Input`. `borrowed` are Gateways and related objects from other directories. They are added only to the
+ * snapshot, so that routes can attach to them.
  */
 function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly ReadObject[] = []): Input {
   const read = placed.filter(({ object }) => isReadKind(object))
@@ -168,7 +170,8 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
   const repeated = [...groupBy(read, nameOf).values()].filter((copies) => copies.length > 1)
   const inferred = manifestSnapshot([...borrowed, ...read].map(({ object }) => object))
   const directoryAt = ({ directory }: ReadObject): string => directory
-  // If two directories define the same object, they are taken to be different environments. They may share a Namespace.
+  // If two directories define the same object, they are taken to be different environments. A repeated Namespace object
+  // does not count.
   const hasVariants = repeated.some(
     (copies) => copies[0]?.object.kind !== 'Namespace' && groupBy(copies, directoryAt).size > 1,
   )
@@ -204,8 +207,8 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
 }
 
 /**
- * Returns the objects that routes need in order to attach, such as Gateways and ReferenceGrants. These usually have
- * their own directory, so they are shared with the other directories if all their definitions are equal.
+ * Returns the objects that routes need in order to attach, such as Gateways and ReferenceGrants. They usually have
+ * their own directory, so the other directories borrow them. An object with conflicting definitions is left out.
  */
 function sharedGatewayObjects(read: readonly ReadObject[]): readonly ReadObject[] {
   const kinds = ['GatewayClass', 'Gateway', 'ListenerSet', 'ReferenceGrant', 'Namespace']

@@ -58,8 +58,8 @@ export function vendorAnnotations({ metadata }: KubeObject): readonly string[] {
 }
 
 /**
- * Returns the annotations of `vendorAnnotations`, and those that select the Ingress class or publish a name through
- * external-dns.
+ * Returns the annotations whose keys `vendorAnnotations` lists, plus those that select the Ingress class or publish a
+ * name through external-dns.
  */
 export function trafficAnnotations(object: KubeObject): { readonly [key: string]: string } {
   const keys = new Set(vendorAnnotations(object))

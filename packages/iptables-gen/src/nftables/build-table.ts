@@ -30,7 +30,7 @@ export interface BuiltNftTable extends NftTable {
   changesSince(before: NftTable): NftChanges | undefined
   /** The part that all Service ports share: the static chains, and the shared sets and maps with their elements. */
   readonly frame: NftTable
-  /** One function for each Service port, which creates the chains and sets that belong to that port alone. */
+  /** One function for each Service port that has chains or sets of its own. The function creates them. */
   readonly lots: readonly (() => NewParts)[]
 }
 
@@ -50,7 +50,8 @@ export interface NftTableBuilder {
 export function createNftTableBuilder(): NftTableBuilder {
   // The inputs and result of the previous build.
   let known: { readonly built: BuiltRuleset; readonly options: NftOptions; readonly table: NftTable } | undefined
-  // Records which ports need each shared element. It is created when first needed, and then updated by each build.
+  // Records which ports need each element of the shared sets and maps. It is created when first needed, and then
+  // updated by each build.
   let content: SharedContent | undefined
   const prepare = ({ built, options }: NonNullable<typeof known>): SharedContent => {
     content ??= new SharedContent(built.ports, (port) => layoutOf(options).elementGroups(port, options))
@@ -172,7 +173,8 @@ function buildSharedPart(
     family: options.family,
     chains: byName(layout.chains(options)),
     sets: byName(containers.filter((one) => one.kind === 'set')),
-    // Only the endpoint maps of the flat layout have a `protocol`. The other maps are verdict maps.
+    // Only endpoint maps have a `protocol`. They exist in the `flat` layout, an alternative to kube-proxy's chains per
+    // Service. The other maps are verdict maps.
     maps: byName(containers.filter((one): one is NftMap => one.kind === 'map' && !('protocol' in one))),
     endpointMaps: byName(containers.filter((one): one is NftEndpointMap => 'protocol' in one)),
   }
@@ -250,7 +252,8 @@ function computeTableChanges(
       hasChangedChain = true
     }
     for (const set of now.sets) {
-      // A transaction also declares the sets that its rules refer to, so a changed chain includes all of them.
+      // A transaction also declares the sets that its rules refer to. So if a chain has changed, all the Service's sets
+      // are included, even unchanged ones.
       if (hasChangedChain || !deepEqual(oldSets.get(set.name), set)) draft.containers.set(set.name, set)
       oldSets.delete(set.name)
     }

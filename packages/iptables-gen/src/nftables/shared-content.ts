@@ -14,14 +14,17 @@ export interface ContentChange {
 }
 
 /**
- * A mutable index of the shared elements. An `ElementGroup` holds the elements for one address and port. If several
- * Service ports have a group with the same ID, the last port in name order wins, and only its elements are installed.
+ * A mutable index of the shared elements, which are of two kinds:
+ *
+ * - An `ElementGroup` holds the elements for one address and port. If several Service ports have a group with the same
+ *   ID, only that of the last port in name order (the winner) is installed.
+ * - A member of the set `cluster-ips` or `hairpin-connections` is installed as long as any port needs it.
  */
 export class SharedContent {
   readonly #claimsOf: (port: PortView) => readonly ElementGroup[]
   // The ports that have an element group, by the group's ID. The winner is last.
   readonly #owners = new Map<string, readonly PortView[]>()
-  // The number of ports that need a set member, by `set member`.
+  // The number of ports that need a set member. The key is the set's name, a space and the member.
   readonly #counts = new Map<string, number>()
 
   constructor(ports: readonly PortView[], groupsOf: (port: PortView) => readonly ElementGroup[]) {

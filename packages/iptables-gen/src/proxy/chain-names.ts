@@ -110,7 +110,7 @@ const dispatch: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Reports whether a chain is a dispatch chain: one to which every Service adds rules, and in which the order of
+ * Reports whether a chain is a dispatch chain: one that holds the rules of many Services, in which the order of the
  * Services does not matter.
  */
 export function isDispatchChain(table: string, name: string): boolean {

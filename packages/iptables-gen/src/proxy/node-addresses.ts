@@ -23,7 +23,7 @@ const loopback = { 4: '127.0.0.0/8', 6: '::1/128' } as const
  * Resolves the setting for one IP family. A list without a CIDR of that family selects all addresses.
  *
  * @param list - CIDRs and the keywords `primary`, `localhost` and `all`
- * @param nodeIps - the node's IPs, which `primary` selects; loopback placeholders are skipped
+ * @param nodeIps - the node's IPs; `primary` selects those that are not loopback addresses
  * @param localAddresses - the addresses currently assigned to the node's interfaces
  */
 export function nodePortAddresses(

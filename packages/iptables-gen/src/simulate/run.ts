@@ -78,7 +78,10 @@ function withOutInterface(branch: PacketBranch, start: PacketBranch): PacketBran
   return { ...branch, packet: { ...branch.packet, outInterface } }
 }
 
-/** Runs the stages in order. Records dropped and rejected paths as outcomes, and returns the paths that continue. */
+/**
+ * Runs the stages, each of which is one table at one hook, in order. Records dropped and rejected paths as outcomes,
+ * and returns the paths that continue.
+ */
 function runStages(
   run: Run,
   stages: readonly HookStage[],

@@ -25,6 +25,7 @@ export interface PacketBranch {
   readonly packet: PacketState
   readonly probability: number
   readonly steps: StepList | undefined
+  /** What this path has assumed about matches that cannot be evaluated, so that later rules stay consistent with it. */
   readonly assumed: Assumed
 }
 
@@ -32,8 +33,8 @@ export interface PacketBranch {
 export interface ChainResult {
   readonly branch: PacketBranch
   /**
-   * `through` means no verdict, so the next rule runs. `returned` leaves the current chain, after RETURN or a finished
-   * goto.
+   * `through` means no verdict, so the next rule runs. `returned` leaves the current chain, after RETURN or after the
+   * target chain of a goto has ended.
    */
   readonly end: 'through' | 'returned' | 'accept' | 'drop' | 'reject'
   readonly rejectsWith?: string
@@ -136,7 +137,8 @@ function runRule(rule: Rule, branch: PacketBranch, at: RuleLocation, walk: Walk)
   if (hit === undefined) return [skipped({})]
   if (miss === undefined) return enter(hit)
   const results = mayBranch(walk.limits) ? enter(hit) : []
-  // Do not fork the path for a rule without an effect, such as one that only logs or counts.
+  // Do not fork the path for a rule without an effect, such as one that only logs or counts. `results` is empty past
+  // the fork limit, which also skips the rule.
   if (results.every((result) => result.end === 'through' && result.branch.packet === branch.packet))
     return [skipped({})]
   return [skipped({ assumed: miss }), ...results]

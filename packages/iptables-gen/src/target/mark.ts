@@ -11,7 +11,8 @@ export interface MarkTarget {
 }
 
 /**
- * Normalizes all MARK options to a value and mask. kube-proxy writes `--or-mark M` for M/M, and `--xor-mark M` for M/0.
+ * The MARK target. Parsing converts every option to the VALUE/MASK of `--set-xmark`. Printing for iptables-restore uses
+ * kube-proxy's spelling: `--or-mark M` for M/M, and `--xor-mark M` for M/0.
  */
 export const markTarget: TargetDefinition<MarkTarget> = defineTarget<MarkTarget>({
   kind: 'mark',

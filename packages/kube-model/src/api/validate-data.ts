@@ -9,7 +9,7 @@ import { type JsonObject, objectAt, textAt } from './json.ts'
 /** The size limit for the data of a ConfigMap or Secret. */
 const maxDataBytes: number = 1024 * 1024
 
-/** Returns an error for each data key that is not a valid file name (`[-._a-zA-Z0-9]+`). */
+/** Returns an error for each data key that is not a valid file name. */
 function dataKeyCauses(data: object, field: string): FieldError[] {
   return Object.keys(data).flatMap((key) =>
     /^[-._a-zA-Z0-9]{1,253}$/.test(key) && key !== '.' && !key.startsWith('..')

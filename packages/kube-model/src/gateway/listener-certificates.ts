@@ -1,5 +1,5 @@
-// Resolves the TLS certificates of a Gateway listener, for listeners.ts. The listener serves traffic as long as one
-// certificate is usable, and its status reports the first that is not.
+// Resolves the TLS certificates of a Gateway listener, for listeners.ts. One usable certificate is enough for the
+// listener to serve traffic. Its status still reports the first unusable one.
 
 import type { FrontendTls, Gateway, Listener } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'
@@ -13,7 +13,10 @@ export interface ListenerCertificates {
   readonly canServe: boolean
   /** The error of the first reference that is unusable, or whose Secret's latest version is invalid. */
   readonly fault: Fault | undefined
-  /** The error of the first missing Secret that the option `assumesCertificates` treats as existing. */
+  /**
+   * The error of the first missing Secret, if the option `assumesCertificates` is set. That option is for manifests,
+   * which rarely include keys, and lets the listener serve without the Secret.
+   */
   readonly assumed: Fault | undefined
 }
 

@@ -20,7 +20,10 @@ export function indexObjects(objects: readonly KubeObject[], before?: ClusterSna
   return Object.fromEntries(entries)
 }
 
-/** The collection is an array, because copying an array is many times faster than copying another iterable. */
+/**
+ * Returns an array with `size` and `get` added, because copying an array is many times faster than copying another
+ * iterable.
+ */
 function collectionOf(list: readonly KubeObject[]): ObjectCollection<KubeObject> {
   let byKey: ReadonlyMap<string, KubeObject> | undefined
   return Object.assign([...list], {

@@ -44,8 +44,8 @@ function whyInvalid(object: KubeObject, { object: given, misfits }: DecodedField
   const basicErrors = errors.flatMap((error) =>
     error ? { field: printFieldPath(error.steps), message: error.message } : [],
   )
-  // The validators require correct types. They apply their own defaults, except that a Secret's `stringData` must
-  // already be merged.
+  // The validators require correct types, so they are skipped if there are misfits. They apply their own defaults and
+  // so get `given`. A Secret is the exception, because its `stringData` must already be merged into `data`.
   return misfits.length > 0
     ? basicErrors
     : [...basicErrors, ...checkMetadata(object), ...valueErrors(object.kind === 'Secret' ? object : given)]

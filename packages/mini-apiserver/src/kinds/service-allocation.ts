@@ -57,7 +57,8 @@ export function prepareServiceUpdate(service: ApiObject, old: ApiObject): void {
   for (const key of Object.keys(spec)) if (spec[key] === undefined) delete spec[key]
 }
 
-// If an update changes `clusterIP` but not `clusterIPs`, makes `clusterIPs` follow (`NormalizeClusterIPs`).
+// If an update changes `clusterIP` and leaves `clusterIPs` unchanged or unset, derives `clusterIPs` from the new
+// `clusterIP` (upstream's `NormalizeClusterIPs`).
 function followChangedAddress(spec: JsonObject, before: JsonObject): void {
   const isSame = JSON.stringify(spec['clusterIPs']) === JSON.stringify(before['clusterIPs'])
   if ((!isSame && spec['clusterIPs'] !== undefined) || spec['clusterIP'] === before['clusterIP']) return
@@ -65,8 +66,8 @@ function followChangedAddress(spec: JsonObject, before: JsonObject): void {
   else spec['clusterIPs'] = [spec['clusterIP']]
 }
 
-// Deletes those of the fields that are unchanged. A field that the client changed is kept, so that validation rejects
-// it.
+// Deletes each field in `keys` that the update leaves unchanged. A field that the client changed is kept for
+// validation.
 function dropUnchanged(spec: JsonObject, before: JsonObject, keys: readonly string[]): void {
   for (const key of keys) {
     if (JSON.stringify(spec[key]) === JSON.stringify(before[key])) delete spec[key]
@@ -77,7 +78,7 @@ function nodePortsOf(spec: JsonObject): Set<number> {
   return new Set(objectsAt(spec, 'ports').flatMap((port) => numberAt(port, 'nodePort') ?? []))
 }
 
-// Gives each port without a node port the one that it had before the update.
+// Gives each port without a node port the one that it had before the update, unless another port now uses that.
 function keepNodePorts(spec: JsonObject, before: JsonObject): void {
   const used = nodePortsOf(spec)
   for (const port of objectsAt(spec, 'ports')) {
@@ -161,7 +162,8 @@ function allocateAddresses(
     spec['clusterIPs'] = ['None']
     return []
   }
-  // The Service's current addresses count as taken in the pools, but it may keep them.
+  // `pools` tracks the addresses of all Services. This Service's own addresses count as taken there, but it may keep
+  // them.
   const owned = new Set(before ? textsAt(before, 'clusterIPs') : [])
   const requested = textsAt(spec, 'clusterIPs').filter((address) => address !== '')
   for (const address of requested) {
@@ -194,7 +196,7 @@ function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContex
   const type = textAt(spec, 'type')
   const wantsPorts = type === 'NodePort' || (type === 'LoadBalancer' && spec['allocateLoadBalancerNodePorts'] !== false)
   const ports = objectsAt(spec, 'ports')
-  // The Service's current ports count as taken in the pools, but it may keep them.
+  // This Service's own node ports count as taken in `pools`, but it may keep them.
   const owned = new Set(before ? [...nodePortsOf(before), numberAt(before, 'healthCheckNodePort') ?? -1] : [])
   const chosen = new Set(nodePortsOf(spec))
   for (const [i, port] of ports.entries()) {

@@ -43,7 +43,7 @@ function readField(field: string, object: ApiObject, kind: ApiKind): string {
 function checkField(field: string, kind: ApiKind): void {
   if (field === 'metadata.name' || (field === 'metadata.namespace' && kind.isNamespaceSelectable)) return
   if (Object.hasOwn(kind.selectable, field)) return
-  // kube-apiserver has two messages. Custom kinds and those with their own selectable fields get the first.
+  // kube-apiserver has two messages. The style `own` marks custom kinds and kinds with selectable fields of their own.
   throw badRequest(
     kind.selectorStyle === 'own'
       ? `field label not supported: ${field}`

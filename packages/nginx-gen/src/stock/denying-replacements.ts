@@ -1,7 +1,6 @@
-// Builds replacements for Ingresses with access rules that would be dropped before translation: those that are
-// malformed, have an invalid host or path, or have a class that looks like a typo of the served one. Each replacement
-// ("denial") rejects the requests for the same paths, which would otherwise reach another, unprotected Ingress. Called
-// by read-input.ts.
+// Builds a replacement ("denial") for each Ingress that has access rules but would be dropped before translation. The
+// denial rejects the requests for the same paths, which could otherwise reach another, unprotected Ingress. An Ingress
+// is dropped if it is malformed, has an invalid host or path, or has a mistyped class. Called by read-input.ts.
 
 import { groupBy, type Ingress, type IngressPath, isOneEditAway, keyOf, type Problem } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
@@ -14,7 +13,7 @@ import { type Salvaged, type SalvagedRule, salvageIngress } from './salvage-ingr
 
 type Context = Pick<ReadContext, 'snapshot' | 'options' | 'settings'>
 
-/** A denial, which replaces any Ingress of the same name, and the problem that made it necessary. */
+/** A denial and the problem that made it necessary. The denial replaces the dropped Ingress of the same name. */
 export interface Replacement {
   readonly denial: Ingress
   readonly problem: Problem
@@ -56,8 +55,8 @@ export function denyingReplacements(unread: readonly Unread[], context: Context)
 }
 
 /**
- * Returns a predicate for Ingresses that were probably meant for this controller. Their class is not declared, and
- * either looks like a typo of the served class or would be rejected by an API server.
+ * Returns a predicate for Ingresses that were probably meant for this controller. No IngressClass has their class name,
+ * and that name either looks like a typo of this controller's class or would be rejected by an API server.
  */
 function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingress: Ingress) => boolean {
   const declared = [...ingressClasses].filter(({ spec }) => spec?.controller === options.controllerClass)
@@ -66,7 +65,8 @@ function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingr
     const name = classOf(ingress)
     if (name === undefined || typeof ingressClasses.get(name)?.spec?.controller === 'string') return false
     const field = ingress.spec?.ingressClassName
-    // An API server does not create an Ingress whose class field and annotation differ. One with a uid already exists.
+    // The annotation names this controller's class, but the field names another. An API server refuses to create such
+    // an Ingress. An Ingress with a uid is exempt, because an API server has already stored it.
     const contradictsAnnotation =
       field !== options.ingressClass &&
       classOf({ ...ingress, spec: {} }) === options.ingressClass &&
@@ -105,8 +105,8 @@ function neighboursAmong(served: readonly Ingress[]): Neighbours {
 }
 
 /**
- * Builds the denial from what could be recovered of an Ingress. Returns `undefined` if it has no access rules, or no
- * host to deny.
+ * Builds the denial from what could be recovered of an Ingress. Returns `undefined` if there is no host to deny, or if
+ * all its annotations were readable and none is an access rule.
  */
 function denialFor(salvaged: Salvaged, served: Neighbours, context: Context): Ingress | undefined {
   const { snapshot, options } = context
@@ -131,8 +131,8 @@ function denialFor(salvaged: Salvaged, served: Neighbours, context: Context): In
   const pathDenial = denialOf(own, context)
   if (pathDenial === undefined && hasAllAnnotations) return undefined
   const deniesWholeHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
-  // Blocks the whole hosts as broken client certificates would. Unlike a `server-snippet`, this does not depend on the
-  // host's other Ingresses.
+  // If some annotations or paths are unknown, block the hosts entirely, as an unusable client certificate setting
+  // would. Unlike a `server-snippet`, this works regardless of the host's other Ingresses.
   return deniesWholeHosts ? strictDenialOf(own, context, 'client-certificates') : pathDenial
 }
 

@@ -7,8 +7,13 @@ import type { CandidateConfig } from '../control/sync/sync-port.ts'
 import { rejectionOf, SyncSimulation } from './sync-simulation.ts'
 
 /**
- * The kinds of outage. With `names`, no `*.example.test` name resolves. With `memory`, every `nginx -t` exits with 1.
- * With `fork`, `nginx -t` cannot start. With `disk`, no new file can be written. With `socket`, no push reaches nginx.
+ * The kinds of outage:
+ *
+ * - `names`: no `*.example.test` name resolves.
+ * - `memory`: every `nginx -t` exits with 1.
+ * - `fork`: `nginx -t` cannot start.
+ * - `disk`: no new file can be written, so tests and reloads fail too.
+ * - `socket`: reloads fail, and no data can be pushed to nginx.
  */
 export const outages = ['names', 'memory', 'fork', 'disk', 'socket'] as const
 

@@ -26,8 +26,8 @@ export interface MapLayout {
 /** Lays the graph out with dagre. */
 export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
   const clients = new Set(boxes.filter(({ kind }) => kind === 'clients').map(({ id }) => id))
-  // If no Service calls another, all Services form one column. External clients are then placed on its left and Pods on
-  // its right, so that their arrows do not cross.
+  // If no Service calls another, all Services form one column. If there are also external clients, they go on its left
+  // and the client Pods on its right, so that their arrows do not cross. Reversing an edge moves a client to the right.
   const isOneColumn = arrows.every(({ from }) => from === 'outside' || clients.has(from))
   const hasTwoSides = isOneColumn && arrows.some(({ from }) => from === 'outside')
   const ranksep = isOneColumn ? 220 : 64

@@ -1,5 +1,6 @@
-// Evaluates NetworkPolicies on one side of a diff, either at both ends of a connection to a Service port or at one end
-// of any connection. Called by access/connections.ts.
+// Evaluates NetworkPolicies for one side of a diff, which is the old or the new manifests. `pairAnswer` checks both
+// ends of a connection to a Service port, and `podPolicies` checks one end of any connection. Called by
+// access/connections.ts.
 
 import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { type Callee, policyAccessOf } from '../../engine/connections.ts'
@@ -51,7 +52,8 @@ export function podPolicies({ context }: Workloads, at: 0 | 1, { subject, direct
     if (policies.length === 0) return answers.allowed
     const peer = other.peers[at]
     const { namespaceLabels } = other
-    // The other end may be in a synthetic namespace, whose labels the input does not have.
+    // The other end may be a made-up client or server. Its namespace is then not in the input, so it brings the labels
+    // itself.
     const environment = {
       ...context.policies.environment,
       ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }),

@@ -10,7 +10,8 @@ import { commentOf, inChain, originOf, type PortSection, type PortView, toAddres
 /** Generates the REJECT or DROP rules of one Service port. */
 export const noEndpointsSection: PortSection = (port) => {
   const { facts, endpoints } = port
-  // These say whether the node has an endpoint for the cluster IP, and one for external traffic.
+  // `hasInternal` and `hasExternal` say whether the traffic policies leave this node a usable endpoint for the cluster
+  // IP and for external traffic, respectively.
   if (endpoints.hasInternal && endpoints.hasExternal) return []
   const toClusterIp = endpoints.hasInternal
     ? []

@@ -186,8 +186,8 @@ const oncePerBlock =
   /^(?:location [=/]|(?:proxy_pass|auth_request|auth_basic|satisfy|expires|(?!set)\w+_by_lua|\w+_(?:timeout|size))$)/
 
 /**
- * Returns an error for each directive of a snippet (`snippetIdentities`) that is duplicated in `parent`, or is a location that cannot
- * be nested in it.
+ * Returns an error for each child of `parent` that is a forbidden duplicate, or a location that cannot be nested there.
+ * Only the snippet's directives, listed in `snippetIdentities`, are checked.
  */
 function conflictsIn(parent: PlainNode, snippetIdentities: ReadonlySet<string>): readonly string[] {
   const seen = new Set<string>()

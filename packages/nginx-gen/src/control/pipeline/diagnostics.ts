@@ -1,6 +1,6 @@
 // Warnings that explain why an Ingress or route answers 404 or 503, such as an unknown IngressClass or a Service
-// without ready endpoints. Only the running controller's pipeline reports them. They are kept out of the translation
-// because they depend on the live state of the cluster, and must not fail the admission webhook or the offline tools.
+// without ready endpoints. Only the running controller reports them. They depend on the live state of the cluster, so
+// they are kept out of the translation of Ingresses, which the admission webhook and the offline tools also use.
 
 import {
   type Ingress,
@@ -26,8 +26,8 @@ import { classAnnotation, watchedNamespace } from '../../read/translate/select.t
 type Context = Pick<ReadContext, 'snapshot' | 'options'>
 
 /**
- * Explains why this controller ignores an Ingress. Returns nothing if the Ingress clearly belongs to another
- * controller.
+ * Explains why this controller ignores an Ingress. Returns nothing if the Ingress is outside the watched namespaces or
+ * clearly belongs to another controller.
  */
 export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context): readonly Problem[] {
   if (!watchedNamespace(snapshot, options)(ingress.metadata?.namespace ?? 'default')) return []
@@ -65,7 +65,6 @@ export function diagnosePorts(
   { backendRefs: mentions, namespace, ref }: ReadIngress,
   { snapshot }: Context,
 ): readonly Problem[] {
-  // `mentions` lists the Ingress's references to backends.
   return mentions.flatMap(({ backend, path }) => {
     const name = backend.service?.name ?? ''
     const service = snapshot.services.get(name, namespace)
@@ -100,7 +99,8 @@ export function diagnoseEndpoints(
   if (!isExternal) return [noReadyEndpoint(ref, port, fallback)]
   if (context.options.disableExternalName)
     return unserved('spec.type', 'ExternalName Services are disabled', 'ExternalNameDisabled')
-  // An address that the destination policy forbids counts as resolved, because it is reported separately.
+  // `externalTargets` includes addresses that backends may not use. Those are reported elsewhere, so they count as
+  // resolved.
   const hasAddress = externalTargets(backend, context).some(
     ({ address }) => parseIp(address) !== undefined || resolve(address).length > 0,
   )

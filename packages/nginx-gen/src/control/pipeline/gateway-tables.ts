@@ -1,5 +1,6 @@
-// The tables that the Gateway API stages share. gateway-stages.ts creates them and passes them to each group of stages.
-// ../graph/graph.ts explains stages, cells and tables. A table with a single value stores it under the key ''.
+// The tables that the Gateway API stages of the controller's pipeline share. A stage is a computation that runs once
+// per key (such a run is a cell), and reruns when a table entry that it read changes; see ../graph/graph.ts.
+// gateway-stages.ts creates the tables. A table with a single value stores it under the key ''.
 
 import { deepEqual, type ObjectRef } from '@kubewire/kube-model'
 import type { GatewayResolution, ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
@@ -21,11 +22,11 @@ import type { StageParts } from './stage-parts.ts'
 /** A listener that nginx serves, with the settings of its port. */
 export interface ServedListener extends ParentListener {
   /**
-   * The key of the listener's port in the routing table: `http` or `https` on the shared address, and otherwise the
+   * The key of the listener's port in the Lua routing table: `http` or `https` if `isShared` is set, and otherwise the
    * local port.
    */
   readonly socket: string
-  /** Whether the listener is on the address of the Ingresses, and not on a Service of its own Gateway. */
+  /** Whether the listener is on the shared address, that of the Ingresses, and not on a Service of its own Gateway. */
   readonly isShared: boolean
   /** The file with the client certificate and key that the Gateway presents to backends. */
   readonly clientPairFile: string | undefined
@@ -46,19 +47,22 @@ export interface GatewayTables {
   /** The listeners of each Gateway or ListenerSet. */
   readonly parents: PipelineTable<readonly ParentListener[]>
   /**
-   * The Gateways that share the address of the Ingresses. `servesOthers` says whether one accepts routes from other
-   * namespaces.
+   * The Gateways on the shared address. `servesOthers` says whether the Gateway accepts routes from other namespaces.
    */
   readonly sharedGateways: PipelineTable<{ readonly servesOthers: boolean }>
   /** The Gateways and their ports, without routes. */
   readonly gateways: PipelineTable<GatewayModel>
   /** The listeners that nginx serves, by `listenerId`. */
   readonly servedListeners: PipelineTable<ServedListener>
-  /** The socket of each invalid listener on the shared address. The hosts of its routes answer 503. */
+  /**
+   * The `socket` of each invalid listener on the shared address, by `listenerId`. The hosts of its routes answer 503.
+   */
   readonly closedSockets: PipelineTable<string>
   /** The routes of each listener, by `listenerId`. */
   readonly listenerRoutes: PipelineTable<ResolvedRoute>
-  /** The `attachmentKeys` of routes that attach to a parent in another namespace. */
+  /**
+   * The set of hostnames with which routes attach to a parent in another namespace. `attachmentKeys` builds the keys.
+   */
   readonly crossNamespaceAttachments: PipelineTable<true>
   /** The routes, with all their status conditions. */
   readonly routes: PipelineTable<ResolvedRoute>

@@ -1,8 +1,9 @@
-// Confirms that an object really makes `nginx -t` fail, before ../sync/find-rejected.ts quarantines it.
+// Confirms that an object really makes `nginx -t` fail, before ../sync/find-rejected.ts quarantines it (leaves it out
+// of the configuration).
 //
 // `nginx -t` also fails when the machine has a problem, such as a full disk. The message cannot tell the two cases
-// apart, because a snippet can cause any message. So a search yields only suspects, and each must fail a test between
-// two passing control tests that lack it.
+// apart, because a snippet can cause any message. So the search for the invalid object yields only suspects. To be
+// confirmed, a suspect must fail a test, while a control test without it passes both before and after.
 
 import type { Rejection } from './isolate.ts'
 
@@ -11,7 +12,9 @@ export type ConfigCheck = () => Promise<Rejection | undefined>
 
 /** An object or setting that a search has identified as a likely cause of the failure. */
 export interface Suspect {
-  /** The control test, which lacks the suspect. Suspects that have the same function share its runs. */
+  /**
+   * The control test, which lacks the suspect. If suspects share this function, it runs once per round for all of them.
+   */
   readonly without: ConfigCheck
   /** Tests the same configuration with the suspect added. */
   readonly including: ConfigCheck
@@ -20,9 +23,10 @@ export interface Suspect {
 }
 
 /**
- * Returns the suspects that are confirmed to cause the failure, or none if a control test fails. A suspect that is
- * already served has passed before, so it must fail twice, and the test of the running configuration (`running`) must
- * pass.
+ * Returns the suspects that are confirmed to cause the failure, or none if a control test fails.
+ *
+ * If all suspects are already served, they have passed `nginx -t` before. Each must then fail twice, and `running`, the
+ * test of the running configuration, is an additional control.
  */
 export async function confirmSuspects<S extends Suspect>(
   suspects: readonly S[],

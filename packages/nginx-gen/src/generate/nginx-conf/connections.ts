@@ -15,8 +15,8 @@ const fixedConnections = 6
 /**
  * Returns the value of `worker_connections`.
  *
- * COMPAT: `max-worker-connections: 0` means three quarters of the files that a worker may open. By default, that is the
- * open-file limit minus 1,024 (nginx.go generateTemplate).
+ * COMPAT: `max-worker-connections: 0` means three quarters of `max-worker-open-files`. That setting defaults to the
+ * open-file limit minus 1,024, but at least 1,024 (nginx.go generateTemplate).
  */
 export function connectionsOf({ settings, options }: Model): number {
   const configured = settings['max-worker-connections']
@@ -26,9 +26,9 @@ export function connectionsOf({ settings, options }: Model): number {
 }
 
 /**
- * Returns `worker_connections` for the TCP/UDP nginx. Each listening socket uses one connection, so the sockets are
- * added to the configured value. They are added twice, as headroom: when only a sixteenth of the connections is free,
- * nginx closes connections whose request it has not yet read, such as a health check's.
+ * Returns `worker_connections` for the TCP/UDP nginx. Each listening socket uses one connection, so the number of
+ * sockets is added to the configured value. It is added twice, as headroom: when only a sixteenth of the connections is
+ * free, nginx closes connections whose request it has not yet read, such as a health check's.
  */
 export function streamConnectionsOf(model: Model): number {
   const ports = model.stream.length + (model.gateway?.streams?.length ?? 0)
@@ -49,9 +49,12 @@ export function renderSessionZones(): readonly ConfigNode[] {
 }
 
 /**
- * Renders the session limits of one stream server. UDP may use half of the connections, which leaves the rest for TCP.
- * One TCP port may use three quarters. All sessions together may use three quarters if this nginx also serves HTTP, and
- * seven eighths otherwise, so a saturated port (in a proxy loop, for example) leaves an eighth for the other ports.
+ * Renders the session limits of one stream server, as shares of a worker's connections:
+ *
+ * - All UDP sessions may use half, which leaves the rest for TCP.
+ * - One TCP port may use three quarters.
+ * - All sessions together may use three quarters if this nginx also serves HTTP. Otherwise they may use seven eighths,
+ *   so that one saturated TCP port (in a proxy loop, for example) leaves an eighth for the other ports.
  *
  * @param isStreamOnly - whether this is the TCP/UDP nginx, which serves no HTTP traffic
  */

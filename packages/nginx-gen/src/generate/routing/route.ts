@@ -1,6 +1,6 @@
-// The types of the routing table's entries for Ingress hosts. They are stored as JSON, and read by the Lua router
-// (lua/kubewire/route.lua) and by its TypeScript copy in match.ts. A number that refers to a route is a zero-based
-// index into `routes`.
+// The types of the routing table's entries for Ingress hosts. The routing table is JSON in nginx's shared memory, and
+// takes the place of a `server` block per host. It is read by the Lua router (lua/kubewire/route.lua) and by its
+// TypeScript copy in match.ts. A number that refers to a route is a zero-based index into `routes`.
 
 import type { TemplatePart } from './template.ts'
 
@@ -15,11 +15,11 @@ export interface HostRoutes {
   /** Redirects that are checked before any route, such as that of `app-root`. */
   readonly redirects: readonly PathRedirect[]
   readonly exact: { readonly [path: string]: number }
-  /** The prefixes that end in a slash. */
+  /** The route of each path prefix that ends in a slash. */
   readonly prefix: { readonly [path: string]: number }
   /** The length of the longest key of `prefix`, in bytes. */
   readonly longest: number
-  /** The prefixes that do not end in a slash, longest first. */
+  /** The route of each path prefix that does not end in a slash, longest prefix first. */
   readonly odd: readonly (readonly [path: string, route: number])[]
   /** The regex paths, in the order that they would have in nginx.conf. The first match wins. */
   readonly patterns: readonly PathPattern[]
@@ -58,14 +58,14 @@ export interface PathPattern {
 
 /** One route: the named location that serves it, and the variables that the router sets first. */
 export interface RouteEntry {
-  /** The name of the settings class, the named location that all routes with these settings share. */
+  /** The name of the route's settings class: a named location that is shared by all routes with the same settings. */
   readonly class: string
   /** The variables to set, as a flat list of alternating names and values. */
   readonly set: readonly string[]
   /** The variables whose values are templates that refer to other variables or to capture groups of `pattern`. */
   readonly fill?: readonly { readonly variable: string; readonly parts: readonly TemplatePart[] }[]
   readonly pattern?: string
-  /** The key of the table entry with the route's source ranges, CORS origins and timeouts. */
+  /** The key of a separate routing table entry, which holds the route's source ranges, CORS origins and timeouts. */
   readonly data?: string
   /** The maximum request body size in bytes. Absent if there is no limit. */
   readonly maxBody?: number

@@ -1,6 +1,6 @@
-// Builds the routing table of a model, from which the Lua router serves hosts without a `server` block, and collects
-// the settings classes (named locations shared by routes with equal settings) that the routes use. Used by base-config.ts and
-// by the controller's pipeline.
+// Builds the routing table, from which the Lua router serves hosts without a `server` block. Also collects the settings
+// classes that the routes use. A settings class is a named location shared by routes with equal settings. Used by
+// base-config.ts and by the controller's pipeline.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import { chooseForm } from '../../read/flags/form.ts'
@@ -19,14 +19,15 @@ import type { SettingsClass } from './settings-class.ts'
 import { createSplitter, type SplitOnce } from './split.ts'
 import { type RouteTable, routeTable } from './table.ts'
 
-/** A model, with the rendering caches that stay valid while its options and settings are unchanged. */
+/** The functions and caches for building the routing table of one model (the translated Ingresses and Gateways). */
+/** The model with its rendering caches, which stay valid while its options and settings are unchanged. */
 export interface Routing {
   readonly render: RenderModel
   /** The variant of `render` that is used to render settings classes. */
   readonly ofClasses: RenderModel
   /** Splits the settings of an Ingress location into a settings class and per-route values, with a cache. */
   readonly splitOnce: SplitOnce
-  /** Does the same for the target of a Gateway API rule. */
+  /** Splits the settings of a Gateway API rule's target in the same way. */
   readonly splitTarget: SplitTarget
   /** Returns the rendered settings of a server's locations and, if the server needs its own block, the reason. */
   readonly inspectServer: (server: Server) => {
@@ -41,7 +42,8 @@ export interface Routing {
 export function routingOf(model: Model, paths: ConfigPaths, before: Routing | undefined): Routing {
   // `false` keeps the location defaults out of `http`, so that each settings class has all its own directives.
   const render = renderModelOf(model, paths, before?.render, false)
-  // Settings classes have their own cache of rendered settings, which is valid as long as that of `render` is.
+  // `rendered` caches the rendered settings of locations. Settings classes have their own such cache, which is kept
+  // whenever that of `render` was kept.
   const rendered = before?.render.rendered === render.rendered ? before.ofClasses.rendered : new WeakMap()
   const ofClasses = { ...render, rendered, form: chooseForm(model.options, 'data') }
   const inspectServer = oncePerObject((server: Server) => {
@@ -61,8 +63,8 @@ export function routingOf(model: Model, paths: ConfigPaths, before: Routing | un
 }
 
 /**
- * Builds the routing table for these servers, these www redirects and the model's Gateways. `used` contains the
- * settings classes that the table refers to.
+ * Builds the routing table for `servers`, the www `redirects` and the model's Gateways. `used` contains the settings
+ * classes that the table refers to.
  */
 export function routesOf(
   servers: readonly Server[],

@@ -8,9 +8,9 @@ import { defineAnnotation } from '../model/annotation.ts'
 import type { CanaryPolicy } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below, `invalid: 'ignore'` means that a malformed value is ignored, and `fallback` says what
+// applies instead. `access: 'simulated'` means that a change can affect who is admitted, and that `kubewire diff` can
+// simulate it. read/model/annotation.ts describes the other fields.
 const canaryAnnotation = defineAnnotation({
   names: ['canary'],
   access: 'simulated',
@@ -107,8 +107,8 @@ const canaryByCookie = defineAnnotation({
 })
 
 /**
- * The annotation family for canaries. Its value says which requests go to the canary, and is `undefined` for an
- * ordinary Ingress.
+ * The annotation family (a group of annotations that are read together) for canaries. Its value says which requests go
+ * to the canary, and is `undefined` for an ordinary Ingress.
  */
 export const canary: BuiltInFamily<CanaryPolicy | undefined> = {
   name: 'canary',

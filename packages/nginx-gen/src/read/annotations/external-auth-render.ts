@@ -1,6 +1,9 @@
 // Renders external authentication for external-auth.ts: the internal location that sends the auth subrequest, the
 // redirect to the sign-in page, and the directives of the protected location. Custom error pages never apply to the
 // subrequest, because a page with status 200 would turn a denial into an approval (CVE-2026-24513).
+//
+// In the "destination check", the controller resolves the host of the auth URL at request time and rejects local
+// addresses.
 // Source: ingress-nginx 1.15 template (auth location).
 
 import { hashText } from '../../language/encoding/hash.ts'
@@ -74,8 +77,8 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
 }
 
 /**
- * Reports whether the auth URL is stored in the Lua routing table instead of nginx.conf. The stored part must contain
- * the whole host and port, which the destination policy has checked.
+ * Reports whether the auth URL is stored in the Lua routing table instead of nginx.conf. Only the text before the first
+ * variable can be stored, and it must contain the whole host and port, which have been checked as a destination.
  */
 function isUrlInRouteData(
   { url, keepalive, snippet }: ExternalAuth,
@@ -85,7 +88,10 @@ function isUrlInRouteData(
   return hasRouteData && isPlain && /^https?:\/\/[^/$]+\//i.test(withPath(url))
 }
 
-/** Returns `text` as an argument. Its literal prefix goes into the routing table if the auth URL does. */
+/**
+ * Returns `text` as an argument. If the auth URL is in the routing table, the text before the first variable goes there
+ * too.
+ */
 function textOf(name: string, text: string, value: ExternalAuth, context: RenderContext): Argument {
   return isUrlInRouteData(value, context) ? perRoutePrefix(`route_auth_${name}`, text) : interpolated(text)
 }
@@ -99,8 +105,8 @@ function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
     url,
     host: textOf('host', host, value, context),
     headers: [host, requestRedirect, ...setHeaders.map(([, text]) => text)],
-    // These skip the destination check at request time. The endpoints of a keepalive upstream are already checked, and
-    // the author of a snippet counts as an administrator.
+    // A trusted URL skips the destination check. The global URL comes from the administrator. The endpoints of a
+    // keepalive upstream are already checked. The author of a snippet counts as an administrator.
     isTrusted: isGlobal || keepalive !== undefined || /\b(?:resolver|proxy_ssl_name)\s/.test(snippet),
   }
 }
@@ -135,15 +141,15 @@ function cachePath(tempDir: string): ConfigNode {
 
 /**
  * Renders the body of the internal auth location, except for the `proxy_pass`. `isDirect` means that the URL skips the
- * destination check, in which the controller resolves the host and rejects local addresses.
+ * destination check.
  */
 function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirect: boolean): readonly ConfigNode[] {
   const { settings, location, server } = context
   const transport = featureOf(location.features, proxy)
   const buffers = { ...transport, ...(value.cacheKey === undefined ? {} : { buffering: 'on' as const }) }
   const certificate = server.clientAuth?.kind === 'verify' ? server.clientAuth : undefined
-  // A backend can enter any location with X-Accel-Redirect. So a location that skips the destination check reads its
-  // own variable, never the one that holds URLs which need the check.
+  // A backend can enter any location with X-Accel-Redirect. So checked and unchecked URLs are kept in different
+  // variables. Otherwise a location that skips the destination check could be used to fetch a URL that needs it.
   const target = textOf(isDirect ? 'direct_url' : 'url', withPath(value.url), value, context)
   const header = (name: string, text: string): ConfigNode =>
     directive('proxy_set_header', name, text === '' ? literal('') : word(text))
@@ -214,12 +220,12 @@ export function escapedRequestUri({ options }: Pick<RenderContext, 'options'>): 
 
 function renderCache(value: ExternalAuth, context: RenderContext): readonly ConfigNode[] {
   if (value.cacheKey === undefined) return []
-  // A URL in the routing table is not part of the hash in `$uri`, so it is added to the key. Otherwise two auth
-  // services would share cached responses.
+  // The cache key contains `$uri`, the path of this location, which has a hash of the subrequest's settings. A URL in
+  // the routing table is not part of that hash, so it is hashed separately. Otherwise two auth services would share
+  // cached responses.
   const urlHash = isUrlInRouteData(value, context) ? hashText(value.url) : ''
   return [
     directive('proxy_cache', cacheZone),
-    // `$uri` is the path of this location, which contains a hash of all other settings of the subrequest.
     directive(
       'proxy_cache_key',
       textOf('cache', `${urlHash}$server_name$uri\${location_path}${value.cacheKey}`, value, context),
@@ -271,7 +277,7 @@ function signinUrl(signin: string, parameter: string): string {
 
 /**
  * Appends `/` to a URL without a path. Otherwise `proxy_pass` with a variable would send the path of the internal
- * location.
+ * location. A URL with a variable such as `$request_uri` is left alone, because the variable supplies the path.
  */
 function withPath(url: string): string {
   return /^https?:\/\/[^/?]+$/i.test(url) && !/\$\{?\w*(?:uri|path)\b/.test(url) ? `${url}/` : url

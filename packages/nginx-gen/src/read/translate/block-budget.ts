@@ -1,6 +1,6 @@
-// Enforces `--max-server-blocks` for each namespace. With dynamic routing, most hosts are entries in the Lua routing
-// table. Some features need a real `server` block, and each of those makes every reload slower. allowed-part.ts applies
-// the result.
+// Finds the Ingresses that exceed `--max-server-blocks` in their namespace. With dynamic routing, most hosts are
+// entries in the Lua routing table. Some features need a real `server` block, and each block makes every reload slower.
+// allowed-part.ts applies the result.
 
 import { captureNames } from '../annotations/captures.ts'
 import { clientCertificates } from '../annotations/client-certificates.ts'
@@ -18,7 +18,8 @@ import { compareIngresses } from './select.ts'
  */
 export function needsServerBlocks({ features, ingress, isCanary }: ReadIngress, prefix: string): boolean {
   const { ciphers, prefersServerCiphers, aliases } = featureOf(features, serverAnnotations)
-  // ModSecurity needs a server block. So does a reference to a capture group such as `$1`, except in a rewrite.
+  // ModSecurity needs a server block. So does a reference to a capture group such as `$1`, except in `rewrite-target`
+  // and `x-forwarded-prefix`.
   const isCostly = ([key, text]: readonly [string, string]): boolean => {
     // An annotation with another prefix gets the name `-snippet`, so that it is ignored like a snippet.
     const name = key.startsWith(`${prefix}/`) ? key.slice(prefix.length + 1) : '-snippet'
