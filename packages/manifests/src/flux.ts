@@ -17,8 +17,8 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
     .map(({ kind, name }) => dataOf(find(kind, name, namespace)))
   const { kind, name, namespace: sourceNamespace = namespace } = fieldsOf(spec['sourceRef'])
   const path = textOf(spec['path']) ?? '.'
-  // Every repository has a root, so that path is taken to be this repository's only for the bootstrap source
-  // `flux-system`.
+  // The source may be another repository. The path `.` exists in every repository, so it is assumed to mean the local
+  // one only if the source is Flux's bootstrap GitRepository, `flux-system`.
   const isElsewhere = isRoot(path) && (kind !== 'GitRepository' || name !== 'flux-system')
   return {
     name: ref,
@@ -144,8 +144,8 @@ function dataOf(object: object | undefined): { readonly [key: string]: string } 
 }
 
 /**
- * Applies Flux's `${name}` substitution to manifests. A variable without a value is left in place, so that it is not
- * mistaken for an empty string.
+ * Applies Flux's `${name}` substitution to manifests. A variable without a value or default is left in place, so that
+ * it is not mistaken for an empty string.
  *
  * @param variables - the Kustomization's variables, or `undefined` if it does not substitute
  * @param given - the user's variables, which also apply where no Kustomization substitutes

@@ -22,7 +22,7 @@ export interface Steps {
 
 /**
  * Converts `URL#COMMIT` into an argument of `npm install`. A full commit ID is required because only that pins the
- * code. A URL is required because npm would look anything else up in its registry.
+ * code. A URL is required because npm could take other text for a package name in its registry.
  *
  * @throws UsageError for any other form, and for a URL with a password
  */

@@ -23,8 +23,8 @@ export function similarServices(
 }
 
 /**
- * Reports whether `long` is `short` with one more word. Charts prefix Service names with the release name, as in
- * `blue-postgres`. The last word identifies the Service, so it cannot be the extra one.
+ * Reports whether `long` is `short` with one more hyphen-separated word. Charts prefix Service names with the release
+ * name, as in `blue-postgres`. The last word identifies the Service, so it cannot be the extra one.
  */
 function isOneWordLonger(long: string, short: string): boolean {
   const words = long.split('-')

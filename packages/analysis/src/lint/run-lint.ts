@@ -10,8 +10,8 @@ import type { RuleFinding } from './rule-finding.ts'
 import { suppressFindings } from './suppress-findings.ts'
 
 /**
- * For each rule, the kinds whose absence it reports. The default is Service. If RBAC hides one of them, a cluster is
- * treated as incomplete for that rule.
+ * For each rule, the kinds whose absence it reports. The default is Service. If RBAC hides objects of such a kind, the
+ * cluster is treated as incomplete for that rule.
  */
 const requiredKinds: { readonly [rule: string]: readonly string[] } = {
   'gateway-invalid': ['Secret'],
@@ -38,8 +38,8 @@ export function runLint(
     onRule?.(id)
     return check(input.snapshot, objects).flatMap(
       ({ ifIncomplete, needsComplete, ...lintFinding }): readonly RuleFinding[] => {
-        // The message to show as a note if the input may be incomplete. A finding that quotes a template placeholder
-        // gets one too.
+        // `caveat` replaces the message, and makes the finding a note, if the input may be incomplete. The rule
+        // supplies it as `ifIncomplete`, or it is derived for a message that quotes a template placeholder.
         const caveat =
           ifIncomplete ??
           (placeholder.test(lintFinding.message)

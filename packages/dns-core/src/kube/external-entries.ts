@@ -58,7 +58,7 @@ export function externalEntries(source: ExternalSource, name: Name, zone: Name):
   return entries.length === 0 ? undefined : entries
 }
 
-/** Returns an entry for each combination of a Service's external addresses and ports. */
+/** Returns an entry for each combination of a Service's external addresses and ports. `named` is the Service port. */
 export function addressEntries(
   service: ClusterService,
   zone: Name,
@@ -108,8 +108,8 @@ export function externalAddresses(
 }
 
 /**
- * Returns a CNAME for each entry with a host name. COMPAT: there is one for each port, even alongside addresses and
- * other CNAMEs.
+ * Returns a CNAME for each entry with a host name. COMPAT: as in CoreDNS, the CNAME is repeated for each port, and is
+ * returned even alongside addresses and other CNAMEs.
  */
 export function externalAliases(
   { options }: ExternalSource,
@@ -133,7 +133,7 @@ export function externalSrvRecords(
   readonly additional: readonly DnsRecord[]
   readonly hosts: readonly Name[]
 } {
-  // The targets share a total weight of 100 equally.
+  // Each entry gets an equal share of a total weight of 100, but at least 1.
   const weight = Math.max(1, Math.floor(100 / entries.length))
   const answer = new Map<string, DnsRecord>()
   const glue = new Map<string, DnsRecord>()

@@ -21,7 +21,8 @@ export const any: PluginDefinition<null> = definePlugin({
       const answer = [{ name: query.name, type: rrType.HINFO, class: rrClass.IN, ttlSeconds: 8482, data }]
       return replied({ ...emptyReply, answer })
     },
-    // Other query types pass unchanged for every name, so the server may bypass this plugin with pre-encoded responses.
+    // Other query types pass unchanged (`isTransparent`), whatever the name (`treatsAlike`), so the server may bypass
+    // this plugin with pre-encoded responses.
     isTransparent: true,
     treatsAlike: () => true,
   }),

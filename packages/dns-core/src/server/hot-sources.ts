@@ -1,6 +1,6 @@
-// Determines, when dns-server.ts starts a server block, which of its replies may be stored as pre-encoded responses
-// (see hot/). Such a response bypasses the plugin chain, so every plugin that runs before the answering one must allow
-// that.
+// Determines, when dns-server.ts starts a server block, which of its replies may be stored as pre-encoded ("hot")
+// responses; see hot/. Such a response bypasses the plugin chain, so every plugin that runs before the answering one
+// must allow that.
 
 import type { NamedPlugin } from '../chain/chain.ts'
 import type { ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
@@ -33,8 +33,8 @@ export function clusterSourceOf(
 }
 
 /**
- * Like `clusterSourceOf`, for the plugins after `autopath`. It lets `autopath` and the cache recognize search-list
- * names that cannot exist.
+ * Like `clusterSourceOf`, but considers only the plugins after `autopath`. With the result, `autopath` and the cache
+ * recognize search-list names that cannot exist.
  */
 export function searchSourceOf(plugins: readonly NamedPlugin[], nowMs: () => number): Pick<ServerFacts, 'searched'> {
   const at = plugins.findIndex(({ name }) => name === 'autopath')
@@ -61,8 +61,8 @@ function handlersOf(plugins: readonly NamedPlugin[]): readonly NamedPlugin[] {
 }
 
 /**
- * Reports whether a pre-encoded response may bypass a plugin: always, because it leaves answers unchanged
- * (`isTransparent`), or for the queries that its `ignores` accepts.
+ * Reports whether a pre-encoded response may bypass a plugin. That holds for all queries if the plugin leaves answers
+ * unchanged (`isTransparent`), and otherwise only for those that its `ignores` accepts.
  */
 function mayBypass({ plugin }: NamedPlugin): boolean {
   return plugin.isTransparent === true || plugin.ignores !== undefined
@@ -72,7 +72,9 @@ function shuffles(steps: readonly NamedPlugin[]): boolean {
   return steps.some(({ name }) => name === 'loadbalance')
 }
 
-/** Combines the bypassed plugins into one. A query or suffix qualifies only if it does for each of them. */
+/**
+ * Combines the bypassed plugins into one, whose `ignores` and `treatsAlike` hold only if they hold for every plugin.
+ */
 function combine(steps: readonly NamedPlugin[], blockZones: readonly Name[]): SkippedPlugins {
   const logging = steps.find(({ plugin }) => plugin.loggerFor !== undefined)?.plugin
   const maxUdpBytes = steps.find(({ plugin }) => plugin.maxUdpBytes !== undefined)?.plugin.maxUdpBytes
@@ -82,7 +84,8 @@ function combine(steps: readonly NamedPlugin[], blockZones: readonly Name[]): Sk
       for (const { plugin } of steps) plugin.onChange?.(listener)
     },
     ignores: (query) => steps.every(({ plugin }) => plugin.ignores?.(query) ?? true),
-    // One NXDOMAIN may cover all names below `suffix` only if no other server block serves some of them.
+    // `treatsAlike` reports whether all names below `suffix` are handled the same way, so that one NXDOMAIN may cover
+    // them. They are not if another server block serves some of them.
     treatsAlike: (suffix) =>
       !hasZoneUnder(suffix, blockZones) && steps.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
     loggerFor(query, reply) {

@@ -94,8 +94,8 @@ export class ConnectionPool {
   }
 
   /**
-   * Sends a query. The promise never rejects, because errors are results. With `maxHandshakes`, the queue, the
-   * handshake and the response each have their own timeout.
+   * Sends a query. The promise never rejects; a failure resolves to an error result. With `maxHandshakes`, the queue,
+   * the handshake and the response each have their own timeout.
    */
   exchange(query: Query, timeoutMs: number, acceptsEncoded = false): Promise<ExchangeResult> {
     return new Promise((resolve) => {

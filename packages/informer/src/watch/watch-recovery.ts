@@ -31,7 +31,8 @@ const maxFailedResumes = 3
 export function recover<T>(state: WatchState, ending: RequestEnd, context: WatchContext): WatchTransition<T> {
   if (ending.kind === 'failed' && ending.error.code === 'INF_EXPIRED') {
     const isResumed = state.phase === 'connecting' || state.phase === 'watching'
-    // The landmark is missing, and the events that could show its deletion have expired.
+    // `awaitedDeletion` means that the probe did not find the landmark. The events that could show its deletion have
+    // now expired.
     if (isResumed && state.awaitedDeletion) return relistAfterLostHistory(state, context)
     if (state.hasWaited) return expiredWhileWaiting(state, ending.error, context)
   }
@@ -75,8 +76,8 @@ export function relistAfterLostHistory<T>(state: WatchState, context: WatchConte
   return disconnected({ state: next, commands: [{ kind: 'wait', atLeastMs: 0 }] })
 }
 
-// Relists immediately after a 410 that follows a backoff delay, as when a restarted server has no history. That delay
-// has already spread out the clients.
+// Relists immediately after a 410 that follows a backoff delay (`hasWaited`), as when a restarted server has no
+// history. That delay has already spread out the clients.
 function expiredWhileWaiting<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
   const list = beginFullSync<T>(state, context)
   return disconnected({ state: list.state, commands: [{ kind: 'report', error }, ...list.commands] })
@@ -141,7 +142,8 @@ function fallBack<T>(state: WatchState, context: WatchContext, forMs: number): W
   return disconnected(beginList({ ...state, pagedUntilMs }, context))
 }
 
-// Handles a watch that the server closed: immediately and without events, at its timeout, or early.
+// Handles a watch that the server closed. There are three cases: it closed immediately and without events, at its
+// timeout, or before its timeout.
 function watchEnded<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { connection } = state
   if (!connection) return stay(state)

@@ -71,7 +71,8 @@ export function isProxiedService(service: Service): boolean {
  * Returns the ports of a Service in one IP family, or none if it has no cluster IP in that family.
  *
  * @returns the ports in the order of `spec.ports`, and an `IPT_SERVICE_NAME`, `IPT_SERVICE_ADDRESS`, `IPT_SERVICE_PORT`
- * or `IPT_SOURCE_RANGE` problem for each invalid value. Invalid values are skipped, and the rest is used.
+ * or `IPT_SOURCE_RANGE` problem for each invalid value. A Service with an invalid name or cluster IP has no ports.
+ * Other invalid values are skipped.
  * @see kube-proxy pkg/proxy/serviceport.go
  */
 export function servicePorts(service: Service, options: ServicePortOptions): WithProblems<readonly ServicePortInfo[]> {

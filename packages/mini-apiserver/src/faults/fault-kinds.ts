@@ -6,7 +6,7 @@ export type FaultScope = 'request' | 'watch' | 'server'
 
 /**
  * Maps each fault to what it affects and a description of what the client sees. `key=value` gives an option and its
- * default.
+ * default. A frame is one event of a watch stream.
  */
 export const faultKinds = {
   throttle: ['request', '429 in plain text, with `Retry-After` (retryAfter=1; 0 for none)'],

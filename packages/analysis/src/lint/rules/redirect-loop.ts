@@ -43,8 +43,7 @@ spec:
   },
 }
 
-// The annotations that cause a redirect. Only Ingresses with one of them are starting points, but all redirects are
-// followed from there.
+// The redirect annotations that make an Ingress a starting point. From there, redirects of any cause are followed.
 const redirects = ['permanent-redirect', 'temporal-redirect', 'app-root', 'from-to-www-redirect', 'force-ssl-redirect']
 
 interface Start {

@@ -4,7 +4,10 @@ import type { ConfigNode } from '../../language/syntax/node.ts'
 import type { Setting, SettingPlace } from '../../read/config-map/define.ts'
 import { type Settings, settings as table } from '../../read/config-map/registry.ts'
 
-/** Renders the directives of all settings that belong in one nginx context, in registry order. */
+/**
+ * Renders the directives of all settings that belong in one nginx context, in the order of `table`, which defines the
+ * ConfigMap keys.
+ */
 export function renderSettingsOf(context: SettingPlace, settings: Settings): readonly ConfigNode[] {
   return Object.entries(table).flatMap(([key, definition]) => {
     const setting = definition as Setting<unknown>

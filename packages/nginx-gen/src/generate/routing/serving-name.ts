@@ -1,6 +1,6 @@
-// Makes `$server_name` work with dynamic routing, for base-config.ts. One server block serves many hosts there, so its own
-// name is not the matched host. References to `$server_name` are therefore replaced by `$serving_name`, which is the
-// host that the Lua router matched.
+// Makes `$server_name` work with dynamic routing, for base-config.ts. In that mode one server block serves many hosts,
+// and a Lua router matches the request's host, so the block's own name is not the matched host. References to
+// `$server_name` are therefore replaced by `$serving_name`, which is the host that the router matched.
 
 import { block, type ConfigNode, type ConfigTree, directive } from '../../language/syntax/node.ts'
 import { replaceTexts } from '../../language/syntax/replace-texts.ts'

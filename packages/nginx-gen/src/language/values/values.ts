@@ -1,6 +1,6 @@
 // The parsers for the values of annotations and ConfigMap keys, used by their definitions in read/. Each parser
-// validates the whole of exactly the text that is used afterwards. ingress-nginx differs: it removes spaces before
-// validating, but then uses the value with them.
+// validates the same text that is used afterwards. ingress-nginx differs: it removes spaces before validating, but then
+// uses the value with them.
 // Source: ingress-nginx 1.15 internal/ingress/annotations/parser/validators.go, the character classes.
 
 import { parseCidr, parseIp } from '@kubewire/kube-model'
@@ -60,7 +60,10 @@ export function textOf(pattern: RegExp, expected: string): ValueParser<string> {
   }
 }
 
-/** Accepts any text on one line. That is safe, because the printer keeps it inside one argument. */
+/**
+ * Accepts any single line of up to `maxValueLength` characters. That is safe, because the configuration printer keeps
+ * it inside one argument.
+ */
 export const anyLine: ValueParser<string> = textOf(/^/, 'text on one line')
 
 /**

@@ -38,7 +38,10 @@ export function selectIngresses(
   return withProblems(selected.sort(compareIngresses), problems)
 }
 
-/** Returns a predicate that reports whether an Ingress is served. If it rejects an Ingress, it adds to `problems`. */
+/**
+ * Returns a predicate that reports whether an Ingress is served. It adds a problem for a rejected Ingress, but not for
+ * one of another class or of an unwatched namespace.
+ */
 export function createSelector(
   snapshot: ClusterSnapshot,
   options: ControllerOptions,
@@ -167,7 +170,7 @@ function isPlain({ metadata, spec }: Ingress): boolean {
     if (host === undefined || !plainHost.test(host) || host.startsWith('-')) return false
     for (const { path, backend } of http?.paths ?? []) {
       if (path === undefined || !plainPath.test(path)) return false
-      // `/etc/` is the only malicious pattern that such a short path could still contain.
+      // Of `maliciousPatterns`, only the one for `/etc/…` can match a path that `plainPath` accepts.
       if (path.startsWith('/etc/') || !plainName.test(backend?.service?.name ?? '')) return false
       if (!plainName.test(backend?.service?.port?.name ?? '')) return false
     }
