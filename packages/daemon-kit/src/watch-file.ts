@@ -1,6 +1,6 @@
-// Observables of the content of a file or a directory. They watch the parent directory, because the kubelet updates
-// ConfigMap and Secret volumes by swapping a symlink, which a watch on the file itself misses. Polling catches any
-// other missed change. Contents are compared, so touching a file emits nothing.
+// Observables of the content of a file or a directory. They watch directories rather than files, because the kubelet
+// updates ConfigMap and Secret volumes by swapping a symlink, which a watch on the file itself misses. Polling catches
+// any other missed change. Contents are compared, so touching a file emits nothing.
 
 import { watch } from 'node:fs'
 import { readdir, readFile, realpath, stat } from 'node:fs/promises'

@@ -61,7 +61,7 @@ export function offlineChart(workspace: Workspace, chart: string, absent: readon
 
 /**
  * Returns digests of the values that an unrendered dependency would receive, so that a diff can detect their changes.
- * Returns `undefined` if its `condition` disables it.
+ * Returns `undefined` if its `condition` is false in `values` and no `--set` argument (`set`) mentions that condition.
  */
 export function dependencyValues(
   { fields, name }: Dependency,

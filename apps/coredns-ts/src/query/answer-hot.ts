@@ -1,5 +1,5 @@
 // The fast path of the UDP and TCP listeners. A repeated query is answered by copying a pre-encoded ("hot") response,
-// without decoding the query or running the plugins, and is counted in cached time series.
+// without decoding the query or running the plugins. It is still counted in the metrics.
 
 import { performance } from 'node:perf_hooks'
 import { type Arrival, decodeQuery, type PeerAddress } from '@kubewire/dns-core'

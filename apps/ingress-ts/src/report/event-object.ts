@@ -7,8 +7,8 @@ import type { Pipeline } from '@kubewire/nginx-gen/internal'
 const collections = Object.entries({ Ingress: 'ingresses', Service: 'services', ...gatewayKinds } as const)
 
 /**
- * Returns the cached object, because `kubectl describe` finds Events by UID. If it is not cached, returns a stub with
- * only the kind and name.
+ * Returns the cached object, because `kubectl describe` finds Events by UID. If it is not cached, returns a stub
+ * without a UID.
  */
 export function eventObject({ kind, namespace, name }: ObjectRef, { view }: Pick<Pipeline, 'view'>): KubeObject {
   const [, collection] = collections.find(([collectionKind]) => collectionKind === kind) ?? []

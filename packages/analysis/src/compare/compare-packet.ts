@@ -1,5 +1,5 @@
-// Decides whether the saved rules and Kubewire's rules treat one sample packet alike, and if not, names the cause.
-// compare-proxy.ts calls it for every packet.
+// Decides whether the rules saved from a running node and Kubewire's rules treat one sample packet alike, and if not,
+// names the cause. compare-proxy.ts calls it for every packet.
 
 import { type IpFamily, joinHostPort } from '@kubewire/kube-model'
 import type { VersionChange } from '../versions/version-changes.ts'
@@ -47,8 +47,9 @@ export function comparePacket(
   const cause = causeOf(running, generated)
   if (cause === undefined) return same
   if (context.hasAssumedEndpoints) return notCompared(assumedCause)
-  // Before 1.34, nftables mode also dropped in-cluster packets to such a Service. `versionChanges` calls this symptom
-  // `local drop`.
+  // Before kube-proxy 1.34, nftables mode dropped even in-cluster packets where `externalTrafficPolicy: Local` drops
+  // external ones. In the list of version changes, `shows` matches the symptoms that a change explains, and this one is
+  // named `local drop`.
   const isLocalDrop = running.outcomes.has('drop') && context.dropsExternalTraffic
   const explainingChanges = context.changes.filter(({ shows }) => isLocalDrop && shows?.test('local drop'))
   return { verdict: 'different', cause, ...knownAs(explainingChanges), witness: example() }

@@ -1,6 +1,6 @@
 // Explains the differences that `compareIngress` finds: whether one is intended or caused by a version change, and how
 // to fix it. `theirs` is the running ingress-nginx, and `ours` is Kubewire. The findings come from the code of `diff`,
-// which calls these two sides `old` and `now`.
+// which calls these two sides `old` and `now`. A result's `witness` is the example that the report shows.
 
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { backendsByName, type Model, settings } from '@kubewire/nginx-gen'
@@ -139,8 +139,9 @@ function rejectionOf(
 }
 
 /**
- * Returns the version changes whose compatibility setting this Ingress needs, because ingress-ts otherwise rejects one
- * of its values. Omits `strict-validate-path-type`, which affects only the admission webhook and no response.
+ * Returns the changes between ingress-nginx versions that make ingress-ts reject a value of this Ingress unless a
+ * compatibility setting is used. Omits `strict-validate-path-type`, which affects only the admission webhook and no
+ * response.
  */
 function changesAffecting(
   ingress: ObjectRef | undefined,

@@ -1,5 +1,9 @@
 // Lets `explain` continue through a Service whose endpoints are an ingress controller or a Gateway, instead of stopping
-// at the controller's Pods. An `EntryPoint` is an Ingress class or Gateway that could take the request.
+// at the controller's Pods.
+//
+// A `Plan` lists the results so far (hops) and the steps that `explain` runs next. An `EntryPoint` is an Ingress class
+// or Gateway that could take the request. Its `rank` says how closely it matches the host (0 is best), and `carries`
+// says whether the port serves HTTP requests or streams, or has no listener (`undefined`).
 
 import { printRef } from '@kubewire/kube-model'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
@@ -132,7 +136,8 @@ function throughConfigMap(context: ExplainContext, pod: KnownPod, request: WebRe
     .split('/')
   const entry = context.snapshot.configMaps.get(name, configMapNamespace)?.data?.[port]
   const [, namespace, backend = '', backendPort = ''] = /^([^/]+)\/([^:]+):([^:]+)/.exec(entry ?? '') ?? []
-  // Ports 80 and 443 serve HTTP, whatever the ConfigMap says. `isOpaque` makes `isHttp` look only at the port.
+  // TCP ports 80 and 443 serve HTTP, whatever the ConfigMap says. `isOpaque` makes `isHttp` look only at the protocol
+  // and port.
   if (namespace === undefined || isHttp({ ...request, isOpaque: true })) return undefined
   const owner = { kind: 'ConfigMap', namespace: configMapNamespace, name }
   return [

@@ -76,8 +76,8 @@ export function proxyOptionsOf(snapshot: ClusterSnapshot, settings: ProxySetting
 }
 
 /**
- * Adjusts the settings so that kube-proxy treats a Pod's assumed address as part of the Pod network, as it would the
- * real address.
+ * Adjusts the settings for a Pod whose address was invented because the input has none. kube-proxy then treats that
+ * address as part of the Pod network, as it would the real one.
  */
 export function withAssumedPod(settings: ProxySettings, node: Node | undefined, pod: Ip): ProxySettings {
   const { clusterCidrs, detectLocalMode } = configurationOf(node, settings)

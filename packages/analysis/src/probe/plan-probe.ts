@@ -1,5 +1,6 @@
 // Plans what `explain --probe` may contact: the destination as each client addresses it, and the backends that the
-// offline `explain` finds behind it. Planning sends nothing.
+// offline `explain` finds behind it. Planning sends nothing. It reads the steps of that offline prediction, whose kind
+// is in `hop`: resolving a name, passing a Service, routing in a controller, checking NetworkPolicy, and so on.
 
 import { type Ip, joinHostPort, type ObjectRef, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
 import { followQuestion } from '../engine/diagnosis.ts'
@@ -29,7 +30,10 @@ export interface ProbeBackend {
   readonly protocol: string
   readonly check: ProbeCheck
   readonly call: ServiceCall | undefined
-  /** True if the controller is not simulated, so that it may really send a different path or protocol. */
+  /**
+   * True if the controller's handling of the request is not fully simulated, so that it may really send a different
+   * path or protocol.
+   */
   readonly isGuess: boolean
   /**
    * True if the request is not sent to this endpoint: the protocol is not TCP, the Pod is not ready, or the address is
@@ -300,6 +304,7 @@ function backendsOf(context: ExplainContext, request: ProbeCheck, steps: readonl
     if (to.ip === undefined || (pod ?? call) === undefined || beyondEndpoint(context, pod, call?.purpose)) continue
     const key = joinHostPort(pod ? `${pod.namespace}/${pod.name}` : to.ip.text, port)
     if (backends.has(key)) continue
+    // `isRouted`: the check is an HTTP(S) request that passes through an ingress controller or Gateway.
     const isRouted = route !== undefined && request.kind !== 'tcp'
     const routed = isRouted ? route?.entrance.route(route.controller, route.request) : undefined
     // The request as the controller forwards it, after rewrites. If that is not known, guess plain HTTP.

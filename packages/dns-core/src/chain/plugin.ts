@@ -165,7 +165,10 @@ export type MetadataLabels = Map<string, () => string>
 
 /** The second argument of `Plugin.handle`: access to the rest of the chain, and the state of the current query. */
 export interface Context {
-  /** Calls the later plugins and returns their result, which is never `next`. */
+  /**
+   * Calls the later plugins and returns their result. That is never the outcome `next`, which means "pass the query
+   * on".
+   */
   next(query: Query): Eventually<Outcome>
   /** Whether a later plugin handles queries. */
   readonly hasNext: boolean
@@ -194,7 +197,7 @@ export interface Context {
      * it.
      */
     aliases?: readonly Name[]
-    /** Whether the cache decides how long the reply is used. */
+    /** Set by `cache` if it stores replies of this kind. The cache then decides how long the reply may be resent. */
     isCacheable?: boolean
     /** What `forward` received; the cache stores these bytes if no plugin changed the reply. */
     received?: { readonly reply: Reply; readonly bytes?: Uint8Array }

@@ -50,7 +50,8 @@ export const local: PluginDefinition<{ readonly usesPrefix: boolean }> = defineP
       const queryZone = query.name.slice(query.name.length - zone.length)
       return replied(zoneReply(query.name, name, zone, queryZone, query.type))
     },
-    // Other names pass unchanged, so the server may bypass this plugin with pre-encoded responses for them.
+    // Other names pass unchanged, so the server may answer repeated queries for them from stored bytes, without calling
+    // this plugin.
     isTransparent: true,
   }),
 })

@@ -1,5 +1,5 @@
-// Derives the node, its addresses and the KubeProxyConfiguration from the `config` section of a scenario. Used by the
-// scenario drivers, which convert the configuration to `ProxyOptions` themselves.
+// Derives the node, its addresses and the KubeProxyConfiguration from the `config` section of a test scenario. Used by
+// the drivers that run scenarios, which convert the configuration to `ProxyOptions` themselves.
 
 import { type Cidr, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import type { Machine } from '../packet.ts'

@@ -6,7 +6,10 @@ import { type ObjectRef, type Problem, parseCidrSloppy } from '@kubewire/kube-mo
 import { isLoopback } from '../proxy/node-addresses.ts'
 import type { ProxyConfiguration } from './defaults.ts'
 
-/** Returns a warning if `nodePortAddresses` names a loopback address in nftables mode. */
+/**
+ * Returns a warning if `nodePortAddresses` names a loopback address in nftables mode, unless the feature gate for such
+ * NodePorts is explicitly off.
+ */
 export function loopbackWarnings(configuration: ProxyConfiguration, source: ObjectRef): readonly Problem[] {
   const { mode, featureGates, nodePortAddresses } = configuration
   if (mode !== 'nftables' || featureGates['KubeProxyNFTablesLocalhostNodePorts'] === false) return []

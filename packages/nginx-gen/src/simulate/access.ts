@@ -56,7 +56,8 @@ function addressCheck(levels: readonly (readonly SourceNode[])[], state: Request
       unmatchedRules.push(node)
       continue
     }
-    // Describe a final `deny all` by the allowed ranges that the client is not in, and the reverse.
+    // For `allow 10.0.0.0/8; deny all`, say that the client "is in none of 10.0.0.0/8" rather than "is in all". The
+    // same applies to `allow all` after `deny` rules.
     const oppositeRanges = unmatchedRules.filter(({ name }) => name !== node.name).map(({ args }) => args[0])
     const where = range === 'all' && oppositeRanges.length > 0 ? `none of ${oppositeRanges.join(', ')}` : range
     const what = `${state.request.clientAddress} is in ${where}`

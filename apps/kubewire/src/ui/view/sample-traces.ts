@@ -10,8 +10,8 @@ export interface SampleTrace {
 }
 
 /**
- * Returns up to three examples: a DNS name, a connection and a URL. The first two prefer a Service with ready
- * endpoints.
+ * Returns up to three examples: a DNS name, a connection and a URL. The connection needs a Service that looks
+ * reachable, as one with a ready endpoint does. The DNS name prefers such a Service.
  */
 export function sampleTraces(summary: ClusterSummary): readonly SampleTrace[] {
   const samples: SampleTrace[] = []

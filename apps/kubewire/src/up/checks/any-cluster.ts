@@ -70,8 +70,9 @@ async function listed<T extends KubeObject>(cluster: Cluster, resource: Resource
 }
 
 /**
- * Returns the checks for one Service: its name resolves, and its first TCP port responds, or refuses connections if no
- * endpoint is ready.
+ * Returns the checks for one Service: its name resolves, and its first TCP port responds (or refuses connections, if no
+ * endpoint is ready). An ExternalName Service gets only the DNS check. So does a headless one, if it has a ready
+ * endpoint.
  */
 export function serviceChecks(snapshot: ClusterSnapshot, service: Service): readonly DemoCheck[] {
   const { type, clusterIP = '', ports = [] } = service.spec ?? {}

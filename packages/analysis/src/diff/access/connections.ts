@@ -1,6 +1,8 @@
 // Finds the connections inside the cluster that NetworkPolicy allows on one side of a diff (the old or the new input)
-// and denies on the other. `diff` reports them as opened or cut, and try-fixes.ts uses them to check a proposed fix. A
-// callee is the destination of a connection: a Service port, the cluster DNS or the internet.
+// and denies on the other. `diff` reports them as opened or cut, and try-fixes.ts uses them to check a proposed fix.
+//
+// A callee is the destination of a connection: a Service port, the cluster DNS or the internet. Its `ends` are the Pods
+// or addresses behind it. A `section` is the part of the report that lists a change, such as `cut`.
 
 import { groupBy, joinHostPort, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { Callee } from '../../engine/connections.ts'
@@ -91,8 +93,8 @@ export function serviceEntries(
     }
     const concerns = [
       ...workloadsBehind(callee).map((one) => `ingress ${one}`),
-      // A callee without a Service, such as the internet, has no specific address. Its clients are not marked as
-      // covered, so that their own entries, which name an address, are kept.
+      // A callee without a Service, such as the internet, has no specific address. Omit its clients, so that
+      // `connectionEntries` keeps their entries from `workloadEntries`, which do name an address.
       ...(callee.service === undefined ? [] : clients.map((one) => `egress ${one}`)),
     ]
     return { section, change, concerns }

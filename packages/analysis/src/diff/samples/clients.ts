@@ -1,5 +1,5 @@
-// Chooses the sample clients of a diff: one from each group of addresses and credentials that the protections of either
-// side treat differently.
+// Chooses the sample clients of a diff: one from each group of addresses and credentials that the access rules of the
+// old or the new input treat differently.
 
 import { ipOf } from '@kubewire/kube-model'
 import {
@@ -15,7 +15,7 @@ const outsideIPv6Address = '2001:db8::99'
 
 /**
  * Returns one address for each possible combination of membership in these CIDR lists. The candidates lie at the edges
- * of the ranges. The first result is always `outsideAddress`.
+ * of the ranges. The first result is always `outsideAddress`, the sample client on the internet.
  */
 export function addressesAround(allLists: readonly (readonly string[])[]): readonly string[] {
   const lists = [...new Map(allLists.filter(({ length }) => length > 0).map((list) => [list.join(), list])).values()]

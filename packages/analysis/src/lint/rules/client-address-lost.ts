@@ -31,7 +31,8 @@ data: {whitelist-source-range: 10.0.0.0/8}
     const snatServices = servicesWithSnat(frontServices({ snapshot, objects }, model), model)
     if (snatServices.length === 0) return []
     const ofIngresses = model.servers.flatMap(({ locations }) => locations.map(({ features }) => features))
-    // Source ranges may come from the ConfigMap (`model.plain`), from an Ingress, or from a Gateway or route.
+    // Source ranges may come from the ConfigMap, from an Ingress, or from a Gateway or route. `model.plain` holds what
+    // an Ingress without annotations inherits from the ConfigMap.
     const hasRanges = [model.plain, ...ofIngresses, ...Object.values(model.gateway?.features ?? {})]
       .map((features) => protectionsOf(model, features, ''))
       .some(({ allowed, denied }) => allowed.length + denied.length > 0)

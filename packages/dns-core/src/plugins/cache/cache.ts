@@ -279,6 +279,7 @@ function storeReply(
   const { received, aliases = [] } = context.answeredBy
   const names = [query.name, ...aliases, ...(reply.encoded?.aliases ?? reply.answer.map(targetOf))]
   const readers = caching.readers.filter((reader) => reader.mayAffect(query, aliases))
+  // A subject identifies a piece of cluster data whose change evicts the entry.
   const subjects = [...store.subjectsOfNames(names), ...readers.map(({ subject }) => subject)]
   if (subjects.some((subject) => store.changes.hasChanged(subject, changeCountAtQuery))) return
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)

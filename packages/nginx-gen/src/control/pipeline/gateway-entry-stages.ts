@@ -1,6 +1,9 @@
-// The stages that render routes into the routing table, which nginx's Lua router reads from shared memory. The table has
-// one entry for each socket, listener hostname and route hostname. A large entry is split into parts, so that a change
-// rewrites only a few of them. gateway-route-stages.ts calls it for every served route.
+// The pipeline stages that render Gateway API routes into the routing table, which nginx's Lua router reads from shared
+// memory. The routing table has one entry for each socket, listener hostname and route hostname. A large entry is split
+// into parts, so that a change rewrites only a few of them. Used by gateway-route-stages.ts.
+//
+// A stage runs once for each key in its `dirty` set. A `graph.table` passes values between stages. `peek` reads them
+// without recording a dependency, which is enough here because `onChange` marks the key as dirty.
 
 import { groupBy } from '@kubewire/kube-model'
 import { hostnamesIntersect, type ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -36,7 +39,8 @@ export function addEntryStages({ graph, outputs, settings }: StageParts): (serve
   }
   const entryStage = graph.stage('route-entries', (key) => {
     if (entryRoutes.peek(key).length === 0) return
-    // A small entry is written at once. Each part of a large one gets its own cell.
+    // A small entry is written at once. The parts of a large one go to `partStage`, which rewrites only those that
+    // changed.
     for (const source of splitEntry(key, entryRoutes.peek(key)))
       if (source.part === undefined) putEntry(source)
       else entryParts.put(source.key, source)

@@ -65,8 +65,8 @@ export function addStreamStage(
       textOf(withRemovedStreamsRestored(model, lastRendered.streams)) !== lastRendered.text
     )
       lastRendered = { text: textOf(streams), streams }
-    // Keep the tables of the running configuration too: a replaced backend receives connections until the HTTP nginx
-    // reloads.
+    // Passthrough to a headless Service needs a stream table. Include the backends of the running configuration too,
+    // because a replaced backend receives connections until the HTTP nginx reloads.
     const headless = [model, runningModel() ?? model].flatMap(headlessBackends)
     wanted.put('', {
       text: lastRendered.text,

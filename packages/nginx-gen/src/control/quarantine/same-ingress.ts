@@ -1,4 +1,5 @@
-// Decides whether an Ingress has changed, for the quarantine and its last good versions.
+// Decides whether an Ingress has changed. Used by the quarantine, which lists the Ingresses that nginx has rejected and
+// serves their last good versions instead.
 
 import { deepEqual, type Ingress } from '@kubewire/kube-model'
 

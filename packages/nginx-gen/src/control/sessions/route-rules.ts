@@ -72,8 +72,9 @@ function routeOf({ source: [kind, namespace, name] }: MatchEntry): ObjectRef {
 }
 
 /**
- * Builds the candidate for a rule. It admits the client if any target with the session's Service does. If the rule no
- * longer has that Service, any of its targets counts.
+ * Returns a rule with the function that checks the client against it. The rule admits the client if any of its targets
+ * (backends with their filters) that lead to the session's Service does. If the rule no longer has that Service, all
+ * its targets are tried.
  */
 function candidateOf(
   ruleOnPort: RuleOnPort,

@@ -44,8 +44,8 @@ export function oldWorkerBudget({ limitBytes, machineBytes, controllerBytes, ngi
 export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, timeout: string): readonly OldWorker[] {
   const byAge = workers.toSorted((a, b) => b.ageMs - a.ageMs)
   const timeoutMs = msOf(timeout)
-  // Workers normally exit at the timeout by themselves, so allow them 10 s more. This catches those without Lua that
-  // started before the timeout was set.
+  // Workers normally exit by themselves at the timeout, so stop only those that are more than 10 s overdue. A worker
+  // without Lua is overdue if it started before the timeout was set.
   if (timeoutMs > 0) return byAge.filter(({ ageMs }) => ageMs > timeoutMs + 10_000)
   let excessBytes = workers.reduce((sum, { bytes }) => sum + bytes, 0) - oldWorkerBudget(memory)
   return byAge.filter(({ bytes, ageMs, isLatest }, at) => {

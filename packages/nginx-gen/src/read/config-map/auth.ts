@@ -20,9 +20,11 @@ export interface AuthSettings {
 }
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
- * (`notSimulated`). A `protective` key restricts access, so an invalid value never falls back to its default.
+ * The definition of each key: `plain(parser, default, description)`, wrapped in these markers:
+ * - `harmless`: the key cannot affect who is admitted.
+ * - `simulated`: it can, and `kubewire diff` shows the effect.
+ * - `notSimulated`: it can, but `kubewire diff` cannot show the effect.
+ * - `protective`: it restricts access, so an invalid value does not fall back to the default.
  */
 export const authSettings: SettingTable<AuthSettings> = {
   'global-auth-url': simulated(

@@ -1,5 +1,6 @@
 // The state of reading one Ingress's annotations, for read-ingress.ts. It looks up and parses values for the annotation
-// families, applies the ConfigMap's restrictions (risk level, word blocklist), and collects the problems.
+// families (groups of related annotations, such as those for CORS), applies the ConfigMap's restrictions (risk level,
+// word blocklist), and collects the problems.
 
 import { type Ingress, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -165,8 +166,9 @@ export class AnnotationReading {
   }
 
   /**
-   * Denies the Ingress's paths if one of `keys`, the ConfigMap's access restrictions that could not be applied, would
-   * protect it. The problem is reported once, on the ConfigMap.
+   * Makes the Ingress's paths return 503 if the ConfigMap has an access restriction that could not be applied. `keys`
+   * lists those restrictions. A `global-auth-*` key counts only if the Ingress uses global authentication. The problem
+   * is not reported here, but once on the ConfigMap.
    */
   checkUnapplied(keys: readonly string[]): void {
     const key = keys.find((one) => !one.startsWith('global-auth-') || usesGlobalAuth(this.reader))
@@ -175,7 +177,8 @@ export class AnnotationReading {
 
   /** Rejects the Ingress if it has too many named capture groups, or would expand beyond the size limit. */
   checkSize(annotationBytes: number): void {
-    // A denial (see denial.ts) has no settings to copy, so its size is bounded by the API server's limit on objects.
+    // A denial is a synthetic Ingress that answers 503 on the paths of a rejected one. It has no settings to copy, so
+    // its size is bounded by the API server's limit on objects.
     if (denialIn(this.#ingress ?? {}) !== undefined) return
     const message =
       this.#captures.size > budgets.captureNames
