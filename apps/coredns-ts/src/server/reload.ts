@@ -31,8 +31,8 @@ const syncCheckMs = 200
  */
 export function createReload<I extends Loaded>(steps: ReloadSteps<I>): (cause: string) => Promise<boolean> {
   const { log } = steps
-  // A configuration that did not sync in time. It stays open, so that lists that take longer than `startup_timeout` are
-  // not restarted by every attempt.
+  // A configuration that did not sync with the API server in time. It stays open, so that a list request that takes
+  // longer than `startup_timeout` is not restarted by every attempt.
   let unsynced: I | undefined
   let syncCheck: NodeJS.Timeout | undefined
   const retryWhenSynced = (next: I): void => {

@@ -1,5 +1,6 @@
-// Binds the libc socket and epoll functions through the optional FFI package koffi, mainly for the batched backend. The
-// constants and struct layouts are those of 64-bit little-endian Linux, the only platform on which this is loaded.
+// Binds the libc socket and epoll functions through the optional FFI package koffi, mainly for the batched backend,
+// which receives and sends many UDP packets per system call. The constants and struct layouts are those of Linux on x64
+// and arm64, the only platforms on which this is loaded.
 
 import { createRequire } from 'node:module'
 import { getSystemErrorName } from 'node:util'

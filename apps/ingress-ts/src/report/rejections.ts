@@ -11,8 +11,8 @@ import type { Pipeline } from '@kubewire/nginx-gen/internal'
 export const deniedPaths = 'its paths answer 503 (403 with auth-tls-secret), because it has access rules'
 
 /**
- * Appends what is served instead to each error of a rejected Ingress. If one problem of a field rejects the Ingress,
- * the field's other problems are merged into it, so that the field is not also reported as ignored.
+ * Appends what is served instead, if anything, to each error of a rejected Ingress. If one problem of a field rejects
+ * the Ingress, the field's other problems are merged into it, so that the field is not also reported as ignored.
  */
 export function withOutcomes(problems: readonly Problem[], { outputs }: Pipeline): readonly Problem[] {
   const withOutcome = (problem: Problem): Problem => {

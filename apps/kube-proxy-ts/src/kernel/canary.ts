@@ -2,10 +2,10 @@
 // family.
 //
 // An empty canary chain is created in the mangle, nat and filter tables, and the one in mangle is checked every period.
-// A flush proceeds table by table, so once that chain is gone, the monitor waits for the other two to disappear before
-// it resyncs.
-// Source: kube-proxy 1.36 pkg/util/iptables/monitor. Exit status 4 of the check is treated as inconclusive, as upstream
-// intends.
+// A flush proceeds table by table, so once that chain is gone, the monitor waits up to 5 s for the other two to
+// disappear before it resyncs.
+// Source: kube-proxy 1.36 pkg/util/iptables/monitor. If the check exits with status 4 (a lock or resource error), the
+// chain is not considered gone, as upstream intends.
 
 import type { Clock } from '@kubewire/daemon-kit'
 import { chainNames } from '@kubewire/iptables-gen'

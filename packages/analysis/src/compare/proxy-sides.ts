@@ -113,7 +113,8 @@ export function nftablesSide(table: TraceableTable): ProxySide {
         affinitySeconds: table.sets.get(affinity ?? '')?.timeoutSeconds ?? 0,
         sourceRanges: rules.flatMap(({ when, action }) => {
           const drops = action.kind === 'verdict' && action.verdict.kind === 'drop'
-          // Outside a drop rule, a single address is an endpoint's hairpin masquerade rule and not a source range.
+          // In a rule that does not drop, a single source address is an endpoint whose connections to itself are
+          // masqueraded (hairpin), and not a source range.
           return when.flatMap(rangesOf).filter(({ first, last }) => drops || first !== last)
         }),
         // The parser marks a rule that it does not understand as `unread`.

@@ -55,7 +55,7 @@ export function callersOfServices(input: Input): (service: ObjectRef) => Service
     )
     return {
       workloads: [
-        // A Pod with a Service as its reference is only assumed from the selector, and is not a real workload.
+        // Skip a Pod whose `ref` is a Service. It was only assumed from the selector, and is not a real workload.
         ...new Map(pods.filter(({ kind }) => kind !== 'Service').map((ref) => [printRef(ref), ref])).values(),
       ],
       // Merge the ports that allow the same clients. `TCP 80` is printed as `80/TCP`.

@@ -11,7 +11,10 @@ import { simulateIngresses } from '@kubewire/nginx-gen/internal'
 export interface AuthService {
   readonly ref: ObjectRef
   readonly port: number
-  /** `short name` affects only ingress-nginx, whose resolver has no search list. */
+  /**
+   * `absent`: the Service does not exist. `port`: it lacks the URL's port. `short name`: the host lacks the cluster
+   * domain, which affects only ingress-nginx, whose resolver has no search list.
+   */
   readonly error?: 'absent' | 'port' | 'short name'
 }
 
@@ -79,14 +82,14 @@ export function protectedSignIn(model: Model, request: SimulatedRequest): string
     host: hostname,
     path: pathname,
   })
-  // A host that no rule names may be served elsewhere.
+  // `_` is the default server. If it gets the sign-in request, no rule names that host, so it may be served elsewhere.
   const isServedHere = hostname === host || pageAuth?.server !== '_'
   return isServedHere && pageAuth?.url === requestAuth?.url && pageAuth?.signIn !== undefined ? written : undefined
 }
 
 /**
- * Returns the external authentication settings that apply to a request, or `undefined` if not every client has to pass
- * it.
+ * Returns the external authentication settings that apply to a request. Returns `undefined` if there are none, if the
+ * request is redirected first, or if `satisfy: any` lets clients in by other means.
  */
 function externalAuthOf(
   model: Model,

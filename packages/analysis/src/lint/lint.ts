@@ -71,11 +71,11 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const input = toInput(source)
   // If `-n` or `-l` narrowed the input, the rules still see all of it, and only the findings are filtered.
   const { whole = input, holds: isSelected = () => true } = input.selected ?? {}
-  // If several directories define the same object, each is checked separately, unless the files are declared to be one
-  // whole cluster.
+  // A part is a set of objects that is checked on its own. If several directories define the same object, each
+  // directory is a part. Otherwise, or with `isComplete`, the whole input is one part.
   const parts = (options.isComplete ? undefined : whole.directories?.()) ?? [whole]
   const results = parts.map((part) => lintPart(part, rules, options))
-  // Removes duplicates, because every overlay repeats the findings of its base.
+  // Removes duplicates, because every Kustomize overlay repeats the findings of its base.
   const findings = [
     ...new Map(results.flatMap((result) => result.findings).map((one) => [JSON.stringify(one), one])).values(),
   ]
@@ -191,7 +191,10 @@ function foreignGateways({ snapshot, translation }: InferredController): readonl
     .map((one) => `${keyOf(one)} of class ${one.spec?.gatewayClassName}`)
 }
 
-/** Returns a snapshot with only this controller's Ingresses, and registers the controller's translation for it. */
+/**
+ * Returns a snapshot with only this controller's Ingresses. It also registers the controller's translation (its model
+ * of the cluster), which the rules look up by that snapshot.
+ */
 function viewOf({ snapshot, translation, others }: InferredController): ClusterSnapshot {
   const foreign = new Set(others)
   const view = {

@@ -45,7 +45,10 @@ export type PluginPorts = Pick<
 /** What a plugin can do while it handles a query: call the later plugins, or resolve another name. */
 export type PluginContext = Pick<Context, 'next' | 'lookup' | 'metadata'>
 
-/** A running plugin. */
+/**
+ * A running plugin. The optional `ignores` and `treatsAlike` tell the server which queries it may answer from
+ * pre-encoded responses without calling `handle`.
+ */
 export interface PluginHandler extends Pick<Plugin, 'isReady' | 'close' | 'ignores' | 'treatsAlike'> {
   /** Answers a query or passes it on. An exception, an invalid result or 5 s without one is logged and answered with SERVFAIL. */
   handle(query: Query, context: PluginContext): Eventually<Outcome>

@@ -32,8 +32,8 @@ export const chaos: PluginDefinition<ChaosConfig> = definePlugin({
       })
       return replied({ ...emptyReply, answer })
     },
-    // Queries of class IN pass unchanged for every name, so the server may bypass this plugin with pre-encoded
-    // responses.
+    // Queries of class IN pass unchanged (`isTransparent`) whatever their name (`treatsAlike`), so the server may
+    // bypass this plugin with pre-encoded responses.
     isTransparent: true,
     treatsAlike: () => true,
   }),

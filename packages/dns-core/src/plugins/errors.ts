@@ -133,7 +133,9 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
         return outcome
       })
     },
-    // This plugin only observes outcomes, so the server may bypass it with pre-encoded responses for any name.
+    // This plugin always calls the next one (`isWrapper`) and changes no answer (`isTransparent`), whatever the name
+    // (`treatsAlike`). The server may therefore bypass it with pre-encoded responses, or give it records in wire format
+    // (`acceptsEncoded`).
     isTransparent: true,
     isWrapper: true,
     acceptsEncoded: true,

@@ -29,7 +29,7 @@ export const nsid: PluginDefinition<{ readonly data?: string }> = definePlugin({
             ...(reply.ednsOptions ?? []).filter(({ code }) => code !== nsidOption),
             { code: nsidOption, data },
           ],
-          // COMPAT: an OPT record that this plugin creates has the DO bit. An existing one keeps its bit.
+          // COMPAT: an OPT record that this plugin creates has the DO (DNSSEC OK) bit. An existing one keeps its bit.
           saysDnssecOk: reply.ednsOptions === undefined || reply.saysDnssecOk === true,
         }))
       },

@@ -10,8 +10,8 @@ import { readName } from '../wire/reader.ts'
 import { unescapeText } from './split-zone-text.ts'
 
 /**
- * The kind of a field. `u8` and `u16` are unsigned numbers, `base64` and `text` take the rest of the data, and `salt`
- * is hex with a length byte.
+ * The kind of a field. `u8` and `u16` are unsigned numbers, and `salt` is hex with a length byte. `base64` and `text`
+ * extend to the end of the binary data. In a zone file, `base64` may span several tokens, and `text` is one.
  */
 type Field = 'u8' | 'u16' | 'name' | 'base64' | 'text' | 'salt'
 

@@ -195,8 +195,9 @@ async function checkRules(
     })
 }
 
-// Compares the KUBE-* chains of the first iptables-restore input with the installed ones, in both directions. Built-in
-// chains are ignored. So is an empty KUBE-FIREWALL that the input omits, because the setup of the jumps creates it.
+// Compares the KUBE-* chains of the first iptables-restore input with the installed ones, in both directions. It
+// ignores all other chains, the canary and the kubelet's chains. It also ignores an empty KUBE-FIREWALL that the input
+// omits, because the setup of the jumps creates it.
 function rulesetDifference(wanted: SavedTables, found: SavedTables): string | undefined {
   const differences: string[] = []
   for (const table of ['filter', 'nat']) {

@@ -57,7 +57,8 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
   const printer = createPrinter(options)
   const head = isNewTable || replaces ? printer.newTable(replaces) : ''
   if (head === '' && isEmpty(changes)) return []
-  // `fresh` has the groups of new chains. If there are few, the final transaction creates them too.
+  // `fresh` has the new chains in groups, which `batchPorts` counts. If they fit into one batch, or the table is
+  // replaced, the final transaction creates them too.
   const isSmall = replaces || fresh.length <= batchPorts
   // The large endpoint maps (those with a `protocol`) of a new table are filled in earlier batches. That is safe
   // because no packet reaches them before the last transaction.

@@ -133,7 +133,8 @@ function listsOf(rulesByChain: Map<string, RuleLists>, name: string): RuleLists 
 function diffWithSaved(installed: Table, wanted: PartTable, context: Context): void {
   const { draft, table } = context
   diffStaticChains(installed, wanted, context)
-  // Start with all installed per-Service chains. If there are none, every chain is new and nothing is compared.
+  // `stale` starts with all installed per-Service chains, which have a hash in their name. If there are none, all of
+  // the Services' chains are new and need no comparison.
   const stale = new Set(table === 'nat' ? [...installed.keys()].filter(isHashedChain) : [])
   if (stale.size === 0) createInGroups(wanted, draft)
   else diffOwnChains(installed, wanted, stale, context)
@@ -274,7 +275,8 @@ function missingJumps(chain: Chain, before: Chain | undefined, family: IpFamily)
     .map((rule) => ({ chain: chain.name, rule }))
 }
 
-// Returns one deletion for each duplicate of a jump. `-D` removes the first equal rule, so the oldest copy remains.
+// Returns one deletion for each duplicate of a jump. `-D` removes the first equal rule, and jumps are inserted at the
+// head, so the oldest copy remains.
 function repeatedJumps(chain: Chain, before: Chain | undefined, family: IpFamily): readonly RuleOfChain[] {
   const present = before?.rules.map((rule) => printSaveRule(rule, family)) ?? []
   return chain.rules.flatMap((rule) => {
@@ -289,7 +291,7 @@ interface RuleEdits {
   readonly removed: readonly Rule[]
 }
 
-// It is cheaper to rewrite a chain than to edit it if the chain is this small, or if there are more than `maxEdits`
+// Rewriting a chain is cheaper than editing it if it has at most `smallChain` rules, or needs more than `maxEdits`
 // edits.
 const smallChain = 100
 const maxEdits = 64

@@ -68,8 +68,8 @@ export interface RulesetBuilder {
    * Builds the ruleset for the current objects.
    *
    * @param how.rewritesAll - also recomputes unchanged Services, as in a full sync
-   * @param how.changed - limits the work to these Services. If it is absent or the options changed, all Services are
-   * examined.
+   * @param how.changed - limits the work to these Services. It is ignored in the first build, with `rewritesAll`, and
+   * after a change of an option that affects the Services' chains.
    */
   build(
     snapshot: ProxySnapshot,

@@ -93,8 +93,9 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   if (parseIp(from) === undefined) return match({ source, isPod: !from.startsWith('node'), usesBalancer: false })
   const isPod = isPodAddress(source, setup, snapshot)
   if (isPod !== undefined) return match({ source, isPod, usesBalancer: !isPod })
-  // The client may or may not be a Pod, so test it at the cluster IP. Report a mismatch only if the expectation fails
-  // both for a Pod and for an external client.
+  // It is not known whether the address is a Pod's. First simulate a client that is not a Pod and uses the cluster IP.
+  // If that fails but the expectation holds for a Pod, or for an external client that uses the load balancer, throw,
+  // because the result is inconclusive.
   const result = match({ source, isPod: false, usesBalancer: false })
   if (!result.pass && [true, false].some((isPod) => match({ source, isPod, usesBalancer: !isPod }).pass))
     throw new Error(`where ${from} → ${to} lands is not known: it depends on whether ${from} is a Pod; pass podCidr`)
@@ -153,7 +154,8 @@ function matchFrom(
     found.every((end) => wanted.some((fits) => fits(end))) &&
     wanted.every((fits) => found.some(fits)) &&
     rewritten === (isSourceRewritten ?? rewritten)
-  // A test that expects `rejected` asserts that the Service has no Pods, so missing Pods do not make it inconclusive.
+  // A dropped or rejected packet may only mean that the manifests lack something, such as the Service's Pods. A test
+  // that expects `rejected` and passes is conclusive, because it asserts that the Service has no Pods.
   const mayBeInconclusive = found.includes('dropped') || (found.includes('rejected') && !pass)
   const inconclusiveReason =
     mayBeInconclusive && rules === undefined && service

@@ -68,7 +68,8 @@ export function runIngressCase(
   const modelOf = createStepModels()
   const translateCurrent = (): Model =>
     modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(data) })
-  // Translate the initial objects first, so that they become the last good versions for the steps.
+  // Translate the initial objects first. If a step makes an Ingress invalid, its last good version is then still
+  // served.
   if (data.steps !== undefined) translateCurrent()
   for (const [at, step] of (data.steps ?? []).entries()) {
     objects = changeObjects(objects, step)

@@ -26,7 +26,10 @@ export interface RequestState {
   readonly values: Map<string, string>
   /** The variables that were read but that the simulator does not know. They are treated as empty. */
   readonly unknown: Set<string>
-  /** The `allow` and `deny` rules from the routing table. They are checked after those in nginx.conf. */
+  /**
+   * With dynamic routing, the `allow` and `deny` rules that the Lua router has for the route. They are checked after
+   * those in nginx.conf.
+   */
   routeRules?: readonly SourceNode[]
 }
 

@@ -1,6 +1,6 @@
 // Reports changes to the ConfigMaps, environment variables and flags of applications, whose effect `diff` cannot
-// evaluate. Every changed ConfigMap is listed. Most settings do not affect access, so only one whose name suggests that
-// it does counts as an uncompared change.
+// evaluate. Changed ConfigMaps are listed as `harmless`, because most settings do not affect access. A changed setting
+// whose name suggests that it does is listed as `differing`.
 
 import { type ConfigMap, deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'

@@ -102,8 +102,8 @@ function renamer(kind: MatchKind, from: string, to: string): (name: Name) => Nam
     case 'exact':
       return (name) => (name === absoluteLowerCase(folded) ? absoluteLowerCase(target) : undefined)
     case 'prefix':
-      // COMPAT: prefixes and substrings get a final dot, like names, so they match only up to a label boundary
-      // (plugin.Name.Normalize).
+      // COMPAT: prefixes and substrings get a final dot, like names (plugin.Name.Normalize). The prefix `foo` therefore
+      // matches `foo.example.` but not `foobar.example.`.
       return (name) =>
         name.startsWith(absoluteLowerCase(from))
           ? absoluteLowerCase(to) + name.slice(absoluteLowerCase(from).length)

@@ -29,8 +29,8 @@ export function mainConfigMap(snapshot: ClusterSnapshot, reference: ObjectKey | 
 }
 
 /**
- * Returns the snapshot without the ConfigMap values that nginx has rejected. A key that restricts access is not simply
- * removed: it gets its last good value, or a marker that denies requests.
+ * Returns the snapshot without the ConfigMap values that nginx has rejected. A protective key is not simply removed: it
+ * gets its last good value, or else the marker `rejectedValue`, which denies requests.
  *
  * @param leftOut - the rejected value of each key
  * @param good - the settings that nginx last accepted
@@ -112,8 +112,8 @@ export function isExpendableSetting(key: string): boolean {
 }
 
 /**
- * Sorts the keys so that each comes after those that it may depend on: enabled switches first, then the keys that can
- * define something for others.
+ * Sorts the keys so that each comes after those that it may depend on. Keys with the value `true` come first, then the
+ * `definers`, which can define something for other keys, and then the rest.
  */
 export function keysByDependency(data: SettingTexts): readonly string[] {
   const definers = [

@@ -15,7 +15,8 @@ import type { CandidateConfig, ConfigTest } from './sync-port.ts'
 export type RetestableEntry = Quarantined & { readonly retest: ConfigCheck }
 
 /**
- * A quarantine entry or a rejected extension. `isInForce` reports whether it is still excluded, and `end` restores it.
+ * Something that is kept out of nginx.conf: a quarantined object, or a rejected version of the `--extension` module.
+ * `isInForce` reports whether it is still excluded, and `end` restores it.
  */
 interface Exclusion {
   isInForce(): boolean
@@ -35,7 +36,10 @@ const maxDelayMs = 30_000
 /** Schedules the repeated tests. */
 export class Retries {
   readonly #retries = new Map<ConfigCheck, Retry>()
-  /** For each entry, the earlier entry that it replaced when the object's fallback version was rejected too. */
+  /**
+   * For each entry, the earlier entry of the same object that it replaced. That happens when nginx also rejects the
+   * version that was served instead of the rejected one.
+   */
   readonly #replaced = new WeakMap<Quarantined, Quarantined | undefined>()
   readonly #nowMs: () => number
   #freeTests: number
@@ -64,7 +68,7 @@ export class Retries {
       isInForce: () => isOrReplacesEntry(quarantine.current(entry)),
       end: () => {
         if (replaced === undefined) return quarantine.release(entry)
-        // A fallback may have replaced the last good version in the meantime, so restore the one from before.
+        // Restoring the earlier entry also restores the last good version that the Ingress had with it.
         if (lastGoodVersion !== undefined) quarantine.lastGood.ingresses.set(entry.key, lastGoodVersion)
         quarantine.add(replaced)
       },
@@ -104,16 +108,17 @@ export class Retries {
 }
 
 /**
- * Returns a repeatable test of one configuration. It is a separate function so that the closure does not keep the
- * search's state in memory.
+ * Returns a repeatable test of one configuration. It is a separate function so that the closure keeps only these two
+ * arguments in memory, and not the caller's state.
  */
 export function retestOf(test: ConfigTest, candidate: CandidateConfig): ConfigCheck {
   return () => test(candidate)
 }
 
 /**
- * Returns a repeatable test of an Ingress together with the Ingresses that it conflicted with. The configuration is
- * rendered again if those change, or if another Ingress may define a variable that it lacks.
+ * Returns a repeatable test of an Ingress together with its `rivals`, the Ingresses that it conflicted with. The
+ * configuration is rendered again if a rival changes. If the test fails on an unknown nginx variable, it is repeated
+ * with an Ingress that defines the variable.
  */
 export function retestOfIngress(
   pipeline: Pipeline,

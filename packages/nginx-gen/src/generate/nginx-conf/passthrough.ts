@@ -54,7 +54,8 @@ export function renderPassthrough(
         const { value, nodes } = renderChoice([{ weight: 1, backend }], options)
         return [{ host, target, pass: [connectTimeout, directive('proxy_pass', value)], nodes }]
       }
-      // Locations are sorted longest first, so the last is `/`. A DNS lookup counts against its namespace's quota.
+      // nginx resolves a target that is a host name, and the lookup counts against the quota of a namespace. Use that
+      // of the Ingress for `/`, which is the last location because they are sorted longest first.
       const namespace = locations.at(-1)?.route.ingress?.namespace ?? 'default'
       const pass =
         parseIp(passthrough.address) === undefined
@@ -142,8 +143,8 @@ export function renderPassthrough(
 }
 
 /**
- * Returns the server names that match a wildcard in `hosts`. They need their own map entries, or the wildcard would
- * pass them through instead of leaving them to their own Ingress.
+ * Returns the server names that match a wildcard in `hosts`, the passthrough hosts. They need their own map entries, or
+ * the wildcard would pass them through instead of leaving them to their own Ingress.
  */
 function namesUnderWildcards({ servers, wwwRedirects }: Model, hosts: readonly string[]): readonly string[] {
   const wildcards = new Set(hosts.filter((host) => host.startsWith('*.')))

@@ -12,7 +12,10 @@ import { solverPaths } from './solver-paths.ts'
 import { patternOf, type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
 import { parseTemplate } from './template.ts'
 
-/** A host's entry in the routing table, with the settings classes (shared named locations) that its routes use. */
+/**
+ * A host's entry in the routing table, with the settings classes that its routes use. A settings class is a named
+ * location that all routes with the same directives share.
+ */
 export interface RoutedHost {
   readonly entry: HostRoutes
   readonly classes: readonly SettingsClass[]
@@ -57,7 +60,7 @@ export function hostRoutes(
 
 /**
  * Builds the entry of a host that only redirects to its name with or without `www.`. The target URL always has a port,
- * and never a trailing slash.
+ * and drops a trailing slash of the request URI.
  */
 export function movedHost({ to }: WwwRedirect, status: number): HostMoved {
   return {
@@ -68,8 +71,9 @@ export function movedHost({ to }: WwwRedirect, status: number): HostMoved {
 }
 
 /**
- * Adds the paths that nginx answers itself, such as the health check, to an entry. They go into the field `odd`, the
- * prefixes that need not end in a slash. A path that the entry already has as a prefix is skipped.
+ * Adds the paths that nginx answers itself, such as the health check, to an entry. They replace the field `odd`, which
+ * lists the prefixes that need not end in a slash, longest first. A path that is already a key of `entry.prefix` is
+ * skipped.
  */
 export function withBuiltInPaths(
   entry: HostRoutes,
@@ -94,8 +98,9 @@ function redirectsOf(locations: readonly SplitLocation[]): HostRoutes['redirects
   return [...byPath.values()].map(({ path, status, target }) => ({ path, status, target: parseTemplate(target.text) }))
 }
 
-// Removes duplicate routes, and returns each location's index into the remaining ones. A Prefix rule produces two
-// locations whose routes are equal, except for the redirect that adds a missing slash.
+// Removes duplicate routes, and returns each location's index into the remaining ones. Duplicates occur because a
+// Prefix rule for `/a` produces the two locations `= /a` and `/a/`. Their routes are equal unless the second has
+// `slash`, the redirect that adds a missing slash.
 function withoutDuplicateRoutes(locations: readonly SplitLocation[]): {
   readonly routes: readonly RouteEntry[]
   readonly numbers: readonly number[]

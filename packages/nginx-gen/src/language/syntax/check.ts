@@ -10,11 +10,11 @@ import type { Argument, Block, ConfigNode, ConfigTree, Directive, Origin } from 
 import { argumentText } from './quote.ts'
 
 /**
- * Returns a problem for each error in a tree that nginx would reject. A problem's object is the origin of the node, if
- * it has one.
+ * Returns a problem for each error that the static checks find. A problem's object is the Kubernetes object that the
+ * node was generated from (its `origin`), if it has one.
  *
- * An empty result does not guarantee that `nginx -t` accepts the file, because files, addresses and regexes are not
- * checked.
+ * An empty result does not guarantee that `nginx -t` accepts the file, because snippets (`raw` nodes), files, addresses
+ * and regexes are not checked.
  *
  * @returns problems with code `NGX_CONFIG_DIRECTIVE`
  * @see nginx 1.22 ngx_conf_handler
@@ -101,7 +101,8 @@ function checkArguments(node: Directive | Block, parent: string, report: (m: str
   })
 }
 
-// The directives whose arguments nginx compiles as scripts, and which therefore reject a `$` without a variable name.
+// Directives whose arguments nginx compiles as scripts, and which therefore reject a `$` without a variable name. Only
+// these are checked.
 const scriptedDirectives: ReadonlySet<string> = new Set([
   'add_header',
   'more_set_headers',

@@ -36,8 +36,8 @@ export interface TextArgument {
   readonly kind: 'word' | 'literal' | 'interpolated' | 'regex'
   readonly text: string
   /**
-   * Set if the text is specific to one route. It says what replaces the text with dynamic routing, where routes share a
-   * location. The printer ignores it.
+   * Set if the text is specific to one route. With dynamic routing, many routes share one location and Lua selects the
+   * route, so the text cannot be written there. This field says what replaces it. The printer ignores it.
    */
   readonly carrier?: Carrier
 }

@@ -21,7 +21,10 @@ import { luaAuthRequest, luaAuthUpstream } from './lua-directives.ts'
 
 /** The pool of keepalive connections to one auth service. */
 export interface AuthKeepalive {
-  /** The name of the `upstream` block. It is unique for each Ingress, scheme, address and set of keepalive settings. */
+  /**
+   * The name of the `upstream` block. It is a hash of the Ingress's key, the scheme, the address and the keepalive
+   * settings.
+   */
   readonly upstream: string
   /**
    * The name of the backend that represents the auth service. It has colons, so it cannot collide with a Service's

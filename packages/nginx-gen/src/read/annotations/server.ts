@@ -78,7 +78,9 @@ const sslPassthrough = defineAnnotation({
   gatewayApi: 'TLSRoute on a listener with mode Passthrough, which may share its port with HTTPS',
 })
 
-/** The annotation family for host-wide settings. It renders nothing in a location. */
+/**
+ * The family (group of annotations that are parsed together) for host-wide settings. It renders nothing in a location.
+ */
 export const serverAnnotations: BuiltInFamily<ServerAnnotations> = {
   name: 'server',
   annotations: [serverAlias, sslCiphers, sslPreferServerCiphers, sslPassthrough],

@@ -1,5 +1,5 @@
-// Adds the annotation families of an extension to `ControllerOptions`. This is a separate type because the `Family`
-// type itself depends on `ControllerOptions`.
+// Adds an extension's annotation families (groups of related annotations, with the code that reads and renders them) to
+// `ControllerOptions`. This is a separate type because the `Family` type itself depends on `ControllerOptions`.
 
 import { type ControllerOptions, defaultControllerOptions } from '../flags/controller-options.ts'
 import type { Family } from './annotation.ts'

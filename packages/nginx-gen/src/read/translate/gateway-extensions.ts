@@ -142,7 +142,10 @@ export function readAnnotations(
   return { features: withGivenKeys(withRouteDefaults(features, values), values), files }
 }
 
-/** Records under `givenKeys` which access annotations were set explicitly. Equal results share one object. */
+/**
+ * Returns the features (the parsed annotations) with a list, under `givenKeys`, of the access annotations and
+ * `passCertificateKey` that `values` sets. Equal results share one object.
+ */
 function withGivenKeys(features: FeatureValues, values: ReadonlyMap<string, string>): FeatureValues {
   const keys = [...accessAnnotations, passCertificateKey].filter((key) => values.has(key))
   const variant = `given ${keys}`
@@ -167,7 +170,7 @@ function missingAuthKey(values: ReadonlyMap<string, string>): string | undefined
 
 /**
  * Removes the defaults that apply only to Ingresses: the HTTPS redirect and the body size limit. Without a limit,
- * request bodies are streamed instead of buffered. `given` has the keys that were set explicitly.
+ * request bodies are streamed, unless `proxy-request-buffering` is set. `given` has the keys that were set explicitly.
  */
 export function withRouteDefaults(
   features: FeatureValues,
