@@ -12,8 +12,11 @@ import { decideRequest } from '@kubewire/nginx-gen/internal'
 import type { IngressUnderTest } from '@kubewire/nginx-gen/testing'
 
 /**
- * Returns why the simulated response to an HTTP request is inconclusive. Another controller or routing API may serve
- * the host, some input was not rendered, or the response is a 503 because the backend's Pods are not in the files.
+ * Returns why the simulated response to an HTTP request is inconclusive. The possible reasons are:
+ *
+ * - Another controller or routing API may serve the host.
+ * - Part of the input, such as a Helm chart, was not rendered.
+ * - The response is a 503 because the backend's Pods are not in the files.
  *
  * `controller` is the simulated ingress controller, and `isServed` says whether it serves the request.
  */
@@ -40,7 +43,7 @@ export function servingDoubt(
  * on a missing status, or name a headless Service whose Pods are not in the files.
  *
  * `queryText` has the form `NAME [TYPE]`. `isComplete` declares that the files are the whole cluster. `isMet` says
- * whether the reply matched the expectation, and `namesObject` whether that was an object such as `svc/shop/api`.
+ * whether the reply was the expected one, and `namesObject` whether the test expects an object such as `svc/shop/api`.
  */
 export async function answerDoubt(
   input: Input,

@@ -21,7 +21,7 @@ export type FromWorker =
   /** The Corefile has changed, so all workers should reload. */
   | { readonly kind: 'changed' }
 
-/** A message from the primary process to a worker. */
+/** A message from the primary process to a worker. `tell` requests one of the worker's `WorkerReports`. */
 export type ToWorker =
   | { readonly kind: 'tell'; readonly id: number; readonly fact: WorkerReportKind }
   | { readonly kind: 'gathered'; readonly id: number; readonly values: readonly unknown[] }

@@ -63,7 +63,10 @@ export interface NginxFiles {
   removeFilesExcept(names: ReadonlySet<string>): void
   writeCandidate(text: string, file?: string): Promise<void>
   writeConfig(text: string): Promise<void>
-  /** Removes the sockets of an nginx that has exited, which would prevent a new one from binding them. */
+  /**
+   * Removes the sockets of an nginx that has exited, which would prevent a new one from binding them. It empties
+   * `control/` and `streamDir`, except for the token.
+   */
   removeSockets(): void
 }
 

@@ -24,7 +24,10 @@ export interface Sessions {
 }
 
 const checkIntervalMs = 5000
-/** How long the order of `endStuck` stays active. A worker with such a stream polls the controller every second. */
+/**
+ * How long after a call of `endStuck` the workers are told to close such connections. A worker with a revoked stream
+ * polls the controller every second.
+ */
 const endStuckForMs = 5000
 
 /** Starts the periodic check of the workers, and the socket on which they re-authorize their sessions. */

@@ -45,8 +45,9 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
   })
   try {
     if (area.name === 'connections') return resultOf(await area.run(file, input, environment))
-    // The other areas read only the file's data. `fillCluster` adds the manifests' objects to that data, and replaces
-    // placeholders such as `{{service/shop/tea}}` with addresses.
+    // A scenario's area is the kind of thing that it tests. The DNS, proxy and ingress areas read only the file's data,
+    // so `fillCluster` adds the manifests' objects to that data. It also replaces placeholders such as
+    // `{{service/shop/tea}}` with addresses.
     const data = fillCluster(withSettings(scenario, environment), input?.objects.filter(isReadKind) ?? [])
     return resultOf(await area.run({ ...file, data }))
   } catch (error) {

@@ -201,8 +201,10 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
 }
 
 /**
- * Reports whether a directive difference should be listed. The report already covers the two exceptions: the
- * X-Original-Forwarded-Host header under the changes of 1.13, and `real_ip` with SSL passthrough under its limitations.
+ * Reports whether a directive difference should be listed. Two are omitted, because the report covers them elsewhere:
+ *
+ * - the header X-Original-Forwarded-Host, if the running nginx.conf does not set it (listed as a change of 1.13);
+ * - `real_ip` directives with SSL passthrough (listed as a limitation).
  */
 function isReportable({ name, running }: DirectiveDifference, { options }: InferredController): boolean {
   if (name.endsWith(' x-original-forwarded-host')) return running !== notSet

@@ -29,7 +29,7 @@ export function serviceEntries(
   const target = serviceTarget(service, queryZone)
   const slices = isMulticluster ? index.importedSlices(namespace, name) : index.slices(namespace, name)
   if (request.zonal !== undefined) return zonalEntries(service, [...slices], request.zonal, options, target)
-  // With `ignore empty_service`, a Service without ready endpoints does not exist.
+  // With `ignore empty_service`, a Service that has a cluster IP but no ready endpoints does not exist.
   if (options.ignoresEmptyServices && service.kind === 'clusterIP' && hasNoEndpoints(slices)) return missing
   if (service.kind === 'externalName') return externalNameEntries(service, request, target)
   if (service.kind === 'headless' || request.endpoint !== '') {

@@ -57,8 +57,12 @@ export interface Landmark {
 /** The state of one watch. Start with `initialWatchState` and advance it with `watchStep`. */
 export interface WatchState {
   /**
-   * `listing` reads a paged list, and `streaming` the initial events of a watch. `probing` checks for lost history
-   * before a watch resumes. `connecting` awaits the headers of a watch, and `waiting` is the backoff delay.
+   * The current activity:
+   *
+   * - `listing` reads a paged list, and `streaming` reads the initial events of a watch.
+   * - `probing` checks for lost history before a watch resumes.
+   * - `connecting` awaits the response headers of a watch.
+   * - `waiting` is the backoff delay.
    */
   readonly phase: 'idle' | 'listing' | 'streaming' | 'probing' | 'connecting' | 'watching' | 'waiting'
   /** What to do after the backoff delay: relist (`state`), watch, or probe and then watch. */
@@ -71,7 +75,10 @@ export interface WatchState {
   readonly isVersionUnavailable: boolean
   /** True if the probe did not find the landmark, so the server may have lost history. */
   readonly isLandmarkGone?: boolean
-  /** The missing landmark. If it was simply deleted, the resumed watch delivers that event by `byVersion`. */
+  /**
+   * The landmark that the probe did not find. If it was simply deleted, the resumed watch delivers that deletion before
+   * it passes the resourceVersion `byVersion`.
+   */
   readonly awaitedDeletion?: { readonly landmark: Landmark; readonly byVersion: string } | undefined
   /** The number of consecutive attempts to resume that failed although the server was reachable. */
   readonly failedResumes?: number
@@ -88,7 +95,10 @@ export interface WatchState {
   readonly consecutiveFailures: number
 }
 
-/** An input of the watch state machine: a response, a frame, a failure or a timer. */
+/**
+ * An input of the watch state machine: a response, a frame, a failure or a timer. `elapsed` ends a backoff delay, and
+ * `tick` checks `deadlineMs`.
+ */
 export type WatchSignal<T> =
   | { readonly kind: 'start' }
   | { readonly kind: 'opened' }

@@ -6,7 +6,7 @@ import { isLocalAddress, type PacketState } from '../packet.ts'
 import type { PacketField } from './table.ts'
 import type { NftAddressRange, TraceableCondition, TraceableTable } from './traceable.ts'
 
-/** Reports whether the packet meets one condition. An unknown input interface is treated as matching no name. */
+/** Reports whether the packet meets one condition. An unknown input interface matches only the pattern `*`. */
 export function matchesCondition(table: TraceableTable, condition: TraceableCondition, packet: PacketState): boolean {
   const address = (field: 'saddr' | 'daddr'): Ip => (field === 'saddr' ? packet.source : packet.destination)
   switch (condition.kind) {

@@ -14,7 +14,8 @@ const options = { schema: goYamlSchema, json: true, maxDepth: manifestLimits.max
 /** Returns the documents of a text. An error in one document does not affect the others. */
 export function decodeYamlStream(text: string): readonly DecodedDocument[] {
   const documents: DecodedDocument[] = []
-  // Limits alias expansion. Without aliases, a text has fewer values than characters.
+  // Limits alias expansion. A text without aliases has fewer values than characters, so only aliases can use up more
+  // than `text.length`.
   const budget = { nodes: text.length + manifestLimits.maxAliasNodes }
   let start = 0
   for (const { 0: line, index } of text.matchAll(/^---.*/gm)) {

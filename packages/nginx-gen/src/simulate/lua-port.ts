@@ -117,8 +117,8 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
   const match = matchRoute(lookup, routedRequest(state))
   if (match.kind === 'none') return { kind: 'answer', status: 404, what: 'the table has no route for it' }
   if (match.kind === 'redirect') return { ...match, kind: 'answer', what: 'the host redirects' }
-  // nginx checks the body size and the trailing slash before a location sets its variables, and the router does the
-  // same.
+  // nginx sends a 413 or a trailing-slash redirect before a location sets its variables. For such an early response,
+  // the router likewise sets only its own `route_` variables.
   const isEarly = Object.values(earlyResponses).some((name) => name in match.set)
   for (const name of Object.values(earlyResponses)) state.values.set(name, '')
   for (const [name, value] of Object.entries(match.set))

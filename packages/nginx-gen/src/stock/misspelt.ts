@@ -64,7 +64,7 @@ export function blankAccessRules(ingresses: readonly Ingress[], prefix: string):
       effect: 'ignored',
     })
     const lacksType = Boolean(ingressAnnotations[`${prefix}/auth-secret`]) && !ingressAnnotations[`${prefix}/auth-type`]
-    // When blank, these deny access, and translation already reports that.
+    // A blank value of the annotations in this list denies access, which the translation already reports.
     const denyWhenBlank = [
       'allowlist-source-range',
       ...(ingressAnnotations[`${prefix}/auth-type`]?.trim() ? ['auth-secret'] : []),

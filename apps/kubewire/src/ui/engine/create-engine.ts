@@ -78,7 +78,10 @@ export interface Engine {
   /** Returns the problems found in the input files, the Corefile, the Services and the Ingresses. */
   problems(): readonly Problem[]
   findings(): readonly RuleFinding[]
-  /** Returns an object of the input, or else an assumed one. Returns `undefined` if there is neither. */
+  /**
+   * Returns an object of the input, or else one that was inferred from the manifests, such as an EndpointSlice. Returns
+   * `undefined` if there is neither.
+   */
   object(ref: ObjectRef): unknown
 }
 
@@ -189,8 +192,8 @@ export function createEngine(document: ClusterDocument): Engine {
     survey: async (service) => {
       const fromOutside: Parameters<typeof surveyService>[2] = async (to) => {
         const found = await explainVerdict(input, { from: '', to }, options)
-        // An `unknown` verdict is refined if the reason is that the route requires authentication or restricts source
-        // ranges.
+        // Replace an `unknown` verdict with `login` if the route requires authentication, or with `restricted` if it
+        // admits only some source ranges.
         const asked =
           found.verdict === 'unknown' && readTarget({ to }).request ? explainAuth(input, { to }, options) : undefined
         if (asked?.login === 'required') return { ...asked.diagnosis, verdict: 'login' }

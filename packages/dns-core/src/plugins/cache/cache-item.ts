@@ -32,7 +32,10 @@ export interface CacheItem {
   retryAfterMs: number
   /** Set once the item is evicted, or a newer item is stored under its key. */
   isSuperseded: boolean
-  /** The invalidation keys of the cluster data that the reply depends on (see `subjectOf`). */
+  /**
+   * Keys for the cluster data that the reply depends on, such as `NAMESPACE/SERVICE`. They are used to invalidate the
+   * item (see `subjectOf`).
+   */
   subjects: readonly string[]
   /** The permission to resend the reply without running the plugin chain. It is created on the first hit. */
   repeat: (Repeat & { end(): void }) | undefined
@@ -149,7 +152,7 @@ export function supersede(item: CacheItem): void {
 
 function smallestTtl(replyClass: ReplyClass, { answer, authority, additional, encoded }: Reply): number {
   if (encoded !== undefined) return encoded.leastTtlSeconds
-  // These replies get a fixed TTL of 5 seconds, as in CoreDNS.
+  // As in CoreDNS, delegations, replies without records and replies of class `other` get a fixed TTL of 5 seconds.
   if (
     replyClass === 'other' ||
     replyClass === 'delegation' ||
@@ -164,7 +167,8 @@ function lowerTtl(lowest: number, { ttlSeconds }: DnsRecord): number {
 }
 
 function hasSoa(reply: Reply): boolean {
-  // Records are left in wire format only if they end either in addresses or in a SOA.
+  // `encoded` holds records that were left in wire format. That happens only if they end in addresses or in a SOA, so a
+  // reply without addresses has a SOA.
   if (reply.encoded !== undefined) return reply.encoded.addressCount === 0
   return reply.authority.some((record) => record.type === rrType.SOA)
 }

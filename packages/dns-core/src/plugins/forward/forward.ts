@@ -45,7 +45,8 @@ export const forward: PluginDefinition<readonly ForwardConfig[]> = definePlugin(
         for (const forwarder of forwarders) forwarder.close()
       },
       startError: forwarders.find(({ startError }) => startError !== undefined)?.startError,
-      // Pre-encoded responses come only from earlier plugins, so they may bypass this one.
+      // The server may resend a stored response without running the plugins. Such responses come only from plugins
+      // earlier in the chain, so they may bypass this one.
       isTransparent: true,
     } satisfies Plugin
   },

@@ -24,10 +24,11 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
   configure: (input) => ({ rules: input.directives.map((directive) => rewriteRule(input, directive)) }),
   create: ({ rules }) => ({
     handle: (query, context) => handleQuery(rules, query, context),
-    // The server may bypass this plugin with a pre-encoded response if no rule can match the query for any client.
+    // `ignores` lets the server resend a stored response to this query without calling the plugin. That is safe if no
+    // rule can match the query for any client.
     ignores: (query) => rules.every((rule) => !rule.dependsOnClient && rule.apply(query, new Map()) === undefined),
-    // One such response may cover all names below `suffix` if no rule can match any of them. A rule without a known
-    // `nameEnding` may match any name.
+    // `treatsAlike` lets one stored NXDOMAIN answer all names below `suffix`. That is safe if no rule can match any of
+    // those names. A rule without a known `nameEnding` may match any name.
     treatsAlike: (suffix) =>
       rules.every(({ nameEnding = '' }) => !suffix.endsWith(nameEnding) && !nameEnding.endsWith(suffix)),
   }),
@@ -58,7 +59,7 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     context.answeredBy.rewritten = rewrittenQuery
   }
   const echoedOptions = repeatedOptions(rules, query, rewrittenQuery, optionsToRevert)
-  // Whether the reply has to be edited. As in CoreDNS, this includes every query that a `stop` rule matched.
+  // Whether the reply has to be edited. As in CoreDNS, this includes every query at which a `stop` rule ended the loop.
   const isReverting = replyRules.length > 0 || optionsToRevert.length > 0 || hasStopped
   if (!isReverting && echoedOptions === undefined) return context.next(rewrittenQuery)
   return whenReady(context.next(rewrittenQuery), (outcome) => {

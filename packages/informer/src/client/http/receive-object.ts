@@ -6,7 +6,8 @@ import type { Resource } from '../../api/resource.ts'
 
 /**
  * Fills in `kind` and `apiVersion`, which the items of built-in lists lack, and drops the nulls that Go writes for
- * empty lists. Custom resources and CRDs keep their nulls, because null can be a meaningful value there.
+ * empty lists. CRDs, and custom resources outside the `k8s.io` groups, keep their nulls, because null can be a
+ * meaningful value there.
  */
 export function receiveObject(raw: KubeObject, { group, version, kind }: Resource<KubeObject>): KubeObject {
   const typed = raw as { kind?: string; apiVersion?: string }

@@ -9,7 +9,8 @@ import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { readPair } from '../../read/translate/tls.ts'
 
 /**
- * Wraps the Secrets so that `get` substitutes the last good pair for an unusable one, and reports a warning.
+ * Wraps the Secrets so that `get` substitutes the last good pair for an unusable one, and reports a warning. A Secret
+ * that lacks `tls.crt` or `tls.key` gets no substitute.
  *
  * @param lastGood - the last version of each Secret that had a usable pair; `get` keeps it up to date
  */

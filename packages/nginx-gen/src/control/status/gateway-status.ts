@@ -68,8 +68,8 @@ export function planGatewayStatuses(
     const addresses = addressesOrError.flatMap(({ ip, hostname }) =>
       ip ? { type: 'IPAddress', value: ip } : hostname ? { type: 'Hostname', value: hostname } : [],
     )
-    // Gateways need the routing table. A configuration without settings classes (the named locations that routes share)
-    // has none.
+    // Gateways need the Lua routing table. A configuration that has no settings classes (the named locations that
+    // routes share) has no routing table either.
     if (running.classes.length === 0 && gateway.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
       return {
         addresses,
@@ -82,8 +82,8 @@ export function planGatewayStatuses(
       notices: isShared && !options.shared?.length ? [sharedNotice] : lastGoodNotice(resolved, gateway),
     }
   }
-  // If an Ingress without a host is served by a server block, it takes every request for an unlisted host, so routes
-  // without hostnames get none.
+  // `routed` has the hosts that Lua routes; the others have server blocks. If an Ingress without a host has a server
+  // block, it takes every request for an unlisted host, so routes without hostnames get no requests.
   const hasCatchAllBlock = !running.routed.has(catchAllHost) && hasCatchAllIngress(model)
   const resolution = hasCatchAllBlock
     ? withShadowedHosts(gateway.resolution, gateway.ports, model, true)

@@ -41,17 +41,19 @@ export function pendingChange(outputs: Outputs): DataChange {
 }
 
 /**
- * Returns the part of the pending change that can be pushed before a reload. It omits routes that need a settings class
- * (a named location) outside `classes` or a file that is not written yet, and removals of anything that the running
- * configuration may still use.
+ * Returns the part of the pending change that can be pushed before a reload. It omits:
+ *
+ * - routes that need a settings class (a shared named location) that is not in `classes`;
+ * - entries that refer to a file that is not written yet, or to one of the `reassignedBackends`;
+ * - removals of anything that the running configuration may still use.
  */
 export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet<string>): DataChange {
   const reassigned = reassignedBackends(outputs).map((name) => JSON.stringify(backendLabel(name)))
   const unavailableNames = [...reassigned, ...added(outputs.files).map(([name]) => name)]
   const isReady = (text: string): boolean =>
     classesIn(text).every((name) => classes.has(name)) && !unavailableNames.some((name) => text.includes(name))
-  // Remove an entry early only if its host is really gone. Entries are also removed when a host moves to a server
-  // block, or when the parts of a large entry are replaced.
+  // Remove a route entry early only if its host is really gone. An entry also disappears when its host moves to a
+  // server block, or when a large entry is split into different parts. Those removals must wait for the reload.
   const isGone = (key: string): boolean =>
     // A key that begins with `R` holds Gateway API rules and ends with their hostname. A key that begins with another
     // capital or `_` is internal. Any other key is an Ingress host.

@@ -57,7 +57,8 @@ export const earlyResponses = { slash: 'route_slash', tooLarge: 'route_too_large
  */
 export function splitSettings(settings: RenderedSettings, outer: readonly ConfigNode[]): SplitSettings {
   const carried: CarriedText[] = []
-  // A snippet may change any variable after the router has run, so texts with variables must then stay in the class.
+  // A snippet with `set` or `if` may change any variable after the router has run, so texts with variables must then
+  // stay in the class.
   const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
   // A regex and the texts that use its capture groups must either all move to the routing table or all stay.
   const keepsPatterns = setsVariables || usesUnsettledPattern(settings)

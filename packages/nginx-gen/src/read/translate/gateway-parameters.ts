@@ -129,8 +129,9 @@ function lastGoodKey({ metadata }: GatewayClass): string {
 }
 
 /**
- * Reads the parameters of a class. If they have an error, the valid entries are applied over the last good ones. The
- * result is unusable if the source ranges are invalid and there are no earlier ones.
+ * Reads the parameters of a class. If they have an error, the valid entries are applied over the last good parameters.
+ * The result is then unusable in two cases: there are no last good parameters, or the source ranges are invalid and the
+ * last good parameters have none.
  */
 function classEntries(
   snapshot: GatewaySnapshot,
@@ -173,8 +174,8 @@ function readConfigMap(
   const data = configMap.data ?? {}
   let error: Fault | undefined
   for (const [key, text] of Object.entries(data)) {
-    // The path `spec.parametersRef` identifies a GatewayClass. Only a Gateway may have policy keys, and only a class
-    // may have `gateway-keys`.
+    // The path `spec.parametersRef` identifies a GatewayClass. Only a class may have `gateway-keys`. Only a Gateway may
+    // have policy keys (access rules and compression), which gateway-policy.ts reads.
     if (path !== 'spec.parametersRef' && isPolicyKey(key)) continue
     const items = itemsOf(String(text))
     const isGatewayKeys = key === 'gateway-keys' && path === 'spec.parametersRef'
@@ -188,7 +189,7 @@ function readConfigMap(
       error ??= invalid(path, `${label}: ${key}: expected ${expected}, found ${quoteFound(text)}`)
     else values.set(key, items)
   }
-  // The regex also catches a misspelled key.
+  // The regex for `lacksRanges` also matches a misspelling of `load-balancer-source-ranges`.
   return {
     values,
     fault: error,
