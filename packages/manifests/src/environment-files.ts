@@ -1,6 +1,7 @@
-// Finds the files that an environment of kubewire.yaml may be rendered from, without rendering it. `kubewire diff` and
-// `kubewire up` use them to decide what to render again. The result errs on the large side: an extra file only costs
-// time, but a missing one would hide a change. It therefore does not prove that a file was rendered.
+// Finds the files that an environment of kubewire.yaml (a named set of charts, kustomizations and manifests) may be
+// rendered from, without rendering it. `kubewire diff` and `kubewire up` use them to decide what to render again. The
+// result may have too many files: an extra file only costs time, but a missing one would hide a change. It therefore
+// does not prove that a file was rendered.
 
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
@@ -134,8 +135,8 @@ function namedPaths(
 }
 
 /**
- * Like `filesAt`, but follows symbolic links, as helm does. `above` has the directories being visited, to stop at a
- * cycle.
+ * Lists the files at or below a path, following symbolic links as helm does. `above` has the directories being visited,
+ * to stop at a cycle.
  */
 function linkedFiles(path: string, above: readonly string[]): readonly string[] {
   if (!isDirectory(path)) return existsSync(path) && statSync(path).isFile() ? [path] : []

@@ -133,7 +133,8 @@ export function loadEnvironment(
 /**
  * Like `loadEnvironment`, for callers such as lint and tests, which must not pass when a source was not rendered.
  *
- * @throws InputError also when a chart needs a download, or there is no object
+ * @throws InputError also when a chart needs a download, or when the result is empty and no problem or skipped remote
+ * source or release explains that
  */
 export function loadWholeEnvironment(...args: Parameters<typeof loadEnvironment>): Input {
   return checkedWhole(args[0], loadEnvironment(...args))

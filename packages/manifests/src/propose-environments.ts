@@ -1,5 +1,6 @@
-// Guesses the environments of a repository for `kubewire init`. Heuristics are acceptable here, because the user
-// reviews the proposed kubewire.yaml.
+// Guesses the environments of a repository for `kubewire init`. An environment is a named set of sources (charts,
+// kustomizations and manifests) that are rendered together. Heuristics are acceptable here, because the user reviews
+// the proposed kubewire.yaml.
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
 import { isRejection } from '@kubewire/analysis/internal'
@@ -49,8 +50,8 @@ export function proposeEnvironments(
   let chosen: readonly { readonly source: EnvironmentSource; readonly own: readonly string[] }[] = []
   const used = new Set<string>()
   /**
-   * Adds a source, unless the sources that are already chosen read all of its `own` files. Chosen sources that the new
-   * one covers in the same way are removed.
+   * Adds a source, unless the chosen sources already read all of its `own` files (those that define it). In turn, a
+   * chosen source is removed if the new one reads all of its `own` files. A source with no `own` files is always kept.
    */
   const choose = (source: EnvironmentSource, own: readonly string[]): void => {
     const isIn = (paths: ReadonlySet<string>, files: readonly string[]): boolean =>
@@ -120,8 +121,9 @@ export function proposeEnvironments(
 }
 
 /**
- * Returns the directory of a release that deploys its own manifest. Without `recurse` or a kustomization, Argo CD reads
- * no subdirectory, so an Application in one does not deploy itself.
+ * Returns the source directory of a release (a Flux or Argo CD object), if the release deploys its own manifest from
+ * there. Without `recurse` or a kustomization, Argo CD reads no subdirectory, so an Application in a subdirectory does
+ * not deploy itself.
  */
 function bootstrappedPath(root: string, release: Release, manifest: string): string | undefined {
   const path = sourcePath({ root }, release)
@@ -159,8 +161,8 @@ function isInInnerChart(path: string, chart: string): boolean {
 }
 
 /**
- * Guesses which chart a values file is for. Among the charts that know most of its keys, it prefers one whose name is
- * in the file's path, and otherwise the one that knows the most. A tie gives `undefined`.
+ * Guesses which chart a values file is for, among the charts that know most of its keys. A chart whose name is in the
+ * file's path wins. Otherwise the chart that knows the most keys does, and a tie gives `undefined`.
  */
 function chartOfValues(
   { name, text }: ManifestFile,
@@ -174,7 +176,8 @@ function chartOfValues(
   const named = fitting.find(({ chart }) => name.includes(basename(resolve(chart))))
   if (named !== undefined) return named.chart
   if (best === undefined || best.fit === second?.fit) return undefined
-  // If each application has its own directory, a directory with only a values.yaml is probably for a remote chart.
+  // Several charts are siblings of the file's directory, so each application has its own directory. This values.yaml
+  // then probably belongs to a remote chart.
   const neighbours = [...keysByChart.keys()].filter((chart) => resolve(chart, '..') === resolve(name, '../..'))
   return basename(name) === 'values.yaml' && neighbours.length > 1 ? undefined : best.chart
 }

@@ -38,8 +38,8 @@ const pieceRules = 500
 // Larger transactions get their own process, so that the long-lived iptables-restore does not retain their memory.
 const maxSmallText = 65_536
 
-// The number of Service chains checked per audit. It is lower for iptables-legacy, which copies the whole table on
-// every call.
+// The number of Service chains per audit, which compares installed chains with the expected rules. It is lower for
+// iptables-legacy, which copies the whole table on every call.
 const auditedChains = { nft: 32, legacy: 4 } as const
 
 /** Creates the backend. Its first `apply` reads the installed rules from the kernel. */

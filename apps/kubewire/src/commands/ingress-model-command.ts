@@ -14,7 +14,10 @@ import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
 
 const flags = { ...inputFlags, ...clusterFlags, ...ingressFlags, ...textOrJson } as const
 
-/** Defines a command that prints the model. `argument` is its optional positional argument, such as a host. */
+/**
+ * Defines a command that prints the model. `text` and `json` receive the optional positional `argument`, such as a
+ * host.
+ */
 export function defineModelCommand<const T extends FlagTable>(definition: {
   readonly usage: string
   readonly takesWords?: boolean

@@ -61,7 +61,7 @@ export function explainAnyPath(
 
 function peersNamed(context: ExplainContext, name: string): readonly Peer[] {
   const peers = readClients(context, { from: name, to: '' }, Number.POSITIVE_INFINITY)
-  // `readClients` returns a hop, which has a `stage`, if it cannot find the Pods.
+  // If `readClients` cannot find the Pods, it returns a hop (a reported step of the connection), recognized by `stage`.
   if ('stage' in peers) throw new ArgumentError(peers.what)
   return peers
 }
@@ -124,8 +124,9 @@ function directPaths(context: ExplainContext, from: Peer, to: Peer): readonly Ne
 }
 
 /**
- * Returns a path for each port worth testing. Each end's policies allow a union of port ranges, and two ranges that
- * overlap do so at the start of one, so the listed start ports, the declared ports and port 80 are enough.
+ * Returns a path for each port worth testing. The client's policies and the destination's policies each allow some port
+ * ranges. If two ranges overlap, the start of one lies in both. So it is enough to test the start of each range, the
+ * Pod's declared ports, and port 80 for rules without ports.
  */
 function openPorts(context: ExplainContext, from: Peer, to: Peer, isSelf = false): readonly NetworkPath[] {
   const listed = (
@@ -211,8 +212,8 @@ function throughControllerPods(context: ExplainContext, from: Peer, question: Qu
 }
 
 /**
- * Returns a path with the verdict `unknown` if part of the input is unrendered or overridden by another definition.
- * That part may contain a route or policy that allows more.
+ * Returns paths with the verdict `unknown` if a file was not rendered, or if an object has several definitions. The
+ * unread part may contain a route or policy that allows more.
  */
 function unreadPaths({ input, options }: ExplainContext): readonly NetworkPath[] {
   const unread = options.isComplete

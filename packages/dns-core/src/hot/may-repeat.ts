@@ -1,5 +1,5 @@
-// The checks with which `HotAnswers` decides whether a reply may be stored as a pre-encoded response, and which cluster
-// changes evict it.
+// The checks with which `HotAnswers` decides whether a reply may be stored, and which cluster changes evict it.
+// `HotAnswers` keeps pre-encoded responses, and resends them without running the plugins.
 
 import { preEncodedZoneOf } from '../chain/covering-ancestor.ts'
 import type { ServerFacts } from '../chain/plugin.ts'
@@ -41,8 +41,8 @@ export function isClusterReply(query: Query, reply: Reply): boolean {
 type ClusterSource = NonNullable<ServerFacts['hot']>
 
 /**
- * Returns the eviction key (see `subjectOf`) of a lower-case name, or `undefined` if the index does not report changes
- * to its answer.
+ * Returns the key under which a cluster change evicts the response for a lower-case name, such as `NAMESPACE/SERVICE`.
+ * Returns `undefined` if the cluster index does not report changes to that name's answer.
  */
 export function watchedSubjectOf(name: Name, source: ClusterSource): string | undefined {
   const zone = preEncodedZoneOf(name, source)

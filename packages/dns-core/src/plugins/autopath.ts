@@ -76,8 +76,8 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
         // CoreDNS's metrics name the plugin that writes the response.
         context.answeredBy.plugin = 'autopath'
         if (isHit) ports.metrics.add('coredns_autopath_success_total', [context.server.server])
-        // `repeat` means that the cache allows resending this response without running the plugins. That is correct
-        // only for clients with the same search path, which `SameWalk` checks.
+        // `repeat` means that the cache allows this response to be stored pre-encoded, and resent without running the
+        // plugins. That is correct only for clients with the same search path, which `SameWalk` checks.
         if (absentCount !== undefined && context.answeredBy.repeat !== undefined)
           context.answeredBy.condition = new SameWalk(searchStateOf(context.server), query, first, absentCount)
         return outcome
@@ -91,8 +91,8 @@ interface WalkResult {
   /** Whether one of the candidate names exists. */
   readonly isHit: boolean
   /**
-   * Set if the first candidate that was really looked up exists. It is the number of earlier candidates, which were all
-   * skipped because they are known not to exist.
+   * The number of leading candidates that were skipped because they are known not to exist. Set only if the very next
+   * candidate exists, so that one lookup was enough.
    */
   readonly absentCount?: number | undefined
 }

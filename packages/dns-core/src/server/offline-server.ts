@@ -51,8 +51,8 @@ const resolvConf = '/etc/resolv.conf'
 const machineFiles = ['/etc/hosts', resolvConf]
 
 /**
- * A start error of these plugins is only a warning. It is caused by a missing file, and does not affect the other
- * plugins' names.
+ * The plugins that can read `machineFiles` or similar files. Their start errors are only warnings, because the other
+ * plugins still answer for their names.
  */
 const pluginsOfMachineFiles = ['autopath', 'forward', 'loadbalance']
 

@@ -66,8 +66,8 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
 }
 
 /**
- * Continues after a backoff delay: retries the failed page if there is one, and otherwise does what `resumeWith` says
- * (`state` means a relist).
+ * Continues after a backoff delay. A failed list page is retried. Otherwise `resumeWith` decides: `state` relists,
+ * `probe` probes, and anything else reopens the watch.
  */
 function resume<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   if (state.listing !== undefined) return beginPage(state, state.listing, context)
@@ -188,9 +188,9 @@ function syncedAt<T>(state: WatchState, resourceVersion: string, landmark: Landm
   return { state: next, commands }
 }
 
-// Decides after a probe whether to resume or relist. All clients of a server reconnect at once, and a list without a
-// version is served by etcd, so it relists only on proof that history was lost (a restored or wiped etcd). An ordinary
-// change of the landmark is not such proof.
+// Decides after a probe whether to resume or relist. Relisting is expensive: all clients of a server reconnect at once,
+// and etcd itself must serve their lists. So it relists only on proof that history was lost (a restored or wiped etcd).
+// An ordinary change of the landmark is not such proof.
 function probeDone<T>(
   state: WatchState,
   page: Extract<WatchSignal<T>, { readonly kind: 'page' }>,

@@ -34,8 +34,8 @@ export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot:
     const updated = withEndpoints(old, { snapshot, options }, slicesOf)
     if (defaultBackendServices.size > 0 && (old.endpoints.length === 0) !== (updated.endpoints.length === 0))
       return undefined
-    // `withEndpoints` assumes that an endpoint equal to the cluster IP means `service-upstream`, but a slice may have
-    // listed that address.
+    // `withEndpoints` leaves a backend unchanged if its endpoint is the cluster IP, assuming `service-upstream`. If a
+    // slice listed that address, the assumption may be wrong.
     if (updated === old && listsAddress(before, old.endpoints[0]?.address ?? '')) return undefined
     backends[at] = updated
   }

@@ -27,7 +27,10 @@ import { emptyListText, flattenValue } from '../report/flatten-value.ts'
 import { frontEnds, outsideAddress } from '../samples/front-ends.ts'
 import { balancerEffects } from '../uncompared/not-modelled.ts'
 
-/** Returns the changes for the Services that differ. If a Node or ServiceCIDR differs, all Services are compared. */
+/**
+ * Returns the changes for the Services that differ. All Services are compared if a ServiceCIDR differs, or a Node's
+ * zone, addresses or Pod networks.
+ */
 export function proxyChanges(
   before: ClusterSnapshot,
   after: ClusterSnapshot,

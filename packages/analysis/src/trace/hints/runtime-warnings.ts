@@ -31,8 +31,8 @@ export function runtimeWarnings(
 }
 
 /**
- * Warns that the Ingress has a snippet. The simulation does not run `nginx -t`, and the controller quarantines (stops
- * serving) an Ingress whose snippet fails that test.
+ * Warns that the Ingress has a snippet. The simulation does not run `nginx -t`. If the snippet fails that test, the
+ * controller quarantines the Ingress: it does not serve this version of it.
  */
 function untestedSnippet({ ingresses }: GatewaySnapshot, { variables }: Trace): readonly Explanation[] {
   const ingress = ingresses.get(variables['ingress_name'] ?? '', variables['namespace'])

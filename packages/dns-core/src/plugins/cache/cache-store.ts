@@ -55,8 +55,8 @@ export class CacheStore {
   }
 
   /**
-   * Returns the item to serve, which is fresh or stale by less than `staleMs`. If both sides have one, the denial wins,
-   * unless it is a SERVFAIL or `prefersPositive` is set.
+   * Returns the item to serve, which is fresh or stale by less than `staleMs`. If both sides have one, the denial
+   * normally wins. The success wins over a SERVFAIL, and also if `prefersPositive` is set and `staleMs` is not 0.
    */
   get(key: string, nowMs: number, staleMs: number, prefersPositive: boolean): CacheItem | undefined {
     const usable = (item: CacheItem | undefined): CacheItem | undefined => {
@@ -137,8 +137,8 @@ export class CacheStore {
   }
 
   private dropChanged(changed: ChangedNames): number {
-    // If everything changed, drop all entries that depend on the cluster. The same path is taken if there are no such
-    // entries, as during the initial lists, because it avoids computing the subjects of each change.
+    // If everything changed, drop all entries that depend on the cluster. Do the same if there are no such entries, as
+    // during the initial lists: that saves computing the subjects of each change.
     if (!changed.isEverything && this.subjects.size > 0) return this.drop(subjectsOf(changed))
     this.changes.addAll()
     return this.drop([...this.subjects.keys()])

@@ -30,8 +30,10 @@ export function planClassFinalizers(
     const hasFinalizer = finalizers.includes(finalizer)
     // Skip the classes of other controllers, and those whose finalizer already reflects whether they are in use.
     if (spec?.controllerName !== options.gateway?.controllerName || hasFinalizer === usedClassNames.has(name)) return []
-    // A GatewayClass that is being deleted cannot get a new finalizer. A controller that watches one namespace keeps
-    // the finalizer of a live class, because a controller in another namespace may have added it.
+    // Two changes are skipped:
+    // - removal, if this controller watches only one namespace and so may not see every Gateway. It still removes the
+    //   finalizer if the class is being deleted or the last replica is stopping.
+    // - addition to a class that is being deleted, which the API server forbids.
     if (hasFinalizer ? options.watchNamespace && !deletionTimestamp && !isLastReplicaStopping : deletionTimestamp)
       return []
     const changed = hasFinalizer ? finalizers.filter((one) => one !== finalizer) : [...finalizers, finalizer]

@@ -1,5 +1,6 @@
-// The pipeline stages that give each backend its endpoints, so that an EndpointSlice change recomputes only that backend.
-// base-config-stages.ts adds them. ../graph/graph.ts explains stages, cells and tables.
+// The pipeline stages that give each backend its endpoints, so that an EndpointSlice change recomputes only that
+// backend. base-config-stages.ts adds them. A *stage* is one step of the computation, and a *cell* is its run for one
+// key. A cell runs again when something that it read changes; see ../graph/graph.ts.
 
 import { deepEqual, type Problem } from '@kubewire/kube-model'
 import { backendTexts, externalNames, forbiddenAddresses } from '../../generate/shared-memory/backends.ts'
@@ -29,8 +30,9 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
     outputs.putProblems(problems)
     outputs.putDiagnostics([...diagnoseConfigMaps(context), ...diagnoseStreams(exposed, problems)])
   })
-  // One cell for each backend. Several Ingresses and routes may define the same backend, and `takesPrecedence` picks one
-  // definition.
+  // One cell for each backend. Several Ingresses and routes may define the same backend, and `takesPrecedence` picks
+  // one definition. `peek` reads the definitions without recording a dependency; `onBackendDefinition` below reruns the
+  // cell instead.
   const backendStage = graph.stage('backends', (name) => {
     const definitions = outputs.backendDefinitions.peek(name)
     if (definitions.length === 0) return

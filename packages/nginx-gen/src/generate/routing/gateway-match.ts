@@ -1,5 +1,9 @@
-// Finds the Gateway listener and the route match for a request in a routing table. This is a TypeScript copy of
-// lua/kubewire/gateway_match.lua, used by the simulator and by the controller when it re-authorizes open sessions.
+// Finds the Gateway listener and the route match for a request in a routing table (the routes as data for nginx's Lua
+// code). This is a TypeScript copy of lua/kubewire/gateway_match.lua, used by the simulator and by the controller when
+// it re-authorizes open sessions.
+//
+// A *socket* is where the request arrived: `http` or `https` on the address shared with Ingresses, or a Gateway's own
+// local port.
 
 import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
@@ -32,7 +36,10 @@ export interface GatewayMatch {
   readonly listener: string
   /** The route hostnames that cover the host, most specific first. */
   readonly hostnames: readonly string[]
-  /** Every match that the request satisfies, in order of precedence. The first one wins. */
+  /**
+   * The matches that the request satisfies, in order of precedence. The first one wins. Empty if that one must not
+   * serve the host, because another namespace owns it.
+   */
   readonly matches: readonly MatchEntry[]
   /** Returns every match of these hostnames, including those that the request does not satisfy. */
   readonly all: () => readonly MatchEntry[]
@@ -59,8 +66,8 @@ export const entriesOf: (table: RouteTable) => GatewayEntries = oncePerObject((t
 })
 
 /**
- * Matches a request against the listeners and rules of a socket (`http`, `https` or a Gateway's local port). Returns
- * `undefined` if no listener covers the host, or if the host's Gateway is rejected.
+ * Matches a request against the listeners and rules of a socket. Returns `undefined` if no listener covers the host, or
+ * if the host's Gateway is rejected.
  */
 export function matchGateway(table: RouteTable, socket: string, request: GatewayRequest): GatewayMatch | undefined {
   return matchEntries(entriesOf(table), socket, request, () => false)
@@ -77,12 +84,13 @@ export function matchEntries(
   isUnknown: (header: string) => boolean,
 ): GatewayMatch | undefined {
   const names = coveringHostnames(request.host)
-  // The ACME pseudo-socket has its own rules, but uses the listeners of `http`.
+  // `challengeSocket` is a pseudo-socket for ACME challenges. It has its own rules, but uses the listeners of `http`.
   const listenerSocket = socket === challengeSocket ? 'http' : socket
   const listener = names.find((name) => hasEntry(listenerKey(listenerSocket, name)))
   if (listener === undefined) return undefined
   const entries = names.flatMap((name) => rulesEntry(rulesKey(socket, listener, name)) ?? [])
-  // A host of a rejected Gateway must not fall through to rules that name no host, in either the listener or the route.
+  // A host of a rejected Gateway (`closedKey`) must not fall through to catch-all rules. It is served only by rules
+  // whose listener or route has a hostname.
   const isNamed = entries.some(({ name }) => name !== anyHostname || listener !== anyHostname)
   const isRejectedHost = !isNamed && names.some((name) => hasEntry(closedKey(socket, name)))
   if (isRejectedHost) return undefined

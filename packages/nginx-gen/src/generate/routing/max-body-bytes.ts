@@ -1,8 +1,8 @@
 // Extracts the request body limit from a location's directives, for settings-class.ts.
 //
-// nginx checks Content-Length when it selects a location, which with dynamic routing is the router's location. It does
-// not check again on entering the route's named location, so the Lua router enforces this limit instead. Source:
-// ngx_http_core_module, client_max_body_size.
+// With dynamic routing, every request first enters one location, where Lua picks the route and jumps to the route's
+// named location. nginx checks Content-Length only in the first location, so the Lua router enforces the route's limit
+// instead. Source: ngx_http_core_module, client_max_body_size.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import { type PlainNode, plainTree } from '../../language/syntax/plain.ts'

@@ -15,10 +15,10 @@ export interface NginxState {
    * text itself if there is no dynamic routing.
    */
   readonly frame: string
-  /** `classes` lists the settings classes that routes use, and `rendered` all those in `text`. */
+  /** `classes` names the settings classes that routes use. `rendered` names all classes in `text`, used or not. */
   readonly classes: readonly string[]
   readonly rendered: readonly string[]
-  /** The hosts that are served from the routing table. */
+  /** The hosts that Lua serves from the routing table in shared memory. */
   readonly routed: ReadonlySet<string>
   readonly data: DynamicData
 }

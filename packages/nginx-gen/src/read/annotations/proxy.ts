@@ -260,8 +260,8 @@ export const proxy: BuiltInFamily<ProxyAnnotations> = {
   routeData: timeoutsAsData,
   render: (given, context) => {
     const { setHeader, location, options, settings } = context
-    // If Lua applies the timeouts, the directives keep the defaults, so that routes with different timeouts still share
-    // one named location.
+    // If Lua applies the timeouts, the directives keep the defaults. Routes with equal directives share one named
+    // location, so different timeouts then need no separate one.
     const value = timeoutsAsData(given, context) === undefined ? given : { ...given, ...defaultTimeouts(settings) }
     return [
       at('body', ...renderBody(value)),
@@ -283,9 +283,12 @@ function defaultTimeouts(
 }
 
 /**
- * Returns the timeouts for the Lua balancer to apply, so that changing them needs no reload. Returns `undefined` if
- * they equal the defaults or must stay directives: the balancer does not accept 0, and would also apply them to
- * FastCGI.
+ * Returns the timeouts for the Lua balancer to apply, so that changing them needs no reload. Returns `undefined`, so
+ * that they stay directives, if:
+ * - they equal the defaults;
+ * - one is 0, which the balancer does not accept;
+ * - the backend uses FastCGI, to which the balancer would wrongly apply them;
+ * - `canUseRouteData` does not allow it for this location.
  */
 function timeoutsAsData(value: ProxyAnnotations, context: RenderContext): RouteData | undefined {
   const timeoutSeconds = [value.connectTimeout, value.sendTimeout, value.readTimeout] as const

@@ -39,7 +39,7 @@ export function allowedPart(
       message: `its hosts need server blocks, and namespace ${reading.namespace} would have more than ${blockLimit(context.options)} (--max-server-blocks)`,
       fallback: 'the Ingress is rejected; other Ingresses are not affected',
     })
-  // The form `routed` gives a denial that needs no server block itself.
+  // An Ingress over the limit must not add a server block, so its denial takes the form `routed`, which needs none.
   const whole = isOverBudget ? denialOf(reading.ingress, context, 'routed') : reading.ingress
   const part = whole && ingressWithout(whole, rejected, context.options.annotationsPrefix)
   // `true` skips the checks of the risk level and the word blocklist, which the Ingress has already been through.
