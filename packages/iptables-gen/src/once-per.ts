@@ -1,6 +1,9 @@
 // Memoization by object identity. It caches indexes and printed text for immutable values, such as chains.
 
-/** Wraps `compute` so that it runs once for each key object. A result is kept until its key is garbage-collected. */
+/**
+ * Wraps `compute` so that it runs once for each key object, unless it returns `undefined` or `null`. A result is kept
+ * until its key is garbage-collected.
+ */
 export function oncePer<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const values = new WeakMap<K, V>()
   return (key) => values.get(key) ?? (values.set(key, compute(key)).get(key) as V)

@@ -3,12 +3,14 @@
 
 import { decodeMessage, rcode } from '@kubewire/dns-core'
 
-/** The lifetime of error responses and of responses without records. */
 const shortSeconds = 5
 
 const longSeconds = 3600
 
-/** Returns the value for `Cache-Control: max-age`: the smallest TTL in the response, capped at one hour. */
+/**
+ * Returns the value for `Cache-Control: max-age`: the smallest TTL in the response, capped at one hour. An error other
+ * than NXDOMAIN, or a response without records, gets `shortSeconds`.
+ */
 export function maxAgeSeconds(reply: Uint8Array): number {
   const message = decodeMessage(reply)
   // The response code is the low four bits of the header flags.

@@ -7,14 +7,17 @@ import { type IpFamily, parseIp } from '@kubewire/kube-model'
 import { type Conntrack, ConntrackError, type FlowGroup } from './conntrack.ts'
 
 interface ListedGroup extends FlowGroup {
-  /** The number of groups in the listing that have this destination, including those that are not stale. */
+  /**
+   * The number of groups in the listing that have this destination, including those that are not stale. A group is all
+   * flows from any client to one destination and endpoint.
+   */
   readonly groups: number
 }
 
 const timeoutMs = 60_000
 const dumpAttempts = 5
-// The maximum number of `conntrack -D` calls per destination and round. Further endpoints wait for the next round, so
-// that other Services are not delayed.
+// The maximum number of `conntrack -D` calls per destination in one `remove`. Further groups wait for a later `remove`,
+// so that other Services are not delayed.
 const maxCallsPerDestination = 4
 /** Captures what the flows of a group share: the original destination and port, and the reply source and port. */
 const groupFields = / dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+)/

@@ -19,8 +19,8 @@ const unreferencedMessage =
   'Removed the jumps of another proxy mode, but not its unused KUBE- chains; they stay until the table can be read or the node reboots'
 
 /**
- * Wraps `remove` with retries, and logs each distinct error once. While the old rules may still be active, every failed
- * attempt is counted in the metric.
+ * Wraps `remove` with retries, and logs an error only if it differs from the previous one. While the old rules may
+ * still be active, every failed attempt is counted in the metric.
  */
 export function createLeftoverRemoval(
   remove: () => Promise<readonly Leftover[]>,

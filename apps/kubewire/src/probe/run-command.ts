@@ -6,7 +6,7 @@ import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ProbeCommand, ProbeCommandResult } from '@kubewire/analysis/internal'
 
-/** Measured from the start of kubewire, which promises to finish a probe within 30 seconds. */
+/** The deadline of the probe, counted from the start of kubewire so that the whole command takes under 30 seconds. */
 const timeoutMs = 28_000
 /** The minimum time for the probe, in case reading the cluster used most of `timeoutMs`. */
 const minProbeMs = 15_000

@@ -13,8 +13,9 @@ import type { Plan, ServiceCall, StepInputs } from './plan.ts'
 import { beyondEndpoint } from './proxy-service.ts'
 
 /**
- * Handles the arrival at one Pod or address, after the NetworkPolicy checks. Records a final destination in
- * `context.arrivals`. `call` is the connection to a Service that led here, if there was one.
+ * Handles the arrival at one Pod or address, after the NetworkPolicy checks. Returns hops (checks along the path, each
+ * with a verdict) or the steps to follow next, and records a final destination in `context.arrivals`. `call` is the
+ * connection to a Service that led here, if there was one.
  */
 export function endpointHop(context: ExplainContext, { flow, call }: StepInputs['endpoint']): Plan {
   const { to, port, protocol } = flow

@@ -10,7 +10,10 @@ import { withField } from './edit.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 
-/** Returns a failing hop with the cause, or an `unknown` hop if the input may lack the Pods or EndpointSlices. */
+/**
+ * Returns a failing hop (one step of the connection, with its verdict) that names the cause. The verdict is `unknown`
+ * instead if the input may lack the Pods or EndpointSlices, which `context.knows` tells for a kind and namespace.
+ */
 export function whyNoBackend(context: ExplainContext, service: Service, port?: ServicePort): Hop {
   const object = refOf(service, 'Service')
   const { namespace = 'default' } = object
@@ -171,10 +174,10 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
     miss?.selector === undefined || isUnlabelled
       ? []
       : [{ text: `select ${printLabels(miss.selector)}`, object: withField(service, 'spec.selector', miss.selector) }]
-  // Within the namespace, a corrected selector is absent only if the differing label is probably set at run time, such
-  // as a database's `role`.
+  // For a workload in the same namespace, `selectorMiss` omits the corrected selector only if the differing label is
+  // probably set at run time, such as a database's `role`.
   const isSetLater = miss !== undefined && miss.selector === undefined && miss.pod.namespace === namespace
-  // The missing label may be set at run time. Only a real Pod object, and not a template, would show it.
+  // A label that is set at run time shows only on a real Pod object. Without one, the result is unknown.
   if (isSetLater && !context.input.isCluster && !(miss.pod.ref.kind === 'Pod' && context.knows('Pod', namespace)))
     return unknown('backend', {
       what: `the endpoints of ${printRef(object)} are not known`,

@@ -29,8 +29,8 @@ export interface Publication {
   readonly port: string | number | undefined
   readonly question: Question
   /**
-   * An Ingress is served over both HTTP and HTTPS. True for the secondary scheme: HTTP if the Ingress uses TLS, and
-   * HTTPS otherwise.
+   * An Ingress is served over both HTTP and HTTPS. True for the secondary scheme: HTTP if the Ingress uses TLS or SSL
+   * passthrough, and HTTPS otherwise.
    */
   readonly isOtherScheme?: boolean
 }

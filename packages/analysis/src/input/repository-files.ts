@@ -1,5 +1,6 @@
 // Decides which files and objects of a repository `readManifests` skips, such as other YAML files, templates, kustomize
-// patches and encrypted Secrets. Each is recorded with a digest, so that `diff` can still detect a change.
+// patches and encrypted Secrets. Those that may affect networking are recorded with a digest, so that `diff` can still
+// detect a change.
 
 import type { KubeObject, Position } from '@kubewire/kube-model'
 import { decodeDocuments, type Manifests } from '@kubewire/kube-model/manifest'
@@ -51,8 +52,8 @@ export function whySkipFile({ text }: ManifestFile, { objects, problems }: Manif
 }
 
 /**
- * Recognizes the configuration of tools such as Talos, which has a `kind` too. It has no metadata, and an alpha or beta
- * apiVersion without a group, whereas in Kubernetes only `v1` has no group.
+ * Recognizes the configuration of tools such as Talos, which has a `kind` too. It has no metadata, and an apiVersion
+ * such as `v1alpha1`. In Kubernetes, every apiVersion other than `v1` includes a group.
  */
 function isToolConfiguration({ apiVersion = '', metadata }: KubeObject): boolean {
   return metadata === undefined && /^v\d+(?:alpha|beta)\d+$/.test(apiVersion)

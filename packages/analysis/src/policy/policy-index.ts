@@ -45,6 +45,7 @@ export interface RuleResult {
 
 /** Whether the policies allow a connection in one direction, with the policies and rules that were considered. */
 export interface PolicyDecision {
+  /** `true` or `false`, or a string with the reason why the result is undecided. */
   readonly isAllowed: PolicyMatch
   /** The NetworkPolicies that select the Pod for this direction. */
   readonly isolating: readonly NetworkPolicy[]

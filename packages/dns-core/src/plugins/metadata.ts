@@ -28,7 +28,8 @@ export const metadata: PluginDefinition<{ readonly zones: readonly Name[] }> = d
       },
       // The server calls this when it chooses a block, so that `view` can read labels before the chain runs.
       metadata: collect,
-      // Queries and replies pass unchanged, so the server may bypass this plugin with pre-encoded responses.
+      // Queries and replies pass unchanged. So the server may bypass this plugin with pre-encoded responses
+      // (`isTransparent`), and one of those may cover all names below a suffix (`treatsAlike`).
       isTransparent: true,
       isWrapper: true,
       treatsAlike: () => true,

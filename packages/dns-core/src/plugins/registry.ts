@@ -41,7 +41,7 @@ import { whoami } from './whoami.ts'
 /** The built-in plugins, in the order in which they run. */
 export const pluginRegistry: readonly AnyPluginDefinition[] = [
   entry(root),
-  entry(metadata), // first, so that every later plugin can read labels
+  entry(metadata), // early, so that every later plugin can read labels
   entry(cancel),
   entry(https),
   entry(timeouts),

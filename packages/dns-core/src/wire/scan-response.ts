@@ -80,7 +80,8 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
     const target = readName(bytes, data)?.name
     if (target === undefined) return undefined
     aliases.push(target)
-    // Later owners point to this target, or to the same place if the target is itself only a pointer.
+    // The owners of later records must point to this CNAME's target. If the target is itself only a pointer (2 bytes),
+    // they must repeat that pointer.
     ownerPointer = end - data === 2 ? readUint16(bytes, data) : pointerTag | data
   }
   // The authority section must have one record in a negative response, and none otherwise.

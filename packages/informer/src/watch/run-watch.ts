@@ -62,7 +62,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   readonly #life = new AbortController()
   #connection = new AbortController()
   #state = initialWatchState
-  // The most recently changed object of the current list so far (see landmark.ts).
+  // The most recently changed object of the current list so far. After an outage, a probe lists it again to check that
+  // the server has not lost history (see landmark.ts).
   #landmark: Landmark | undefined
   // The requests and timers that `close` must wait for.
   readonly #pending = new Set<Promise<void>>()
@@ -173,10 +174,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     }
   }
 
-  /**
-   * Reads one page. A probe only checks that the server has not lost history, so its objects and errors are not
-   * emitted.
-   */
+  /** Reads one page. The objects and errors of a probe are not emitted, because it only checks the landmark. */
   async #readList(options: ListOptions, isProbe: boolean, signal: AbortSignal): Promise<void> {
     const page = await this.#source.list(options, signal)
     if (signal.aborted) return

@@ -15,8 +15,8 @@ export function resolveMatch(
   field: string,
   checkRegex: ResolveOptions['checkRegex'],
 ): ResolvedMatch | Fault {
-  // `method` is an object in a GRPCRoute, and a string in an HTTPRoute. Both helpers return a string as an error
-  // message.
+  // `method` is an object in a GRPCRoute, and a string in an HTTPRoute. If `grpcPath` or `httpPath` returns a string,
+  // it is an error message.
   const path = typeof match.method === 'object' ? grpcPath(match.method) : httpPath(match.path)
   if (typeof path === 'string') return unsupported(field, path)
   const method = typeof match.method === 'string' ? match.method : undefined

@@ -69,6 +69,7 @@ export function planRouteChange(
   hostnames: ReadonlySet<string>,
 ): DataChange | undefined {
   const { model, data } = partial
+  // `routed` has the hosts that are served from the routing table. Both renderings must use that table.
   if (
     model.gateway === undefined ||
     running.model.gateway === undefined ||
@@ -84,7 +85,8 @@ export function planRouteChange(
         .map((name) => rulesKey(socketName(port), hostname, name)),
     ),
   )
-  // A reload is needed if an entry uses a settings class (shared named location) that nginx.conf lacks.
+  // A reload is needed if an entry uses a settings class (shared named location) that nginx.conf lacks. `rendered`
+  // lists the classes that it has.
   if (keys.some((key) => classesIn(data.routes[key] ?? '').some((name) => !running.rendered.includes(name))))
     return undefined
   // Keys that start with `S` hold values that routes share. A large entry is also split into parts, which have their

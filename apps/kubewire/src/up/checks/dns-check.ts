@@ -13,7 +13,10 @@ export interface DnsCheckOptions extends ProgramCheckOptions {
 
 type Question = readonly [name: string, type?: 'A' | 'AAAA' | 'SRV' | 'PTR']
 
-/** Returns a check whose output has the data of one record per line, as `dig +short` prints it. */
+/**
+ * Returns a check whose output has the data of one record per line, as `dig +short` prints it. With `showsStatus`, the
+ * output is the response code instead.
+ */
 export function dnsCheck(
   name: string,
   question: Question,

@@ -26,7 +26,8 @@ export function changedObjectValues(
   harmless: readonly string[] | undefined,
 ): ChangedValues {
   const [old, now] = [before, after].map((all) => groupBy(all, ({ object }) => nameOfObject(object)))
-  // A removed and an added object are taken to be one renamed object if they have the same identity.
+  // A removed and an added object count as one renamed object if their kind, namespace, hosts, selector and values are
+  // equal.
   const identityOf = ({ object, values }: ObjectValues): string => {
     const { rules, hostnames, selector } = (object as { spec?: Record<string, unknown> }).spec ?? {}
     const hosts = object.kind === 'Ingress' && Array.isArray(rules) ? rules.map((rule) => rule?.host) : hostnames
@@ -62,7 +63,7 @@ const knownHarmless =
 
 /**
  * Compares the annotations of Services, Ingresses, Gateways and routes that are read by controllers other than
- * ingress-nginx.
+ * ingress-nginx. Those that match `knownHarmless` are skipped, unless their name contains `auth`.
  */
 export function foreignAnnotationChanges(before: Input, after: Input): ChangedValues {
   const valuesOf = ({ objects }: Input): readonly ObjectValues[] =>

@@ -76,8 +76,9 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
     },
     metadata: (query, labels) => kubernetesMetadata(index, options, query, labels),
     close: () => watch.close(),
-    // The server may bypass this plugin with pre-encoded responses. One NXDOMAIN may cover all names below a suffix
-    // only if no zone begins below it, and none of its names falls through.
+    // `isTransparent` lets the server bypass this plugin with pre-encoded responses. `treatsAlike` reports whether one
+    // such NXDOMAIN may cover all names below `suffix`. That requires that no zone begins below the suffix, and that
+    // none of those names falls through.
     isTransparent: true,
     treatsAlike: (suffix) =>
       !hasZoneUnder(suffix, options.zones) &&

@@ -39,11 +39,13 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
     }
     const isRoundRobin = weighted === undefined && preferred.length === 0
     return {
-      // The server's pre-encoded responses, and replies in wire format, can only rotate their addresses. That stands in
-      // for round robin, but not for weights or preferences.
+      // `isTransparent` lets the server bypass this plugin with pre-encoded responses, and `acceptsEncoded` lets later
+      // plugins return records in wire format. In both cases addresses can only be rotated, which replaces round robin,
+      // but not weights or preferences.
       isTransparent: isRoundRobin,
       acceptsEncoded: isRoundRobin,
       isWrapper: true,
+      // No name is handled specially, so one pre-encoded NXDOMAIN may cover all names below any suffix.
       treatsAlike: () => true,
       startError: weights?.startError,
       close: () => weights?.close(),

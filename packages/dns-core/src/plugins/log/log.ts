@@ -46,8 +46,8 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
         return outcome
       })
     },
-    // Pre-encoded responses may bypass this plugin, because `loggerFor` logs them. That does not work for a format with
-    // metadata (`{/label}`), which exists only while the chain runs.
+    // Reports whether pre-encoded responses may bypass this plugin, in which case `loggerFor` logs them. They may not
+    // if the format has metadata (`{/label}`), which exists only while the chain runs.
     ignores: (query) => ruleFor(rules, query)?.format.includes('{/') !== true,
     isWrapper: true,
     acceptsEncoded: true,

@@ -26,8 +26,8 @@ export function withRateLimit(client: HttpClient, { qps = 0, burst }: ClientOpti
 }
 
 /**
- * Retries a request up to ten times after a 429 or 5xx with a Retry-After header, and retries a GET once after a
- * connection reset.
+ * Retries a request up to ten times after a 429 or 5xx with a Retry-After header. Also retries a GET whose first
+ * attempt ends in a connection reset.
  */
 export function withRetries(client: HttpClient): HttpClient {
   return {

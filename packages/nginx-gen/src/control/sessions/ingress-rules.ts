@@ -27,8 +27,8 @@ export function findIngressRules(
   const { host } = session
   const rulesOfServer = (server: SessionServer | undefined): readonly MatchingRule[] => {
     if (server === undefined) return []
-    // nginx answers 404 if no path of the host matches (`deadEnd`). A host with only ACME challenge paths instead
-    // leaves other paths to Gateway API routes.
+    // nginx answers 404 if no path of the host matches, which `deadEnd` marks in the list. A host with only ACME
+    // challenge paths (`isSolver`) instead leaves other paths to Gateway API routes.
     return [...rulesOf(server, session, rules), ...(server.isSolver ? [] : [deadEnd])]
   }
   // The host itself, then its wildcard.
@@ -58,8 +58,8 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
     hasSameService: leadsToService(location.route, session, rules),
     check: () => checkLocation(location, server, session, rules.settings()),
   })
-  // A worker of release 0.3.0 reports the path that the client sent, which no longer matches the rule after an internal
-  // redirect.
+  // A worker of release 0.3.0, recognized by the missing `applied`, reports the path that the client sent. After an
+  // internal redirect, that path no longer matches the rule.
   const mayBeRedirected =
     session.applied === undefined && !withSameRulePath.some(({ route }) => matchesPath(route, session))
   if (mayBeRedirected && withSameRulePath.length > 0)

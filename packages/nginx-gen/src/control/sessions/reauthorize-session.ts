@@ -28,7 +28,9 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
   if (owner === undefined) return { refusal: checkWithoutOwner(session, rules) }
   // Only an HTTP session has a `uri`.
   const matching = 'uri' in session ? findRequestRules(session, rules) : findStreamRules(session, rules)
-  // nginx would choose the first certain match, or one of the uncertain matches before it.
+  // A match is uncertain if it cannot be evaluated here, as with a regex that only nginx supports. nginx would choose
+  // the first certain match, or one of the uncertain matches before it. `deadEnd` stands for no rule: nginx answers 404
+  // or closes the connection.
   const chosenAt = matching.findIndex(({ isCertain }) => isCertain)
   const chosen = matching[chosenAt] ?? deadEnd
   const possible = chosenAt < 0 ? matching : matching.slice(0, chosenAt + 1)

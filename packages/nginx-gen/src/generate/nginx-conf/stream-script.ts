@@ -77,7 +77,7 @@ export function renderScriptedPass(
 export function renderHeadlessPass(backend: StreamBackend, options: ControllerOptions): readonly ConfigNode[] {
   return [
     directive('set', '$stream_backend', tableName(backend)),
-    // This runs in the HTTP nginx, whose script serves DNS on the UDP port with the number of the default server.
+    // This runs in the HTTP nginx, whose DNS server reuses the default server's port number, over UDP.
     ...renderScriptedPass(options, options.defaultServerPort),
   ]
 }

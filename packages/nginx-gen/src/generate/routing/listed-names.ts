@@ -46,8 +46,9 @@ export function sharedListeners(gateway: GatewayModel | undefined): readonly Res
 }
 
 /**
- * Returns the names in the routing table that are not hosts of this model's servers: those of Gateway API routes on the
- * shared address, and `tableNames`, which has the rest of the cluster if the model is only a part of it.
+ * Returns the names in the routing table that are not hosts of this model's servers:
+ * - `tableNames`, which has the names of the rest of the cluster if the model covers only a part of it;
+ * - the names of the Gateway API routes on the address shared with Ingresses.
  */
 export function otherNames({ gateway, tableNames = [] }: Model): readonly TableName[] {
   const shared = sharedListeners(gateway)

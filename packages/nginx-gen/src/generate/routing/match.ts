@@ -1,8 +1,8 @@
 // Finds the Ingress route for a request in a routing table. This is a TypeScript copy of the Lua router
 // (lua/kubewire/route.lua), used by the simulator.
 //
-// It follows nginx's rules for server names and locations (reference: paths). simulate/match-location.ts implements the
-// same rules for a configuration tree.
+// It follows nginx's rules for server names and locations. simulate/match-location.ts implements the same rules for a
+// configuration tree.
 
 import { compilePattern } from '../../language/values/pattern.ts'
 import { catchAllHost } from '../../read/model/server.ts'

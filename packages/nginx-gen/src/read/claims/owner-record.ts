@@ -84,7 +84,8 @@ function printOwners(owners: readonly RecordedOwner[]): string {
       const text = `${[name, kind, namespace, guests.filter(hasNoWhitespace).join()].join(' ').trim()}\n`
       return { namespace, text, bytes: byteLength(text), bytesOfNamespace: 0 }
     })
-  // Gives each line the running total of its namespace. Admitting lines in that order shares the space fairly.
+  // Gives each line the running total of its namespace's bytes. Lines with lower totals are kept first, so every
+  // namespace keeps its first lines before any keeps many.
   for (const linesOfNamespace of groupBy(lines, ({ namespace }) => namespace).values())
     for (const [at, line] of linesOfNamespace.entries())
       line.bytesOfNamespace = (linesOfNamespace[at - 1]?.bytesOfNamespace ?? 0) + line.bytes
