@@ -1,5 +1,6 @@
-// Renders releases (directories and charts, see release.ts) for render-repository.ts, and follows the Flux and Argo CD
-// objects in their output. A release that fails is recorded as skipped, with the reason.
+// Renders releases for render-repository.ts, and follows the Flux and Argo CD objects in their output. A release is a
+// directory or chart together with the settings that it is deployed with. One that fails is recorded as skipped, with
+// the reason.
 
 import { join, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
@@ -34,7 +35,7 @@ export interface RenderedTree {
   readonly problems: Problem[]
   /** The Flux and Argo CD objects that were followed or are already in `skipped`, by `printRef`. */
   readonly followed: Set<string>
-  /** See `Input.origins`. */
+  /** How each directory, file and Flux or Argo CD release is deployed, by its ID. */
   readonly origins: Map<string, string>
   /** The absolute paths of the values files that releases use. */
   readonly valuesFiles: Set<string>

@@ -14,8 +14,8 @@ export type TableReading =
   | { readonly kind: 'unreadable'; readonly reason: string }
 
 /**
- * Reads a table with iptables-save, and never rejects. iptables-legacy creates a missing table as a side effect, which
- * `isMissingLegacyTable` can be used to avoid.
+ * Reads a table with iptables-save, and never rejects. iptables-legacy creates a missing table as a side effect. To
+ * avoid that, check `isMissingLegacyTable` first.
  */
 export async function readTable(iptables: Pick<Iptables, 'save'>, table: string): Promise<TableReading> {
   try {

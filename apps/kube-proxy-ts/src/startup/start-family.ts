@@ -132,7 +132,8 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
     lastSync = lastSync.then(async () => {
       // A health check node port that could not be opened counts as a failure, so that the runner retries.
       if (await syncRules()) return healthPorts.isComplete
-      // After a failure, a sync counts as pending for `/healthz`, whatever triggered this one.
+      // Record a pending sync for `/healthz`, because the failed one may not have come from `request`, which records
+      // that.
       state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())
       if (!proxier.hasServices()) onUnusedFailure()
       return false

@@ -32,7 +32,7 @@ interface IndexedConfig {
   readonly index: FileIndex
 }
 
-/** An environment that was rendered on both sides. */
+/** An environment of kubewire.yaml, rendered from the old and the new files (the two sides of the diff). */
 interface Rendered {
   readonly before: Input
   readonly after: Input

@@ -77,7 +77,8 @@ export function auditIpvs(
   const problems = parsed.flatMap(({ object, values, problems }) => {
     const ofConfiguration = problems.map((problem) => ({ ...problem, object }))
     if (values === undefined) return ofConfiguration
-    // Check the configuration as it will be after the switch, because the warning applies only to nftables mode.
+    // The warning about NodePorts on loopback applies only to nftables mode, so check the configuration as it will be
+    // after the switch.
     const afterSwitch = values.get('mode') === 'ipvs' ? new Map([...values, ['mode', mode]]) : values
     return [...ofConfiguration, ...loopbackWarnings(withDefaults(afterSwitch), object)]
   })

@@ -41,8 +41,8 @@ export interface DiffResult {
  */
 export function diffDns(before: Source, after: Source, corefile?: Corefile, plugins?: Corefile['plugins']): DiffResult {
   const [old, now] = [toInput(before), toInput(after)]
-  // `withOldAddresses` gives each object the address that was assumed for it in the old input, so that an assumed
-  // address never counts as a change.
+  // Addresses that manifests lack, such as cluster IPs, are invented. `withOldAddresses` gives each object the one that
+  // it got in the old input, so that an invented address does not count as a change.
   return resultOf([old, now], dnsChanges(old.snapshot, withOldAddresses(old)(now).snapshot, corefile, plugins), [])
 }
 

@@ -58,8 +58,8 @@ export function rulesIn(ingresses: readonly Ingress[]): readonly IngressPathRule
 }
 
 /**
- * Returns the plan that continues from the controller to a rule's Service. A backend that is not a Service yields an
- * `unknown` hop.
+ * Returns the next step of `explain`, from the controller to a rule's Service. For a backend that is not a Service,
+ * returns the result `unknown` instead.
  */
 export function toBackend(
   from: Peer,
@@ -89,7 +89,9 @@ export function toBackend(
   return [next('backend', { from, reference })]
 }
 
-/** Returns the failing hop for a request that matches no path, with a list of the host's paths. */
+/**
+ * Returns the failure that `explain` reports for a request that matches no path, with up to five of the host's paths.
+ */
 export function noPath(first: Ingress, rules: readonly IngressPathRule[], { path, host }: WebRequest): Hop {
   const paths = [
     ...new Set(

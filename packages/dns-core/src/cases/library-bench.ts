@@ -127,8 +127,9 @@ function watchedKindsOf(kind: string): readonly WatchedKind[] {
 }
 
 /**
- * Sends a query through the plugin chain, then tries it against the pre-encoded responses. If one matches, it is
- * returned instead, so that test cases also cover that fast path.
+ * Sends a query through the plugin chain, and then once more through the daemon's fast path, which answers repeated
+ * queries from stored bytes. If the fast path has a response, it is returned instead, so that test cases cover that
+ * path too.
  */
 async function queryListener(
   listener: Listener | undefined,

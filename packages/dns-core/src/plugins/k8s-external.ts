@@ -160,8 +160,8 @@ function apexReply(
 }
 
 /**
- * Answers names at or below `dns.ZONE` (the `apex` label). That name is empty, `ns1.dns.ZONE` has the server's
- * addresses, and all others get NXDOMAIN.
+ * Answers names at or below `dns.ZONE`, where `dns` is the `apex` label. `dns.ZONE` exists but has no records,
+ * `ns1.dns.ZONE` has the server's addresses, and all others get NXDOMAIN.
  */
 function nameServerReply(
   config: ExternalConfig,

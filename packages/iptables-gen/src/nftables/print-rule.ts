@@ -40,8 +40,8 @@ function printFields(fields: readonly PacketField[], family: NftTable['family'],
 }
 
 /**
- * Prints the type in a set or map definition. An endpoint map is declared with `typeof` and expressions, because nft
- * has no name for the type of a slot number.
+ * Prints the type in a set or map definition. An endpoint map leads from packet fields and a random slot number to an
+ * endpoint. It is declared with `typeof` and expressions, because nft has no name for the type of that number.
  */
 export function printContainerType(one: NftContainer, family: NftTable['family']): string {
   // Only endpoint maps have a `protocol`. In their type, `mod 2` is arbitrary, since only the expression's type

@@ -74,7 +74,10 @@ export function haveSameSlices(a: readonly EndpointSlice[], b: readonly Endpoint
   return a === b || (a.length === b.length && a.every((slice, i) => slice === b[i]))
 }
 
-/** Returns the functions with which a `PartTable` generates the rules of a Service in one table. */
+/**
+ * Returns the functions that generate a Service's part of one iptables table: its own chains, its rules in the shared
+ * chains, and an estimate of its size.
+ */
 export function serviceMaker(table: 'filter' | 'nat', options: ProxyOptions): PartMaker<ServiceRules> {
   const mark = 2 ** options.masqueradeBit
   const small: SectionContext = { options, mark, isLargeCluster: false }
@@ -138,8 +141,8 @@ function nameChains({ facts, endpoints, all, hash }: PortView, { options }: Sect
   return { facts, endpoints, all, hash, chainsOf: chainsNamer(facts, options) }
 }
 
-// Caches the names for the last list. The dispatch rules and the endpoint chains usually need the same list, and
-// hashing is slow.
+// Returns a function that gives the chain name of each endpoint in a list. It caches the result for the last list,
+// because hashing is slow, and the dispatch rules and the endpoint chains usually need the same list.
 function chainsNamer({ id, protocol }: ServicePortInfo, { digest }: ProxyOptions): PortWithChainNames['chainsOf'] {
   const nameOf = endpointNamer(id, protocol, digest)
   let known: readonly EndpointInfo[] | undefined

@@ -63,8 +63,9 @@ export function createEvaluator(
     const simulation = { ...side, model: simulated(model), request, isForeign: side.foreign.has(name) }
     return { name, rank: simulatedRank(answer, request.host), paths: simulatedPaths(simulation, answer) }
   }
-  // The entry point at the address that the main controller shares with its Gateways. `foreignModel` lacks the
-  // controller's ConfigMap, so its result counts only if a foreign Gateway serves the request.
+  // The entry point at the address that the main controller shares with its Gateways. `foreignModel` is the model for
+  // foreign Gateways. It is built without the controller's ConfigMap, so its result counts only if such a Gateway
+  // serves the request.
   const defaultEntryPoint = (request: SimulatedRequest): RankedEntryPoint => {
     const answer = simulate(side.foreignModel, request)
     const isForeign = answer.gateway !== undefined && side.foreign.has(printRef(answer.gateway.port.gateway))
@@ -75,8 +76,8 @@ export function createEvaluator(
 
   const unserved = unservedObjects(side)
   // If the other side serves an object that this side rejects, the rejection is taken to be real. Any other rejected
-  // object is assumed to work in the cluster, and is evaluated from the specification under a name that ends in `as
-  // written`.
+  // object is assumed to work in the cluster. It is evaluated from the specification, as a separate entry point with
+  // `as written` in its name.
   const meantToBeServed = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
   const specifiedClasses = createClassEvaluator(side, meantToBeServed)
   const gateways = specifiedGateways(side)
@@ -123,7 +124,8 @@ export function createEvaluator(
     const best = Math.min(...all.map(({ rank }) => rank))
     const entryPoints = new Map(all.filter(({ rank }) => rank === best).map(({ name, paths }) => [name, paths]))
     // A Gateway of ingress-ts may share its address with the Ingresses. At that address an Ingress keeps a host even if
-    // a route matches it more specifically, and the routes serve the hosts that no Ingress has.
+    // a route matches it more specifically. So if an Ingress of either side can serve the host, evaluate the shared
+    // address too.
     const mayShare = managedGateways.some((name) => entryPoints.has(name)) && !side.foreign.has(mainEntryPoint.name)
     const isOfIngresses = hasCatchAll || [side, otherSide].some(({ model }) => hasIngressHost(model, request.host))
     if (mayShare && isOfIngresses) entryPoints.set(classEntryPointName(side.model), mainEntryPoint.paths)

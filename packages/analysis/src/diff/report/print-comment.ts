@@ -81,7 +81,8 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
  * environments with different hosts and namespaces, so these are merged.
  */
 function sentencesOf(entries: readonly Labelled[]): readonly string[] {
-  // First merges the entries that the same example request (`witness`) demonstrates, and joins their labels.
+  // First merges the entries that the same example request (`witness`) demonstrates, and joins their labels. If that
+  // request gets the same answer before and after, it does not identify the change, so `question` must match too.
   const ofOneRequest = groupBy(entries, ({ environment, subject, question, url, witness }) =>
     JSON.stringify([environment, url ?? subject, witness, witness?.before === witness?.after && question]),
   )

@@ -34,7 +34,10 @@ export type IndexedPath =
   | { readonly match: Exclude<Route['match'], 'regex'>; readonly path: string; readonly route: number }
   | PathPattern
 
-/** Builds the lookup tables for a list of distinct paths. Regexes keep their order. */
+/**
+ * Builds the lookup tables for a list of distinct paths. Regexes keep their order. `odd` stays empty here:
+ * host-routes.ts fills it with the paths that nginx answers itself, such as the health check.
+ */
 export function indexPaths(paths: readonly IndexedPath[]): Paths {
   const byMatch = { exact: new Map<string, number>(), prefix: new Map<string, number>() }
   const patterns: PathPattern[] = []
@@ -84,7 +87,8 @@ export function* candidateRoutes<R extends IndexedRoute>(
   for (const { pattern, route } of index.patterns)
     if (compilePattern(pattern, !index.isCaseSensitive)?.test(uri)) yield* chainFrom(route)
   const path = index.isBySegment ? `${uri}/` : uri
-  // Tries only the prefixes that are at least as long as the matching `odd` prefix, which comes last.
+  // Try the prefixes that end in a slash, longest first. If a prefix without a slash (`odd`) matches, it outranks the
+  // shorter ones, so stop at its length and yield it last.
   for (let end = path.length; end >= (odd?.[0].length ?? 1); end--)
     if (path[end - 1] === '/') yield* chainFrom(lookUp(prefix, path.slice(0, end)))
   yield* chainFrom(odd?.[1])

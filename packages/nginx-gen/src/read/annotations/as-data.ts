@@ -39,7 +39,10 @@ export function perRoutePrefix(name: `route_${string}`, text: string): Argument 
   return list('', perRoute(name, literal(start)), interpolated(text.slice(start.length)))
 }
 
-/** Hashes directives, ignoring the text that is stored in the routing table (see `perRoutePrefix`). */
+/**
+ * Hashes directives, ignoring the text that is stored in the routing table. Such text has a `carrier`, as from
+ * `perRoutePrefix`.
+ */
 export function hashOfClassPart(nodes: readonly ConfigNode[]): string {
   return hashText(
     JSON.stringify(nodes.map((node) => replaceTexts(node, (one) => (one.carrier ? { ...one, text: '' } : one)))),

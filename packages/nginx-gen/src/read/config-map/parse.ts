@@ -1,6 +1,7 @@
 // Parses the data of the main ConfigMap into `Settings`, for translation and the admission webhook. An invalid value is
-// reported, and its key keeps the default unless it restricts access (see `Setting.protective`). Unknown keys are
-// ignored as in ingress-nginx, but with a warning.
+// reported, and its key keeps the default unless it defines a replacement (`Setting.invalid`). If a key that restricts
+// access (`Setting.protective`) is in use and has no usable value, the Ingresses that it protects answer 503. Unknown
+// keys are ignored as in ingress-nginx, but with a warning.
 
 import {
   nearestWord,

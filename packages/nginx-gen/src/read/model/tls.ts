@@ -1,5 +1,6 @@
 // The model's types for certificates, and for the files that nginx.conf refers to. Certificates are stored separately
-// from servers, so a renewal changes only this part and reaches nginx through Lua's shared memory, without a reload.
+// from servers, so a renewal changes only this part. With Lua, it then reaches nginx through shared memory, without a
+// reload.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { CertificateFacts } from '../../language/encoding/certificate.ts'

@@ -1,5 +1,7 @@
 // Builds the backends (Service ports with their endpoints) that Ingresses refer to. Used by the translation, and to
-// refresh endpoints. The oldest Ingress that refers to a backend decides its load balancing.
+// refresh endpoints. Normally, the oldest Ingress that refers to a backend decides its load balancing. A draft is a
+// backend that is still being built, and a `reading` is an Ingress with its parsed annotations.
+//
 // Source: ingress-nginx 1.15 controller.go createUpstreams.
 
 import {
@@ -45,9 +47,10 @@ export function collectBackends(
       const field = owner === undefined ? path : defaultBackendField
       const draft =
         drafts.get(name) ??
-        // The first reference creates the backend. Its settings come from the Ingress that names it in
-        // `spec.defaultBackend`, or else from an ordinary Ingress that shares it with this canary, or else from this
-        // Ingress.
+        // The first reference creates the backend. Its settings come from the first of these that exists:
+        // 1. the Ingress that names it in `spec.defaultBackend`;
+        // 2. if this Ingress is a canary, an ordinary Ingress that uses the backend on another host or path;
+        // 3. this Ingress.
         newDraft(
           name,
           backend,
@@ -181,8 +184,8 @@ function externalPort(service: Service, port: string): ServicePort | undefined {
 }
 
 /**
- * Returns the target of a backend whose Service is an ExternalName, even if the destination policy forbids it. Returns
- * an empty list for other backends.
+ * Returns the target of a backend whose Service is an ExternalName, even if the controller forbids that destination.
+ * Returns an empty list for other backends, or if ExternalName Services are disabled.
  */
 export function externalTargets(
   backend: Backend,

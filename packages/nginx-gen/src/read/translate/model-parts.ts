@@ -44,8 +44,9 @@ export function translateBase(
 ): TranslationBase {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const { value: given, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
-  // By default, old workers get no shutdown timeout, because the controller limits them by their memory use instead.
-  // With serial reloads they need one, or the next reload could wait forever.
+  // In a running controller (only then is `options.host` set), old workers get no shutdown timeout by default, because
+  // the controller limits them by their memory use instead. With serial reloads they need one, or the next reload could
+  // wait forever.
   const keepsWorkers =
     options.host !== undefined && data?.['worker-shutdown-timeout'] === undefined && !given['enable-serial-reloads']
   const settings = keepsWorkers ? { ...given, 'worker-shutdown-timeout': '0' } : given
@@ -54,7 +55,8 @@ export function translateBase(
   const referenceProblems: Problem[] = []
   const tls = tlsModel([], [], defaultCertificate(context, createCertificateStore(context), referenceProblems))
   const { global, files } = globalFeatures(context, referenceProblems)
-  // `undefined` reads the catch-all server's built-in location, and `{}` an Ingress without annotations.
+  // `reader` parses the annotations of an Ingress. `defaults` has the settings of the catch-all server's built-in
+  // location, and `plain` those of an Ingress without annotations.
   const features = { defaults: reader(undefined).features, plain: reader({}).features }
   const lists = { servers: [], wwwRedirects: [], backends: [], tls, stream: [], streamSnippets: [], files }
   const model = { options, settings, global, ...features, ...lists }
