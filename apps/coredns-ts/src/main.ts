@@ -91,7 +91,8 @@ function tuneV8(): void {
   const flags = chooseV8Flags({
     nodeMajor: Number.parseInt(process.versions.node, 10),
     cpuLimitMillicores: cpuLimitMillicores(readText),
-    // Only the command line matters, because Node accepts none of these flags in NODE_OPTIONS.
+    // The V8 flags that the user has set. Node accepts none of the chosen flags in NODE_OPTIONS, so only the command
+    // line is checked.
     ownFlags: process.execArgv,
   })
   for (const flag of flags) setFlagsFromString(flag)

@@ -1,7 +1,6 @@
 // The daemons' leveled logger. It writes one line per entry in the format of CoreDNS, of klog, or as JSON. Lines are
 // buffered and written once per turn of the event loop, to save system calls. Control characters are escaped, so that
-// network input cannot forge a log line. Fields accept only plain values, so that a whole Secret cannot be logged by
-// accident.
+// network input cannot forge a log line.
 
 import type { Clock } from './clock.ts'
 import { wallMs } from './clock.ts'

@@ -26,8 +26,8 @@ export function isOneEditAway(one: string, other: string): boolean {
 
 /** Computes the Levenshtein distance, counting a swap of adjacent letters as one edit. */
 function editDistance(a: string, b: string): number {
-  // The rows of the distance matrix for the prefixes of `a` that are two letters (`above`) and one letter (`row`)
-  // shorter.
+  // The distance matrix has a row for each prefix of `a`. While `next` is computed, `row` is the previous row and
+  // `above` the one before that.
   let above: readonly number[] = []
   let row = Array.from({ length: b.length + 1 }, (_, i) => i)
   for (let i = 1; i <= a.length; i++) {

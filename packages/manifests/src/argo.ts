@@ -45,7 +45,8 @@ function whyNotRenderable(source: Fields, inline: string | undefined): string | 
   if (source['plugin'] !== undefined) return 'it uses a plugin'
   if (![...decodeDocuments(inline ?? '')].every((document) => 'value' in document)) return 'its values do not parse'
   if (stringsOf(parameters).some((text) => /\$[\w{$]/.test(text))) return 'its parameters use the build environment'
-  // Reject these explicitly. With `ignoreMissingValueFiles`, they would be mistaken for missing files and skipped.
+  // Reject values files that are URLs or globs, or have a variable. With `ignoreMissingValueFiles`, they would
+  // otherwise be mistaken for missing files and skipped.
   const indirect = stringsOf(valueFiles).find((file) => /:\/\/|[*?[]|\$\{?ARGOCD_|.\$/.test(file))
   return indirect && `the values file ${indirect} is a URL or a pattern, or has a variable`
 }

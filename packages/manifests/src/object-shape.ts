@@ -15,8 +15,9 @@ import { checkShape, checkStoredShape, type UnknownField } from '@kubewire/kube-
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 
 /**
- * Checks an object against its kind's schema. Custom kinds have no schema here, so only their `metadata` is checked.
- * For a custom workload, `replicas` and `template` are checked as a Deployment's.
+ * Checks an object against its kind's schema. Custom kinds have no schema here, so they borrow one: a custom workload's
+ * `metadata`, `replicas` and `template` are checked as a Deployment's, and any other kind's `metadata` as a
+ * Namespace's.
  */
 function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
   const { kind = '', spec } = object as KubeObject & { readonly spec?: { replicas?: unknown; template?: unknown } }

@@ -16,7 +16,7 @@ export interface RequestMetricsOptions {
   readonly perUndefinedHost: boolean
   /** Whether the `status` label is a class such as `2xx` instead of a code. */
   readonly statusClasses: boolean
-  /** The names of the metrics to omit, with or without the prefix. */
+  /** The names of the metrics to omit, with or without the prefix `nginx_ingress_controller_`. */
   readonly excluded: readonly string[]
   readonly timeBuckets: readonly number[]
   readonly lengthBuckets: readonly number[]
@@ -167,8 +167,8 @@ function labelsOf(
 }
 
 /**
- * Returns the `host` label, or `undefined` if the request is not counted. A host that matches a wildcard is labelled
- * with the wildcard, so that clients cannot create series by inventing names.
+ * Returns the `host` label, or `undefined` if the request is not counted. Unless `perUndefinedHost` is set, a host that
+ * only matches a wildcard is labelled with the wildcard, so that clients cannot create series by inventing names.
  */
 function hostLabelOf(
   host: string,

@@ -58,8 +58,9 @@ export function createStreamFiles(parent: string): StreamFiles {
         renameSync(tempFile, join(directory, name))
         written.set(name, content)
       }
-      // Keep a removed backend's file until the next call, because a worker may just have read a row that refers to it.
-      // The files of ports (`tcp-*`, `udp-*`) are removed at once.
+      // `tables/` has a file per port (`tcp-*`, `udp-*`), whose rows refer to files of backends. Keep a removed
+      // backend's file until the next call, because a worker may just have read such a row. A port's file is removed at
+      // once.
       const isKept = (name: string): boolean => tables.has(name) || (previous.has(name) && !/^(?:tcp|udp)-/.test(name))
       for (const name of readdirSync(directory).filter((fileName) => !isKept(fileName))) {
         rmSync(join(directory, name), { force: true })

@@ -60,8 +60,8 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
   const lead = async (signal: AbortSignal): Promise<void> => {
     isLeader = true
     parts.onLeader(true)
-    // The addresses written to each Ingress in this interval. They are written only once per interval, to avoid a write
-    // loop with another controller of the same IngressClass.
+    // The addresses written to each Ingress in this interval. The same addresses are written only once per interval, to
+    // avoid a write loop with another controller of the same IngressClass.
     const written = new Map<string, string>()
     const queue = createWriteQueue('Ingress status', parts.log)
     let intervalEndMs = 0
@@ -136,8 +136,8 @@ async function runElection(
   const seconds = election.ttlMs / 1000
   let last = { message: '', atMs: 0 }
   const onError = ({ message }: WatchError): void => {
-    // The election retries several times per TTL. If the same error recurs after a longer gap, an attempt succeeded in
-    // between, and the error is new.
+    // Log a repeated error only at debug level. The election retries several times per TTL, so if the error recurs
+    // after more than a TTL, an attempt succeeded in between, and the error counts as new.
     const isRepeat = message === last.message && systemClock.nowMs() - last.atMs < election.ttlMs
     last = { message, atMs: systemClock.nowMs() }
     parts.log[isRepeat ? 'debug' : 'error'](

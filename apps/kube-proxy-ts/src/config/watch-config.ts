@@ -1,6 +1,6 @@
 // Reads the configuration file, and watches it for `followConfigFile`. As in kube-proxy, a write in place restarts the
 // proxy, but the kubelet's symlink swap of a ConfigMap volume does not. A ConfigMap edit reaches all nodes at once, so
-// no rollout could stop a bad one.
+// restarting on it would let a bad edit break them all.
 // Source: kube-proxy 1.37 cmd/kube-proxy/app/options.go, eventHandler.
 
 import { readFile, realpath } from 'node:fs/promises'
@@ -31,8 +31,8 @@ export async function readConfigFile(path: string): Promise<ProxyConfigFile> {
 }
 
 /**
- * Watches the file until unsubscribed. Calls `restart` after a write in place that passes `obstaclesTo`, and only logs
- * other changes.
+ * Watches the file until unsubscribed. Calls `restart` after a write in place, unless `obstaclesTo` finds an obstacle.
+ * Other changes are only logged.
  */
 export function watchConfig(options: WatchConfigOptions): { unsubscribe(): void } {
   const { file, log } = options

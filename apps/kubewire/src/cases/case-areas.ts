@@ -76,8 +76,8 @@ async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
     flagErrors,
     safety,
   } = parse(ingressSchema, file.data)
-  // `runIngressCase` always adds a check that the generated nginx.conf parses back. Return early, so that this check
-  // does not let a file without assertions pass.
+  // Return no results for a file without assertions. `runIngressCase` always adds a check that the generated nginx.conf
+  // parses, and that check alone would let such a file pass.
   if (
     !hasContent([
       admission,

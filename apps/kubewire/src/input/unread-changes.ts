@@ -18,19 +18,22 @@ import {
 } from '@kubewire/analysis/internal'
 import type { FileIndex, ProjectSettings, UnreadFile } from '@kubewire/manifests/internal'
 
-/** The files of the old or the new side. */
+/** The files of the old or the new side. `unread` lists those that no environment reads. */
 export interface SideFiles {
   readonly index: Pick<FileIndex, 'hashOf'>
   readonly unread: readonly UnreadFile[]
   readonly templates: NonNullable<Input['templates']>
   /**
-   * Whether this side has no kubewire.yaml and uses the other side's environments. It may then have deployed files that
-   * those environments do not read.
+   * Whether this side has no kubewire.yaml and uses the other side's environments. A file that those environments do
+   * not read may then still have been deployed.
    */
   readonly isBorrowed: boolean
 }
 
-/** The differences outside the compared objects. `edits` has the details, for the digests of accepted changes. */
+/**
+ * The differences outside the compared objects. `edits` has the details, from which the digest is computed that
+ * identifies a change when the user accepts it.
+ */
 export interface OutsideChanges extends ChangedValues {
   readonly edits?: readonly EditedField[]
 }
@@ -75,10 +78,11 @@ export function unreadChanges(old: SideFiles, newSide: SideFiles, settings: Proj
 }
 
 /**
- * Reports whether a file was removed and its removal cannot open access, even if some other tool deployed it.
+ * Reports whether an unread file was removed, and its removal cannot let more clients in even if another tool deployed
+ * it. These removals can:
  *
- * Removing a policy, or a route that guards part of a host, may let more clients in. So may removing a values file,
- * because the chart falls back to its defaults, unless the chart is removed too.
+ * - a file with any networking kind other than Service, such as a policy, or a route that guards part of a host;
+ * - a values file whose chart remains, because the chart falls back to its defaults.
  */
 function isRemovedLeftover(file: UnreadFile, old: SideFiles, newSide: SideFiles): boolean {
   const isRemoved = (id: string): boolean =>

@@ -1,4 +1,5 @@
-// Chooses the destinations and sources of the packets that compare-proxy.ts simulates.
+// Chooses the destinations and sources of the packets with which compare-proxy.ts compares generated kube-proxy rules
+// with the saved rules of a running proxy.
 
 import type { Packet, PortView, ProxyOptions } from '@kubewire/iptables-gen'
 import { type Ip, type IpFamily, ipOf, type Node, parseCidr, parseIp, printRef } from '@kubewire/kube-model'
@@ -79,8 +80,8 @@ function externalClient(source: Ip, name = source.text): PacketSource {
 }
 
 /**
- * Returns a client at the first and last address of each source range. If one side allows a wider range, one of these
- * clients gets different results.
+ * Returns a client at the first and last address of each source range. If one of the two rulesets allows a wider range
+ * than the other, they treat one of these clients differently.
  */
 export function clientsAround(ranges: readonly SourceRange[], family: IpFamily): readonly PacketSource[] {
   const ends = ranges.flatMap(({ first, last }) => [ipOf(family, first), ipOf(family, last)])

@@ -65,8 +65,8 @@ export function mountedFiles(snapshot: ClusterSnapshot): MountedFiles {
 }
 
 /**
- * Returns the file system and environment for the Corefile parser. Imports are read from `files`. Missing imports and
- * all environment variables are recorded in `unread`.
+ * Returns the file system and environment for the Corefile parser. Imports are read from `files`, and no environment
+ * variable is set. Each missing import, and each variable that the parser looks up, is recorded in `unread`.
  */
 export function parserEnvironmentOf(files: MountedFiles, unread: Set<string> = new Set()): CorefileSurroundings {
   const read: CorefileSurroundings['files']['read'] = (pattern, importing) => {

@@ -11,8 +11,8 @@ export interface RuleFinding extends Omit<LintFinding, 'ifIncomplete'> {
   readonly environment?: string
   readonly severity: LintSeverity
   /**
-   * The position of the field or, failing that, of the object's document. Absent for objects from a cluster and for
-   * inferred ones.
+   * The position of the field or, failing that, of the object's document. Absent for objects that were read from a
+   * cluster or inferred, since they have no file.
    */
   readonly position?: Position
   readonly suppression?: { readonly until: string; readonly reason: string }

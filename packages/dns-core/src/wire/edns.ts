@@ -1,5 +1,6 @@
-// Builds and writes the OPT record (RFC 6891) for the encoders. A reply mirrors the query's UDP size and DO bit. As in
-// CoreDNS 1.15, it does not echo the query's options, and has only those that a plugin or upstream set.
+// Builds and writes the OPT record (RFC 6891) for the encoders. By default, a reply mirrors the query's UDP size and DO
+// bit. As in CoreDNS 1.15, it has only the options that a plugin or upstream set, and does not echo those of the query
+// by itself.
 
 import type { Query } from '../message/query.ts'
 import { rcode, rrType } from '../message/record-types.ts'

@@ -1,5 +1,6 @@
-// `createStore`, the informer's cache of objects by key with named indexes, like client-go's `Indexer`. The store is
-// read-only, and a separate writer changes it. A relist builds new content separately and swaps it in atomically.
+// `createStore`, the informer's cache of objects by key with named indexes, like client-go's `Indexer`. Readers get a
+// read-only store, and only its writer can change it. A relist builds the new content on the side and swaps it in
+// atomically.
 
 import { type KubeObject, type ObjectCollection, type ObjectKey, objectKey } from '@kubewire/kube-model'
 import type { InformerEvent, ResourceEvent } from '../api/event.ts'

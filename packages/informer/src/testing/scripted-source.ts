@@ -28,8 +28,8 @@ export interface ScriptedSource<T extends KubeObject> extends ResourceSource<T> 
   /** The latest resourceVersion, as a number. Set it to make versions jump. */
   version: number
   /**
-   * Stores the object and sends ADDED to the open watches. It keeps its own resourceVersion if that is newer than
-   * `version`, and otherwise gets the next one.
+   * Stores the object and sends ADDED to the open watches. The object keeps its own resourceVersion if that is newer
+   * than `version`, and otherwise gets `version + 1`.
    */
   add(object: T): void
   /** Like `add`, but sends MODIFIED. */

@@ -50,9 +50,10 @@ function withMode(values: GivenValues, { modeOverride }: ProxyFlags): GivenValue
   return modeOverride ? new Map([...values, ['mode', modeOverride]]) : values
 }
 
-// Applies the hostname, logging and deprecated port flags. The port flags apply only without `--config`, and port 0
-// disables the server. COMPAT: they are also skipped with `--write-config-to`, so a bind address without a port then
-// fails validation.
+// Applies the hostname and logging flags, and the deprecated port flags, for which port 0 disables the server. The port
+// flags are skipped with `--config`.
+//
+// COMPAT: they are also skipped with `--write-config-to`, so a bind address without a port then fails validation.
 function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyConfiguration {
   const { config, hostnameOverride, logging, writeConfigTo, healthzPort, metricsPort } = flags
   const values = new Map([...configuration.values, ...logging])
@@ -76,16 +77,16 @@ function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyC
 }
 
 /**
- * Validates the configuration, and appends its problems to those of parsing. `source` is what the warnings about
- * feature gates name: the file, or the `--feature-gates` flag.
+ * Validates the configuration, and appends its problems to those of parsing. Warnings about feature gates are
+ * attributed to `source`: the file, or the `--feature-gates` flag.
  */
 function validateConfiguration(
   configuration: ProxyConfiguration,
   parseProblems: readonly Problem[],
   source: ObjectRef,
 ): LoadedConfiguration {
-  // kube-proxy 1.37 treats these as errors. They are warnings here, because the gate may be valid in the cluster's
-  // version.
+  // kube-proxy 1.37 rejects invalid feature gates. Here they cause only warnings, because a gate may be valid in the
+  // cluster's version.
   const gates = gateErrors(configuration.featureGates).map((message) =>
     gateWarning(source, message, 'the gate is ignored'),
   )
@@ -94,7 +95,10 @@ function validateConfiguration(
   return errors.length > 0 ? { configuration: undefined, problems } : { configuration, problems }
 }
 
-/** Returns the file or flag that `nodePortAddresses` came from, given the one that the feature gates came from. */
+/**
+ * Returns the object to which warnings about `nodePortAddresses` are attributed: the same file, or
+ * `--nodeport-addresses` if `source` is a flag.
+ */
 function addressSource(source: ObjectRef): ObjectRef {
   return source.kind === 'Flag' ? { ...source, name: 'nodeport-addresses' } : source
 }

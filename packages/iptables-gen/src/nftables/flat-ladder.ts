@@ -1,10 +1,11 @@
-// Defines how the flat nftables layout picks a random endpoint without a rule for each Service. Used by flat-static-chains.ts
-// and flat-layout.ts.
+// Defines how the flat nftables layout picks a random endpoint without a rule for each Service. Used by
+// flat-static-chains.ts and flat-layout.ts.
 //
-// The N endpoints of a destination occupy slots 0 to N-1 of a shared map. A "ladder" is a sequence of rules, each of
-// which draws a random slot number; if the slot is empty, the next rule draws again. Any draw from N or more slots is
-// uniform over the endpoints. Destinations are grouped into size classes by N, and each class has a ladder that needs
-// fewer than three draws on average.
+// The N endpoints of a destination (a Service address and port) occupy slots 0 to N-1 of a shared map. A "ladder" is a
+// sequence of rules, each of which draws a random slot number. If the slot is empty, the next rule draws again. For
+// example, with 3 endpoints, the first rule draws from 4 slots, and after a miss the second draws from 3. Any draw from
+// N or more slots is uniform over the endpoints. Destinations are grouped into size classes by N, and each class has a
+// ladder that needs fewer than three draws on average.
 
 /** Destinations with at most this many endpoints have no size class, and use `smallLadder`. */
 const smallSlots = 4
@@ -15,8 +16,8 @@ const smallSlots = 4
  */
 export const exactSlots = 16
 
-// The number of uniform draws in the ladder of a large class. Each hits with a probability above 1/2, so fewer than
-// 0.05% of packets reach the final, non-uniform draw.
+// The number of uniform draws in the ladder of a class above 0. Each misses with a probability below 1/2, so fewer than
+// 1 in 2,048 packets reach the final, non-uniform draw.
 const uniformDraws = 11
 
 /** The ladder for destinations too small to have a size class, as the number of slots that each rule draws from. */
@@ -45,8 +46,8 @@ export function classLadder(sizeClass: number): readonly number[] {
 }
 
 /**
- * Returns the bits that lead from a class to its children in the tree of chains that finds a destination's size class.
- * A child's number is its parent's plus one bit below the parent's lowest set bit: class 8 leads to 12, 10 and 9.
+ * A destination's size class is found by walking a tree of chains, one chain per class. Returns what to add to a class
+ * to get its children: each bit below its lowest set bit. For class 8, that is 4, 2 and 1, giving 12, 10 and 9.
  */
 export function bitsBelow(sizeClass: number): readonly number[] {
   return sizeBits.filter((bit) => sizeClass % (2 * bit) === 0 && sizeClass + bit < sizeClasses.length)

@@ -39,7 +39,7 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
     else others += args
   }
   const headerModule = header === 0 ? -1 : headerModuleIndex(matches, header)
-  // If no module takes the header matches (`headerModule` is -1), they come first.
+  // The header matches are printed with the module at index `headerModule`. If that is -1, they come first.
   let text = headerModule < header ? protocol + destination + others : ''
   for (let i = header; i < matches.length; i++) {
     const match = matches[i] as Match

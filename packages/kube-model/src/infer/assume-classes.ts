@@ -16,8 +16,8 @@ export interface ClassOptions {
 }
 
 /**
- * Returns the controller's IngressClass if the objects include an Ingress but no such class. With the default name, any
- * class of that controller counts.
+ * Returns the controller's IngressClass if the objects include an Ingress but no IngressClass of that name. If the name
+ * is the default, `nginx`, nothing is returned either when another IngressClass names this controller.
  */
 export function assumeClasses(objects: readonly KubeObject[], options: ClassOptions = {}): readonly IngressClass[] {
   const { ingressClass: name = 'nginx', controllerClass: controller = 'k8s.io/ingress-nginx' } = options
@@ -34,8 +34,8 @@ export function classOf({ metadata, spec }: Ingress): string | undefined {
 }
 
 /**
- * Sets the default class on Ingresses that have no class and no UID, as the DefaultIngressClass admission plugin does
- * on creation.
+ * Sets the default class on Ingresses without a class, as the DefaultIngressClass admission plugin does on creation. An
+ * Ingress with a UID has already been created, and is left alone.
  */
 export function withDefaultClass(objects: readonly KubeObject[]): readonly KubeObject[] {
   // If several classes are marked as default, the newest wins, and then the first by name.

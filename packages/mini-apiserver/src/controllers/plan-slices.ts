@@ -59,7 +59,8 @@ export function planSlices(
 ): SlicePlan {
   const spec = objectAt(service, 'spec')
   const wanted: WantedSlice[] = []
-  // The existing slices that have no endpoints assigned yet. Those that remain are deleted or reused as placeholders.
+  // The existing slices that this plan has not given any endpoints so far. Those left at the end are deleted or reused
+  // as placeholders.
   const unusedSlices = new Set(slices)
   for (const addressType of textsAt(spec, 'ipFamilies')) {
     for (const { ports, endpoints } of groupsOf(service, pods, addressType, zoneOf)) {

@@ -72,7 +72,8 @@ function nextPage(
   token: PageToken,
 ): ObjectList {
   const collection = state.storage.collection(kind.storage)
-  // Version -1 is in the replacement token that the 410 below offers. It continues the list from the current state.
+  // When a continue token has expired, the 410 error below offers a replacement with version -1. That token continues
+  // the list from the current state.
   const isInconsistent = token.version < 0
   const version = isInconsistent ? state.storage.version() : token.version
   const objects = isInconsistent ? collection.list() : collection.listAt(version)
@@ -108,7 +109,8 @@ function page(
     const object = kind.fromStorage(stored)
     if (!isSelected(selection, object, kind)) continue
     if (limit > 0 && found.length === limit) {
-      // One more match proves that there is another page. The remaining items are counted only if there is no selector.
+      // One more match proves that there is another page. The remaining items are counted only if there is no label or
+      // field selector (`isNarrowed`).
       remaining = selection.isNarrowed ? 1 : scope.length - i
       break
     }

@@ -108,8 +108,10 @@ function applyPatch(current: ApiObject, patch: Json, type: string, kind: ApiKind
   }
 }
 
-// Converts a decoding error of the patched object into an error of the patch. COMPAT: it is a 422 on the field `patch`,
-// without a kind or name. The quoted value is the patched object or, for a strategic merge, the patch as Go prints it.
+// Converts a decoding error of the patched object into an error of the patch.
+//
+// COMPAT: it is a 422 on the field `patch`, without a kind or name. It quotes the patched object. For a strategic
+// merge, it instead quotes the patch as Go prints it.
 function asPatchProblem(error: unknown, patched: JsonObject, patch: Json, type: string): unknown {
   if (!(error instanceof ApiStatusError) || error.code !== 400) return error
   const why = /(?:strict decoding error|json: |illegal base64|parsing time).*$/s.exec(error.message)?.[0]

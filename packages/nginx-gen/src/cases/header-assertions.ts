@@ -18,7 +18,8 @@ export interface AssertionResults {
 export function checkHeaders(spec: RequestSpec, trace: Trace, findings: AssertionResults): void {
   const { expect = {} } = spec
   const { outcome, responseHeaders } = trace
-  // Any unknown variable may have changed a header, except the request ID and the backend's own HSTS header.
+  // `unknownVariables` are the nginx variables whose values the simulator does not know. Any of them may have changed a
+  // header, except the request ID and the backend's own HSTS header.
   const dependsOnRuntime = trace.unknownVariables.some((name) => !/^(?:request_id|upstream_http_strict_.*)$/.test(name))
   // If `wanted` is `undefined`, the header must be absent. `isKnown` says whether the simulator can be sure of `found`.
   const compare = (label: string, wanted: string | undefined, found: string | undefined, isKnown: boolean): void => {

@@ -73,8 +73,8 @@ function affinityShare(main: Backend, canaryBackend: Backend, request: Simulated
 }
 
 /**
- * Returns the probability that the canary gets the request. Its header takes precedence over its cookie, and the cookie
- * over the weight.
+ * Returns the probability that the canary gets the request. `canary-by-header` takes precedence over
+ * `canary-by-cookie`, and that over the weight.
  */
 function canaryShare({ canary }: Backend, request: SimulatedRequest): Share | undefined {
   if (canary === undefined) return undefined

@@ -43,8 +43,8 @@ const standaloneServer = oncePerTerms((server: Block, context: ServerContext): B
 })
 
 /**
- * Removes the missing default certificate from a server, which then rejects TLS handshakes unless it has its own. If no
- * host has a certificate, the HTTPS listeners are removed instead.
+ * Adapts a server for a model without a default certificate (`path`). If no host has a certificate, the server loses
+ * its HTTPS listeners. Otherwise, an HTTPS server without its own certificate is made to reject TLS handshakes.
  */
 function withoutDefaultCertificate(server: Block, { hasCertificates }: ServerContext, path: string): Block {
   const isTlsListener = (node: ConfigNode): boolean => hasArgument(node, 'listen', 'ssl')

@@ -1,7 +1,7 @@
-// Lists every setting of an ingress controller's model (per location, per host and global) as an effect for
-// ingress-effects.ts. An effect pairs a setting's name (`question`) with its value (`answer`). The model is flattened
-// generically into leaves such as `proxy.bodySize`, so a new annotation or ConfigMap key is compared without any change
-// to this file.
+// Lists every setting of an ingress controller's model (per location, per host and global) as an "effect", which
+// ingress-effects.ts compares between the two sides of a diff. An effect pairs a setting's name (`question`) with its
+// value (`answer`). The model is flattened into leaves such as `proxy.bodySize`, so a new annotation or ConfigMap key
+// is compared without any change to this file.
 
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
 import { type Backend, type Location, type Model, type Server, settings } from '@kubewire/nginx-gen'
@@ -70,7 +70,7 @@ function locationReader(snapshot: ClusterSnapshot, model: Model, causesOf: Annot
   }
 }
 
-/** Flattens a location's settings, omitting the `id` fields of annotation families, which do not affect behaviour. */
+/** Flattens a location's settings, omitting their `id` fields, which do not affect behaviour. */
 function settingLeaves(features: Location['features']): ReadonlyMap<string, string> {
   return new Map([...flattenValue(features)].filter(([leaf]) => !leaf.endsWith('.id')))
 }

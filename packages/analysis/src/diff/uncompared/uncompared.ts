@@ -17,8 +17,8 @@ import { foreignAnnotationChanges } from './object-values.ts'
 import { pairedName } from './remote-bases.ts'
 
 /**
- * The parts of an input that are compared only as written, keyed by their title in the report. `allObjects` contains the
- * objects of both sides.
+ * The parts of an input that are compared as text and not simulated, keyed by their title in the report. `allObjects`
+ * contains the objects of the old and the new input.
  */
 const parts: {
   readonly [title: string]: (input: Input, allObjects: readonly KubeObject[]) => readonly NamedDigests[]
@@ -44,8 +44,8 @@ export function uncomparedOf([before, after]: readonly [Input, Input]): ChangedV
 }
 
 /**
- * Returns one report line for each kind of difference, with all affected names. The list of harmless values comes from
- * the old side.
+ * Returns one report line for each kind of difference, with all affected names. Changes to the values in the old
+ * input's `harmlessValues`, such as `image.tag`, are listed separately.
  */
 export function uncomparedChanges([before, given]: readonly [Input, Input]): ChangedValues {
   const allObjects = [...before.objects, ...given.objects]
@@ -54,8 +54,8 @@ export function uncomparedChanges([before, given]: readonly [Input, Input]): Cha
   const unlistedNames = unlisted
     ? Object.values(parts).flatMap((digestsIn) => digestsIn(unlisted, allObjects).map(([name]) => name))
     : []
-  // The source of an unrendered release is already among its compared values, so a changed source is not reported
-  // twice.
+  // The compared values of an unrendered release already include its source, so a changed source is skipped here to
+  // avoid reporting it twice.
   const isComparedByValues = (id: string): boolean =>
     [before, after].every(({ skipped }) => skipped?.some((one) => one.id === id && one.values !== undefined))
   // `origins` says how each directory, file and release is deployed.

@@ -1,6 +1,6 @@
 // Lint rule `gateway-needs-service`: reports a Gateway or listener that needs its own Service. A default installation
-// of ingress-ts serves Gateways on the address of the Ingresses, so the rule translates them as if they shared it and
-// reports the new errors.
+// of ingress-ts serves Gateways on the same address as the Ingresses. The rule translates the Gateways again with that
+// shared address, and reports the errors that appear only then.
 
 import { keyOf, printRef, snapshotOf } from '@kubewire/kube-model'
 import type { GatewaySnapshot, ObjectFault } from '@kubewire/kube-model/gateway'

@@ -14,7 +14,8 @@ import type { Input } from '../../input/input.ts'
  * @param arrived - The packet after NAT, for each outcome that the rules accept.
  */
 export function policyHints(input: Input, sent: Packet, arrived: readonly Outcome['packet'][]): readonly Explanation[] {
-  // Nothing can deny the packet if the input has no policies and RBAC hides nothing (`partial`).
+  // Nothing can deny the packet if the input has no policies. `partial` is set if RBAC hid some objects, which may be
+  // policies.
   if (input.partial === undefined && !input.objects.some(({ kind }) => kind?.endsWith('Policy'))) return []
   const context = createExplainContext(input, {})
   const [service] = servicesAt(context, sent.destination.text)

@@ -1,5 +1,5 @@
 // Records recent cluster changes, so that the cache does not store a reply that became outdated while it was in flight.
-// A *subject* is an invalidation key, such as `NAMESPACE/SERVICE`.
+// A *subject* names something that cached replies depend on, such as `NAMESPACE/SERVICE`.
 
 const maxSubjects = 4096
 

@@ -26,8 +26,8 @@ export function pathAtRoot(root: string, path: string): string {
 }
 
 /**
- * Returns the zones of a `fallthrough` line, in which unknown names go to the next plugin. Without arguments, this is
- * the root zone.
+ * Returns the zones of a `fallthrough` line, or the root zone if it has no arguments. Unknown names in these zones go
+ * to the next plugin.
  */
 export function fallthroughZones(input: ConfigureInput, line: Directive): readonly Name[] {
   return line.args.length === 0 ? ['.'] : zoneList(input, line.args)

@@ -1,5 +1,5 @@
-// The reasons why an open session would be denied if it began now, and the checks of source ranges and authentication
-// that Ingress rules and route rules share.
+// The reasons why an open session, such as a WebSocket, would be denied if it began now. Also has the checks of source
+// ranges and authentication that Ingresses and Gateway API routes share.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
@@ -36,18 +36,19 @@ export function checkAdmission(
 }
 
 /**
- * Checks the client's address against only the lists that have changed. nginx has already admitted it under the lists
- * that its worker applied.
+ * Checks the client's address against the allow, deny and block lists. Skips each list that the client is known to have
+ * passed when nginx admitted it, if that list is unchanged.
  */
 function checkChangedRanges(
   requirements: AccessRequirements,
   { client, logins, applied = [] }: RequestSession,
 ): ReturnType<typeof checkAddress> {
-  // With `satisfy any`, the client may have been admitted by its credentials, without passing the lists.
+  // `applied` contains `any` if nginx admitted the client under `satisfy any`. Credentials may then have admitted it
+  // without passing the lists.
   const hasAuthenticated = logins.some((authMethod) => authMethod !== 'certificate')
   const hasPassedLists = !applied.includes('any') || (requirements.satisfiesAny && !hasAuthenticated)
   const rangesIfChanged = (list: RangeList): readonly string[] =>
-    // `applied` has a token for each list that the worker applied. An unknown client address is not checked at all.
+    // `applied` also has a token for each list that nginx applied. An unknown client address is not checked at all.
     client === '' || (hasPassedLists && applied.includes(rangesToken(list, requirements[list])))
       ? []
       : requirements[list]

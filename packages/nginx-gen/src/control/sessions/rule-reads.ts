@@ -1,5 +1,6 @@
-// Records which `SessionRules` lookups each reader has made, and caches their results. After a configuration change,
-// worker-answers.ts re-authorizes only the sessions whose lookups now give a different result.
+// Records and caches the `SessionRules` lookups that decide whether an open session, such as a WebSocket, is still
+// allowed. After a configuration change, worker-answers.ts re-authorizes only the sessions whose lookups now give a
+// different result.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { SessionRules } from './session-rules.ts'
@@ -12,8 +13,8 @@ interface Read<Reader> {
 }
 
 /**
- * Tracks the lookups of all readers. In the controller, a reader is the set of sessions on one host and port of one
- * worker.
+ * Tracks which reader has made which lookups. In the controller, a reader is the set of sessions on one host and port
+ * of one nginx worker.
  */
 export class RuleReads<Reader> {
   readonly #reads = new Map<string, Read<Reader>>()

@@ -1,9 +1,10 @@
-// Finds out what to quarantine after `nginx -t` has rejected a configuration. The synchronizer calls it.
+// Finds out what to quarantine (leave out of the configuration) after `nginx -t` has rejected it. The synchronizer
+// calls it.
 //
 // It tests configurations rendered from parts of the cluster, and looks for the cause in this order: the *contents* of
 // Gateways (their Secrets, ConfigMaps and regexes), keys of the main ConfigMap, Ingresses that are invalid by
-// themselves, and Ingresses that conflict with others. Each finding is confirmed by control tests
-// (../quarantine/confirm-suspects.ts).
+// themselves, and Ingresses that conflict with others. Each finding is confirmed by control tests, which lack the
+// suspect and must pass (../quarantine/confirm-suspects.ts).
 
 import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
@@ -29,8 +30,8 @@ export interface ServedConfig {
   /** The keys of the Gateway contents that it uses. */
   readonly contents: readonly string[]
   /**
-   * Reports whether this configuration has itself failed `nginx -t`, and blocked a change, for so long that the served
-   * Ingresses or keys which cause the failure must be quarantined.
+   * Reports whether this configuration has itself been failing `nginx -t`, and blocking a change, for too long. Even
+   * Ingresses and ConfigMap keys that it serves may then be quarantined.
    */
   isOverdue(): boolean
 }
@@ -57,8 +58,8 @@ export function findRejected(
 }
 
 /**
- * Checks whether the current extension causes the failure, by comparing it with the last good one. If so, returns the
- * test that fails because of it.
+ * Checks whether the current `--extension` module causes the failure, by comparing it with the last one that nginx
+ * accepted. If so, returns the test that fails because of it.
  */
 export async function findExtensionFailure(pipeline: Pipeline, test: ConfigTest): Promise<ConfigCheck | undefined> {
   const renderer = new SubsetRenderer(pipeline)
@@ -92,7 +93,10 @@ class Search {
    * an Ingress's location.
    */
   readonly #sample: readonly Ingress[]
-  /** The main ConfigMap's data: as it is applied, as it is written in the cluster, and as nginx last accepted it. */
+  /**
+   * The main ConfigMap's data: as the pipeline applies it (`used`), as it is in the cluster (`written`), and as nginx
+   * last accepted it (`good`).
+   */
   readonly #settings: { readonly [K in 'used' | 'written' | 'good']: SettingTexts }
 
   constructor(pipeline: Pipeline, test: ConfigTest, parallel: number, running: ServedConfig | undefined) {
@@ -127,7 +131,7 @@ class Search {
     const invalid = await (only === undefined ? this.#findInvalid(newIngresses) : this.#testAlone(only))
     if (invalid.length > 0) return invalid
     // No new Ingress is invalid by itself. If the running configuration now fails too, the machine may be at fault, so
-    // nothing is quarantined until that has lasted too long.
+    // nothing is quarantined until `isOverdue`.
     const runningError = await this.#running?.test()
     if (runningError !== undefined) {
       if (this.#running?.isOverdue()) {
@@ -196,8 +200,8 @@ class Search {
     })
     const test = (settings: SettingTexts): Promise<Rejection | undefined> => this.#test(subsetOf(settings))
     const all = keysByDependency(used)
-    // First search all keys, starting from the defaults. If that finds a key that must be kept, search the changed
-    // keys, starting from the last good settings.
+    // First search all keys, starting from the defaults. If the key found is skipped or not confirmed below, search
+    // only the changed keys, starting from the last good settings.
     for (const [base, keys] of [
       [{}, all],
       [lastGoodTexts, all.filter((key) => used[key] !== lastGoodTexts[key])],
@@ -210,14 +214,14 @@ class Search {
       if (found === undefined) break
       const key = found.item
       const isAlreadyQuarantined = quarantine.list('setting').some((entry) => entry.key === key)
-      // Keep a key that is already quarantined and has no last good value left to discard. Also keep an unchanged key
-      // that configures a listener or a protection.
+      // A quarantined key falls back to its last good value. Skip it if it has none left to discard. Also skip an
+      // unchanged key that configures a listener or a protection (`isVitalSetting`).
       if (isAlreadyQuarantined ? !lastGoodTexts[key] : written[key] === lastGoodTexts[key] && isVitalSetting(key))
         continue
       const before = withKeys(keys.slice(0, keys.indexOf(key)))
       const withValue = (value = ''): SettingTexts => ({ ...before, [key]: value })
-      // If the last good value fails too, the new value is not the cause, so apply the stricter confirmation for served
-      // settings.
+      // If the value is unchanged, or the last good value fails too, no edit caused the failure. `isServed` then asks
+      // for a stricter confirmation.
       const isServed =
         used[key] === lastGoodTexts[key] ||
         (key in lastGoodTexts && (await test(withValue(lastGoodTexts[key]))) !== undefined)

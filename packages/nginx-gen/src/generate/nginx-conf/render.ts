@@ -1,5 +1,6 @@
-// Renders the model as an nginx configuration tree with one server block per host. Dynamic routing builds on
-// `renderTree`. Rendering is pure and cannot fail: every model that translation produces can be rendered.
+// Renders the model (the translated Ingresses and settings) as an nginx configuration tree with one server block per
+// host. Dynamic routing, which serves most hosts from a Lua routing table instead, reuses `renderTree`. Rendering is
+// pure.
 
 import { definedOptions } from '@kubewire/kube-model/internal'
 import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
@@ -58,7 +59,8 @@ export function createRenderer(): Renderer {
  * `withBlocksOnly` contains only the hosts that keep a server block.
  */
 export function renderTree(render: RenderModel, router?: Router, withBlocksOnly: RenderModel = render): ConfigTree {
-  // Some proxy setups need realip directives in every location, to determine the client's address (see real-ip.ts).
+  // Some proxy setups need a second try at finding the client's address, with realip directives in every location (see
+  // real-ip.ts).
   const http = withSecondTry([renderHttp(withBlocksOnly, router)], sharedSource(render.model))
   return [...renderMain(render), ...http, ...renderStream(render)]
 }

@@ -1,5 +1,6 @@
-// Defines the keys and JSON entries with which Gateway API listeners and rules are stored in the routing table.
-// lua/kubewire/gateway_match.lua reads them in nginx, and gateway-match.ts in the simulator.
+// Defines the keys and JSON entries with which Gateway API listeners and rules are stored in the routing table, which
+// Lua reads from shared memory for each request. lua/kubewire/gateway_match.lua reads them in nginx, and
+// gateway-match.ts in the simulator.
 //
 // A "socket" in a key is `http` or `https` on the address shared with Ingresses, or else the local port of a Gateway.
 // Keys start with a capital letter. Host headers and SNI names are lower-cased before a lookup, so a client cannot
@@ -31,8 +32,8 @@ export function closedKey(socket: string, hostname: string): string {
 }
 
 /**
- * Returns the key that stops a namespace's routes without hostnames from serving a hostname that another namespace
- * owns. It applies on the shared address.
+ * Returns the key that marks `hostname` as owned by a namespace other than `namespace`. On the shared address, it stops
+ * the routes of `namespace` that have no hostnames from serving that host.
  */
 export function foreignKey(namespace: string, hostname: string): string {
   return `O${namespace} ${hostname}`
@@ -44,8 +45,8 @@ export function rulesKey(socket: string, listenerHostname: string, routeHostname
 }
 
 /**
- * The number of parts that the paths of a hostname with many routes are distributed over. Its regexes stay in the main
- * entry.
+ * The rules of a hostname with many routes are split by path into this many further entries, called parts. Regex paths
+ * stay in the main entry.
  */
 export const partCount = 32
 
@@ -93,8 +94,8 @@ export interface ValueEntry {
 }
 
 /**
- * A backendRef of a rule, which gets a weighted share of the requests. Without an action, it is served exactly like an
- * Ingress path.
+ * A backendRef of a rule, which gets a weighted share of the requests. Without an `action` (filters, timeouts or
+ * retries), it is served exactly like an Ingress path.
  */
 export interface TargetEntry extends RouteEntry {
   readonly weight: number
@@ -103,8 +104,8 @@ export interface TargetEntry extends RouteEntry {
   readonly isSticky?: boolean
   readonly action?: ActionEntry | undefined
   /**
-   * The `sharedKey` of the list of request headers that nginx sets. Lua drops a client's header that differs from one
-   * of them only by underscores, such as `X_Real_IP`.
+   * The `sharedKey` of the list of request headers that nginx sets. Lua drops a client's header that is one of them
+   * spelled with underscores, such as `X_Real_IP`.
    */
   readonly reserved?: string
   /** The `ssl-client-*` headers. Set on every listener of a route with client certificate validation. */
@@ -159,7 +160,8 @@ export interface AuthEntry {
    */
   readonly copied?: readonly string[] | undefined
   /**
-   * For each of the `usualAuthHeaders` that the auth service gets: the variable to fill, and the variable to copy from.
+   * Common request headers, such as `cookie`, are passed to the auth service through nginx variables. Each pair is the
+   * variable to fill and the variable to copy from.
    */
   readonly sent?: readonly (readonly [target: string, source: string])[]
   /** How many of the request header changes come before this filter in the rule. */
@@ -189,8 +191,8 @@ export function sharedKey(text: string): string {
 /** A match in its serialized form, with the fields needed to index it. */
 export interface StoredMatch extends Readonly<Record<'exact' | 'prefix' | 'pattern', string | undefined>> {
   /**
-   * The JSON of the match. In it, `targets` is a `sharedKey`, and `path` is the value of `$location_path` unless that
-   * equals the prefix.
+   * The JSON of the match. Its `targets` field is a `sharedKey`. Its `path` field is the value for nginx's
+   * `$location_path`, and is omitted if that equals the prefix.
    */
   readonly text: string
   readonly part: number
@@ -207,7 +209,8 @@ export function printRulesEntry(
 ): string {
   const routes: string[] = []
   const paths: IndexedPath[] = []
-  // Equal regexes are not chained, because another regex may rank between them.
+  // A chain holds the matches with the same path. Each regex gets its own chain, because another regex may rank between
+  // two equal ones.
   const chains = groupBy(matches, (match) =>
     match.pattern === undefined ? (match.exact ?? `prefix ${match.prefix}`) : match,
   )
@@ -221,8 +224,8 @@ export function printRulesEntry(
       routes.push(at + 1 < chain.length ? `${text.slice(0, -1)},"next":${route + at + 1}}` : text)
   }
   const index = { ...indexPaths(paths), routes: [], isBySegment: true, isCaseSensitive: true }
-  // The controller finds the settings classes (shared named locations) that an entry needs by searching its text for
-  // `"class"` fields, in `classesIn`.
+  // `needs` lists the settings classes (shared named locations) that the entry uses. The controller's `classesIn` finds
+  // them by searching the text for `"class"` fields.
   const needs = classes.map((item) => ({ class: item }))
   const head = JSON.stringify({ name, needs, parts, ...withoutEmptyPaths(index), routes: undefined })
   return `${head.slice(0, -1)},"routes":[${routes.join()}]}`

@@ -1,5 +1,6 @@
 // Renders the settings classes of Gateway API routes, for gateway-rules.ts. A settings class is a named location that
-// all routes with equal settings share; it is unrelated to the GatewayClass resource.
+// all routes with equal settings share; it is unrelated to the GatewayClass resource. A target is one backendRef of a
+// rule.
 //
 // A class contains the directives that annotations would produce, plus those needed for filters, mirrors, retries and
 // backend TLS. Everything that Lua can read from the routing table is kept out of it, because a new class needs a
@@ -30,7 +31,7 @@ export interface TargetTransport {
   readonly isHttp2: boolean
   /** Whether the target has an "action": filters, timeouts or retries that Lua applies from the routing table. */
   readonly hasAction: boolean
-  /** The number of `mirror` directives. Lua ends the subrequests of those that a rule does not use. */
+  /** The number of `mirror` directives. If a rule has fewer mirrors, Lua ends the spare subrequests. */
   readonly mirrorSlots: number
   /** The status codes that cause a retry. Set only if Lua counts the attempts. */
   readonly retryCodes?: readonly number[] | undefined
@@ -213,8 +214,8 @@ function withHeaderBuffer(features: FeatureValues, render: RenderModel): Feature
 
 /**
  * Reports whether no setting or snippet changes the buffer sizes. nginx validates them against each other, so a larger
- * header buffer is safe only then. The temporary file size must be 0 or in megabytes or more, so that it exceeds the
- * buffer.
+ * header buffer is safe only then. nginx also requires the temporary file size to be 0 or at least the buffer size,
+ * which any value with the suffix `m` or `g` satisfies.
  */
 function hasDefaultBuffers(features: FeatureValues, { model }: RenderModel): boolean {
   const { bufferSize, busyBuffersSize, maxTempFileSize } = featureOf(features, proxy)
@@ -230,8 +231,8 @@ function hasDefaultBuffers(features: FeatureValues, { model }: RenderModel): boo
 
 /**
  * Renders the Lua hooks that apply an action. The request is normally changed in the access phase, because
- * authentication must see the client's original headers. Under `satisfy any`, a Lua access handler would admit every
- * client, so the request is changed in the rewrite phase instead. The same applies if a snippet controls access.
+ * authentication must see the client's original headers. It is changed in the rewrite phase instead in two cases: under
+ * `satisfy any`, where a Lua access handler would admit every client, and if a snippet controls access.
  */
 function renderHooks(features: FeatureValues, settings: Settings): readonly (Directive | LuaBlock)[] {
   const ofResponse = [

@@ -1,5 +1,5 @@
-// Applies the decisions of ownership.ts before translation: it removes the host names that another namespace owns from
-// Ingresses, routes and listeners.
+// Removes the host names that another namespace owns from Ingresses, routes and listeners, before they are translated.
+// A claim is an object's use of a host name, and ownership.ts decides which claims are rejected.
 
 import type { Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import { anyHostname, type Condition, coversHostname, type ResolvedRoute } from '@kubewire/kube-model/gateway'

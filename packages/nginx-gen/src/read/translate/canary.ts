@@ -14,8 +14,8 @@ import { backendName, hostOf, type LocationDraft, normalPath } from './rule-part
 /**
  * Attaches every canary Ingress, oldest first, and removes the canary backends that attach to nothing.
  *
- * COMPAT: if a canary's path has no match in an existing host, the canary's backend is removed for good, even for its
- * paths that do match (mergeAlternativeBackends).
+ * COMPAT: if the host of a canary's path exists but has no such path, the canary's backend is removed. Its other paths
+ * then have no effect either, even if they match (mergeAlternativeBackends).
  */
 export function attachCanaries(
   ingresses: readonly ReadIngress[],
@@ -69,8 +69,8 @@ export function attachCanaries(
       attached.add(name)
       if (main.alternatives.includes(name)) continue
       main.alternatives.push(name)
-      // The canary inherits the main backend's affinity, so clients stay on it, unless `affinity-canary-behavior` is
-      // `legacy`.
+      // The canary inherits the main backend's affinity, so that its clients stay on the canary.
+      // `affinity-canary-behavior: legacy` turns this off.
       if (featureOf(reading.features, affinity).canaryBehavior !== 'legacy') {
         alternative.affinity = main.affinity
         alternative.affinityMode = main.affinityMode
