@@ -1,4 +1,4 @@
-// Parses the value of a command-line flag for `parseFlags`. The accepted syntax and the error messages are those of Go.
+// Parses the value of a command-line flag for `parseFlags`. The syntax and the error messages are modelled on Go's.
 
 import { parseGoDuration } from '@kubewire/kube-model'
 

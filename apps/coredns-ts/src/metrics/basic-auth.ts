@@ -9,8 +9,8 @@ export type AuthResult = 'accepted' | 'rejected' | 'busy'
 type Compare = (password: string, hash: string) => Promise<boolean>
 
 /**
- * The pause after a bcrypt check, as a multiple of its duration. Guessing one user's password can thus take at most 5%
- * of the thread's time.
+ * The pause after a bcrypt check, as a multiple of its duration. A 100 ms check is followed by 1900 ms without one, so
+ * guessing one user's password can take at most 5% of the thread's time.
  */
 const pauseFactor = 19
 

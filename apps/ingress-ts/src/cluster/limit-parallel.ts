@@ -26,8 +26,8 @@ export function limitParallel(max: number): ParallelLimit {
 export type NamespaceLimit = <T>(namespace: string, task: () => Promise<T>) => Promise<T>
 
 /**
- * Creates a limit of `max` concurrent tasks in total and `maxPerNamespace` per namespace, so that one namespace's backlog
- * cannot delay the others.
+ * Creates a limit of `max` concurrent tasks in total and `maxPerNamespace` per namespace, so that other namespaces need
+ * not wait behind one namespace's whole backlog.
  */
 export function limitByNamespace(maxPerNamespace: number, max: number): NamespaceLimit {
   const overallLimit = limitParallel(max)

@@ -6,8 +6,9 @@ import type { Metrics } from '@kubewire/daemon-kit'
 export type SeriesLabels = { readonly [label: string]: string }
 
 /**
- * One metric: a counter of rows, or with `histogram` a histogram of the value at index `at` of each row. Negative
- * values mean "absent" and are skipped.
+ * One metric, computed from *rows*, each of which has the values of one request. Without `histogram`, it counts the
+ * rows. With it, it is a histogram of the value at index `at` of each row; negative values mean "absent" and are
+ * skipped.
  */
 export interface MetricColumn {
   readonly name: string
@@ -17,7 +18,7 @@ export interface MetricColumn {
 
 /** The values of all metrics, by label set. */
 export interface SeriesTable {
-  /** Returns a function that records one row (the values of one request) under these labels. */
+  /** Returns a function that records one row under these labels. */
   observerOf(labels: SeriesLabels): (row: Float64Array) => void
   /** Removes the series for which `isKept` returns false. */
   keep(isKept: (labels: SeriesLabels) => boolean): void
@@ -71,7 +72,7 @@ export function createSeriesTable(
     for (const { at, buckets, start } of layout) {
       // A counter has no buckets, so the code below increments its first cell.
       const value = at === undefined ? 0 : (row[at] ?? -1)
-      // This form also skips NaN.
+      // Unlike `value < 0`, this also skips NaN.
       if (!(value >= 0)) continue
       let index = 0
       while (index < buckets.length && value > (buckets[index] ?? 0)) index++

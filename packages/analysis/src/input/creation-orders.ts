@@ -17,8 +17,8 @@ interface Contender {
 }
 
 /**
- * Returns the Ingresses, and likewise the routes, that share a host, if there are several and at least one has no
- * creation timestamp.
+ * Returns the Ingresses that compete for the host, followed or preceded by the routes that do. Each of the two groups
+ * is included only if it has several objects, at least one of them without a creation timestamp.
  */
 export function undatedContenders(input: Input, host: string): readonly Contender[] {
   const all = new Set(
@@ -32,9 +32,9 @@ export function undatedContenders(input: Input, host: string): readonly Contende
 }
 
 /**
- * Returns copies of the input with other creation orders: one that reverses the default precedence and, if three or
- * more objects share a path, one with each of them as the oldest. Returns an empty list if the order cannot matter for
- * the host.
+ * Returns copies of the input with other creation orders, or none if the order cannot matter for the host. The first
+ * copy reverses the default precedence. If three or more objects share a path, each undated one also gets a copy in
+ * which it is the oldest.
  */
 export function otherCreationOrders(input: Input, host: string): readonly Input[] {
   const contenders = undatedContenders(input, host)

@@ -1,5 +1,5 @@
 // The `health`, `ready`, `prometheus` and `reload` plugins. They handle no queries, and only parse their directives
-// here. The daemon reads their settings from the server plan, and opens the HTTP endpoints or polls the Corefile.
+// here. The daemon reads their settings from the parsed Corefile, and opens the HTTP endpoints or polls for changes.
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import type { Directive } from '../corefile/directive.ts'

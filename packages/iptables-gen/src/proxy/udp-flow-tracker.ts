@@ -68,9 +68,9 @@ export function createUdpFlowTracker(): UdpFlowTracker {
       const after = changes.flatMap((change) => change.after.filter(isUdp))
       const kept = frontEndsOf(after)
       for (const [key, frontEnds] of frontEndsOf(before)) if (!kept.has(key)) remember(key, frontEnds)
-      // A full sync requests a cleanup if there is any current or removed destination. Otherwise a changed port must
-      // have, or have had, endpoints (`all`): a Service may arrive before its EndpointSlices, and is checked once they
-      // arrive.
+      // A full sync requests a cleanup if there is any current or removed destination. A partial sync does so only if a
+      // changed port has or had endpoints (`all` lists them). A Service that arrives before its EndpointSlices is thus
+      // checked once they arrive.
       return (
         (isFull && removedDestinations.size > 0) || [...before, ...after].some(({ all }) => isFull || all.length > 0)
       )

@@ -18,8 +18,8 @@ export function assumeSlices(objects: readonly KubeObject[]): {
   readonly problems: readonly Problem[]
 } {
   const selectPods = labelIndex(assumedPods(objects))
-  // Also index workloads with no replicas and completed Pods, so that the warning can distinguish them from a wrong
-  // selector.
+  // Index all Pod templates, including those of workloads with no replicas and of completed Pods. The warning can then
+  // distinguish "nothing is running" from a wrong selector.
   const selectIdle = labelIndex(
     objects.map((object) => ({
       object,

@@ -1,5 +1,5 @@
-// The entry point for each HTTP request. It applies injected faults, authenticates the user, calls `handleRequest` and
-// writes the response.
+// The entry point for each HTTP request. It applies injected faults (failures that a test asked for, such as delays and
+// errors), authenticates the user, calls `handleRequest` and writes the response.
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { ApiStatusError, badRequest } from '../api-status.ts'
@@ -23,7 +23,7 @@ export interface ServeRequestOptions {
   /** Treats a request without a token as the administrator's. */
   readonly trustsAnonymous: boolean
   readonly faults: FaultRules
-  /** Whether `/__faults` is served. */
+  /** Whether to serve `/__faults`, through which clients inject faults. */
   readonly allowsFaults: boolean
   /** Called for each request once its response has started. */
   readonly onRequest?: (seen: RecordedRequest) => void

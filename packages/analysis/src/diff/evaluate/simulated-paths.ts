@@ -157,7 +157,7 @@ export function nginxResponse(request: SimulatedRequest, { outcome, steps }: Tra
     outcome: 'out',
     status,
     redirect: isToTlsPort ? 'https' : 'elsewhere',
-    // A location without a path gets a trailing slash, so that both spellings compare equal.
+    // `https://example.org` becomes `https://example.org/`, so that both spellings compare equal.
     text: printOutcome({ ...outcome, location: location.replace(/^https?:\/\/[^/?]+$/, '$&/') }),
   }
 }

@@ -6,8 +6,8 @@ export function byteLength(text: string): number {
   let bytes = text.length
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
-    // Add the bytes beyond the first: one below U+0800, and otherwise two. Each half of a surrogate pair adds one,
-    // which gives four bytes for the pair.
+    // `text.length` counted one byte for each UTF-16 unit. A character below U+0800 takes two bytes, and others three.
+    // A surrogate pair takes four, so each of its halves counts as two.
     if (code > 0x7f) bytes += code < 0x800 || (code >= 0xd800 && code <= 0xdfff) ? 1 : 2
   }
   return bytes

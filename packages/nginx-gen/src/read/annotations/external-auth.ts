@@ -249,7 +249,7 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
       method: read(authMethod),
       signin,
       signinRedirectParam: read(authSigninRedirectParam) ?? 'rd',
-      // The header that counts hops to detect proxy loops must not be overwritten.
+      // The auth response must not overwrite the header that counts proxy hops to detect loops.
       responseHeaders: (read(authResponseHeaders) ?? []).filter((name) => !hopsHeader.test(name)),
       requestRedirect: read(authRequestRedirect),
       setHeaders: readHeaders(read(authProxySetHeaders), context),

@@ -32,7 +32,8 @@ export function whyForbidden({ address, port, use }: Destination, options: Contr
 }
 
 function isOwnPort(port: number, use: DestinationUse, options: ControllerOptions): boolean {
-  // On the host network, the usual `auth-url: https://$host/oauth2/auth` resolves to the node itself.
+  // Auth URLs may use the controller's HTTP and HTTPS ports, because on the host network the usual `auth-url:
+  // https://$host/oauth2/auth` resolves to the node itself.
   if (port === options.httpPort || port === options.httpsPort) return use !== 'auth'
   return (
     port === options.healthzPort ||
