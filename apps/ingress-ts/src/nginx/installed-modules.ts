@@ -13,7 +13,7 @@ const coreRuleFiles = [imageModsecurity.coreRules, '/usr/share/modsecurity-crs/o
 export const geoip2Directory = '/etc/ingress-controller/geoip'
 
 /**
- * Returns the modules that are installed together with the files that they need.
+ * Returns the optional modules that are usable: the module is installed, and so are the files that it needs.
  *
  * @param editions - the databases of `--maxmind-edition-ids`. COMPAT: GeoIP2 is used only if all exist (maxmind.go
  * GeoLite2DBExists)

@@ -45,7 +45,7 @@ export function createGatewayStatusWriter({
    */
   const sent = new WeakMap<object, string>()
   const check = (keys: readonly string[] | undefined): void => {
-    // A replica that is not the leader keeps no list, and checks all routes if it becomes the leader.
+    // A replica that is not the leader does not track changed routes, so it checks all routes if it becomes the leader.
     if (keys === undefined || !isLeader()) routes = undefined
     for (const key of keys ?? []) routes?.add(key)
     if (isLeader()) loop.markDirty()
@@ -86,7 +86,7 @@ export function createGatewayStatusWriter({
   return {
     check,
     setAddresses(newAddresses) {
-      // An empty list checks no additional route, but Gateways are checked every time.
+      // `check([])` adds no route, but it schedules a pass, and every pass checks the Gateways.
       if (!deepEqual(addresses, newAddresses)) check([])
       addresses = newAddresses
     },

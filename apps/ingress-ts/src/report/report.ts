@@ -52,7 +52,8 @@ export function createReporter(
     hasAccepted = true
     clusterMetrics.invalidate()
     metrics.accepted()
-    // `true` marks the list as partial, so warnings about other certificates stay suppressed.
+    // `expiries` warns once about each expiring certificate. `true` marks the list as partial, so that it still
+    // remembers the warnings about other certificates.
     expiries(certificates.map(certificateDetails), wallMs(), true)
     problemReporter.add(problems)
     // COMPAT: each new or changed Ingress gets a `Sync` Event (ingress-nginx 1.15 store.go).

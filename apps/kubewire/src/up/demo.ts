@@ -20,7 +20,7 @@ import { type DemoWorld, demoWorld } from './world.ts'
 
 /** A running demo. */
 export interface Demo {
-  /** What checks use to run commands in the demo. */
+  /** The handle through which the demo's checks run commands in it. */
   readonly world: DemoWorld
   readonly api: DemoApi
   /** Resolves with the reason if a daemon exits unexpectedly. */

@@ -160,7 +160,8 @@ async function runRound(
         const answer = await listener.answer(query)
         // Undefined if Kubewire cannot answer without an upstream server.
         const ours = answer.kind === 'reply' && !needsUpstream(sampleQuery, answer.reply) ? answer.reply : undefined
-        // Skip such a query. Only a record of a cluster zone (`isListed`) is still reported, as not compared.
+        // Skip such a query, unless it asks for a record of a cluster zone (`isListed`), which is reported as not
+        // compared.
         if (ours === undefined && !sampleQuery.isListed) continue
         const theirs = ours === undefined ? 'not asked' : await ports.ask(query)
         const replyComparison = compareReplies(
@@ -210,8 +211,9 @@ function needsUpstream({ type, isListed }: SampleQuery, reply: Reply): boolean {
 }
 
 /**
- * Classifies a difference for the `shows` patterns of the known version changes, or returns an empty string. Both
- * symptoms concern endpoint names that are derived from an IP address.
+ * Names the symptom of a difference, or returns an empty string. Each known change between CoreDNS versions has a
+ * pattern, `shows`, for the symptom that it causes. Both symptoms concern endpoint names that are derived from an IP
+ * address.
  */
 function symptomOf(theirs: Reply, ours: Reply): string {
   const theirRecords = new Set(printData(theirs.answer))

@@ -111,8 +111,8 @@ export function comparisonOf(
       )
       .sort((a, b) => b.witnesses.length - a.witnesses.length)
   const [different, notCompared] = [withVerdict('different'), withVerdict('not compared')]
-  // A change with a `shows` pattern is detectable by a comparison, so list it only if it explained a difference. Always
-  // list the other changes.
+  // A version change has a `shows` pattern if a comparison can detect it. List such a change only if it explained a
+  // difference. Always list the other changes.
   const isRelevant = (change: VersionChange): boolean =>
     !change.shows || different.some(({ explainedBy }) => explainedBy?.includes(change))
   return {

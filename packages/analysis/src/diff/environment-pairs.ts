@@ -23,7 +23,10 @@ interface DirectoryPair {
   readonly now: Input | undefined
 }
 
-/** Returns a pair of inputs for each directory in which an object with several definitions has changed. */
+/**
+ * Returns a pair of inputs for each directory in which an object with several definitions has changed. Changes in added
+ * or deleted directories, and those beyond `maxPairs`, are listed as `uncovered` instead.
+ */
 export function environmentPairs([before, after]: readonly [Input, Input]): EnvironmentPairs {
   const repeated = new Set([...repeatedNames(before), ...repeatedNames(after)])
   if (repeated.size === 0) return { pairs: [], uncovered: [] }
@@ -47,8 +50,8 @@ export function environmentPairs([before, after]: readonly [Input, Input]): Envi
       uncovered.push(...changed.map((name) => `${name} in ${directory}`))
       continue
     }
-    // A directory that defines one of the same objects belongs to another environment and is excluded. Namespaces do
-    // not count, because directories of one environment may share them.
+    // Another directory that defines one of the same objects belongs to another environment and is excluded. Namespaces
+    // do not count, because directories of one environment may share them.
     const defined = [...repeatedIn(old), ...repeatedIn(now)].map(([name]) => name)
     const contested = new Set(defined.filter((name) => !name.startsWith('Namespace ')))
     const oldEnvironment = environmentOf(before, old, directoriesWith(before, contested))

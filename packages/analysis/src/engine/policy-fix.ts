@@ -9,8 +9,8 @@ import { type ExplainContext, nameOf } from './explain-context.ts'
 import type { HopProblem } from './hop.ts'
 
 /**
- * Returns a fix that allows only this connection. It adds a rule to `policy` if that selects only the Pod's workload,
- * and creates a new policy otherwise.
+ * Returns a fix that allows only this connection. If `policy` selects only the workload at its end of the connection,
+ * the fix adds a rule to it. Otherwise the fix is a new policy.
  *
  * @param serviceSelector - The selector of the destination's Service, so that the fix covers all its endpoints.
  */

@@ -84,8 +84,8 @@ export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((g
 })
 
 /**
- * Returns the `key=value` in `labels` that looks like a typo of a label in `selectorLabels`, provided that all other wanted
- * labels match.
+ * Returns the `key=value` in `labels` that looks like a typo of a label in `selectorLabels`, provided that the
+ * selector's other labels all match.
  */
 export function misspeltLabel(selectorLabels: Labels, labels: Labels): string | undefined {
   const [missed, ...more] = Object.entries(selectorLabels).filter(([key, value]) => labels[key] !== value)
@@ -158,7 +158,8 @@ function knownPods(given: readonly KubeObject[]): readonly KnownPod[] {
     (object) => isReadKind(object) && (object.kind === 'Node' || templateOf(object) !== undefined),
   )
   const objects = new Map(relevant.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
-  // A workload with a uid comes from a cluster. If the input also has Pods, none are inferred for that workload.
+  // A workload with a uid comes from a cluster. If the input also has Pods, it is assumed to list that workload's real
+  // Pods, so none are inferred.
   const isLive = ({ kind, metadata }: KubeObject): boolean =>
     kind !== 'Pod' && kind !== 'Node' && metadata?.uid !== undefined
   const hasPods = relevant.some(({ kind }) => kind === 'Pod')

@@ -20,8 +20,8 @@ import { type ListeningSocket, lacksTool, outputOf, type ProbeReply, parseReply,
 export type RunProbeCommand = (command: ProbeCommand) => Promise<ProbeCommandResult>
 
 /**
- * The operations of a probe. An operation that cannot be performed returns an empty result and adds the reason to
- * `gaps`.
+ * The operations of a probe. An operation that cannot be performed returns an empty result. It adds the reason to
+ * `gaps`, the list of what the probe could not check.
  */
 export interface ProbeSession {
   /** Runs checks in a Pod or on this machine (`here`), and returns the output of each. */
@@ -72,8 +72,8 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
   }
 
   /**
-   * Runs a command in the Pod's own container. If that lacks the program and `mayAdd` is set, runs it in an ephemeral
-   * container.
+   * Runs a command in the Pod's own container. If that lacks the program, runs it in an ephemeral container, provided
+   * that `mayAdd` and `--probe-image` are set. Once a Pod has an ephemeral container, all commands run in it.
    */
   async function exec(
     pod: KnownPod,
@@ -119,7 +119,7 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
       const isWhole = result.failure === undefined || /exit code 2\b/.test(result.stderr)
       const sockets = isWhole ? parseSockets(result.stdout) : undefined
       const noGrep = missingToolMessage(pod, 'grep to list its sockets')
-      // An earlier attempt without an ephemeral container may have recorded this gap.
+      // An earlier attempt without an ephemeral container may have added `noGrep` to `gaps`.
       if (sockets !== undefined) gaps.delete(noGrep)
       else gaps.add(noProgram.test(result.stderr + result.stdout) ? noGrep : whyNot(result, pod, 'create pods/exec'))
       return sockets

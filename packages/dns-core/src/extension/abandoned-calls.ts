@@ -15,7 +15,7 @@ const groups = [
   { labels: 0, share: 1 },
 ]
 
-/** A fixed cap. Without a memory limit, the budget alone would allow a stuck plugin more than 50,000 calls. */
+/** A cap on the constructor's `limit`, which would exceed 50,000 calls in a process without a memory limit. */
 const maxCalls = 4096
 
 /** The abandoned calls of one plugin. */

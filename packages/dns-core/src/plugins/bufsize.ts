@@ -30,7 +30,8 @@ export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugi
     },
     isWrapper: true,
     acceptsEncoded: true,
-    // The server may bypass this plugin with pre-encoded responses for any query, because it applies this limit itself.
+    // The server applies `maxUdpBytes` itself when it sends a pre-encoded response. Such a response may therefore
+    // bypass this plugin for any query (`ignores`) and any name (`treatsAlike`).
     maxUdpBytes: bytes,
     ignores: () => true,
     treatsAlike: () => true,

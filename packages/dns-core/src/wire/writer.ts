@@ -1,6 +1,6 @@
 // Encodes replies in wire format, with the size rules of CoreDNS (request.Scrub and miekg/dns Truncate). A reply is
-// sent uncompressed if it fits. Otherwise it is compressed, and whole records are written in section order until the
-// next would not fit.
+// normally sent uncompressed if it fits (`fragmentBytes` is the exception). Otherwise it is compressed, and whole
+// records are written in section order until the next would not fit.
 
 import { type Query, replyLimit } from '../message/query.ts'
 import type { EncodedRecords, Reply } from '../message/reply.ts'
@@ -50,8 +50,8 @@ export function borrowEncodedReply(
 }
 
 /**
- * Drops the records that `encodeReply` would drop for this client, and sets TC if there are any. It is used for
- * internal lookups, to which CoreDNS also applies its size rules.
+ * Drops the records that `encodeReply` would drop for this client, and sets TC if it drops any. It is used for internal
+ * lookups, to which CoreDNS also applies its size rules.
  */
 export function truncateReply(query: Query, reply: Reply): Reply {
   const written = writeReply(query, reply)

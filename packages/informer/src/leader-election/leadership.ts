@@ -184,7 +184,7 @@ function electionOf(options: LeaseOptions): Election {
 
 /**
  * Acquires and renews the Lease until `signal` aborts, and reports each change of leadership. It then awaits
- * `beforeRelease` and releases the Lease.
+ * `beforeRelease` and releases the Lease, unless the cluster was closed or `releaseOnAbort` is false.
  */
 async function campaign(
   cluster: Cluster,
@@ -210,7 +210,8 @@ async function campaign(
     state = attempt.state
     isWriteInDoubt = signal.aborted && !attempt.isDecided
     if (signal.aborted) break
-    // After an undecided attempt, only a leader needs to report, because it may have passed its renew deadline.
+    // An attempt is undecided after an error or a lost race. Only a leader needs to report then, because it may have
+    // passed its renew deadline.
     if (attempt.isDecided || reported?.isLeader) await announce(stillLeads(state, election))
     const pauseMs = reported?.isLeader ? retryMs : retryMs * (1 + jitterFactor * random())
     await clock.sleep(Math.min(pauseMs, msUntilRenewDeadline(state, election, reported?.isLeader === true)), signal)

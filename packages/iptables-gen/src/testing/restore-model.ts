@@ -17,7 +17,8 @@ export function emptyRestoreModel(): RestoreModel {
 }
 
 /**
- * Applies iptables-restore input. Throws if the kernel would reject it, and the model is then in an undefined state.
+ * Applies iptables-restore input. Throws for an unknown table, chain, rule, target or command, and for the deletion of
+ * a non-empty chain. The model is then in an undefined state.
  */
 export function applyRestore(model: RestoreModel, text: string): void {
   let chains: Map<string, string[]> = new Map()

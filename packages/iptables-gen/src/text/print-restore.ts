@@ -1,5 +1,6 @@
-// Prints chains and rulesets as iptables-restore input or iptables-save output. Chain declarations are sorted by name,
-// because iptables-nft keeps them in a sorted list, and any other order makes a large restore take quadratic time.
+// Prints chains and rulesets as iptables-restore input or iptables-save output. User-defined chains are declared in
+// order of name, because iptables-nft keeps them in a sorted list, and any other order makes a large restore take
+// quadratic time.
 
 import { compareText, type IpFamily } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
@@ -25,8 +26,8 @@ export function printSaveChain(chain: Chain, family: IpFamily): string {
 
 /**
  * Prints a ruleset as input for `iptables-restore --noflush` that flushes and refills each chain. It omits the built-in
- * chains, and so the jumps from them, and also KUBE-FIREWALL if that shared chain is empty. For text that includes the
- * jumps, use `generateRules`.
+ * chains, and so the jumps from them. It also omits an empty KUBE-FIREWALL, because other programs share that chain.
+ * For text that includes the jumps, use `generateRules`.
  *
  * @example
  * printRestore(buildRuleset(snapshot, proxyOptions({ family: 4, nodeName: 'node-a' })).ruleset)

@@ -34,8 +34,8 @@ function resolveClasses({ snapshot, options }: ReferenceContext): readonly Resol
 }
 
 /**
- * Resolves the Gateways of these classes, oldest first. A Gateway of a rejected class is rejected too, unless
- * `checkParameters` accepts it.
+ * Resolves the Gateways of these classes, oldest first. A Gateway of a rejected class is rejected too, unless the
+ * option `checkParameters` accepts the parameters that apply to that Gateway.
  */
 function resolveGatewayObjects(
   scope: ReferenceContext,
@@ -82,7 +82,7 @@ function resolveGateway(
   const ref = refOf(object, 'Gateway')
   const { spec } = object
   // The listeners of a rejected Gateway do not occupy ports, but they still reserve their hostnames. They therefore get
-  // a throwaway `sockets` map, and the shared map of hostname `holders`.
+  // a throwaway `sockets` map, but the shared `holders`, which records who reserved each hostname.
   const hostnamesOnly = (): SocketReservations => ({ sockets: new Map(), holders: reservations.holders })
   const gatewayListeners = resolveListeners(
     scope,

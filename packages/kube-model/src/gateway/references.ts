@@ -12,7 +12,7 @@ import type { ResolveOptions } from './resolution.ts'
 
 /**
  * A listener that is rejected because its hostname belongs to another party, such as a route of an older Gateway. `id`
- * is its `listenerId`.
+ * is the listener's unique key, from `listenerId`.
  */
 export interface TakenListener {
   readonly id: string

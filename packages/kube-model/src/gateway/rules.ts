@@ -124,7 +124,8 @@ function validateRule(
   if (retry?.backoff !== undefined) return unsupported(`${field}.retry.backoff`, 'retry.backoff is not supported')
   if (retryCodes !== undefined && retry?.codes?.some((code) => !retryCodes.includes(code)))
     return unsupported(`${field}.retry.codes`, `only ${retryCodes.join(', ')} can be retried`)
-  // The first entry stands for the rule's own filters without those of any backendRef.
+  // Counts the rule's filters together with those of each backendRef. The empty first entry covers a rule without
+  // backendRefs.
   const hasTwoAuthFilters = [{ filters: [] }, ...backendRefs].some(
     (one) => [...filters, ...(one.filters ?? [])].filter(({ externalAuth }) => externalAuth).length > 1,
   )

@@ -29,7 +29,10 @@ export function ownedType({ typeName }: ApiKind): FieldType {
   return typeName === undefined ? untyped : { kind: 'message', name: typeName }
 }
 
-/** Returns the managed fields of a new object. Its creator owns every field that differs from an empty object. */
+/**
+ * Returns the managed fields of a new object. Its creator owns every field that differs from an empty object, except
+ * for a status subresource.
+ */
 export function ownAllFields(object: ApiObject, kind: ApiKind, manager: string, nowMs: number): JsonObject[] {
   const type = ownedType(kind)
   const empty = fieldPaths({ metadata: {}, ...kind.emptyBody }, type, true)
@@ -117,8 +120,8 @@ export function parseOwners(entries: readonly JsonObject[] | undefined): FieldOw
 }
 
 /**
- * Returns the value of `metadata.managedFields`. Entries without fields are dropped. Apply entries come first, and ties
- * are sorted by time and manager.
+ * Returns the value of `metadata.managedFields`. Entries without fields are dropped. The others are sorted by operation
+ * (Apply first), then by time, then by manager.
  */
 export function printOwners(owners: readonly FieldOwner[]): JsonObject[] {
   const order = ({ operation, time, manager }: FieldOwner) => `${operation}\u0000${time}\u0000${manager}`

@@ -8,7 +8,10 @@ export interface TraceStep {
   readonly node: SourceNode | undefined
   readonly what: string
   readonly why?: string
-  /** A machine-readable tag for an event that the trace's other fields do not show. */
+  /**
+   * A machine-readable tag for an event that the trace's other fields do not show. `enters-class` is the Lua router's
+   * jump to a settings class: a named location that paths with equal settings share.
+   */
   readonly fact?:
     | 'passthrough'
     | 'unknown-regex'

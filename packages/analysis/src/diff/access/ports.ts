@@ -23,14 +23,15 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
   const byPort = (side: DiffSide): ReadonlyMap<string, readonly PortPath[]> =>
     groupBy(portPaths(side), ({ subject, what }) => `${subject} ${what}`)
   const [oldPorts, newPorts] = [byPort(before), byPort(after)]
-  // `entry` tells `classify` that the check is whether an external client is admitted.
+  // The kind `entry` tells `classify` to compare whether an external client is admitted.
   const context = {
     kind: 'entry',
     oldWorkloads: () => portsOfWorkloads(before.input),
     mayBeServedUnseen: () => onlyUnrendered(after.input, before.input).length > 0,
   } as const
-  // For a `svc/…` target, `explain` follows any path to the Service, including its cluster IP if the client has a
-  // private address. If there is such a path, the command would not demonstrate this change, so none is suggested.
+  // Reports whether `explain` could reach a `svc/…` target by a path other than this port, such as the cluster IP if
+  // the client has a private address. The `explain` command would then not demonstrate this change, so none is
+  // suggested.
   const hasOtherPath = (subject: string, what: string, target: string, address: string): boolean =>
     target.startsWith('svc/') &&
     (isPrivateAddress(address) ||
@@ -46,13 +47,13 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
         const [old, now] = [answerFor(oldPaths, client, closed), answerFor(newPaths, client, closed)]
         return classify(old, now, context).map((finding) => ({ client, old, now, finding }))
       })
-      // Only changes of access are reported here, and not the other differences in the section `changes`.
+      // Report only changes of access. `classify` puts all other differences in the section `changes`.
       .filter(({ finding }) => finding.section !== 'changes')
     return firstOfEach(findings, ({ finding }) => [finding.section, finding.protection]).map(
       ({ client, old, now, finding }) => {
         const { section, protection } = finding
-        // `how` describes what serves the port, such as `a public load balancer`. If that changed, the entry shows it
-        // instead of the results.
+        // `how` describes what serves the port, such as `a public load balancer`. If that changed, the entry shows the
+        // old and new `how` instead of the old and new result.
         const isOtherFrontEnd = protection === undefined && old.rule?.how !== now.rule?.how
         const [from, to] = isOtherFrontEnd ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
         const address = addressToExplain(client, paths)

@@ -1,6 +1,6 @@
-// Builds the network paths of a request through a controller that is not simulated. The Ingress or Gateway API
-// specification determines which rule matches, and protections (`Guard`) are guessed from the names of annotations and
-// filters. Mainly called by entry-points.ts.
+// Builds the network paths (`AccessPath`) of a request through a controller that is not simulated. The Ingress or
+// Gateway API specification determines which rule matches. Guards, which are protections such as authentication or a
+// rate limit, are guessed from the names of annotations and filters. Mainly called by entry-points.ts.
 
 import { type Ingress, type KubeObject, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type {
@@ -85,8 +85,8 @@ export function gatewayExposure({ snapshot }: Input, ref: ObjectRef): Exposure &
 }
 
 /**
- * Returns a path for each Ingress rule that matches the request best. If several match equally well, the controller may
- * choose any of them.
+ * Returns a network path for each Ingress rule that matches the request best. If several match equally well, the
+ * controller may choose any of them.
  */
 export function ingressPaths(
   input: Input,
@@ -129,7 +129,10 @@ export function ingressPaths(
 
 const tls: Guard = { name: 'TLS', text: 'configured' }
 
-/** Returns the path of a request through the given listeners of a Gateway, or `undefined` if no route rule matches. */
+/**
+ * Returns the network path of a request through the given listeners of a Gateway, or `undefined` if no route rule
+ * matches.
+ */
 export function routePath(
   input: Input,
   gateway: ResolvedGateway & { readonly isAssumed: boolean },

@@ -1,8 +1,9 @@
 // Builds the routing table entry that makes a path answer 503 while its new access check waits for a failing reload.
 // sync/access-guard.ts pushes the entry to nginx's shared memory, and lua/kubewire/denied_paths.lua reads it.
 //
-// The entry lists every wanted path of an affected host, not only the denied ones. A request is then denied only if the
-// path that it would match after the reload is denied.
+// The entry lists every path that an affected host has in the wanted configuration (the one that the reload would
+// load), not only the denied paths. A request is then denied only if the path that it would match after the reload is
+// denied.
 
 import type { ResolvedMatch } from '@kubewire/kube-model/gateway'
 import type { MatchEntry, RulesEntry } from '../../generate/routing/gateway-entry.ts'
@@ -43,8 +44,9 @@ export function hostDenials({ locations }: Server, changes: readonly (AccessChan
 }
 
 /**
- * Builds the index of one hostname on a Gateway listener: a copy of its wanted routing table entry, in which each match
- * has a `denies` flag instead of its targets. `gains` lists the matches to deny.
+ * Builds the index of one hostname on a Gateway listener. It is a copy of `entry`, the hostname's routes in the wanted
+ * configuration, in which each match has a `denies` flag instead of its targets. `gains` lists the matches that gain an
+ * access check, which are the ones to deny.
  */
 export function ruleDenials(
   entry: RulesEntry,
@@ -63,7 +65,8 @@ export function ruleDenials(
     const { next, suffix, method, headers, query } = match
     return { next, suffix, method, headers, query, denies: isDenied(match) ? ('all' as const) : undefined }
   })
-  // A large entry is stored in parts, each with its own longest prefix, so compute the length for the whole entry.
+  // `longest` is the length of the longest prefix. A large entry is stored in parts, each with its own `longest`, so
+  // compute it here for the whole entry.
   const longest = Object.keys(entry.prefix).reduce((max, path) => Math.max(max, byteLength(path)), 0)
   // The path lookup tables are copied unchanged. `odd` lists the prefixes that do not end in a slash.
   const { exact, prefix, odd, patterns } = entry

@@ -123,8 +123,9 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
       (isGatewayService(found, options, snapshot) && !deepEqual(comparedFields(found), comparedFields(service)))
     )
   }
-  // A load balancer address is hard to get back, so a missing GatewayClass does not delete the Service. When the
-  // Gateway is deleted, garbage collection removes its Service.
+  // A Service is obsolete if its Gateway now shares the address of the Ingresses, or belongs to another controller. A
+  // missing GatewayClass does not count, because a load balancer address is hard to get back. When the Gateway is
+  // deleted, garbage collection removes its Service.
   const isObsolete = ({ metadata }: Service): boolean => {
     const owner = snapshot.gateways?.get(metadata?.ownerReferences?.[0]?.name ?? '', metadata?.namespace)
     const controller =
@@ -168,8 +169,8 @@ function planPorts(
     ofNamespace
       .flatMap((one) => [...listenersBySocket(one).keys()])
 
-      // Recorded ports sort first and are always kept, even if an earlier release allocated them beyond the namespace's
-      // budget.
+      // Each namespace may use only a limited number of ports. Recorded ports sort first and are always kept, even if
+      // an earlier release allocated more than that.
       .sort((a, b) => Number(recorded.has(b)) - Number(recorded.has(a)))
       .filter((socket, at) => at < budgets.gatewayPortsPerNamespace || recorded.has(socket)),
   )

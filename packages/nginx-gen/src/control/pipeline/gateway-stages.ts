@@ -1,6 +1,9 @@
-// Adds the stages for Gateway API to the pipeline (../graph/graph.ts explains stages, cells and tables). They resolve
-// the listeners, attach each route to them, and render the routes into the routing table. Each route and each
-// entry of that table has its own cell, so editing a route recomputes only that route and the entries that contain it.
+// Adds the stages for Gateway API to the incremental pipeline. They resolve the listeners, attach each route to them,
+// and render the routes into nginx's routing table.
+//
+// A stage computes one *cell* for each key, and publishes the results in pipeline tables (../graph/graph.ts). Each
+// route and each routing table entry has its own cell, so editing a route recomputes only that route and the entries
+// that contain it.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -21,7 +24,10 @@ export interface GatewayStages extends GatewayTables {
   readonly singles: readonly PipelineStage[]
   /** One cell for each route, keyed by `KIND namespace/name`. */
   readonly routeStage: PipelineStage
-  /** Returns the parsed values of the ExtensionRef filters with this `extensionKey`, if a served route uses them. */
+  /**
+   * Returns the parsed values of a rule's ExtensionRef filters, if a served route uses them. `key` is built from the
+   * filters' namespace and names by `extensionKey`.
+   */
   featuresOf(key: string): FeatureValues | undefined
   /** Reports whether a route may refer to a Service, which needs a ReferenceGrant across namespaces. */
   permits(route: ObjectRef, service: ObjectRef): boolean
@@ -40,6 +46,7 @@ export function addGatewayStages(stageParts: StageParts, layout: PipelineTable<H
     singles: addListenerStages(parts),
     routeStage: addRouteStages(parts),
     // The empty key stands for a rule without ExtensionRef filters, whose default values are stored with the Gateways.
+    // `peek` reads a pipeline table without recording a dependency.
     featuresOf: (key) => (key === '' ? tables.gateways.peek('')[0]?.features[''] : tables.features.peek(key)[0]),
     permits: (route, service) =>
       tables.scopes.peek('').some((scope) => checkReferenceGrant(scope, route, service) === undefined),

@@ -1,5 +1,6 @@
 // Decodes the query in which an nginx worker (lua/kubewire/session_watch.lua) asks the controller whether its open
-// sessions are still authorized. A worker of release 0.3.0 sends only `pid`, `sessions` and `stuck`.
+// sessions (long-lived requests and connections) are still authorized. A worker of release 0.3.0 sends only `pid`,
+// `sessions` and `stuck`.
 
 import type { Session } from '../../read/model/session.ts'
 import { decodeSession, fieldsOf } from './decode-session.ts'
@@ -23,8 +24,8 @@ export interface WorkerQuery {
   /** The sites (protocol, port and host) on which the worker no longer has a session. */
   readonly left: readonly string[]
   /**
-   * The reasons of denied sessions that are past their grace period, but whose HTTP/2 connection also carries permitted
-   * requests.
+   * The denied sessions that are overdue to be closed, but share an HTTP/2 connection with permitted requests. Each is
+   * given as the reason for its denial, or as the session itself.
    */
   readonly stuck: readonly (string | Session)[]
   /** The number of the worker's sessions that are denied but still open. */

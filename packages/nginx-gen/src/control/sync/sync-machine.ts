@@ -57,7 +57,8 @@ export interface WantedConfig {
 }
 
 /**
- * What a push sends: only the changes, or all data. A reload loads the routes itself, so `all-but-routes` follows it.
+ * What a push sends: only the changes, all data, or all but the routes. The last follows a reload, which loads the
+ * routes itself.
  */
 export type PushScope = 'changes' | 'all-but-routes' | 'all'
 
@@ -90,7 +91,8 @@ export interface NginxSyncState {
 
 /**
  * An input of the machine. The first five kinds may arrive at any time, and the others report the result of a command.
- * `overdue` means that reloads have failed for so long that unprotected paths may have to be denied.
+ * `overdue` means that reloads have failed for so long that paths whose new access check is not yet loaded may have to
+ * be denied.
  */
 export type NginxSyncEvent =
   | { readonly kind: 'changed' | 'elapsed' | 'exited' | 'data-lost' | 'overdue' }
@@ -102,8 +104,8 @@ export type NginxSyncEvent =
   | { readonly kind: 'failed'; readonly error: unknown; readonly hasUnpushed?: boolean }
 
 /**
- * An action for the synchronizer. `accept` records the last good versions and reports the change, which causes statuses
- * to be written.
+ * An action for the synchronizer. `push-meanwhile` is the side push. `accept` records the last good versions and
+ * reports the change, which causes statuses to be written.
  */
 export type NginxSyncCommand =
   | { readonly kind: 'render' | 'adopt' | 'audit' | 'test' | 'reload' | 'accept' | 'report-unread' }
@@ -130,8 +132,8 @@ const renderIntervalMs = 50
 const serialReloadPollMs = 1000
 const maxBackoffMs = 30_000
 /**
- * The maximum backoff after a failed test or reload. It is shorter, because an attempt just before an outage ends may
- * itself take 30 s to fail.
+ * The maximum backoff after a failed test or reload. It is shorter than `maxBackoffMs`, because an attempt just before
+ * an outage ends may itself take 30 s to fail.
  */
 const reloadBackoffMs = 10_000
 const slowPhases: ReadonlySet<SyncPhase> = new Set(['testing', 'isolating', 'reloading'])
@@ -271,7 +273,8 @@ function proceed(state: NginxSyncState, context: SyncContext): SyncStep {
 
 function reloadWhenAllowed(state: NginxSyncState, { nowMs, reloadsPerSecond }: SyncContext): SyncStep {
   const isDelayed = state.wanted?.mustDelayReload === true
-  // Starting nginx is never delayed. A reload waits for the rate limit and, with serial reloads, for the old workers.
+  // There is no delay if nginx is not running, or runs an unknown configuration. Any other reload waits for the rate
+  // limit and, with serial reloads, for the old workers.
   const atMs =
     state.loaded === undefined ? nowMs : Math.max(state.nextReloadMs, isDelayed ? nowMs + serialReloadPollMs : 0)
   if (atMs <= nowMs)

@@ -33,8 +33,8 @@ export interface Contender {
 export const grpcContentType = { name: 'content-type', pattern: '(?i)^application/grpc(?:[+; ].*)?$' } as const
 
 /**
- * Reports whether any rule of a route has authentication or source ranges. A filter that does not resolve may be an
- * access rule, so it counts as one.
+ * Reports whether any rule of a route has authentication or source ranges. A failing rule also counts if it has a
+ * filter that may be an access rule.
  */
 export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: GatewayModel['features']): boolean {
   const hasProtectingFilter = ({ index }: ResolvedRule): boolean => {
@@ -50,8 +50,8 @@ export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: 
 }
 
 /**
- * Takes the matches of one hostname in order of precedence. For each GRPCRoute match that wins its ties, inserts its
- * gRPC-only copy (`forCalls`) before the tied HTTPRoute matches.
+ * Takes the matches of one hostname in order of precedence. For each GRPCRoute match that wins its ties, inserts
+ * `forCalls`, a copy of it that matches only gRPC calls, before the tied HTTPRoute matches.
  */
 export function withCallsFirst<T extends Contender & { readonly forCalls?: T | undefined }>(
   sorted: readonly T[],

@@ -23,7 +23,8 @@ export function literalEnd(pattern: string): string {
   if (hasTopLevelAlternation(pattern) || /\(\?(?!:|P?<\w)|\(\*|\\[Qc]|\[\^?\]|\[[:.=]\w/.test(pattern)) return ''
   // Take the literal characters before the final `$`. Only the last 256 characters are searched, to bound the work.
   const [, backslash, plain = ''] = /(\\(?![.-])|)((?:[\w-]|\\[.-])*)\$$/.exec(pattern.slice(-256)) ?? []
-  // After a backslash, or if the pattern was truncated, the first label may be the rest of an escape sequence.
+  // The leading word characters may be the rest of an escape sequence, like the `d` of `\d`. Drop them if they follow a
+  // backslash, or if the pattern was truncated.
   const whole = backslash === '' && pattern.length <= 256 ? plain : plain.replace(/^[\w-]*/, '')
   return whole.replaceAll('\\', '').toLowerCase()
 }

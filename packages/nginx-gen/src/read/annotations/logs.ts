@@ -1,5 +1,5 @@
-// Parses and renders the annotations `enable-access-log` and `enable-rewrite-log`. registry.ts lists this annotation
-// family.
+// Parses and renders the annotations `enable-access-log` and `enable-rewrite-log`. registry.ts lists this family (group
+// of related annotations).
 
 import { directive } from '../../language/syntax/node.ts'
 import { flag } from '../../language/values/values.ts'

@@ -1,5 +1,6 @@
 // Parses and renders the annotations `permanent-redirect`, `temporal-redirect`, their status codes, and
-// `relative-redirects`. If both redirects are set, the temporal one wins. registry.ts lists this annotation family.
+// `relative-redirects`. If both redirects are set, the temporal one wins. registry.ts lists this family (group of
+// related annotations).
 // Source: ingress-nginx 1.15 annotations/redirect.
 
 import { directive, interpolated } from '../../language/syntax/node.ts'
@@ -16,8 +17,8 @@ export interface RedirectAnnotations {
 }
 
 /**
- * Parses a redirect URL. Users often write `$request_uri` here, because the redirect drops the request's path.
- * ingress-nginx rejects variables too.
+ * Parses a redirect URL. As in ingress-nginx, nginx variables such as `$request_uri` are rejected, unless annotation
+ * validation is off.
  */
 const target: ValueParser<string> = {
   expected: 'a URL without nginx variables',
@@ -108,7 +109,7 @@ export const redirect: BuiltInFamily<RedirectAnnotations> = {
     const relative = read(relativeRedirects) === true || settings['relative-redirects']
     const temporal = withKnownVariables(temporalRedirect, read(temporalRedirect), context)
     if (temporal !== undefined && !/^http[a-z0-9+.-]*:/i.test(temporal)) {
-      // COMPAT: an invalid URL disables all annotations of this family (redirect.go, isValidURL).
+      // COMPAT: an invalid `temporal-redirect` URL disables all annotations of this family (redirect.go, isValidURL).
       context.warn(temporalRedirect, 'expected a URL that begins with http', 'requests are not redirected')
       return { target: undefined, code: 302, relative: settings['relative-redirects'] }
     }

@@ -30,7 +30,10 @@ export interface Setting<T> {
    * - If `invalid` is missing or gives an empty list, the protected Ingresses return 503.
    */
   readonly protective?: boolean
-  /** Whether changing the key can affect access. Default: `not-simulated`. */
+  /**
+   * Whether changing the key can affect access, and whether `kubewire diff` can simulate that. Default:
+   * `not-simulated`.
+   */
   readonly access?: AccessEffect
   /**
    * Describes a difference from ingress-nginx that applies to every value. `kubewire audit` then reports the key as
