@@ -105,7 +105,8 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     ...keptOptions(rest, optionNames),
   })
   const before = previous && previousState.get(previous)
-  // A protection is a field that restricts access. `readObjects` uses the callback to detect one that would be lost.
+  // `findProtections` lets `readObjects` detect a field that restricts access but would be lost, here a misspelt or
+  // misplaced `loadBalancerSourceRanges`.
   const input = readObjects(objects, options, { findProtections: findSourceRangeProblems }, before?.input)
   const snapshot = indexObjects(input.objects)
   const serviceCidrs = [...snapshot.serviceCidrs]

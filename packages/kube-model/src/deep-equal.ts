@@ -2,8 +2,8 @@
 // output deterministic.
 
 /**
- * Reports whether two values are structurally equal. It supports JSON values, Maps, Sets, Dates and byte arrays. A key
- * with the value `undefined` equals an absent key.
+ * Reports whether two values are structurally equal. It supports JSON values, Maps, Sets, Dates and byte arrays. Set
+ * members and Map keys are compared by identity. A key with the value `undefined` equals an absent key.
  */
 export function deepEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true

@@ -86,8 +86,8 @@ function needsSynthesis(config: Dns64Config, reply: Reply): boolean {
 }
 
 /**
- * Builds the synthesized reply from `first`, the reply to the AAAA query, and `inner`, the reply to the internal A
- * query.
+ * Builds the synthesized reply from `aaaaReply`, the reply to the client's query, and `inner`, the reply to the
+ * internal A query.
  */
 function translate(config: Dns64Config, { edns }: Query, aaaaReply: Reply, inner: Reply): Reply {
   const soa = [...aaaaReply.authority].reverse().find((record) => record.type === rrType.SOA)

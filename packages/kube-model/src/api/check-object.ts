@@ -20,7 +20,10 @@ export interface ObjectFault {
   readonly message: string
 }
 
-/** Validates a networking object as the API server does. The object must have passed `checkShape`. */
+/**
+ * Validates a Service, EndpointSlice or Ingress, or the ports of a NetworkPolicy, as the API server does. The object
+ * must have passed `checkShape`.
+ */
 export function checkObject(object: KubeObject): readonly ObjectFault[] {
   return causesOf(object as unknown as ApiObject).map(({ field, message }) => ({ field, message }))
 }

@@ -20,8 +20,8 @@ export type UpdatePlan =
   | { readonly kind: 'data'; readonly change: DataChange }
   /**
    * After a reload, push all data again: shared dictionaries survive a reload, but are empty after a start. `early` is
-   * the part of the change that can be pushed before the reload. It removes nothing, and has no route that needs a
-   * settings class (shared named location) that the running nginx lacks.
+   * the part of the change that can be pushed before the reload. It removes nothing, and sends no request to a settings
+   * class (shared named location) that the running nginx lacks.
    */
   | { readonly kind: 'reload'; readonly reasons: readonly string[]; readonly early: DataChange }
 
@@ -99,8 +99,8 @@ function earlyChange(
     )
   )
     return noChange
-  // A host that still has a server block does not read its route before the reload, but needs it immediately
-  // afterwards.
+  // `routed` has the hosts that are served from the routing table. Any other host still has a server block, and does
+  // not read its route until the reload. Its route can therefore be pushed now, even if it needs a new class.
   const blocks = new Set(before.servers.map(({ host }) => host).filter((host) => !routed.has(host)))
   const needsNewClass = (text: string, host: string): boolean => !blocks.has(host) && classesIn(text).some(isNewClass)
   return {

@@ -1,4 +1,4 @@
-// Removes private keys, passwords and tokens from objects before `kubewire ui` sends them to the browser. A TLS key is
+// Removes private keys, passwords and tokens from Secrets before `kubewire ui` sends them to the browser. A TLS key is
 // replaced by a stub with only its public part. That is enough for the ingress translation to check that the key
 // matches the certificate.
 
@@ -12,7 +12,10 @@ const publicSecretKeys: ReadonlySet<string> = new Set(['tls.crt', 'ca.crt', 'ca.
 
 const hidden = Buffer.from('hidden\n').toString('base64')
 
-/** Returns the object without confidential data. An object that has none is returned unchanged. */
+/**
+ * Returns the object with a Secret's confidential values replaced. Other kinds only lose kubectl's
+ * `last-applied-configuration` annotation.
+ */
 export function redactObject(object: KubeObject): KubeObject {
   const shown = withoutCopies(object)
   if (shown.kind !== 'Secret' || (shown.apiVersion ?? 'v1') !== 'v1') return shown
@@ -104,7 +107,10 @@ function tlv(tag: number, body: Buffer): Buffer {
   return Buffer.concat([Buffer.of(tag, ...head), body])
 }
 
-/** Removes annotations that contain a JSON copy of the object, which kubectl, kapp and other deployment tools add. */
+/**
+ * Removes kubectl's JSON copy of the object from its annotations. From a Secret, also removes any annotation that
+ * mentions `"data"` or `"stringData"`, such as the copy that kapp adds.
+ */
 function withoutCopies(object: KubeObject): KubeObject {
   const all = Object.entries(object.metadata?.annotations ?? {})
   const kept = all.filter(

@@ -94,8 +94,8 @@ function parentKeys({ metadata, spec }: GatewayRoute): readonly string[] {
 }
 
 /**
- * Returns the changed Ingresses, and all routes, that have a rule that no request matched. This happens if no sample
- * matches the rule's regex, or if another rule shadows it.
+ * Returns the objects that have a rule that no request matched, among the changed Ingresses and all HTTPRoutes and
+ * GRPCRoutes. This happens if no sample matches the rule's regex, or if another rule shadows it.
  */
 function unreachedObjects(
   { snapshot }: Input,

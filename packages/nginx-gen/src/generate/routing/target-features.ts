@@ -1,8 +1,10 @@
-// Computes the settings ("features") for one target of a Gateway API rule, by combining the rule's own filters with its
-// Gateway's policy. Used when rules are rendered, when route conditions are set and when sessions are re-authorized.
+// Computes the settings ("features") for one target (a backend with its filters) of a Gateway API rule, by combining
+// the rule's own filters with its Gateway's policy. Used when rules are rendered, when route conditions are set and
+// when sessions are re-authorized.
 //
-// A route can add to its Gateway's access rules but never remove one. If nginx cannot apply both together, the target
-// denies all requests.
+// A route can add to its Gateway's access rules but cannot override them. If nginx cannot apply both together, the
+// target denies all requests. Redirects and ACME challenges are exempt from some rules; see `forRedirects` and
+// `forChallenges`.
 
 import { type Cidr, deepEqual, parseCidrSloppy } from '@kubewire/kube-model'
 import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'

@@ -16,7 +16,8 @@ export function compiles(pattern: string): boolean {
   if (plain === undefined || lenientInJavaScript.some((trap) => trap.test(plain))) return false
   try {
     new RegExp(plain)
-    // Counts the capture groups. The empty alternative matches first, so the pattern itself never runs.
+    // Counts the capture groups, plus one for the whole match. The empty alternative matches first, so the pattern
+    // itself never runs.
     const groupCount = new RegExp(`|${plain}`).exec('')?.length ?? 1
     return backReferences(plain).every((number) => number < groupCount)
   } catch {
@@ -31,7 +32,7 @@ const lenientInJavaScript: readonly RegExp[] = [
   /\\x(?![0-9A-Fa-f])/,
   /\\c(?![A-Za-z])/,
 
-  /\{[0-9]{5,}|,[0-9]{5,}\}/, // a repeat count beyond 65535
+  /\{[0-9]{5,}|,[0-9]{5,}\}/, // a repeat count of five or more digits; the limit is 65535
 ]
 
 function backReferences(pattern: string): number[] {
