@@ -5,7 +5,7 @@ import { escapeLine } from './escape-line.ts'
 import type { ObjectRef } from './objects/meta.ts'
 import { printRef } from './objects/meta.ts'
 
-/** The stable code of a problem, prefixed by its package (`DNS_`, `IPT_`, `NGX_`, `INF_`, `KIT_`, `MODEL_`). */
+/** The stable code of a problem, with a prefix for its package, such as `DNS_`, `IPT_` or `NGX_`. */
 export type ProblemCode = string
 
 /** An error or warning about the user's input, and what is done about it. */

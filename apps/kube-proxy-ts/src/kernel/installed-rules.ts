@@ -39,7 +39,7 @@ export function createInstalledReader(options: InstalledReaderOptions): Installe
     if (reading.kind !== 'unreadable') retryAtMs.delete(table)
     else {
       if (!retryAtMs.has(table)) logUnreadable(table, reading.reason, options)
-      // Wait 100 times as long as this attempt took.
+      // Keep attempts to 1% of the time: if this one took 2 s, the next may start 200 s after its start.
       retryAtMs.set(table, startMs + 100 * (clock.nowMs() - startMs))
     }
     return reading

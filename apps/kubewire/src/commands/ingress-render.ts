@@ -1,6 +1,6 @@
 // `kubewire ingress render` prints the routing table that ingress-ts builds from the Ingresses, with its settings
-// classes (groups of routes that share the same nginx directives). With `--static`, it prints an nginx.conf with one
-// server block per host instead.
+// classes (groups of routes that share the same nginx directives). With `--static`, or if that table is empty, it
+// prints an nginx.conf with one server block per host instead.
 
 import { type ConfigTree, catchAllHost, type Model, printConfig, renderConfig, renderRouted } from '@kubewire/nginx-gen'
 import type { CliCommand } from '../command.ts'

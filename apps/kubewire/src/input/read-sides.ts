@@ -271,8 +271,8 @@ async function readEnvironments(
       sides[0].readPaths.push(...(after.readPaths ?? []))
     }
   }
-  // Every environment that may read a changed file has been rendered. A changed file that is missing from `readPaths`
-  // is therefore read by none.
+  // Every environment that may read a changed file has now been rendered. So `filesOf` can treat a changed file that is
+  // missing from `readPaths` as read by no environment.
   const acceptedId = relative(old.config.root, join(old.config.directory, values.accepted ?? ''))
   const differs = (id: string): boolean => id !== acceptedId && sides[0].index.hashOf(id) !== sides[1].index.hashOf(id)
   const filesOf = (one: IndexedSide): SideFiles => ({

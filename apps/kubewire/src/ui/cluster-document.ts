@@ -16,8 +16,9 @@ export interface ClusterDocument {
   readonly objects: readonly KubeObject[]
   /** The objects of all other kinds, such as workloads and policies. */
   readonly others: readonly KubeObject[]
-  /** The kinds that RBAC allowed to be listed only in part. `skipped` lists what was not rendered. */
+  /** The kinds that RBAC did not allow to be listed in all namespaces. */
   readonly partial?: Input['partial']
+  /** The charts and files that were not rendered. */
   readonly skipped?: Input['skipped']
   /** The problems found while reading the input. */
   readonly problems: readonly Problem[]

@@ -1,5 +1,5 @@
-// Finds the Secrets of any type that the ingress controller would read, and creates placeholders for missing ones.
-// Repositories rarely contain them, so `explain` and `diff` assume that they exist.
+// Finds the Secrets that the ingress controller would read, and creates placeholders for missing password and CA
+// Secrets. Repositories rarely contain those, so `explain` and `diff` assume that they exist.
 
 import { type ConfigMap, type Ingress, type KubeObject, type Secret, snapshotOf } from '@kubewire/kube-model'
 import { oncePer } from './completeness.ts'

@@ -33,8 +33,8 @@ export function guardHandle(
   const memory = ports.pendingQueries?.holder()
   const abandoned = new AbandonedCalls((ports.pendingQueries?.total ?? Number.POSITIVE_INFINITY) / waitingQueryBytes)
   return (query, context) => {
-    // Too many calls for this name hang, so the plugin is not called. It may enforce access control, so the query is
-    // answered with REFUSED unless the plugin declares that it ignores the query.
+    // Too many calls for this name hang, so the plugin is not called. Skipping it could bypass access control, so the
+    // query gets REFUSED, unless the plugin declares that it ignores the query.
     if (!abandoned.admits(query.name)) return ignores?.(query) ? next : shedQuery(ports)
     const call = new Call(query.name, ports, memory, abandoned)
     const check = (outcome: Outcome): Outcome => checkOutcome(outcome, call.relayed)
@@ -154,7 +154,7 @@ class Call {
   private startDeadline(renewals: number): void {
     this.cancelDeadline = this.ports.schedule(deadlineMs, () => {
       if (this.delegated > 0 && renewals > 0) return this.startDeadline(renewals - 1)
-      // When memory is short, the budget evicts the reservations of a failing holder first.
+      // Mark this plugin as failing. When memory is short, the budget evicts the reservations of such plugins first.
       if (this.memory !== undefined) this.memory.isFailing = true
       this.abandon(Promise.reject(new Error(`handle returned no result within ${deadlineMs / 1000}s`)))
     })

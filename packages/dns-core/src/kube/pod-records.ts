@@ -31,7 +31,10 @@ export function podEntries(
   }
 }
 
-/** Converts a Pod label to an address. A label with exactly three single dashes is IPv4, and any other is IPv6. */
+/**
+ * Converts the first DNS label of a Pod name, such as `10-244-1-5`, to an address. It is IPv4 if it has exactly three
+ * dashes, none of them adjacent, and IPv6 otherwise.
+ */
 export function podAddress(label: string): string {
   const isIpv4 = (label.match(/-/g) ?? []).length === 3 && !label.includes('--')
   return label.replaceAll('-', isIpv4 ? '.' : ':')

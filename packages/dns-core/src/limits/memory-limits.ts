@@ -39,7 +39,8 @@ export class ByteBudget {
   }
 
   /**
-   * Creates a holder that may use all free bytes. When the budget is full, smaller holders can evict its reservations.
+   * Creates a holder: one user of the budget, such as a plugin, that may reserve all free bytes. When the budget is
+   * full, holders with fewer bytes can evict its reservations.
    */
   holder(): FairHolder {
     return createFairHolder(this, this.busy)
@@ -102,7 +103,8 @@ export function divideMemory(limitBytes: number = 2 ** 32): MemoryLimits {
     hotBytes: Math.min(2 ** 25, limitBytes / 20),
     pendingQueries: new ByteBudget(limitBytes / 10),
     streamBuffers: new ByteBudget(limitBytes / 20),
-    // Allow one connection for each 64 KiB (TCP), 256 KiB (TLS) or 512 KiB (upstream) of the limit.
+    // Allow one connection for each 64 KiB (TCP), 256 KiB (TLS) or 512 KiB (upstream) of the limit, up to a fixed
+    // maximum.
     clientConnections: Math.min(16_384, Math.ceil(limitBytes / 2 ** 16)),
     tlsConnections: Math.min(16_384, Math.ceil(limitBytes / 2 ** 18)),
     upstreamConnections: Math.min(1024, Math.ceil(limitBytes / 2 ** 19)),

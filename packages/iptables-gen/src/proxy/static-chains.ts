@@ -1,5 +1,5 @@
-// Builds the static part of the filter and nat tables, called a "frame": the built-in chains with kube-proxy's jumps,
-// and the shared chains with the rules that do not depend on any Service. Called by the ruleset builder.
+// Builds the static part of the filter and nat tables: the built-in chains with kube-proxy's jumps, and the shared
+// chains with the rules that do not depend on any Service. Called by the ruleset builder.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { StaticChain, StaticChains } from '../ruleset/part-table.ts'

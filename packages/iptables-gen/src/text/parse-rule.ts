@@ -101,8 +101,9 @@ function readModuleOption(
   const knownModule =
     transportModule(name, state) ?? state.modules.findLast((module) => module.definition?.options[name] !== undefined)
   const target = state.target
-  // An option directly after the target belongs to the target, unless a match module knows it, since handwritten rules
-  // may put match options last. `--mask` exists in both CONNMARK and `-m recent`, and always goes to the target here.
+  // An option that follows the target belongs to the target, unless a match module knows it: handwritten rules may put
+  // match options last. The exception is `--mask`, which both CONNMARK and `-m recent` have, and which goes to the
+  // target.
   if (target?.after === state.modules.length && (knownModule === undefined || name === '--mask')) {
     const arity = isChain(target.name) ? undefined : targetOfName(target.name)?.options[name]
     return takeOption(args, start, negated, arity, target.options)

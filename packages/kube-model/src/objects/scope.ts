@@ -21,7 +21,7 @@ export const clusterScopedKinds: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Returns a copy in the namespace `default` if the object is namespaced and has no namespace, as kubectl does.
+ * Returns a copy in the namespace `default` if the object has no namespace and its kind is not in `clusterScopedKinds`.
  * Otherwise returns the object itself.
  */
 export function withDefaultNamespace<T extends KubeObject>(object: T): T {

@@ -33,8 +33,8 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
   // COMPAT: when a scheduled Pod is deleted immediately, watchers first see it marked with a grace period of 0.
   const last = isOnNode(kind, object) ? markTerminating(state, kind, object, 0, false) : object
   const removed = removeObject(state, kind, object) ?? object
-  // A scheduled Pod is returned in that terminating state. Any other object is returned with the resourceVersion of its
-  // deletion.
+  // A scheduled Pod is returned in that terminating state. Any other object, if the response includes it, has the
+  // resourceVersion of its deletion.
   return responseBody(kind, kind.answersDeleteWithObject && last === object ? removed : last)
 }
 

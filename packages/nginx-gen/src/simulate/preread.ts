@@ -43,8 +43,9 @@ export function followPreread(nodes: readonly SourceNode[], request: FullRequest
 }
 
 /**
- * Returns the request as the HTTP server behind the stream server sees it. If the HTTP server reads the client's
- * address from a header that is missing, it sees the stream server's address, 127.0.0.1.
+ * Returns the request as the HTTP server behind the stream server sees it. The client's address is kept if the HTTP
+ * server reads it from the PROXY protocol, or from a header that the request has. Otherwise the server sees the stream
+ * server's address, 127.0.0.1.
  */
 export function afterPreread(http: readonly SourceNode[], request: FullRequest, port: number): FullRequest {
   const header = childrenNamed(http, 'real_ip_header')[0]?.args[0]?.toLowerCase() ?? ''

@@ -42,8 +42,8 @@ export function hasStockForm({ name, args }: PlainNode): boolean {
 }
 
 /**
- * Returns a tree that sends the same response headers without the headers-more module, except that nginx's `Server`
- * header stays.
+ * Returns a tree that sends the same response headers without the headers-more module. Changes to the headers that
+ * nginx writes itself, such as `Server`, are dropped.
  */
 export function withoutHeadersMore(tree: ConfigTree): ConfigTree {
   return tree.map((node) => (isScope(node) ? rewrite(node, { headers: [], native: [] }) : node))

@@ -85,7 +85,9 @@ export function classify(old: AccessAnswer, now: AccessAnswer, context: Classify
     if (hasLostRedirect(old, now)) return cut()
     const isSameKind = old.status === now.status && old.redirect === now.redirect
     const details = isSameKind && involvesRoute(old, now) ? changedDetails(old, now) : []
-    // Clients follow redirects, so a changed target or status matters even if the redirect is also a protection.
+    // Two denials with different texts count as the same if either comes from a protection. The exceptions are an exact
+    // comparison, and two redirects that involve a Gateway API route: clients follow redirects, so a changed target or
+    // status matters.
     const isComparedInFull = isExact || (involvesRoute(old, now) && old.redirect && now.redirect)
     const isSameDenial = old.text === now.text || (!isComparedInFull && (old.barrier ?? now.barrier) !== undefined)
     return isSameDenial ? details : [finding('changes'), ...details]
@@ -138,8 +140,8 @@ function isOnlyDefaultCertificate(
   now: AccessAnswer,
   schemes: NonNullable<ClassifyContext['schemes']>,
 ): boolean {
-  // The HTTPS rule without a certificate was removed (this branch) or added (below). That is ignored if plain HTTP
-  // admits the client on the same side, or if the rule does not admit the client.
+  // An HTTPS rule without a certificate was removed (this branch) or added (below). Consider the side that has the
+  // rule: the difference is ignored if that side admits the client over plain HTTP, or does not admit it over HTTPS.
   if (now.rule === undefined)
     return old.rule?.lacksCertificate === true && (mayBeAdmitted(schemes.oldOther) || !mayBeAdmitted(old))
   return (
@@ -161,8 +163,8 @@ function classifyAdmitted(old: AccessAnswer, now: AccessAnswer, context: Classif
   if (reachesMore(old, now, context)) sections.push('exposed')
   if (sections.length === 0 && old.text !== now.text) sections.push('changes')
   const shown = old.text === now.text ? { before: printWithPods(old), after: printWithPods(now) } : texts
-  // Two Ingresses are also compared field by field. If a route is involved, only this comparison would report a lost
-  // setting.
+  // `diff` also compares two Ingresses field by field, so their details are listed here only if nothing else changed.
+  // If a Gateway API route is involved, nothing else would report a lost setting.
   const details = sections.length === 0 || involvesRoute(old, now) ? changedDetails(old, now) : []
   return [...losses, ...sections.map((section) => ({ section, ...shown })), ...details]
 }
@@ -238,8 +240,8 @@ function isOtherBackend(
   const isOtherPath = ({ path }: ReachedBackend): boolean => path !== undefined && (backend.path ?? path) !== path
   // This is also true if `sameBackends` is empty.
   if (sameBackends.every(isOtherPath)) return true
-  // A workload that was renamed or moved to a new port exposes nothing that existed before, so only existing workloads
-  // and ports count.
+  // A workload that was renamed or moved to a new port exposes nothing new. So a further workload counts only if the
+  // old side had it, and a further port of the same workload only if the workload already had that port.
   return newEnds.some(({ workload, port }) => {
     const ports = oldWorkloads?.().get(workload)
     const wasBehind = oldEnds.some((one) => one.workload === workload)

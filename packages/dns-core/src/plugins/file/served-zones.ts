@@ -14,7 +14,7 @@ import { lookupZoneData, type ZoneResult } from '../../zone/zone-lookup.ts'
 import { FollowedFile } from '../shared/followed-file.ts'
 import { fallsThrough, parseDurationOrError } from '../shared/zone-arguments.ts'
 
-/** How often zone files are checked without a `reload` line. */
+/** How often zone files are checked for changes if the Corefile has no `reload` line. */
 export const defaultReloadMs = 60_000
 
 /** The properties that both plugins have. */
@@ -66,8 +66,9 @@ export function reloadInterval(input: ConfigureInput, lines: readonly Directive[
 }
 
 /**
- * Loads a zone's file if it has changed, and returns an error message on failure. The previous data is kept if the file
- * does not parse, or if its serial is unchanged and `reloadsByTime` is off.
+ * Loads a zone's file if it has changed. Returns an error message if the file does not parse, or if it is unreadable
+ * and reloading is disabled. The previous data is kept after a failure, and also if the serial is unchanged and
+ * `reloadsByTime` is off.
  */
 export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | undefined {
   const { path, reloadMs, reloadsByTime } = zone.source

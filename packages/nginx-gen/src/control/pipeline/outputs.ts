@@ -82,8 +82,8 @@ export class Outputs {
   /** The Ingresses that are served in their current or last good version. */
   readonly served: PipelineTable<ServedIngress>
   /**
-   * The Ingresses to translate, without the host names that they may not use. Unlike `served`, it includes the denials
-   * that replace rejected Ingresses.
+   * The Ingresses to translate, without the host names that they may not use. Unlike `served`, it includes denials: the
+   * synthetic Ingresses that return 503 in place of rejected ones.
    */
   readonly translated: PipelineTable<ChosenIngress>
   /** Called when an entry of `translated` has changed. */
@@ -100,19 +100,19 @@ export class Outputs {
   readonly ownerRecord: PipelineTable<NonNullable<ReturnType<typeof planOwnerRecord>>>
   /** The host names that each object may not use, by `printRef` of the object. */
   readonly rejectedClaims: PipelineTable<readonly RejectedClaim[]>
-  /** The names in the routing table that a wildcard or regex server block could capture. */
+  /** The host names in the Lua routing table whose requests a wildcard or regex server block could take instead. */
   readonly tableNames: PipelineTable<TableName>
   /** The Ingress that serves each host name. */
   readonly hosts: PipelineTable<IngressHost>
   readonly problems: PipelineTable<Problem>
   /**
-   * The warnings of diagnostics.ts. The daemon commits them when it logs them, so they do not wait for a sync to
-   * succeed.
+   * The warnings of diagnostics.ts. The daemon commits them (clears them from the journal) when it logs them, without
+   * waiting for a sync to succeed.
    */
   readonly diagnostics: PipelineTable<Problem>
   /**
-   * The servers, by lower-case host. The committed values of this table and of `attachments` have the access checks
-   * that nginx applies now.
+   * The servers, by lower-case host. In this table and in `attachments`, the values as of the last commit have the
+   * access checks that nginx applies now.
    */
   readonly servers: PipelineTable<Server>
   /** Each route as it is attached to a listener, by routing table key and route. */

@@ -56,7 +56,7 @@ export function createRoutedRenderer(): RoutedRenderer {
       routing = routingOf(model, { ...defaultConfigPaths, ...definedOptions(paths) }, routing)
       const baseConfig = renderBaseConfig(routing)
       const { hash, table, hosts, used } = baseConfig
-      // No class is in use only if the configuration has no router, so there is no place for old classes either.
+      // If no class is in use, the configuration has no router, so there is no server to keep old classes in.
       const kept = used.size === 0 ? [] : keeper(used, { all: keep, entered }, routing.render)
       const all = [...used.values(), ...kept]
       const rendered = all.map(({ name }) => name).sort()

@@ -44,7 +44,10 @@ const escapes: { readonly [text: string]: string } = {
 const tokenPattern =
   /\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]{0,40}\}|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]?|\(\?(?:[imsxJU-]+[):]|P<|>|'\w+'|#[^)]*\))|[*+?}]\+/gs
 
-/** Translates a PCRE2 pattern. Returns `undefined` for syntax that PCRE2 rejects but JavaScript would accept. */
+/**
+ * Translates a PCRE2 pattern. Returns `undefined` for the known cases of syntax that PCRE2 rejects but JavaScript would
+ * accept.
+ */
 export function pcreSource(pattern: string): PcreSource | undefined {
   let flags = ''
   let isExact = true
@@ -80,7 +83,9 @@ export function pcreSource(pattern: string): PcreSource | undefined {
     if (text[2] === "'") return `(?<${text.slice(3, -1)}>`
     if (text[2] === '#') return ''
     if (!text.endsWith(')')) return approximate('(?:')
-    // An inline flag applies from its position onwards, but JavaScript's flags apply to the whole pattern.
+    // An inline flag such as `(?i)` applies from its position onwards, but JavaScript's flags apply to the whole
+    // pattern. So only `i`, `m` and `s` translate exactly, and only if nothing but `^`, `/` or other flags precedes
+    // them.
     if (!/^\(\?[ims]+\)$/.test(text) || !/^(?:[\^/]|\(\?[ims]+\))*$/.test(pattern.slice(0, at))) return approximate('')
     flags += text.slice(2, -1)
     return ''
@@ -88,7 +93,7 @@ export function pcreSource(pattern: string): PcreSource | undefined {
   const source = pattern.replaceAll(tokenPattern, (text, at: number) => {
     if (text[0] === '\\') return rewriteEscape(text)
     if (text[0] === '[') return rewriteClass(text)
-    // The remaining token is a possessive quantifier, such as `*+`, which loses its `+`.
+    // A token that does not start with `(` is a possessive quantifier, such as `*+`, which loses its `+`.
     return text[0] === '(' ? rewriteGroup(text, at) : approximate(text.slice(0, -1))
   })
   return isValid ? { source, flags, isExact } : undefined

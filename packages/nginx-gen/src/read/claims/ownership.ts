@@ -109,7 +109,7 @@ function sortByPrecedence(entries: readonly Entry[], record: readonly RecordedOw
   const absent = recorded.filter((one) => !present.has(precedenceKey(one)) && one.claimant.sharesWith.length > 0)
   const index = new NameIndex<Entry>()
   for (const one of absent) index.add(one)
-  // Those of them whose name a guest still uses.
+  // The absent owners whose name a guest still uses.
   const usedByGuests = new Set(
     owning.flatMap(({ claim, namespace }) =>
       index.overlapping(claim).filter(({ claimant }) => includesNamespace(claimant.sharesWith, namespace)),
@@ -214,13 +214,15 @@ function blocksClaim(owner: Entry, entry: Entry, grants: Grants): boolean {
   // A listener blocks other listeners, and the routes that are neither ACME solvers nor attached in its namespace.
   if (owner.claim.source === 'listener')
     return !isOfIngress(entry) && !isChallenge && !grants.isAttachedTo(entry, owner.namespace)
-  // An Ingress does not block a wildcard listener, because the Ingress gets its own requests first.
+  // An Ingress does not block a wildcard listener, because the Ingress receives the requests for its own hosts first
+  // anyway.
   if (source === 'listener' && match !== 'exact' && isOfIngress(owner)) return false
   // An ACME solver is allowed if the owner of a wildcard also has a route for exactly this host, on a Gateway in the
   // solver's namespace.
   const ownerOfHost = { ...owner, key: `${owner.namespace} ${entry.claim.name}` }
   if (source === 'route' && isChallenge && grants.isAttachedTo(ownerOfHost, entry.namespace)) return false
-  // A listener or solver is allowed if the owner has attached a route for the name to a Gateway in its namespace.
+  // A listener or ACME solver is allowed if the owner has attached a route for the name to a Gateway in the namespace
+  // of that listener or solver.
   return !((source === 'listener' || isChallenge) && grants.isAttachedTo(owner, entry.namespace))
 }
 
@@ -249,8 +251,8 @@ function decide(
     owners.set(ownedNameKey(entry), entry)
     index.add(entry)
   }
-  // Computes `foreignHosts`. A route without hostnames must not get the hosts of other namespaces' routes, unless they
-  // share the host with its namespace or attach to a Gateway there.
+  // Computes `foreignHosts`. A route without hostnames must not get the hosts of other namespaces' routes. A host is
+  // exempt if its owner shares it with the route's namespace, or has attached it to a Gateway in that namespace.
   const isHostless = ({ claim }: Entry): boolean => claim.match === 'unclaimed'
   const named = [
     ...new Set(routeEntries.filter((one) => !isHostless(one)).flatMap((one) => owners.get(ownedNameKey(one)) ?? [])),

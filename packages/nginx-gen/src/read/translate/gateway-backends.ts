@@ -40,7 +40,8 @@ function affinityOf(
 ): CookieAffinity | undefined {
   const { isOn, mode = 'balanced', cookie } = featureOf(features, affinity)
   if (!isOn) return undefined
-  // An Ingress can refer to the port by number, name or target port, and each gives a different backend name.
+  // The route also accepts the affinity cookies of equivalent Ingress backends. An Ingress can refer to the port by
+  // number, name or target port, and each gives a different backend name.
   const spellings = new Set([port.port, port.name, port.targetPort].filter(Boolean))
   const ingressBackends = Array.from(spellings, (one) => `${metadata?.namespace}-${metadata?.name}-${one}`)
   return { ...cookie, mode, locations: {}, ingressBackends }
