@@ -27,8 +27,8 @@ export interface NginxParts {
  */
 const oldWorkersMs = 500
 /**
- * Returns the timeout for loading a configuration, which is needed because nginx does not notify the controller of a
- * failed reload. It grows with the duration of `nginx -t`.
+ * Returns the timeout for loading a configuration: 30 s, plus 3 s for each full second that `nginx -t` took. It is
+ * needed because nginx does not notify the controller of a failed reload.
  */
 const loadLimitMs = (testMs: number): number => 30_000 + 3000 * Math.floor(testMs / 1000)
 
@@ -78,7 +78,7 @@ export function createHandover(
         writeFileSync(files.routesFile, (pending.lines ?? []).join(''), { mode: 0o600 })
         pending.lines = undefined
       },
-      // nginx fills the shared dictionaries that this reload recreates from the seed file.
+      // This reload recreates some of nginx's shared dictionaries. nginx fills them from the seed file.
       seed: async () =>
         writeFileSync(files.seedFile, JSON.stringify({ ...data, generation: await push.generation() }), {
           mode: 0o600,
@@ -148,8 +148,8 @@ function createDrain({ push, flags, log }: NginxParts): () => Promise<void> {
 }
 
 /**
- * Runs a push, with up to `--dynamic-configuration-retries` retries. The delay starts at 1 s and grows by a factor of
- * 1.3, as in ingress-nginx 1.15.
+ * Runs a push (an update of nginx's Lua data without a reload), with up to `--dynamic-configuration-retries` retries.
+ * The delay starts at 1 s and grows by a factor of 1.3, as in ingress-nginx 1.15.
  */
 export async function retryPush(
   parts: NginxParts,

@@ -28,7 +28,7 @@ export function recordEvent(
   const body = {
     apiVersion: 'events.k8s.io/v1',
     kind: 'Event',
-    // The API server rejects a generateName that ends with a dot.
+    // The prefix ends with a dash, because the API server rejects a generateName that ends with a dot.
     metadata: { namespace, generateName: `${event.regarding.name}-` },
     // `eventTime` must have microsecond precision.
     eventTime: `${new Date(nowMs).toISOString().replace('Z', '')}000Z`,

@@ -8,8 +8,8 @@ import type { ProxyContext } from '../proxy-context.ts'
 import { restartObstacles } from './restart-obstacles.ts'
 
 /**
- * Exits the process when the Node is deleted, or its addresses or pod CIDRs no longer match `baseline`, the values at
- * startup.
+ * Exits the process when the Node is deleted, or its addresses no longer match `baseline`, the values at startup. Its
+ * pod CIDRs are compared too if `detectLocalMode` is `NodeCIDR`.
  */
 export function exitOnNodeChange({ options, nodeInformer, nodeName }: ProxyContext, baseline: NodeBaseline): void {
   const usesPodCidrs = options.configuration.detectLocalMode === 'NodeCIDR'

@@ -38,6 +38,7 @@ export function printRoutes(routed: RoutedConfig, host: string | undefined): str
 function printHost(name: string, entry: HostEntry): string {
   if (entry.kind === 'alias') return `${name}: as ${entry.of}\n`
   if (entry.kind === 'moved') return `${name}: redirects with ${entry.status} to ${printParts(entry.target)}\n`
+  // `odd` has the prefixes that do not end in a slash. In all four path indexes, a number is an index into `routes`.
   const { redirects, exact, prefix, odd, patterns, routes } = entry
   const rows = [
     ...redirects.map(({ path, status, target }) => ['=', path, `${status} ${printParts(target)}`]),

@@ -248,7 +248,7 @@ const within = (inner: Cidr, outer: Cidr): boolean =>
   inner.family === outer.family && inner.first >= outer.first && inner.last <= outer.last
 const overlaps = (a: Cidr, b: Cidr): boolean => within(a, b) || within(b, a)
 
-/** Reports how much of `range` lies in an `ipBlock`, whose `except` ranges are `holes`. */
+/** Reports how much of `range` lies in `block` and outside its `excepted` ranges. */
 function coverage(range: Cidr, block: Cidr, excepted: readonly Cidr[]): 'all' | 'none' | 'some' {
   if (!overlaps(range, block) || excepted.some((hole) => within(range, hole))) return 'none'
   return within(range, block) && !excepted.some((hole) => overlaps(hole, range)) ? 'all' : 'some'

@@ -37,7 +37,8 @@ export function checkStart(input: StartCheckInput): StartFindings {
   const report = (isFatal: boolean, text: string): void => void (isFatal ? fatal : warnings).push(text)
   const hasOnlyOtherFamily = (cidrs: readonly string[]): boolean =>
     cidrs.length > 0 && familiesOf(cidrs).every((family) => family !== primaryFamily)
-  // CIDRs of the wrong family are fatal only if `detectLocalMode` depends on them to recognize Pod traffic.
+  // CIDRs of the wrong family are fatal only if `detectLocalMode` depends on them to recognize Pod traffic. For
+  // `clusterCIDRs`, the cluster must also be single-stack.
   if (hasOnlyOtherFamily(clusterCidrs))
     report(
       detectLocalMode === 'ClusterCIDR' && !isDualStack,

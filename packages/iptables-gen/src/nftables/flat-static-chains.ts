@@ -42,8 +42,8 @@ export function traitSet(trait: (typeof traits)[number], addressing: Addressing)
 }
 
 /**
- * Returns the name of the set of destinations that have a size class in this pool. With `bit`, the set holds those
- * whose class number has that bit set.
+ * Returns the name of the set of destinations that have a size class in this pool. Those with few endpoints have none,
+ * and use `smallLadder`. With `bit` (1, 2, 4 or 8), the set holds those whose class number has that bit set.
  */
 export function sizeSet(pool: Pool, addressing: Addressing, bit?: number): string {
   return `flat/size-${pool}-${addressing}${bit === undefined ? '' : `-${bit}`}`
@@ -173,8 +173,8 @@ function pickChains(pool: Pool, addressing: Addressing): readonly NftChain[] {
     const chainOf = (sizeClass: number): string => `${name}-${protocol}-${sizeClass}`
     return [
       { name: `${name}-${protocol}`, rules: [gotoRule(chainOf(0), hasSize()), ...smallLadder.map(draw)] },
-      // The class chains form a binomial tree, so a packet reaches the chain of its class by testing each bit at most
-      // once.
+      // A packet finds its class by testing the bits of the class number, highest first. It starts in the chain of
+      // class 0, and each set bit moves it to another chain: class 10 is reached through the chains 0, 8 and 10.
       ...sizeClasses.map((sizeClass) => ({
         name: chainOf(sizeClass),
         rules: [

@@ -37,7 +37,7 @@ export function parseContainer(name: string, lines: readonly string[]): NftConta
     )
     return elements && { kind: 'map', name, fields, elements }
   }
-  // Any other map is an endpoint map of the flat layout, whose values are DNAT targets.
+  // Any other map is taken to be an endpoint map of `--nftables-layout=flat`, whose values are DNAT targets.
   const elements = allDefined(
     items.map(({ key, value }) => {
       const to = parseTranslation(value)
@@ -55,7 +55,7 @@ function secondsOf(text: string): number {
 }
 
 const knownLine = /^(?:(?:type|typeof|flags|size|timeout|gc-interval|policy) .*|counter|auto-merge|elements = \{.*\})$/
-/** What nft may print after an element's key, and what does not affect matching. */
+/** Matches the comment, timeout and counters that nft may print after an element's key. They do not affect matching. */
 const annotations = / (?:comment "[^"]*"|(?:timeout|expires) \w+|counter packets \d+ bytes \d+)/g
 
 interface Element {

@@ -1,5 +1,5 @@
 // Generates what one Service port adds to the nftables table: its own chains and affinity sets, and its elements in the
-// shared sets and verdict maps. Used by both layouts.
+// shared sets and verdict maps. Used by both values of `--nftables-layout`: `kube-proxy` and `flat`.
 
 import { type Cidr, cidrOf, contains, familyBits } from '@kubewire/kube-model'
 import { isExternallyAccessible, usesClusterEndpoints, usesLocalEndpoints } from '../proxy/categorize-endpoints.ts'

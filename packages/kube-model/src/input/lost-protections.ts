@@ -37,8 +37,7 @@ export function lostProtections(
     const names = [String(steps.at(-1)), ...(typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : [])]
     // `helm --set` splits a key at each unescaped dot, so also try the joined path.
     if (steps.length > home.length + 1) names.push(steps.slice(home.length).join('.'))
-    // Only names of more than 12 characters may differ from a key, by up to two edits. Shorter ones must be equal to
-    // it.
+    // A name of more than 12 characters matches a key with up to two edits. A shorter name must match without any.
     const key = names
       .map((candidate) => nearestWord(candidate.trim(), keys, candidate.length > 12 ? 2 : 0))
       .find((one) => one !== undefined && !inPlace[one])
@@ -74,7 +73,8 @@ const textMaps = [['metadata', 'annotations'], ['data']]
 function rejectedParts({ object, unknown, misfits }: DecodedFields, home: readonly string[]): Part[] {
   const parts: Part[] = []
   for (const { steps, name, value } of unknown) parts.push({ steps: [...steps, name], value })
-  // A number or boolean directly in `home` is in the right place, and cannot contain another setting.
+  // `misfits` are values of the wrong type. Skip a number or boolean directly in `home`: it is in the right place, and
+  // cannot contain another setting.
   for (const { steps, key, value } of misfits)
     if ((typeof value !== 'number' && typeof value !== 'boolean') || steps.join() !== home.join())
       parts.push({ steps: key === undefined ? steps : [...steps, key], value })

@@ -1,7 +1,11 @@
-// The garbage collector, which the server runs in place of kube-controller-manager's. When an object is deleted, it
-// deletes the dependents that name it in `metadata.ownerReferences`. With `Orphan` propagation it removes those
-// references instead. With `Foreground` the owner remains until all its dependents are gone, whatever their
-// `blockOwnerDeletion`. References to owners that never existed are ignored.
+// The garbage collector, which the server runs in place of kube-controller-manager's. An object's dependents are the
+// objects that name it in `metadata.ownerReferences`. What happens to them depends on how the owner is deleted:
+//
+// - By default, they are deleted after it, unless they have another owner.
+// - With `Orphan` propagation, only their references are removed.
+// - With `Foreground`, the owner remains until all of them are gone, whatever their `blockOwnerDeletion`.
+//
+// References to owners that never existed do not cause a deletion.
 
 import { type ApiObject, type JsonObject, keyOfObject, storageKey, textAt } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'

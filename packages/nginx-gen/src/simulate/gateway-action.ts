@@ -109,8 +109,8 @@ function changedValue(old: string | undefined, { action, name, value = '' }: Hea
 }
 
 /**
- * Returns the request target after a path change. The part after a replaced prefix keeps the client's encoding, unless
- * the path has a dot segment.
+ * Returns the request target after a path change. The part after a replaced prefix keeps the client's encoding. It is
+ * taken from the normalized URI instead if the path has a dot segment, or does not literally start with the prefix.
  */
 function changedTarget(change: ActionEntry['path'], prefix: string, { request, uri }: RequestState): string {
   const [, raw = '', query = ''] = /^([^?#]*)([^#]*)/.exec(request.target) ?? []

@@ -20,8 +20,8 @@ export interface SimulatedConfig {
 }
 
 /**
- * Renders a model in the form that `chooseForm` selects for the controller with the same options. The result is cached
- * per model.
+ * Renders a model as ingress-ts would with the same options, that is, with hosts in the Lua routing table where
+ * possible. The result is cached per model.
  */
 export const runningConfig: (model: Model) => SimulatedConfig = oncePerObject((model: Model) => {
   const { tree, table } = renderRouted({ ...model, options: withRouteData(model.options) })

@@ -2,8 +2,8 @@
 // lead to it.
 
 /**
- * A connection between two cards. `span` is the minimum number of columns between them: 1 by default, or 0 to allow the
- * same column.
+ * A connection between two cards. `to` is placed at least `span` columns to the right of `from`: 1 by default, or 0 to
+ * allow the same column.
  */
 export interface LayerWire {
   readonly from: string

@@ -114,8 +114,8 @@ function wrappedHeight({ title }: Card, width: number): number {
 }
 
 /**
- * Groups the cards by column. Each column is sorted by the mean height of each card's predecessors, so that few wires
- * cross.
+ * Groups the cards by column. Each column is sorted by the mean vertical position of each card's predecessors, so that
+ * few wires cross.
  */
 function columnsOf(path: Path, layers: number): readonly (readonly Card[])[] {
   const columns: Card[][] = Array.from({ length: layers }, () => [])

@@ -59,8 +59,8 @@ function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
 }
 
 /**
- * Reports whether a name may be `SERVICE.NAMESPACE` or `POD.SERVICE`, which would no longer resolve with a trailing
- * dot.
+ * Reports whether a name may be a partial cluster name, such as `SERVICE.NAMESPACE`, `SERVICE.NAMESPACE.svc` or
+ * `POD.SERVICE`, which would no longer resolve with a trailing dot.
  */
 function needsSearchList(name: string, { services, namespaces }: ClusterSnapshot): boolean {
   const [last = '', before = '', ...more] = name.split('.').reverse()

@@ -1,5 +1,6 @@
-// Gives the pipeline's cells access to the cluster. Every lookup is recorded in the dependency graph (graph.ts), so
-// that a change to an object recomputes the cells that read it.
+// Gives the pipeline's cells access to the cluster. A cell is one run of a pipeline stage for one key, such as one
+// Ingress. Every lookup is recorded in the dependency graph (graph.ts), so that a change to an object recomputes the
+// cells that read it.
 
 import {
   compareObjects,

@@ -1,4 +1,5 @@
-// The types that every stage of the pipeline receives from pipeline.ts. ../graph/graph.ts explains stages and cells.
+// The types that every stage (step) of the ingress pipeline receives from pipeline.ts. A cell is one run of a stage for
+// one key, such as one Ingress; see ../graph/graph.ts.
 
 import type { Ingress, Problem } from '@kubewire/kube-model'
 import type { Routing } from '../../generate/routing/routing.ts'

@@ -69,8 +69,9 @@ export function areRedirectsServers({ settings }: Model): boolean {
   return settings['server-snippet'] !== ''
 }
 
-// Reports whether the settings read capture groups of the location's regex, which a named location does not have.
-// `rewrite` directives and values stored with the route do not count, because they have their own pattern.
+// Reports whether the settings read capture groups of the location's regex. A routed host is served by named locations,
+// which have no regex. `rewrite` directives and values stored with the route do not count, because they have their own
+// pattern.
 const needsCaptures = oncePerObject(({ body, server, redirects }: RenderedSettings): boolean => {
   const reads = (node: ConfigNode): boolean => {
     if (node.kind === 'raw') return readsCaptures(node.text)

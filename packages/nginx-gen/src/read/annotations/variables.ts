@@ -1,5 +1,6 @@
-// Checks the nginx variables in annotation values, for the annotation families. An unknown variable would make nginx
-// reject the whole configuration and block every later reload, so the Ingress that uses it is rejected instead.
+// Checks the nginx variables in annotation values, for the annotation parsers in this directory. An unknown variable
+// would make nginx reject the whole configuration and block every later reload, so the Ingress that uses it is rejected
+// instead.
 
 import type { Ingress } from '@kubewire/kube-model'
 import { definedVariables } from '../../language/syntax/snippet.ts'
@@ -125,9 +126,10 @@ export function isDefinedVariable(
 }
 
 /**
- * Reports whether an annotation may use a variable that is not built in. If snippets are allowed, any Ingress could
- * define it, so every valid name is accepted and `nginx -t` decides. The result must not depend on other Ingresses,
- * because the controller tests Ingresses on their own to find an invalid one.
+ * Reports whether an annotation may use a variable that is not built in. If snippet annotations are enabled and the
+ * risk level admits them, any Ingress could define the variable, so every valid name is accepted and `nginx -t`
+ * decides. The result must not depend on other Ingresses, because the controller tests Ingresses on their own to find
+ * an invalid one.
  */
 export function isUserVariable(name: string, context: ResolveContext): boolean {
   const { settings } = context

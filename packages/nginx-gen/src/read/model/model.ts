@@ -32,8 +32,8 @@ export interface Model {
   /** Present if Gateway API support is enabled and its resource kinds exist. */
   readonly gateway?: GatewayModel
   /**
-   * Set in a model of only part of a cluster: the host names of the rest that this part's server blocks could also
-   * match.
+   * Set only in a model that covers part of a cluster. It lists the host names outside that part which its wildcard or
+   * regex server blocks could also match.
    */
   readonly tableNames?: readonly TableName[]
 }

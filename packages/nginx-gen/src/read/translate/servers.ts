@@ -15,7 +15,10 @@ import { catchAllHost } from '../model/server.ts'
 import type { BackendDraft, ReadIngress, ServerDraft } from './drafts.ts'
 import { backendName, type LocationDraft, portText } from './rule-parts.ts'
 
-/** Builds the server drafts by host. `builtIn` supplies the settings of the catch-all server's default `/` location. */
+/**
+ * Builds the servers by host, as mutable drafts. `builtIn` is a nameless stand-in for an Ingress, which supplies the
+ * settings of the catch-all server's default `/` location.
+ */
 export function buildServers(
   ingresses: readonly ReadIngress[],
   backends: ReadonlyMap<string, BackendDraft>,
@@ -102,7 +105,7 @@ function rootLocation(
     backend: isKnown ? backend : defaultBackendName,
     serviceName: named?.service?.name ?? '',
     servicePort: portText(named),
-    // Only the built-in settings of the catch-all server come from an Ingress without a name.
+    // Only `builtIn`, the stand-in that `buildServers` uses for the catch-all server, has no name.
     ingress: reading.name === '' ? undefined : reading.ref,
     field: named === undefined ? 'spec.rules' : 'spec.defaultBackend',
     isDefaultBackend: true,
