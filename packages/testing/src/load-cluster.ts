@@ -131,7 +131,7 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
     ? { ...loaded, podCidrs: options.podCidr.split(',').map((text) => text.trim()) }
     : loaded
   const rejected = input.problems.filter(
-    // `CLI_REFUSED` marks an object that fails API validation.
+    // `CLI_REFUSED` marks an object that fails API validation, and `CLI_UNKNOWN_FIELD` one with an unknown field.
     (problem) => isUnreadable(problem) || ['CLI_REFUSED', 'CLI_UNKNOWN_FIELD'].includes(problem.code),
   )
   if (rejected.length > 0) throw new InputError(rejected.map(printProblem).join('\n'))

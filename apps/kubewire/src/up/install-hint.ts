@@ -1,8 +1,8 @@
 // Builds the command that `kubewire up` suggests for installing missing programs.
 
 /**
- * Returns the command that installs Debian packages. It also disables the nginx service, which Debian starts and
- * enables on installation, and which the demo does not need.
+ * Returns the command that installs Debian packages. With nginx, it also installs the modules and disables the nginx
+ * service, which Debian starts on installation and the demo does not need.
  */
 export function installHint(packages: readonly string[]): string {
   const names = new Set(packages.flatMap((name) => (name === 'nginx' ? [name, ...nginxModules] : [name])))

@@ -1,6 +1,6 @@
 // Simulates a request against a parsed nginx.conf, and extracts its outcome, access checks and directives. `ingress
-// compare` reads both configurations with this code, so Kubewire's side does not benefit from information that only its
-// model has.
+// compare` reads both ingress-nginx's configuration and Kubewire's with this code, so that it compares only what the
+// two files say.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import {

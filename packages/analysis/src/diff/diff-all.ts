@@ -125,7 +125,8 @@ function compare(
   }
   const applications = applicationChanges(inputs, new Set(sections.changes.map(({ subject }) => subject)))
   uncertainties.push(...applications.differing)
-  // The component diffs list NetworkPolicies as not compared. This function does compare them, so that line is removed.
+  // The separate Ingress, proxy and DNS diffs list NetworkPolicies as not compared. This function does compare them, so
+  // that line is removed.
   const policyLines = policiesNotCompared(inputs)
   const notCompared = [...new Set(componentResults.flatMap((part) => part.notCompared))].filter(
     (line) => !policyLines.includes(line),

@@ -1,6 +1,6 @@
 // The DNS step of `explain`. It checks that the client's query reaches the DNS Pods, and interprets the simulated
 // lookup from look-up.ts. If the name does not resolve, it finds the cause in the Service, the Pod's search list or the
-// Corefile.
+// Corefile. A *hop* is one reported result, and a `Plan` lists hops and the steps still to run.
 
 import { type Explanation, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
 import { corefileOf } from '../input/cluster-dns.ts'
@@ -211,7 +211,8 @@ function whyNoRecord(
     })
   if (service.spec?.clusterIP === 'None') {
     const ready = context.pods
-      // The fallback selector matches no Pod, because a Service without a selector selects none.
+      // A Service without a selector selects no Pod. `{}` would match all Pods, so the fallback is a label that none
+      // has.
       .select(intended.namespace, { matchLabels: service.spec.selector ?? { '': '' } })
       .filter(({ isReady }) => isReady)
     // If the name is the Service's own, or no Pod is ready, the cause is the lack of endpoints. Otherwise the name is
@@ -330,7 +331,7 @@ function pathToDns(context: ExplainContext, pod: KnownPod): Plan {
   const from = peerOf(pod)
   const service = context.snapshot.services.get('kube-dns', 'kube-system')
   // Follow the query through the kube-dns Service only if the input shows its Pods, or shows that it has none.
-  // Otherwise check only the client's egress to a typical DNS Pod. The fallback selector matches no Pod.
+  // Otherwise check only the client's egress to a typical DNS Pod. The selector `{ '': '' }` matches no Pod.
   const isKnown =
     service?.spec?.ports?.some(({ port, protocol }) => port === 53 && protocol === 'UDP') &&
     (context.pods.select('kube-system', { matchLabels: service.spec.selector ?? { '': '' } }).length > 0 ||

@@ -5,8 +5,9 @@ import type { Input } from '../input/input.ts'
 import { otherRoutes, vendorObjectForHost } from '../input/vendor-objects.ts'
 
 /**
- * Returns why the simulation is inconclusive, or undefined. Either an object of another routing API names the host, or
- * the host is not served and some input was not rendered.
+ * Returns why the simulation is inconclusive, or undefined. There are two reasons:
+ * - an object of another product's routing API names the host;
+ * - the host is not served, and some input was not rendered.
  */
 export function requestUncertainty(
   { objects, skipped = [] }: Input,

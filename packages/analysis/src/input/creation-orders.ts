@@ -17,8 +17,8 @@ interface Contender {
 }
 
 /**
- * Returns the Ingresses that compete for the host, followed or preceded by the routes that do. Each of the two groups
- * is included only if it has several objects, at least one of them without a creation timestamp.
+ * Returns the Ingresses and routes that compete for the host. Ingresses form one group, and routes another. A group is
+ * included only if it has several objects, at least one of them without a creation timestamp.
  */
 export function undatedContenders(input: Input, host: string): readonly Contender[] {
   const all = new Set(

@@ -177,8 +177,8 @@ function translate({ address, port }: DnatAddress, choices: number, where: strin
 }
 
 /**
- * Simulates the flat layout's random slot lookup: one path for each filled slot, and one that continues if the slot is
- * empty.
+ * Simulates a `draw` statement, which picks a random slot of an endpoint map and DNATs to the endpoint in it. Returns
+ * one path for each filled slot, and one that continues to the next rule if some slots are empty.
  */
 function draw(
   { protocol, fields, slots, map }: Extract<NftStatement, { readonly kind: 'draw' }>,
@@ -194,8 +194,8 @@ function draw(
   return probability > 0 ? [...hits, through({ ...branch, probability })] : hits
 }
 
-// In the flat layout, several consecutive `draw` rules can select the same slot. Those paths are merged, unless their
-// marks or assumptions differ.
+// Merges the paths on which different `draw` rules of a chain selected the same slot, and adds up their probabilities.
+// Paths whose marks or assumptions differ stay separate.
 function mergeDraws(results: readonly Result[]): readonly Result[] {
   const merged = new Map<string | Result, Result>()
   for (const result of results) {

@@ -1,5 +1,6 @@
-// Writes the events of a watch to the HTTP response, for `serveRequest`. Each object is serialized once for all
-// watchers. Injected faults filter the events before they are written.
+// Writes the events (*frames*) of a watch to the HTTP response, for `serveRequest`. In the default format, each object
+// is serialized once for all watchers. Injected faults, which tests use to disturb a watch, filter the events before
+// they are written.
 
 import type { ServerResponse } from 'node:http'
 import type { Clock } from '../clock.ts'

@@ -75,7 +75,7 @@ export interface RequestSpec {
   readonly rawPath?: boolean
   /** The HTTP version, such as `2`. */
   readonly http?: string
-  /** A port to connect to instead of making an HTTP request, as is `udp`. `send` is the text to send there. */
+  /** `tcp` or `udp` names a port to connect to instead of making an HTTP request. `send` is the text to send to it. */
   readonly tcp?: number
   readonly udp?: number
   readonly send?: string

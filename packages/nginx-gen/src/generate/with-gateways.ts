@@ -26,8 +26,8 @@ import { withAllLostTies } from './routing/grpc-ties.ts'
 import { attachmentKeys, withChallenges } from './routing/solver-routes.ts'
 
 /**
- * Returns the translation with the Gateways' ports, streams, backends and problems added. Listeners and hostnames that
- * host ownership rejects are removed first.
+ * Returns the translation with the Gateways' ports, streams, backends and problems added. Listeners and hostnames are
+ * removed first if host ownership (the rule that a host name belongs to one namespace) rejects them.
  */
 export function withGateways<T extends WithProblems<Model>>(
   translation: T,
@@ -90,7 +90,8 @@ export function withGateways<T extends WithProblems<Model>>(
     ({ routes }) => routes,
     (name) => hasIngressHost(model, name),
   )
-  // Reading an empty Ingress gives a `denied` message only if an access restriction in the ConfigMap cannot be applied.
+  // `denied` says why an access restriction in the ConfigMap cannot be applied, if so. An empty Ingress is read to get
+  // it, because that has no error of its own.
   const gateway = { resolution, ports, streams, passthrough, features, denied: reader({}).denied, loaded: [...loaded] }
   const value = withGatewayParts(model, gateway, { ...resources, backends })
   const problems = gatewayFaults(value).map((error) => gatewayProblem(error, options.gateway))

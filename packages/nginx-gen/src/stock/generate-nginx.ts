@@ -101,7 +101,7 @@ export interface GeneratedNginx {
 interface CachedResult extends Translated {
   readonly flags: Partial<ControllerOptions>
   readonly read: ReadObjects
-  /** The parsed objects by kind, before any replacement is added. */
+  /** The parsed objects by kind, before `readInput` adds any, such as an assumed IngressClass. */
   readonly given: ClusterSnapshot
   readonly renderer: Renderer
 }

@@ -10,7 +10,10 @@ import { commentOf, inChain, type StaticSection } from './section.ts'
 /** The IPv4 loopback range. */
 export const localnet: Cidr = parseCidr('127.0.0.0/8') as Cidr
 
-/** Drops new connections to loopback addresses from non-loopback sources, if `localhostNodePorts` is on. */
+/**
+ * If `localhostNodePorts` is on, drops new connections to loopback addresses from non-loopback sources, except those
+ * that DNAT sent there.
+ */
 export const localnetGuardSection: StaticSection = ({ options }) =>
   options.localhostNodePorts
     ? inChain(

@@ -89,10 +89,11 @@ function mayChangeAddress(context: RenderContext): boolean {
 }
 
 /**
- * Lists the access rules of a location as tokens for the session record.
+ * Lists the access rules of a location as tokens (short words) for the session record. `logins` are its authentication
+ * methods.
  *
- * Source ranges that are stored in the routing table get no token. The token is a hash of the ranges and is written to
- * nginx.conf, so every change of the ranges would cause a reload. Those ranges need no token, because no snippet
+ * The token of a list of source ranges is a hash of them, and is written to nginx.conf. Ranges that are stored in the
+ * routing table get none, or every change of them would cause a reload. They need none either, because no snippet
  * affects them and Lua interprets them as the controller does.
  */
 function listRuleTokens(requirements: AccessRequirements, context: RenderContext): readonly string[] {
@@ -167,7 +168,8 @@ function passthroughNames({ servers, gateway, options }: Model): ReadonlyMap<num
   }
   for (const { own: ownPorts, hosts } of gateway?.passthrough ?? [])
     for (const { hostname, route, targets } of hosts) {
-      // Lists all Services, because the first hop does not know which one the second hop will choose.
+      // The `stream` server that reads the SNI name records the session before a later one picks the backend, so all
+      // Services are listed.
       const services = targets.flatMap(({ backend }) => backend?.service ?? [])
       if (route !== undefined) add(ownPorts?.localPort ?? options.httpsPort, hostname, printOrigin(route, services))
     }
@@ -197,9 +199,9 @@ export function renderPassthroughRecording(model: Model): readonly ConfigNode[] 
 }
 
 /**
- * Renders the `proxy_pass` of a first hop, and the map that it needs in the `stream` block. The script records a
- * connection when nginx evaluates `$stream_note`. The map omits that variable for connections that go to the HTTPS
- * server (`terminating`), so the script does not run for them.
+ * Renders the `proxy_pass` of the `stream` server that reads the SNI name, and the map that it needs. The njs script
+ * records a connection when nginx evaluates `$stream_note`. The map omits that variable for connections that go to the
+ * HTTPS server (`terminating`), so the script does not run for them.
  */
 export function renderRecordedTarget(
   target: string,

@@ -23,8 +23,9 @@ export function orderPaths(
   for (const { path, pathType } of drafts) if (pathType === 'Exact') exact.add(path)
   const locations: Split[] = []
   for (const draft of sorted) addSplit(draft, exact, locations)
-  // COMPAT: this is checked after splitting. So `/foo` with the rewrite target `/foo` forces regexes, because the
-  // target differs from `/foo/` (template enforceRegexModifier runs after updateServerLocations).
+  // COMPAT: a rewrite target that differs from the path forces regexes, and this is checked after splitting. So even
+  // `/foo` with the target `/foo` does, because splitting gives the path `/foo/` (template enforceRegexModifier runs
+  // after updateServerLocations).
   const usesRegex = locations.some(({ draft, path }) => forcesRegex(featureOf(draft.features, rewrite), path))
   const usable = usesRegex ? locations.filter((split) => isUsable(split, host, problems)) : locations
   const finished = usable.map(({ draft, path, pathType }) => finish(draft, path, pathType, usesRegex))
