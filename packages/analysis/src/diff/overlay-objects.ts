@@ -1,6 +1,6 @@
-// Computes the objects that a cluster would have after `kubectl apply` of some files, for `diff --live`. Applied
-// objects keep the fields that the API server had filled in. As with `kubectl apply`, objects that are not in the files
-// remain.
+// Computes the objects that a cluster would have after `kubectl apply` of some files, for `diff --live`. An applied
+// object keeps its live status and creation time, and a Service also its allocated addresses and ports. As with
+// `kubectl apply`, objects that are not in the files remain.
 
 import {
   deepEqual,

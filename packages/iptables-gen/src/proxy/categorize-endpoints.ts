@@ -90,8 +90,8 @@ function isAdmitted(
 }
 
 /**
- * Returns the ready endpoints that the hints allow. If there are none, falls back to those that are terminating but
- * still serving.
+ * Returns the ready endpoints that the hints allow. If there are none, falls back to all endpoints that are terminating
+ * but still serving, regardless of hints.
  */
 function readyOrTerminating(
   endpoints: readonly EndpointInfo[],

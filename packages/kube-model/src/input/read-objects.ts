@@ -46,9 +46,10 @@ export interface ReadObjects {
 }
 
 /**
- * Returns the objects as an API server would store them, and an error for each unusable one. Of duplicates, the last
- * counts even if it is unusable, because an earlier version may lack its access restrictions. The exception is an
- * invalid version without restrictions, which does not replace an earlier one that has them.
+ * Returns the objects as an API server would store them, and an error for each unusable one.
+ *
+ * If an object is defined twice, the last version counts even if it is unusable, because the earlier one may lack its
+ * access restrictions. However, an invalid version without restrictions does not replace one that has them.
  *
  * @param before - an earlier result for the same `checks`. Objects that are identical to its objects are not read
  * again.

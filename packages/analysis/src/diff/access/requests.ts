@@ -104,8 +104,8 @@ export function compareRequests(
     const hostRequests = hasRoute ? withOffloadedRequests(directRequests, proxies) : directRequests
     const host = hostRequests.requests[0]?.host ?? ''
     let isServedElsewhere: boolean | undefined
-    // A request that matches no rule may still be served by an unrendered chart or by another product's object that
-    // names the host. `classify` then reports a possible cut instead of a cut.
+    // A request that matches no rule may still be served by an unrendered chart, or by another product's object that
+    // names the host. `classify` then reports that the client may lose access, instead of that it does.
     const mayBeServedUnseen = (): boolean => {
       const { context } = workloadsOf(now.input)
       isServedElsewhere ??=
@@ -171,8 +171,8 @@ function isPreflight({ request }: RequestFinding): boolean {
 }
 
 /**
- * Returns the entries for `diff`: one for each rule that is newly exposed or cut, and one for each protection that a
- * rule loses.
+ * Returns the entries for `diff`: one for each rule that is newly exposed or is cut (no longer reachable), and one for
+ * each protection that a rule loses.
  */
 export function requestEntries(
   inputs: readonly [Input, Input],
@@ -211,8 +211,11 @@ export function requestEntries(
 }
 
 /**
- * Returns the differences between simulated requests, for `ingress diff` and for the `changes` section of `diff`. They
- * are split into lost protections and other changes on hosts with routes, and changes on hosts with only Ingresses.
+ * Returns the differences between simulated requests, for `ingress diff` and for the `changes` section of `diff`:
+ *
+ * - `lost`: lost protections on hosts with Gateway API routes;
+ * - `ofRoutes`: the other changes on those hosts;
+ * - `ofIngresses`: changes on hosts with only Ingresses.
  */
 export function requestChanges(
   inputs: readonly [Input, Input],

@@ -124,7 +124,8 @@ function compareRequest(
     )
     return findings.map((finding) => ({ request, ...answers, finding, paths, isAtOneAddress }))
   }
-  // If entry points were only removed, each one that no other entry point replaces is checked for a cut.
+  // If entry points were removed and none was added, check whether the client loses access through each removed one
+  // that no other entry point replaces.
   const removedEntryPoints = [...old].filter(
     ([name, paths]) =>
       keptEntryPoints.length === now.size && !now.has(name) && !pathsOf(now).some((path) => takesOver(path, paths)),
@@ -136,9 +137,9 @@ function compareRequest(
 }
 
 /**
- * Reports whether a path through another entry point replaces a deleted rule. That entry point has a different address,
- * so it counts only if it looks like a migration: a route or a rule with the same path, which leads to the same
- * Service.
+ * Reports whether a network path through another entry point replaces one of the `deleted` ones. That entry point has a
+ * different address, so it counts only if it looks like a migration. It must lead to the same Service, and its rule
+ * must belong to a Gateway API route or have the same URL path.
  */
 function takesOver({ answer }: AccessPath, deleted: readonly AccessPath[]): boolean {
   return deleted.some(({ answer: { rule, backends } }) => {

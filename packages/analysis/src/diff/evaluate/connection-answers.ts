@@ -10,9 +10,9 @@ import type { AccessAnswer } from './answer.ts'
 const outcomes = { reaches: 'in', partly: 'partly', unknown: 'unknown', fails: 'out' } as const
 
 /**
- * Converts the hops of a connection (the steps that `explain` followed) into an answer. Uncertainty about credentials,
- * source ranges or policies is not listed in `uncertainties`, because adding a protection would then look like a
- * possible cut.
+ * Converts the hops of a connection (the steps that `explain` followed) into the answer that `diff` compares. `diff`
+ * reports a new entry in `uncertainties` as a possibly broken connection. Uncertainty about credentials, source ranges
+ * or policies is therefore left out, or adding a protection would be reported that way.
  */
 export function hopsAnswer(hops: readonly Hop[]): AccessAnswer {
   const outcome = outcomes[verdictOf(hops)]

@@ -1,5 +1,5 @@
 // Chooses the connections that `diff` follows end to end on both sides (the old and the new input) with the engine of
-// `explain`: each published URL, each Service port, and each workload's use of cluster DNS. Called by
+// `explain`: published URLs, the Service ports of changed namespaces, and each workload's use of cluster DNS. Called by
 // access/broken-connections.ts.
 
 import { keyOf, printRef, refOf } from '@kubewire/kube-model'
@@ -103,7 +103,8 @@ function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<s
 }
 
 /**
- * Returns a check for each workload on both sides, which has a hop only if the workload does not use the cluster DNS.
+ * Returns a check for each workload that exists on both sides. Its `follow` returns a hop (a step of the connection)
+ * only if the workload does not use the cluster DNS.
  */
 function dnsChecks([before, after]: readonly [Input, Input]): readonly ConnectionCheck[] {
   return [...workloadsOf(after).clients].flatMap(([subject, newPod]) => {

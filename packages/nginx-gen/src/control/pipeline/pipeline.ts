@@ -1,5 +1,6 @@
 // The ingress pipeline: it turns the cluster's objects into what nginx should run, and recomputes only what a change
-// affects. ../graph/graph.ts explains its stages, cells and tables, and ../graph/stage-order.ts lists the stages.
+// affects. A *stage* is one step of that computation, and a *cell* is its result for one key, such as one Ingress.
+// Cells write their output to *tables*. See ../graph/graph.ts, and ../graph/stage-order.ts for the list of stages.
 //
 // The daemon calls `note` for each changed object, which marks the cells that read it. The synchronizer
 // (../sync/synchronizer.ts) calls `update` to recompute them. A start or a change of the main ConfigMap marks every
@@ -7,7 +8,7 @@
 //
 // - data for shared memory: routes, endpoints and certificates, which need no reload;
 // - *settings classes*: named locations, each shared by all paths with equal settings;
-// - the *base configuration*: the rest of nginx.conf.
+// - the *base configuration* (`frame`): the rest of nginx.conf.
 
 import { deepEqual, type Ingress, keyOf, type Problem } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
@@ -55,6 +56,7 @@ export interface PipelineOptions extends Omit<StateRendererOptions, 'resolve'> {
 /** Computes nginx's configuration and data incrementally from a live view of the cluster. */
 export class Pipeline {
   readonly outputs: Outputs
+  /** The objects and settings that nginx has rejected, and the last good versions that replace them. */
   readonly quarantine: Quarantine
   readonly gateway: GatewayStages
   readonly view: ClusterView
@@ -97,7 +99,7 @@ export class Pipeline {
     this.configure()
   }
 
-  /** The current settings. They and `frame`, the base configuration, exist only after the first `update`. */
+  /** The current settings. Like `frame`, they exist only after the first `update`. */
   get settings(): PipelineSettings {
     return this.#settings as PipelineSettings
   }
@@ -115,8 +117,8 @@ export class Pipeline {
     const { kind, key } = change
     if (kind !== 'endpointSlices' && kind !== 'names') {
       this.#hasNewObjects = true
-      // Reset the rules now: they also depend on Services that no cell reads, and no `update` follows a change to
-      // those.
+      // Discard the cached session rules here rather than in `update`. They also depend on Services that no cell reads,
+      // and no `update` follows a change to such a Service.
       this.#sessionRules = undefined
     }
     // `kinds` means that a new kind of object is being watched.
@@ -140,7 +142,8 @@ export class Pipeline {
   /** Recomputes the marked cells. It throws only if an extension throws. */
   update(): void {
     this.#model = undefined
-    // The quarantine can change these tables without a call to `note`, so compare their versions.
+    // The session rules depend on these tables. The quarantine can change them without a call to `note`, so compare
+    // their versions before and after the run.
     const tables = [this.outputs.translated, this.gateway.routes, this.gateway.gateways, this.#baseConfig.frames]
     const versions = tables.map(({ version }) => version)
     this.#graph.run()
@@ -204,7 +207,8 @@ export class Pipeline {
           rejected,
           neighbours,
           servesLastGood,
-          // `prefix-denial` is the last fallback. If nginx rejects that too, nothing is left to answer 503.
+          // `prefix-denial` is the last fallback: a replacement Ingress that returns 503, with each regex shortened to
+          // its literal prefix. If nginx rejects that too, nothing is left to answer 503.
           isDenied: version !== 'prefix-denial' && denialOf(wanted, this.settings.context) !== undefined,
         },
       ]

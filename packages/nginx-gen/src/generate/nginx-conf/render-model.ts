@@ -31,14 +31,17 @@ export interface RenderModel {
    */
   readonly hoists: boolean
   /**
-   * How much of the configuration is moved into Lua (see read/flags/form.ts). The forms with a routing table apply only
-   * while settings classes (named locations shared by all routes with equal settings) are rendered. A host that keeps
-   * its own server block is rendered without them.
+   * How much of the configuration is moved into Lua (see read/flags/form.ts). This is a form with a routing table only
+   * while a settings class (a named location shared by all routes with equal settings) is rendered, and never for a
+   * host that has its own server block.
    */
   readonly form: ConfigForm
   /** The location defaults that are written in the `http` block. */
   readonly defaults: readonly ConfigNode[]
-  /** An index of the hoisted `defaults`, with which a location omits the directives that it inherits unchanged. */
+  /**
+   * An index of `defaults`, with which a location omits the directives that it inherits unchanged. It is empty unless
+   * `hoists` is true.
+   */
   readonly inherited: Inherited
   /** Caches the settings part of locations, first by annotation values and then by the other inputs. */
   readonly rendered: WeakMap<FeatureValues, Map<SettingsKey, RenderedSettings>>

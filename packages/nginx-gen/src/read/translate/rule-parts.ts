@@ -141,7 +141,10 @@ export function normalPath(path: IngressPath): { readonly path: string; readonly
   return { path: path.path || '/', pathType: path.pathType === 'Exact' ? 'Exact' : 'Prefix' }
 }
 
-/** Returns the model's name for a backend, `namespace-service-port`, or `undefined` if it is not a Service. */
+/**
+ * Returns the model's name for a backend, or `undefined` if it is not a Service. The name is `namespace-service-port`,
+ * with a suffix if it is in `ambiguous`.
+ */
 export function backendName(
   { namespace, ambiguous }: BackendScope,
   backend: IngressBackend | undefined,
