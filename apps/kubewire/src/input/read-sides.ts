@@ -146,6 +146,7 @@ async function readOnePair(
   output: Output,
 ): Promise<DiffSides> {
   const { values: valuesFiles = [] } = values
+  // `own` returns a side's version of a file, or `undefined` if the side lacks it.
   const missingValuesFile = valuesFiles.find((file) => sides.every(({ own }) => own(file) === undefined))
   if (missingValuesFile !== undefined)
     throw new InputError(`the values file ${missingValuesFile} is in neither revision`)

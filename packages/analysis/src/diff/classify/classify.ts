@@ -1,5 +1,10 @@
-// Classifies the difference between the old and the new answer to one access check. This is the only code that decides
-// whether a change is reported as exposed, a lost protection, cut or opened. Every comparison in diff/access uses it.
+// Classifies the difference between the old and the new answer to one access check, for the comparisons in diff/access.
+// The main classes are:
+//
+// - `exposed`: an external client reaches something for the first time;
+// - `lostProtections`: a protection no longer applies, or is weaker;
+// - `cut`: a connection no longer works;
+// - `opened`: NetworkPolicy now allows a connection inside the cluster.
 //
 // An answer's `outcome` is `in` (admitted), `out` (not admitted), `partly` or `unknown`. Its `barrier` is the
 // protection that denies the client. Its `guards` are the protections that still apply to an admitted client, such as a
