@@ -9,10 +9,10 @@ import { runDbg } from './dbg.ts'
 import { serve } from './serve.ts'
 import { ingressNginxVersion, version } from './version.ts'
 
-// Delay V8's optimising compiler (the default budget is 67,584 bytes of bytecode). With thousands of Ingresses, it
-// spent half of the startup time on code that runs once. Hot code is still optimised, a little later. Three times this
-// budget starts faster still, but the first changes then take twice as long.
-// Only the V8 of Node 20 has this flag.
+// Delay V8's optimising compiler, by raising its budget from the default of 67,584 bytes of bytecode to 400,000. With
+// thousands of Ingresses, it spent half of the startup time on code that runs once. Hot code is still optimised, a
+// little later. A budget of 1,200,000 starts faster still, but the first changes then take twice as long. Only the V8
+// of Node 20 has this flag.
 if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=400000')
 // By default V8 lets the heap grow to four times its live size.
 setFlagsFromString('--heap-growing-percent=40')

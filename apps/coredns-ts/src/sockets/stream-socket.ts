@@ -1,5 +1,5 @@
-// The subset of `node:net` that the TCP, TLS and HTTPS listeners use. Both Node's sockets and the raw descriptors of
-// the batched backend implement it.
+// The subset of `node:net` that the TCP, TLS and HTTPS listeners use. Node's sockets implement it, and so do the raw
+// file descriptors of the batched backend, which calls libc through FFI.
 
 import type { Socket } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'

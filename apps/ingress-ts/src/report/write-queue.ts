@@ -36,7 +36,8 @@ export function createWriteQueue(what: string, log: Log): WriteQueue {
     try {
       await write?.send()
     } catch (error) {
-      // A 404 or 409 is not retried: the object was deleted or changed, and its watch event triggers a new plan.
+      // A 404 or 409 is not retried: the object was deleted or changed, and its watch event makes the caller compute
+      // its writes again.
       if (!(error instanceof WatchError && [404, 409].includes(error.status?.code ?? 0))) {
         const level = lastErrors.get(key) === String(error) ? 'debug' : 'warn'
         lastErrors.set(key, String(error))

@@ -219,8 +219,8 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
   const isAnyName = from.kind === 'address' && published === undefined && addressed.length === 0
   // Ranks 0 and 1 mean an exact or wildcard host, and 2 a rule without a host.
   const entryPoints = all.filter((one) => one.rank < (isAnyName ? unmatchedRank : 2) || addressed.includes(one))
-  // A TCP or UDP listener accepts any name. If an Ingress or route elsewhere lists this name, DNS probably points there
-  // instead.
+  // A TCP or UDP listener accepts any name. If an Ingress or route elsewhere lists this name (`isRouted`), DNS probably
+  // points at that one instead.
   if (
     !isHttp(request) &&
     addressed.length === 0 &&

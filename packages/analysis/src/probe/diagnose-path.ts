@@ -1,5 +1,8 @@
 // Interprets what `explain --probe` observed for one client: the lookup, the reply from the destination, and whether a
 // backend explains that reply. The results are hops, the steps of the connection's path. Called from diagnose-probe.ts.
+//
+// `clientPath.front` is the ingress controller or Gateway on the path, if any. Among the observations (`seen`), `front`
+// is its reply through a port-forward, and `direct` has the backends' replies to direct connections.
 
 import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
@@ -37,7 +40,7 @@ export function diagnosePath(
     const hop = diagnoseBackend(clientPath, backend, direct.get(backend), backends.get(backend) ?? {}, candidateCauses)
     if (hop === undefined) return []
     // If the request to the backend was only guessed and no real request was sent, a failure that blames the route may
-    // be the guess's fault.
+    // be due to a wrong guess.
     const isUncertain =
       hop.verdict === 'fails' && backend.isGuess && last === undefined && hop.cause?.object === candidateCauses.route
     const forwarded = backends.get(backend)?.forwarded?.outcome
@@ -142,7 +145,6 @@ function diagnoseConnection(
     attempt && !isConnected(attempt.reply)
       ? diagnoseUnconnected(context, seen, attempt, backendHops, candidateCauses)
       : undefined
-  // `seen.front` is the controller's reply through a port-forward.
   if (seen.front?.outcome === 'refused')
     return [
       (unconnected ? fails : unknown)('service', {

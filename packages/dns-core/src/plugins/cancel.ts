@@ -23,7 +23,8 @@ export const cancel: PluginDefinition<{ readonly timeoutMs: number }> = definePl
     return { timeoutMs: timeoutMs ?? 5001 }
   },
   create: ({ timeoutMs }, ports) => ({
-    // This plugin never edits a reply, so the server may bypass it with pre-encoded responses for any name.
+    // This plugin never edits a reply and treats all names alike, so the server may answer repeated queries from stored
+    // bytes without calling it.
     isTransparent: true,
     treatsAlike: () => true,
     handle(query, context) {

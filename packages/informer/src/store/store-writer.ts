@@ -9,9 +9,10 @@ import type { StoreContent } from './store-content.ts'
 
 /**
  * The number of deleted uids that are remembered, so that a late event cannot bring an object back. A remembered uid is
- * accepted again only with a newer resourceVersion, as when an object matches a selector again. Only deletions from
- * watch events are remembered. A list may omit an object by mistake, for example if the end of a streamed list is
- * marked too early.
+ * accepted again only with a newer resourceVersion, as when an object matches a selector again.
+ *
+ * Only deletions from watch events are remembered, because a list may omit an object by mistake, for example if the end
+ * of a streamed list is marked too early.
  */
 const rememberedDeletions = 4096
 

@@ -190,7 +190,8 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
     return this.#opened().has(name)
   }
 
-  // `MapIterator` would need TypeScript 5.6.
+  // These return types are derived from `ReadonlyMap`, because their name, `MapIterator`, exists only since TypeScript
+  // 5.6.
   entries(): ReturnType<ReadonlyMap<string, Chain>['entries']> {
     return this.#opened().entries()
   }

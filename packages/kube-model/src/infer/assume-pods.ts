@@ -42,9 +42,12 @@ interface Workload extends KubeObject {
 const maxReplicas = 50
 
 /**
- * Lists the Pods among the objects and those that their workloads would create, by namespace and name. A DaemonSet
- * gets one on each Node; other workloads' Pods have no node. A workload whose Pods or ReplicaSets are among the
- * objects gets no more. Completed Pods are omitted.
+ * Lists the Pods among the objects and those that their workloads would create, by namespace and name. Completed Pods
+ * are omitted.
+ *
+ * - A DaemonSet gets one Pod on each Node, or a single one if there are no Nodes.
+ * - Any other workload gets at most 50. They have no node, unless the template names one or uses `hostNetwork`.
+ * - A workload whose Pods or ReplicaSets are among the objects gets no more.
  */
 export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod[] {
   const pods: AssumedPod[] = []

@@ -31,7 +31,8 @@ function createLua(model: Model, routes?: RouteLookup): LuaPort {
   return kubewireLua({
     isUnderAlias: (host) => underAliases.has(host),
     hasCertificate: (host) => Object.hasOwn(model.tls.hosts, host),
-    // A qualified name includes the namespace and Service. The model has one only if ordinary names would collide.
+    // If several Services would get the same backend name, a longer, qualified name tells them apart. Lua asks with
+    // that name whether such a backend exists.
     isQualified: (backend) => counts.has(backend),
     endpointCount: (backend) => counts.get(backend),
     canaryShare: (name, headers) => {

@@ -20,7 +20,8 @@ export interface TraceFields<Q extends TraceRequest = TraceRequest> {
   /** Returns the trace request that the fields describe. */
   read(): Q
   /**
-   * Fills the fields from the drafts. A field that already has its value is not touched, so typing is not disturbed.
+   * Fills the fields from `drafts`, which has the current input of each form. A field that already has its value is not
+   * touched, so typing is not disturbed.
    */
   show(drafts: Drafts): void
 }

@@ -1,9 +1,11 @@
 // Derives the guards of a simulated request: the protections that still apply after the client is admitted, such as
 // rate limits and TLS to the backend. `diff` and `ingress compare` report a guard that is removed or weakened.
 //
-// A higher `level` is more permissive. The removal of an `isImplicit` guard is not reported, and the loss of an
-// `onlyWithRoutes` guard is reported only if a Gateway API route is involved. `show` builds a command that demonstrates
-// the loss.
+// - `level`: a higher one is more permissive.
+// - `isImplicit`: the guard's removal is not reported.
+// - `onlyWithRoutes`: its loss is reported only if a Gateway API route is involved.
+// - `partOf`: its loss is not reported separately if this broader guard is lost too.
+// - `show`: builds a command that demonstrates the loss.
 
 import { keyOf, type Service } from '@kubewire/kube-model'
 import { isInspected, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'

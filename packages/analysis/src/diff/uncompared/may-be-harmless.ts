@@ -17,7 +17,7 @@ export function suggestsAccess(path: string): boolean {
   return accessWords.test(path.replaceAll(/(?<=[a-z])(?=[A-Z])|[\W_]+/g, ' '))
 }
 
-/** These words are too common to fail a CI check, but a path that contains one is never suggested as harmless. */
+/** Words that are too common for `suggestsAccess`. A path that contains one is still never suggested as harmless. */
 const suspiciousWords =
   /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\b(?:ports?|http\.paths)\b/i
 

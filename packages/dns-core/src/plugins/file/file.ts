@@ -77,7 +77,7 @@ function createFile({ sources, fallthrough }: FileConfig, ports: Ports): Plugin 
   }
   const load = (): (string | undefined)[] => [...zones].map(([name, zone]) => loadZone(name, zone, ports))
   const startError = load().find((error) => error !== undefined)
-  // One timer polls all zones at the shortest interval. It is infinite if reloading is disabled for all of them.
+  // One timer polls all zones at the shortest interval. That interval is infinite if no zone has reloading enabled.
   const reloadMs = Math.min(...sources.map((source) => source.reloadMs).filter((ms) => ms > 0))
   const poll = (): void => {
     for (const error of load()) if (error !== undefined) ports.log('error', `plugin/file: ${error}`)

@@ -44,8 +44,8 @@ export interface Admission {
 }
 
 /**
- * Decides whether `ingress` may be created, or may replace the Ingress of the same name. An Ingress of another class is
- * always allowed.
+ * Decides whether `ingress` may be created, or may replace the Ingress of the same name. An Ingress of another class or
+ * of an unwatched namespace is only inspected for unsafe values, as by `--deep-inspect`.
  *
  * @param snapshot - the current cluster, with or without an earlier version of the Ingress
  */
@@ -176,8 +176,8 @@ export function strictPathError(ingress: Ingress): string | undefined {
 
 /**
  * Returns an error if another Ingress already serves one of this Ingress's hosts and paths. The check uses the
- * translated locations, where a Prefix path has one location with a trailing slash and one without, and an Exact rule
- * takes over the latter.
+ * translated locations. There, the Prefix path `/a` has the two locations `/a/` and `= /a`, and an Exact rule for `/a`
+ * takes over the second.
  *
  * COMPAT: an Ingress with `canary: "false"` skips the check (controller.go, checkOverlap).
  */
@@ -214,8 +214,8 @@ function ownersIn(model: Model): Owners {
   for (const { host, locations } of model.servers) {
     for (const { route, isDefaultBackend } of locations) {
       if (isDefaultBackend || route.ingress === undefined) continue
-      // Register both forms from the location without the slash, because another Ingress's rule may have replaced the
-      // one with it.
+      // For the Prefix path `/a`, register both `/a` and `/a/` from the location `= /a`, because another Ingress's rule
+      // may have replaced the location `/a/`.
       const isSplit = route.match === 'exact' && route.pathType === 'Prefix' && route.path !== '/'
       for (const path of isSplit ? [route.path, `${route.path}/`] : [route.path]) {
         const hostPath = hostPathKey(host, path)

@@ -37,8 +37,8 @@ export function handoverSteps(
     'write-files',
     ...(isResized ? (['seed'] as const) : []),
     'reload',
-    // Wait for the old workers, which would store a push in their old dictionaries, or handle it with another release's
-    // code.
+    // Wait for the old workers. They would store newly pushed data in their old dictionaries, or handle it with another
+    // release's code.
     ...(isResized || running.isForeign ? (['await-old-workers', 'take-over'] as const) : []),
   ]
 }

@@ -1,5 +1,6 @@
 // Renders nginx configurations for subsets of the cluster, so that find-rejected.ts can test them with `nginx -t`. It
-// uses a scratch copy of the pipeline, and leaves the real one untouched.
+// uses a scratch copy of the pipeline, and leaves the real one untouched. A pipeline skips what its quarantine lists as
+// rejected by nginx, and serves the last good version instead, if there is one.
 
 import { type ConfigMap, type Ingress, keyOf, type ObjectCollection, objectKey } from '@kubewire/kube-model'
 import { Pipeline } from '../pipeline/pipeline.ts'
@@ -53,7 +54,8 @@ export class SubsetRenderer {
     )
     const { quarantine } = this.#pipeline
     this.#extensions = { inUse: source.extension, good: source.quarantine.lastGood.extension }
-    // Copy the entries without their settings, so that they stay quarantined whichever settings are tested.
+    // Copy the quarantined Secrets, ConfigMaps and regexes. An entry is released when the settings differ from those
+    // that it records, so omit its `settings` to keep it quarantined in every test.
     for (const { kind, key, reason } of source.quarantine.list('content')) quarantine.add({ kind, key, reason })
     for (const [key, secret] of source.quarantine.lastGood.pairs) quarantine.lastGood.pairs.set(key, secret)
   }

@@ -13,7 +13,10 @@ import {
 } from '../../read/claims/name-pattern.ts'
 import type { Server } from '../../read/model/server.ts'
 
-/** The servers that go before (`early`) and after (`late`) the server that lists the names of the routing table. */
+/**
+ * The servers that go before (`early`) and after (`late`) the listing server. Its `server_name` lists hosts that have
+ * no server block of their own, because Lua serves them from the routing table.
+ */
 export interface ServerOrder {
   readonly early: readonly Server[]
   readonly late: readonly Server[]

@@ -1,4 +1,5 @@
-// Renders the `server` blocks of Gateways, for base-config.ts.
+// Renders the `server` blocks of Gateways, for base-config.ts. In each, a Lua router looks up the route of a request
+// and jumps to its settings class: a named location that all routes with equal directives share.
 //
 // Gateways with their own Service listen on their own local ports. Ports with the same client validation and proxy
 // settings share one server. Gateways on the address shared with Ingresses normally use the Ingresses' router, and need
@@ -38,7 +39,7 @@ export function renderGatewayHttp(
 ): readonly ConfigNode[] {
   // Only Gateways with their own Service have a `localPort`. The others share the address of the Ingresses.
   const own = ports.filter(({ localPort }) => localPort !== undefined)
-  // The default server's directives, without its listeners and certificate hooks, which each Gateway has its own of.
+  // The default server's directives, without its listeners and certificate hooks, because each Gateway has its own.
   const shared = routerParts(render).head.filter(
     (node) => !('name' in node && /^(listen|ssl_reject_handshake|ssl_\w+_by_lua_block)$/.test(node.name)),
   )
@@ -155,7 +156,7 @@ function gatewayServer(
   router: readonly ConfigNode[],
   { model: { settings, options } }: RenderModel,
 ): ConfigNode {
-  // The snippet runs before the router, and reads this variable in place of `$server_name`.
+  // The ConfigMap's `server-snippet` runs before the router, and reads `$route_host` in place of `$server_name`.
   const name = settings['server-snippet'] === '' ? [] : [directive('set', '$route_host', '$host')]
   // ModSecurity is off in the router's location, so that it inspects a request only once, in the route's own named
   // location.

@@ -133,8 +133,9 @@ export const rewrite: BuiltInFamily<Rewrite> = {
     // COMPAT: the pattern is not anchored (template buildProxyPass).
     const pattern = `(?i)${privatePattern(path)}`
     const target = interpolated(value.target)
-    // An absolute URL turns the rewrite into a redirect. nginx detects that when it parses the file, so the URL cannot
-    // come from the routing table.
+    // `perRoute` lets Lua supply a value from its routing table, so that it changes without a reload. That is
+    // impossible for an absolute URL: it turns the rewrite into a redirect, which nginx detects when it parses the
+    // file.
     const isAbsoluteUrl = /^(?:https?:\/\/|\$scheme)/.test(value.target)
     const uri = isAbsoluteUrl ? target : perRoute('route_uri', target, pattern)
     const matched = isAbsoluteUrl ? regex(pattern) : matchedPerRoute(regex(pattern))

@@ -74,7 +74,8 @@ export function createIngressReader(context: ReadContext): IngressReader {
 
 /**
  * Makes all paths of a denial, the replacement for a rejected Ingress (see denial.ts), return 503. They use the default
- * backend, so the denial affects no backend that other Ingresses use.
+ * backend, so the denial affects no backend that other Ingresses use. `hostGuard` names the feature with which the
+ * rejected Ingress protected its whole host, if any. That feature is set to reject every request.
  */
 function applyDenial(reading: ReadIngress, hostGuard: HostGuard | undefined): ReadIngress {
   const denied = 'the Ingress is rejected'
