@@ -1,5 +1,6 @@
-// Creates and binds listening sockets as raw file descriptors, for the batched backend. As in CoreDNS, they use
-// SO_REUSEPORT, so processes of the same user can share a port and the kernel distributes queries among them.
+// Creates and binds listening sockets as raw file descriptors, for the `batched` UDP backend, which calls libc
+// directly. As in CoreDNS, they use SO_REUSEPORT, so processes of the same user can share a port and the kernel
+// distributes queries among them.
 
 import type { PeerAddress } from '@kubewire/dns-core'
 import { type Libc, linux, openSocket, systemError } from './libc.ts'
@@ -7,7 +8,7 @@ import { encodeSocketAddress } from './socket-address.ts'
 
 /**
  * The size of UDP socket buffers, large enough to avoid drops while the process is paused. The kernel caps it at
- * net.core.rmem_max.
+ * net.core.rmem_max and net.core.wmem_max.
  */
 export const socketBufferBytes: number = 4 * 1024 * 1024
 

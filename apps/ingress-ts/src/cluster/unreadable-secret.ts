@@ -6,7 +6,10 @@ export interface FailedRead {
   /** The HTTP status, if the API server responded. */
   readonly status: number | undefined
   readonly earlierFailures: number
-  /** Whether the metadata watch of all Secrets has this one, has not synced yet (`pending`), or is forbidden. */
+  /**
+   * What the watch on the metadata of all Secrets says: this one is `present` or `absent`, the watch has not synced yet
+   * (`pending`), or RBAC denies it (`forbidden`).
+   */
   readonly listing: 'present' | 'absent' | 'pending' | 'forbidden'
 }
 

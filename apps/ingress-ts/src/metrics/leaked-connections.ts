@@ -45,9 +45,9 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
 }
 
 /**
- * Returns the leak of each gauge, given the real number of connections (`realConnections`). The kernel does not know nginx's connection
- * states, so the leak is split proportionally. The status request itself is one active, writing connection, and is
- * excluded.
+ * Returns the leak of each gauge, given the kernel's count of connections. The kernel does not know whether a
+ * connection is reading, writing or waiting, so the leak is split in proportion to those gauges. The status request
+ * itself is one active, writing connection, and is excluded.
  */
 function leakedShare(gauges: Gauges, realConnections: number): Gauges {
   const others = gauges.active - 1
@@ -79,8 +79,8 @@ function countConnections(config: string, read: (path: string) => string): numbe
     const port = Number.parseInt(local.split(':')[1] ?? '', 16)
     return ports.has(`TCP ${port}`) && state !== listening && inode !== '0'
   })
-  // UDP clients share one socket, but each session has a connected socket to its backend. A UDP listener on loopback is
-  // the njs script's internal DNS server, and is ignored.
+  // UDP clients share one socket, so sessions are counted by their connected sockets to backends. A UDP listener on
+  // loopback does not count, because it is the DNS server that nginx's njs script runs internally.
   const hasUdp = listens.some(({ port, host }) => port.startsWith('UDP') && host !== '127.0.0.1')
   const sessions = hasUdp ? socketsOf('udp').filter(([, , , state]) => state === established) : []
   return accepted.length + sessions.length

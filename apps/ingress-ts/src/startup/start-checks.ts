@@ -47,7 +47,7 @@ function tryPort(port: number): Promise<string | undefined> {
   })
 }
 
-// The number of attempts to reach the API server. The delay starts at 1 s and grows by a factor of 1.5, with 10%
+// The number of attempts to reach the API server. The delay starts at 1 s and grows by a factor of 1.5, with ±10%
 // jitter.
 const serverTries = 10
 

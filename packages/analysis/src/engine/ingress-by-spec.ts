@@ -11,8 +11,8 @@ import type { RouteResult } from './plan.ts'
 import type { WebRequest } from './web-request.ts'
 
 /**
- * Follows the request to the backend of the matching rule. Implementation-specific paths, and annotations that may
- * affect routing or access, yield `unknown` hops.
+ * Follows the request to the backend of the matching rule. The result is a list of hops, the steps that `explain`
+ * prints. Implementation-specific paths, and annotations that may affect routing or access, yield `unknown` hops.
  */
 export function bySpecification(
   context: ExplainContext,
@@ -107,8 +107,8 @@ export function matchingRules(
 }
 
 /**
- * Reports whether the controller might treat the rule's path as a pattern. A vendor annotation can have that effect for
- * any `pathType`.
+ * Reports whether the result may depend on the controller treating the rule's path as a pattern. A path with `*` or `(`
+ * counts even for `Prefix` and `Exact`, because a vendor annotation can turn on patterns for those too.
  */
 function mayBePattern(rule: IngressPathRule, path: string): boolean {
   return (

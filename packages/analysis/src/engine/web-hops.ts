@@ -1,5 +1,6 @@
 // The steps of `explain` that take a connection to an ingress controller or Gateway and route it there, and the results
-// for a host that nothing serves. An `EntryPoint` is an Ingress class or Gateway that could take the request.
+// for a host that nothing serves. An `EntryPoint` is an Ingress class or Gateway that could take the request. A hop is
+// the result of one step, which passes, fails or is `unknown`.
 
 import { isOneEditAway, type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
@@ -66,8 +67,8 @@ export function toRoutes(entryPoint: EntryPoint, pod: KnownPod | undefined, requ
 }
 
 /**
- * Takes a client that did not address a specific controller Service or Pod to the controller, through its load balancer
- * if it has one.
+ * Follows a client that connects to a host name, not to a specific Service or Pod, as far as the controller. The path
+ * leads through the controller's load balancer if it has one.
  */
 export function entryPointHop(
   context: ExplainContext,
@@ -77,8 +78,8 @@ export function entryPointHop(
   if (privacy?.isInternal && !context.isOnPrivateNetwork && isExternalClient(context, from)) {
     const what = `${printRef(privacy.object)} ${privacy.isDeclared ? 'has' : 'seems by its name or class to have'} an internal load balancer`
     const fix = 'connect from the private network, and ask with --from such an address'
-    // Existing assertions use the default client, which has no address, to mean any external client. Do not fail them
-    // when only a name suggests an internal load balancer.
+    // Users' tests use the default client, which has no address, to mean any external client. Do not fail that client
+    // if only the object's name or class suggests an internal load balancer.
     if (privacy.isDeclared || from.ip !== undefined)
       return [fails('service', { what: `${what}, and the client is on the internet`, object: privacy.object, fix })]
     context.notes.add(`${what}; the client is taken to be on its network`)
@@ -185,8 +186,10 @@ export function closerClaimHop({ input }: ExplainContext, host: string): Hop | u
 }
 
 /**
- * Returns the hop for a host that no Ingress or route serves. If a route names the host but has no Gateway, the hop
- * fails. In other cases it is `unknown`, unless `isCertain` is set and nothing outside the input could serve the host.
+ * Returns the hop for a host that no Ingress or route serves. The hop fails in two cases, and is otherwise `unknown`:
+ *
+ * - A route names the host but has no Gateway.
+ * - `isCertain` is set, and nothing outside the input could serve the host.
  */
 export function unclaimedHost(context: ExplainContext, host: string, isCertain: boolean): Hop {
   const vendor = vendorHop(context, host) ?? closerClaimHop(context, host)

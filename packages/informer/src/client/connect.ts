@@ -14,8 +14,10 @@ import { connectInCluster } from './in-cluster.ts'
 export interface ConnectOptions extends KubeconfigOptions, ClientOptions {
   /**
    * An already loaded `KubeConfig` of client-node. If it is set, `path`, `text` and `server` are ignored, and `context`
-   * selects a context without modifying the `KubeConfig`. The exception is a custom implementation that keeps its
-   * context in a closure, a private field or another object: its context is switched, so pass a separate instance.
+   * selects a context without modifying the `KubeConfig`.
+   *
+   * A custom implementation that keeps its current context in a closure, a private field or another object does get its
+   * context switched. Pass a separate instance of such a class.
    */
   readonly kubeConfig?: LoadedKubeConfig
 }

@@ -83,8 +83,8 @@ function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resour
   const parts = [...(group || 'core').replace(/\.k8s\.io$/, '').split('.'), version, 'api']
   const api = clientNodeExports.get(parts.map((part) => part.charAt(0).toUpperCase() + part.slice(1)).join(''))
   const has = (method: string): boolean => typeof api === 'function' && method in api.prototype
-  // Every built-in group ends in `.k8s.io`, except these five. This rejects misspellings such as `networking` and
-  // `apps.k8s.io`, which would give a valid class name.
+  // A built-in group is either one of these five or ends in `.k8s.io`. This rejects misspellings such as `networking`
+  // and `apps.k8s.io`, which would give a valid class name.
   const isBuiltInGroup = ['', 'apps', 'autoscaling', 'batch', 'policy'].includes(group) !== group.endsWith('.k8s.io')
   const isNamespaced = has(`listNamespaced${kind}`)
   if (!isBuiltInGroup || modelVersion?.toLowerCase() !== version || !(isNamespaced || has(`list${kind}`)))

@@ -1,5 +1,6 @@
 // Parses one rule from the output of `nft list`, so that the simulator can trace packets through a node's real table.
-// It supports what kube-proxy 1.29 to 1.37 and the flat layout write. Called by parse-ruleset.ts.
+// It supports the rules of kube-proxy 1.29 to 1.37, and those of Kubewire's own `flat` table layout. Called by
+// parse-ruleset.ts.
 
 import { parseIp } from '@kubewire/kube-model'
 import { parseRange } from './match-packet.ts'

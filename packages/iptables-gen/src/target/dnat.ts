@@ -10,7 +10,10 @@ export interface DnatTarget {
   readonly port?: number
 }
 
-/** Supports a single address and port. A rule with a range or further options becomes an opaque target. */
+/**
+ * Supports a single address and port. With a range or further options, `parse` returns `undefined`, and the target is
+ * kept as unparsed text.
+ */
 export const dnat: TargetDefinition<DnatTarget> = defineTarget<DnatTarget>({
   kind: 'dnat',
   names: ['DNAT'],

@@ -21,8 +21,8 @@ const fieldOfType: ReadonlyMap<string, keyof RouteFilter> = new Map([
 ])
 
 /**
- * Reports whether a filter might restrict access, which includes unknown types. An invalid rule with such a filter must
- * deny requests instead of being dropped.
+ * Reports whether a filter might restrict access, as one of an unknown type might. An invalid rule with such a filter
+ * must deny requests instead of being dropped.
  */
 export function mayProtect({ type }: RouteFilter): boolean {
   return type === 'ExtensionRef' || type === 'ExternalAuth' || !fieldOfType.has(type)

@@ -4,8 +4,8 @@ import { nearestWord } from '../nearest-word.ts'
 import type { KubeObject } from '../objects/meta.ts'
 
 /**
- * Returns an object with this name, or else with a name up to two edits away (one for short names). It prefers an
- * object in `namespace`.
+ * Returns an object with this name, or else with a name up to two edits away (one edit for a name of up to four
+ * characters). It prefers an object in `namespace`.
  */
 export function closestNamed<T extends KubeObject>(
   objects: readonly T[],

@@ -1,6 +1,6 @@
 // Checks one request of a test scenario (a "probe") with the nginx simulator. Used by run-ingress-case.ts. Assertions
-// that follow from the configuration alone are evaluated; the others are skipped with a reason. If a scenario passes on
-// real nginx and fails here, the simulator or the configuration has a bug.
+// that follow from the configuration alone are evaluated; the others are skipped with a reason. An "echo server" is a
+// test backend of the scenario that normally responds with 200.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
@@ -40,8 +40,8 @@ export function simulateProbe(probe: string, spec: RequestSpec, world: Simulated
 }
 
 /**
- * Simulates one request and checks its `expect`, with either static or dynamic routing. `traceIngresses` simulates the
- * requests that no Gateway handles.
+ * Simulates one request and checks its `expect`. The caller supplies `traceIngresses`, which simulates the request if
+ * no Gateway handles it.
  */
 export function checkRequest(
   probe: string,
@@ -156,7 +156,8 @@ function checkDistribution(
     const named = servingBackends.filter(({ backend }) => namesOf(backend.name, world).includes(name))
     const count = Math.round(repeat * named.reduce((sum, { probability }) => sum + probability, 0))
     const isEndpoint = world.backends.some((one) => one.name === name)
-    // The simulator picks a Service, but not an endpoint within it, so it cannot count the requests of one test server.
+    // The simulator picks a Service, but not an endpoint within it. If the Service has several endpoints, the requests
+    // of one test server cannot be counted.
     if (isEndpoint && named.some(({ backend }) => backend.endpoints.length > 1))
       unevaluated.push(`distribution of ${name}`)
     else if (count < min || count > max)
@@ -275,8 +276,8 @@ function namesOf(upstream: string, world: ProbeEnvironment): readonly string[] {
 }
 
 /**
- * Returns the names of the echo servers (test backends that respond with 200) behind an upstream. In a scenario without
- * `backends`, it returns the endpoint addresses.
+ * Returns the names of the echo servers behind an upstream. In a scenario without `backends`, it returns the endpoint
+ * addresses.
  */
 function echoNames(upstream: string, { model, backends }: ProbeEnvironment): readonly string[] {
   const endpoints = model.backends.find((one) => one.name === upstream)?.endpoints ?? []

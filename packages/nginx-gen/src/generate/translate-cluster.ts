@@ -1,6 +1,7 @@
-// Translates a whole cluster snapshot into the model in one pass. Used by `translateIngresses`, `generateNginx`, the
-// admission webhook and the offline tools; the running controller uses its incremental pipeline instead. The result is
-// deterministic, and invalid user input is reported as problems, never thrown.
+// Translates a whole cluster snapshot, in one pass, into the model from which nginx.conf is rendered. Used by
+// `translateIngresses`, `generateNginx`, the admission webhook and the offline tools; the running controller uses its
+// incremental pipeline instead. The result is deterministic, and invalid user input is reported as problems, never
+// thrown.
 
 import {
   type ClusterSnapshot,
@@ -92,7 +93,8 @@ export function translateWith(
     .filter((one) => !one.isRefused)
     .sort((a, b) => compareIngresses(a.ingress, b.ingress))
   const gateways = steps?.readGateways(context, reader)
-  // Decides which namespace may use each host name. Without `--host-ownership`, only aliases can be rejected.
+  // Decides which namespace may use each host name. Without `--host-ownership`, only `server-alias` names can be
+  // rejected.
   const claimants = joinClaimants([...selected, ...invalid], gateways, annotationsPrefix)
   const ownership = hostOwnership
     ? decideOwnership(claimants, recordedOwners(snapshot, options))
@@ -130,8 +132,8 @@ export function translateWith(
 }
 
 /**
- * Returns the objects that claim host names, with their claims: the controller's Ingresses, valid or not, and the
- * Gateway API objects on the same address.
+ * Returns the objects that claim (want to use) host names, with their claims: the controller's Ingresses, valid or not,
+ * and the Gateway API objects on the same address.
  */
 export function claimantsOf(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): readonly Claimant[] {
   const { context, reader } = baseOf(snapshot, options)

@@ -106,8 +106,8 @@ function lostFields(
 }
 
 /**
- * Returns the labels and annotations that may be misplaced fields. None of these can occur in an Ingress that an API
- * server accepts.
+ * Returns the labels and annotations that may be wrongly indented fields of the Ingress: values that are not strings,
+ * and a `path` entry that starts with `/`.
  */
 function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingress): DecodedFields['unknown'] {
   const known = new Map()

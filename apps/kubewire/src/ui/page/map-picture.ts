@@ -14,7 +14,7 @@ export interface MapPicture {
   show(services: readonly MapService[], surveys: PageState['surveys']): void
 }
 
-/** If the boxes have more text lines than this in total, namespaces start collapsed. */
+/** If the boxes have more text lines than this in total, and there are several namespaces, these start collapsed. */
 const maxUnfoldedLines = 60
 /** A diagram with more boxes and arrows than this is not drawn, because it would be slow to lay out and unreadable. */
 const maxShapes = 700

@@ -20,7 +20,7 @@ export interface CardLine {
 
 /** One box of the diagram. */
 export interface Card {
-  /** Whether the card is a hop of `explain`. */
+  /** Whether the card is one step of an end-to-end trace, as `kubewire explain` prints it. */
   readonly isHop?: boolean
   readonly id: string
   readonly kind: CardKind

@@ -90,7 +90,8 @@ export function gatewayPath(
     drawing.wires.push({ from: 'listener', to: id, isLit })
   }
   const from = rules.length > 0 ? 'rule 0' : 'listener'
-  // Group the branches by upstream. The key `''` collects those that nginx answers itself.
+  // A branch is one possible outcome of the request. Group them by upstream, with `''` for those that nginx answers
+  // itself.
   const shares = groupBy(branches, ({ trace: { outcome } }) => (outcome.kind === 'proxy' ? outcome.upstream : ''))
   const answered = shares.get('')?.[0]
   if (answered !== undefined) drawAnswer(drawing, answered.trace, from)

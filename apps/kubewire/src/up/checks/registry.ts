@@ -1,5 +1,6 @@
 // Selects the checks that `kubewire up` runs or shows, depending on the input and on what this machine can run. Checks
-// that modify the cluster come last.
+// that modify the cluster come last. `world.hasNode` marks the full demo, which needs root and has network namespaces
+// and kube-proxy-ts.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import type { Demo } from '../demo.ts'
@@ -44,8 +45,8 @@ export async function checksFor({ world, api }: Demo): Promise<readonly DemoChec
 }
 
 /**
- * Returns the checks that `kubewire up` prints as commands to try. Without root, these are two DNS queries and two
- * requests, which fit on one screen.
+ * Returns the checks that `kubewire up` prints as commands to try. Without root, these are at most two DNS queries and
+ * two requests, which fit on one screen.
  */
 export async function tourChecks(world: DemoWorld): Promise<readonly DemoCheck[]> {
   const isCurated = world.hasNode && (await isShop(world))

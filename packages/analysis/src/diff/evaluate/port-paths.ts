@@ -1,5 +1,5 @@
-// Lists the ports that one side of a diff exposes outside the cluster: load balancers, node ports, external IPs, host
-// ports and TCP/UDP listeners. Called by access/ports.ts.
+// Lists the ports that one side of a diff (the old or the new manifests) exposes outside the cluster: load balancers,
+// node ports, external IPs, host ports and TCP/UDP listeners. Called by access/ports.ts.
 
 import { keyOf, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
@@ -98,9 +98,10 @@ const allOfIPv4 = '0.0.0.0/0'
 const allOfIPv6 = '::/0'
 
 /**
- * Returns the source ranges that a load balancer allows, or an empty list for any client. For a dual-stack Service, an
- * IP family without a range is added in full: kube-proxy leaves such a family open, whereas an nginx allowlist denies
- * it.
+ * Returns the source ranges that a load balancer allows, or an empty list for any client.
+ *
+ * If a dual-stack Service has ranges for only one IP family, kube-proxy leaves the other family open. The result is
+ * evaluated like an nginx allowlist, which would deny that family, so `0.0.0.0/0` or `::/0` is added.
  */
 function balancerRanges(service: Service): readonly string[] {
   const { loadBalancerSourceRanges = [], ipFamilies, ipFamilyPolicy } = service.spec ?? {}
@@ -128,7 +129,8 @@ function hostPortPaths({ objects }: Input): readonly PortPath[] {
 /** Returns a path for each backend of a TLSRoute, TCPRoute or UDPRoute. */
 function routeStreams(input: Input): readonly PortPath[] {
   if (routesOf(input.snapshot).length === 0) return []
-  // With `undefined`, no Gateway is excluded: all are resolved from the specification alone.
+  // The second argument names the Gateways' controller to exclude. With `undefined`, all Gateways are resolved, from
+  // the specification alone.
   const { resolution, assumed } = resolveOtherGateways(input.snapshot, undefined)
   return resolution.gateways.flatMap(({ ref, object, listeners }) => {
     const { isInternal, filters, allowed, denied, objects } = gatewayExposure(input, ref)

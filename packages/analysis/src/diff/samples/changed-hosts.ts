@@ -1,5 +1,5 @@
-// Finds the Ingress hosts whose behaviour may differ between the two sides of a diff, so that access/requests.ts sends
-// sample requests only to those.
+// Finds the Ingress hosts whose behaviour may differ between the old and the new side of a diff, so that
+// access/requests.ts sends sample requests only to those.
 
 import { deepEqual, groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, type Model, type Server, settings } from '@kubewire/nginx-gen'
@@ -16,8 +16,8 @@ export interface ControllerModels {
 }
 
 /**
- * Returns the hostnames whose servers, backends or Ingresses differ. Returns only `*` if a setting that applies to all
- * hosts differs.
+ * Returns the hostnames whose servers, backends or Ingresses differ. If `globalState` differs, returns only `*`, which
+ * stands for all hosts.
  */
 export function changedHostnames(old: ControllerModels, now: ControllerModels): ReadonlySet<string> {
   const [oldState, newState] = [old, now].map(({ input, models }) => models.map((model) => globalState(input, model)))
@@ -38,9 +38,13 @@ export function hasPatternName({ host, aliases }: Server): boolean {
 
 const accessKeys = Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [] : [key]))
 
-/** Returns the settings that apply to all hosts. If they differ, every host counts as changed. */
+/**
+ * Returns what can affect access to any host: the flags, the ConfigMap keys that are not marked `harmless`, the number
+ * of the controller's Services that hide client addresses (SNAT), and pattern aliases.
+ */
 function globalState(input: Input, model: Model): unknown {
-  // The ConfigMap and the Gateway API objects are compared by their content, and `keyMatches` is a function.
+  // Omit `configMap` and `gateway`, whose objects are compared by their content instead, and `keyMatches`, which is a
+  // function.
   const { keyMatches: _code, gateway: _byItsObjects, configMap: _byItsKeys, ...flags } = model.options
   const values = Object.entries(model.settings).filter(([key]) => accessKeys.includes(key))
   const snatServices = servicesWithSnat(frontServices(input, model), model)

@@ -33,8 +33,9 @@ function unmodelledKind(text: string): string | undefined {
 }
 
 /**
- * Returns the IDs of the changed templates that produce no output in any rendering of the new side. A change is
- * harmless if the template has no networking objects, or if only comments and images changed.
+ * Returns the IDs of the changed templates that produce no output in any rendering of the new side (of the old side,
+ * for a removed template). A change is harmless if the template has neither networking objects nor a proxy's
+ * configuration, or if only comments and images changed.
  */
 export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
   const [old, now] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
@@ -55,8 +56,8 @@ export function changedTemplates(before: Input['templates'] = [], after: Input['
 type Template = NonNullable<Input['templates']>[number]
 
 /**
- * Returns a function that gives a template's text followed by the named templates that it includes. It omits those that
- * one of `all` renders, because their changes show in that output.
+ * Returns a function that gives a template's text followed by the named templates that it includes. A named template is
+ * omitted if a template in `all` with output includes it too, because its changes show in that output.
  */
 function textWithUnrenderedIncludes(all: readonly Template[]): (template: Template | undefined) => string | undefined {
   const keyOf = ({ id, name }: { readonly id: string; readonly name: string }): string => `${id} ${name}`
@@ -68,7 +69,10 @@ function textWithUnrenderedIncludes(all: readonly Template[]): (template: Templa
   }
 }
 
-/** Removes comments, blank lines and `image:` lines from a template. */
+/**
+ * Removes comments, blank lines and `image:` lines from a template. `#` comments and `image:` lines that contain `{`
+ * are kept, since they may hold template code.
+ */
 function significantText(id: string, text = ''): string {
   return (id.split('/').includes('templates') ? text.replaceAll(helmComment, '') : text)
     .split('\n')

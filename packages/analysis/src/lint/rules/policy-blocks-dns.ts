@@ -66,7 +66,7 @@ function mayAllowDns({ peers, ports }: PolicyRule): boolean {
   const hasPort = ports.some(({ protocol, port = 53, endPort }) => {
     const covers = (wanted: number): boolean =>
       typeof port === 'string' || (wanted >= port && wanted <= (endPort ?? port))
-    // Some DNS Pods, such as OpenShift's, listen on port 5353. A named port could be either.
+    // Some DNS Pods, such as OpenShift's, listen on port 5353. A named port counts too, since it could be 53 or 5353.
     return protocol === 'UDP' && (covers(53) || covers(5353))
   })
   const mayBeDns = peers.some(({ ipBlock, namespaceSelector, podSelector }) => {

@@ -128,8 +128,8 @@ function nodeSource(cluster: PluginCluster, { nodeAddressType }: GatewayConfig, 
 }
 
 /**
- * Returns a getter for the cluster IPs of `controllerService`. It yields `undefined` if the setting does not apply to
- * the kind, or the Service is missing or headless.
+ * Returns a getter for the cluster IPs of the Service that the `controllerService` setting names. It yields `undefined`
+ * if the setting does not apply to the kind, or the Service is missing or headless.
  */
 function controllerTargets(
   cluster: PluginCluster,

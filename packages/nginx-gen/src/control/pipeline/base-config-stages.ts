@@ -1,6 +1,9 @@
-// The last stages of the pipeline (../graph/graph.ts explains stages and tables). They render the *base configuration*:
-// nginx.conf without its settings classes. A settings class is a named location that all paths with equal settings
-// share. A change to the base configuration needs a reload. The stage and its table are named `frame`.
+// The last stages of the controller's pipeline. A stage is a computation that reruns when a table entry that it read
+// changes (see ../graph/graph.ts). A table with a single value stores it under the key ''.
+//
+// These stages render the *base configuration* (`frame` in the code): nginx.conf without its settings classes. A
+// settings class is a named location that all paths with equal settings share. A change to the base configuration needs
+// a reload.
 
 import { compareText } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -34,7 +37,7 @@ export interface WantedBaseConfig {
   readonly textWith: (classes: readonly SettingsClass[]) => string
   /** The model, reduced to the hosts that nginx.conf depends on. */
   readonly model: Model
-  /** The hosts of `model` that are served from the routing table rather than by a server block. */
+  /** The hosts of `model` that Lua serves from the routing table in shared memory, rather than by a server block. */
   readonly routed: ReadonlySet<string>
   /** The names of the settings classes that the hosts in `routed` use. */
   readonly classes: readonly string[]
@@ -42,7 +45,7 @@ export interface WantedBaseConfig {
 
 /** The stages and tables that `Pipeline` uses. */
 export interface BaseConfigStages {
-  /** The stages that have a single cell. */
+  /** The stages that run once for the whole cluster, not once per object. */
   readonly singles: readonly PipelineStage[]
   readonly frameStage: PipelineStage
   readonly frames: PipelineTable<WantedBaseConfig>
@@ -76,7 +79,8 @@ export function addBaseConfigStages(
     stream: isIncluded ? (streams.get('') ?? []) : [],
     ...(model.gateway && { gateway: { ...model.gateway, streams: isIncluded ? (gateway.streams.get('') ?? []) : [] } }),
   })
-  // Streams go to the TCP/UDP nginx, unless an extension transforms the whole tree and so expects to find them there.
+  // TCP and UDP ports go to a separate nginx. If an extension transforms the configuration tree, they stay in the main
+  // nginx.conf, where the extension expects them.
   const usesStreamNginx = (): boolean =>
     options.streamNginx !== undefined && settings().extension?.transform === undefined
   const withAllRoutes = (gateways: GatewayModel | undefined): GatewayModel | undefined =>

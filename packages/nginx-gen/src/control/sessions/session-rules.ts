@@ -28,17 +28,17 @@ export interface SessionRules {
   /** Reports whether the routing table has an entry. `rulesEntry` returns the entry in parsed form. */
   hasEntry(key: string): boolean
   rulesEntry(key: string): RulesEntry | undefined
-  /** Returns the Gateway port of a listener, given its `listenerKey`. */
+  /** Returns the Gateway port of a listener, given its key in the routing table (`listenerKey`). */
   port(listener: string): Pick<GatewayPort, 'gateway' | 'policy' | 'clientValidation'> | undefined
-  /** Returns the rules of a route, given its `printRef`. */
+  /** Returns the rules of a route, given its kind and name as `printRef` formats them. */
   rulesOf(route: string): readonly ResolvedRule[]
   /** Returns the parsed values of the ExtensionRef filters with this `extensionKey`. */
   features(key: string): FeatureValues | undefined
   /** Reports whether every route denies requests, because a protection in the main ConfigMap cannot be applied. */
   deniesRoutes(): boolean
   /**
-   * Takes a route and its Services as printed by `printOrigin`, and reports whether the route may refer to one of them.
-   * `hasService` reports whether one of them exists.
+   * `origin` is a route and its backend Services, as `printOrigin` formats them. `permits` reports whether the route
+   * may refer to one of those Services, and `hasService` whether one of them exists.
    */
   permits(origin: string): boolean
   hasService(origin: string): boolean

@@ -28,7 +28,7 @@ export class AccessGuard {
   #isActive = false
   /** The list that nginx has, as JSON: `null` if it has none, `undefined` if that is unknown. */
   #pushed: string | null | undefined = null
-  /** The waiting objects that have already been reported. */
+  /** The objects whose changes have already been reported as waiting for a reload. */
   #reported: ReadonlySet<string> = new Set()
 
   constructor(pipeline: Pipeline, port: SyncPort) {
@@ -49,8 +49,8 @@ export class AccessGuard {
   }
 
   /**
-   * Pushes the current list and reports newly waiting objects, once the grace period is over. Call it after each push
-   * that leaves changes for a reload.
+   * Once the grace period is over, pushes the current list of denied paths, and reports the objects whose changes have
+   * begun to wait. Call it after each push that leaves changes for a reload.
    */
   async update(running: WantedBaseConfig): Promise<void> {
     if (!this.#isOverdue()) return
@@ -65,7 +65,7 @@ export class AccessGuard {
     this.#reported = new Set(keyed.keys())
   }
 
-  /** Removes the list. Call it once nginx has everything that was rendered. */
+  /** Removes the list of denied paths. Call it once nginx has everything that was rendered. */
   async release(): Promise<void> {
     await this.#push(null)
     this.#failingSinceMs = undefined

@@ -1,8 +1,12 @@
 // Keeps nginx in sync with the cluster. ingress-ts creates one `Synchronizer` and dispatches an event for each change.
 //
-// The state machine in sync-machine.ts decides what to do next, and its header explains the phases and terms. This file
-// executes its commands: it updates the pipeline, pushes data to shared memory, tests and reloads nginx through a
-// `SyncPort`, and quarantines the objects that nginx rejects.
+// The state machine in sync-machine.ts decides what to do next, and its header explains the phases. This file executes
+// its commands. It updates the pipeline, which computes the configuration incrementally. Through a `SyncPort`, it
+// pushes data to shared memory, and tests and reloads nginx. It quarantines (leaves out) the objects that nginx
+// rejects.
+//
+// A *settings class* is a named location that paths with equal settings share. The *base configuration* (`frame`) is
+// nginx.conf without its settings classes. To `commit` a pipeline output is to record that its changes are handled.
 
 import { readFrame } from '../../generate/routing/render-routed.ts'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
@@ -190,7 +194,8 @@ export class Synchronizer {
     const { externalNames, patterns } = this.#pipeline.outputs
     // Yield first, so that changes which are dispatched together become one update.
     await undefined
-    // Looking up a Secret fetches it, and its content may refer to another Secret, so repeat up to three times.
+    // `settle` fetches the Secrets that the update looked up. Their content may refer to another Secret, so the update
+    // is repeated up to three times.
     for (let rounds = 0, needsUpdate = true; needsUpdate; rounds++) {
       beforeUpdate?.()
       this.#update()
@@ -218,7 +223,8 @@ export class Synchronizer {
     return extension === quarantine.lastGood.extension ? undefined : extension
   }
 
-  // Reverts to the last good extension until `retest` passes. Returns false if that extension is already in use.
+  // Reverts to the last `--extension` module that nginx accepted, until `retest` passes. Returns false if that one is
+  // already in use.
   #giveUpExtension(message: string, retest?: ConfigCheck): boolean {
     const [pipeline, extension] = [this.#pipeline, this.#newExtension()]
     if (extension === undefined) return false
@@ -287,7 +293,8 @@ export class Synchronizer {
     const { outputs } = this.#pipeline
     const files = await this.#writeNewFiles()
     await (scope === 'changes' ? this.#pushChange(pendingChange(outputs), files) : this.#pushAll(scope))
-    // After a reload the pipeline may be ahead of nginx, so its pending access changes are not all applied.
+    // Record that nginx applies the current access rules. Not after a reload (`#next` is set), because the pipeline may
+    // have changed since that configuration was rendered.
     if (this.#next === undefined) commitAccess(outputs, pendingAccess(outputs))
     await this.#guard.release()
     return { kind: 'pushed' }
@@ -308,7 +315,7 @@ export class Synchronizer {
     this.#certificates = [...this.#certificates, ...certificates]
   }
 
-  /** Pushes the changes that need only these settings classes. */
+  /** Pushes the changes that the running nginx can serve with only the settings classes in `classes`. */
   async #pushEarly(classes: ReadonlySet<string>, files: readonly NamedFile[]): Promise<NginxSyncEvent> {
     const { outputs } = this.#pipeline
     await this.#pushChange(earlyChange(this.#pipeline, classes), files)
@@ -344,7 +351,10 @@ export class Synchronizer {
     return newFiles
   }
 
-  /** Pushes, during a slow phase, the changes that both the running and the next configuration can serve. */
+  /**
+   * Pushes the changes that both the running and the next configuration can serve, while a slow step such as a test or
+   * reload is in progress.
+   */
   async #pushMeanwhile(loaded: LoadedConfig): Promise<NginxSyncEvent> {
     try {
       // Repeat the update until no new regex has to be quarantined.
@@ -398,7 +408,7 @@ export class Synchronizer {
   }
 
   /**
-   * Describes the running configuration for the search. Returns `undefined` while nginx is down or runs another
+   * Describes the running configuration for `findRejected`. Returns `undefined` while nginx is down or runs another
    * controller's configuration, since there is then none to preserve.
    */
   #runningConfig(): ServedConfig | undefined {

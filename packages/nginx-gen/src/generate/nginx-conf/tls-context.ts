@@ -80,8 +80,8 @@ function needsEveryContext(model: Model): boolean {
   // From nginx 1.29.2, the server is selected by SNI before Lua gets the ClientHello. The hook must then be in each
   // server, and only a server with its own context can have one.
   if (choosesServerByHello(options) && hasLua(options)) return true
-  // The ClientHello hook is too early for OCSP stapling, and later hooks are looked up in the server that matches the
-  // name.
+  // The ClientHello hook is too early for OCSP stapling. nginx takes the later certificate hook from the server that
+  // matches the name, so each server needs that hook, and with it a context.
   if (settings['enable-ocsp'] && hasLua(options)) return true
   return tlsDirective.test(settings['server-snippet']) || /\bssl_certificate/.test(settings['http-snippet'])
 }

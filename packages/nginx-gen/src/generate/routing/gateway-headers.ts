@@ -17,8 +17,8 @@ type AcceptedHeaders = readonly [underscores: boolean, longLines: boolean]
 
 /**
  * Returns the additional kinds of header that a Gateway's own ports accept. A kind is false if the ConfigMap already
- * configures it. Underscores also stay disabled if a snippet may read a header before the router runs, or may change
- * one.
+ * configures it. Underscores also stay disabled if a snippet may change a header, or read one before the Lua router
+ * runs.
  */
 export function acceptedHeaders({ settings }: Model): AcceptedHeaders {
   const snippet = settings['server-snippet']
@@ -72,8 +72,9 @@ export function renderSharedRouter(model: Model): {
 }
 
 /**
- * Adds a Lua hook that restores the default header handling to each named server. They need it because the headers that
- * precede `Host` are parsed with the settings of the default server, or of the server selected by SNI.
+ * Adds a Lua hook that restores the default header handling to each server that has a `server_name`. These servers need
+ * it because the headers that precede `Host` are parsed with the settings of another server: the default one, or the
+ * one selected by SNI.
  */
 export function withDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree {
   const [underscores, longLines] = acceptedOnSharedAddress(model)
@@ -97,7 +98,8 @@ export function withDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree
 }
 
 /**
- * Returns the request headers that a settings class sets or clears, including those in auth subrequests and snippets.
+ * Returns the request headers that a settings class (a named location shared by routes) sets or clears, including those
+ * in auth subrequests and snippets.
  */
 const namesSetBy = oncePerObject(({ location, server }: SettingsClass) =>
   Array.from(

@@ -1,5 +1,5 @@
-// Decides whether a snippet behaves the same with dynamic routing, where all hosts share one server block and a request
-// reaches its settings through a named location. Called by plan-hosts.ts. The checks are allow lists: a host whose
+// Decides whether a snippet behaves the same with dynamic routing, where all hosts share one server block and a Lua
+// router sends each request to a named location. Called by plan-hosts.ts. The checks are allow lists: a host whose
 // snippet has any other directive gets its own server block.
 
 import type { PlainNode } from '../../language/syntax/plain.ts'

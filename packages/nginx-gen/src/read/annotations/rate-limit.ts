@@ -1,6 +1,7 @@
 // Parses and renders the annotations `limit-*`, which limit requests, connections and bandwidth per client. Each
-// Ingress has its own counters. With static routing it gets its own zone. With dynamic routing, all Ingresses with
-// equal limits share a zone, and each has its own key prefix. registry.ts lists this annotation family.
+// Ingress has its own counters. With a server block per host, it gets its own nginx zone. With the Lua routing table
+// (`hasRouteData`), Ingresses with equal limits share a zone, and each has its own key prefix. registry.ts lists this
+// annotation family.
 // Source: ingress-nginx 1.15 annotations/ratelimit, template buildRateLimit*.
 
 import { hashText } from '../../language/encoding/hash.ts'
@@ -34,9 +35,9 @@ export interface RateLimit {
   readonly rateAfter: number
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// `access` says whether a change can affect who is admitted, and whether `kubewire diff` can simulate that.
+// read/model/annotation.ts describes the other fields.
 const common = { group: 'limits', scope: 'location', risk: 'Low' } as const
 
 const limitConnections = defineAnnotation({
@@ -142,8 +143,8 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
   render: (value, context) => {
     const { settings, hasRouteData = false } = context
     const key = settings['limit-conn-zone-variable']
-    // The zone name depends on the limits, because nginx.conf contains both the old and the new limits while they
-    // change.
+    // This `id` names the zones and variables. It depends on the limits, because nginx.conf can contain both the old
+    // and the new limits while they change.
     const id = hashText(JSON.stringify([hasRouteData ? { ...value, id: '' } : value, key])).slice(0, 16)
     const isCountedByLua = countsConnections(context)
     const placed = isCountedByLua ? renderCount(value, id, settings) : []
@@ -157,9 +158,12 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
 }
 
 /**
- * Reports whether Lua enforces the `limit-connections` of a location instead of nginx. Lua counts by client address, so
- * it cannot if the key is something else, or if a snippet may interfere. Nor can it if the address comes from both the
- * PROXY protocol and a header, because nginx determines that address after Lua has run.
+ * Reports whether Lua enforces the `limit-connections` of a location instead of nginx. Lua counts by client address,
+ * and cannot be used if:
+ *
+ * - `limit-conn-zone-variable` sets another key;
+ * - the address comes from both the PROXY protocol and a header, because nginx determines it after Lua has run;
+ * - a snippet has a directive that could interfere.
  */
 export function countsConnections(context: RenderContext): boolean {
   const { location, settings, mayCountConnections = false } = context
@@ -216,7 +220,8 @@ function renderZones(value: RateLimit, keyVariable: string, isShared: boolean): 
   if (connections <= 0 && perSecond <= 0 && perMinute <= 0) return []
   const key = `$limit_${id}`
   const [zoneKey, size] = isShared ? [`$owned_limit_${id}`, '20m'] : [key, '5m']
-  // Exempt clients have an empty key, which nginx does not count. The Ingress's prefix is added only to other keys.
+  // Exempt clients have an empty key, which nginx does not count. So the Ingress's prefix is added only to non-empty
+  // keys.
   const owned = [directive('default', interpolated(`$limit_owner${key}`)), directive('', literal(''))]
   const zone = (name: string, ...rate: readonly string[]): ConfigNode =>
     directive(name === 'conn' ? 'limit_conn_zone' : 'limit_req_zone', zoneKey, `zone=${name}_${id}:${size}`, ...rate)

@@ -17,9 +17,9 @@ export interface SourceRanges {
   readonly satisfy: 'any' | 'all' | undefined
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, or `deny` the Ingress's paths
+// with 503. `access: 'simulated'` means that a change can affect who is admitted, and that `kubewire diff` can simulate
+// it. read/model/annotation.ts describes the other fields.
 const allowlistSourceRange = defineAnnotation({
   names: ['allowlist-source-range', 'whitelist-source-range'],
   access: 'simulated',
@@ -109,9 +109,12 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
 }
 
 /**
- * Returns the ranges for Lua to enforce, so that changing them needs no reload, or `undefined` if they must be
- * directives. Lua can only deny, so it cannot implement `satisfy any`. It also runs before nginx has determined a
- * client address that comes from both the PROXY protocol and a header.
+ * Returns the ranges for Lua to enforce, so that changing them needs no reload. Returns `undefined` if there are none,
+ * or if they must be nginx directives:
+ *
+ * - with `satisfy any`, because Lua can only deny;
+ * - if the client address comes from both the PROXY protocol and a header, because nginx determines it after Lua runs;
+ * - without a Lua routing table, or if a snippet has a directive that could interfere.
  */
 function rangesAsData({ allowed, denied, satisfy }: SourceRanges, context: RenderContext): RouteData | undefined {
   const { settings } = context

@@ -1,6 +1,8 @@
 // Checks and renders the target URL of a mirror or auth subrequest, for mirror.ts and the external-auth files. The URL
 // may contain variables, so nginx checks it after expanding them: only an http or https URL without spaces or control
 // characters reaches `proxy_pass`. A client therefore cannot reach a Unix socket or end the request line early.
+//
+// The destination policy (policy.ts) also forbids loopback, link-local addresses and the controller's own ports.
 
 import { parseIp } from '@kubewire/kube-model'
 import {
@@ -26,10 +28,7 @@ export interface Subrequest {
   readonly host: string | Argument
   /** The values of the subrequest's headers, which may contain variables. */
   readonly headers: readonly string[]
-  /**
-   * Whether to skip the destination policy (policy.ts), because it was already applied or an administrator chose the
-   * URL.
-   */
+  /** Whether to skip the destination policy, because it was already applied or an administrator chose the URL. */
   readonly isTrusted: boolean
 }
 
@@ -55,8 +54,8 @@ export function whyForbiddenUrl(url: string, use: Subrequest['use'], options: Co
 /**
  * Renders the last directives of the subrequest's location, and the `map` for the `http` block that validates its URL.
  *
- * Normally nginx resolves the host through the controller, which applies the destination policy (policy.ts) to the
- * answer. `isDirect` in the result is true if that step is skipped.
+ * Normally nginx resolves the host through the controller, which applies the destination policy to the answer.
+ * `isDirect` in the result is true if that step is skipped.
  */
 export function renderSubrequest(
   { use, url, host, headers, isTrusted }: Subrequest,
@@ -94,8 +93,8 @@ export function renderSubrequest(
 const urlText = '[^\\x00-\\x20\\x7f]*'
 
 /**
- * Returns `map` entries that replace the URL's host with the encoded name of query-name.ts, for the controller to
- * resolve.
+ * Returns `map` entries that replace the URL's host with a name under `destination.invalid`. That name encodes the
+ * host, port, use and namespace for the controller, which resolves it (see query-name.ts).
  */
 function checkedUrls(use: Subrequest['use']): readonly ConfigNode[] {
   const entry = (scheme: string, portPattern: string, port: string): ConfigNode =>
@@ -119,7 +118,7 @@ function renderHeaderCheck(headers: readonly string[]): readonly ConfigNode[] {
 }
 
 /**
- * Variables that need no such check: nginx generates them or does not decode them. It folds the lines of
- * `$ssl_client_cert`.
+ * Variables that need no such check: nginx generates them or does not decode them. `$ssl_client_cert` has line breaks,
+ * but nginx turns them into continuation lines.
  */
 const singleLineVariable = /^(?:host|scheme|request_uri|escaped_request_uri|ssl_client_cert|(?:http|cookie)_\w+)$/i

@@ -50,7 +50,8 @@ export const controllerOptionFlags: readonly (keyof IngressFlags)[] = [
 ]
 
 /**
- * Converts parsed flags to options. The result omits flags that are absent, and empty ones whose option has no default.
+ * Converts parsed flags to options. Absent flags are omitted. So is a flag with an empty value, unless its option has a
+ * default.
  *
  * @example
  * translateIngresses(snapshot, toControllerOptions({ 'default-ssl-certificate': 'edge/wildcard' }))

@@ -41,7 +41,7 @@ function attach(
   // COMPAT: the annotation does not apply to a location that already uses the global default backend (controller.go,
   // getBackendServers).
   if (location.backend === defaultBackendName) return location
-  // With a "standby" backend, Lua falls back to it for each request, so it is added regardless of any endpoints.
+  // With `isStandby`, Lua decides for each request whether to fall back to this backend, so it is always added.
   // Otherwise it is added only if it has endpoints, and is needed as a replacement or for error pages.
   const isStandby = hasStandbyBackends(context.options)
   const isReplaced = !isStandby && main.endpoints.length === 0
@@ -51,8 +51,8 @@ function attach(
   if (!isStandby && endpoints.length === 0) return location
   const plainName = `${substitutePrefix}${namespace}-${value.service}`
   const existing = backends.get(plainName)
-  // Different Services can give the same name, as `shop/eu-api` and `shop-eu/api` do. A name followed by `~` is one
-  // that already had such a collision.
+  // Different Services can give the same name, as `shop/eu-api` and `shop-eu/api` do. The name is also taken if
+  // backends that collided on it have been renamed to `NAME~NAMESPACE~SERVICE`.
   const isTaken =
     existing === undefined
       ? [...backends.keys()].some((key) => key.startsWith(`${plainName}~`))
