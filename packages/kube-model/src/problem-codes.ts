@@ -18,7 +18,10 @@ export const modelProblemCodes = {
   MODEL_YAML: 'A document is not valid YAML or JSON, or exceeds an input limit. It is skipped.',
 } as const
 
-/** The code of a problem found while reading objects. The `CLI_` codes report what `isPreview` assumed. */
+/**
+ * The code of a problem found while reading objects. The `CLI_` codes report the addresses and endpoints that the
+ * option `isPreview` infers for manifests that lack them.
+ */
 export type ModelProblemCode =
   | keyof typeof modelProblemCodes
   | 'CLI_ASSUMED_ADDRESS'

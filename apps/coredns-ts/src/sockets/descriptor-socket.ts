@@ -15,9 +15,12 @@ type Listener = (chunk: Buffer) => void
 const noChunk = Buffer.alloc(0)
 
 /**
- * Implements the part of `net.Socket` that the listeners use, with these differences: reading starts at the first
- * `resume`, the socket is always half-open, an error destroys it without an `error` event, and `close` is emitted
- * before `destroy` returns.
+ * Implements the part of `net.Socket` that the listeners use, with these differences:
+ *
+ * - Reading starts at the first `resume`.
+ * - The socket always allows half-open connections.
+ * - An error destroys it without an `error` event.
+ * - `close` is emitted before `destroy` returns.
  */
 export class DescriptorSocket implements StreamSocket {
   readonly remoteAddress: string

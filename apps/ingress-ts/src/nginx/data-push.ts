@@ -54,7 +54,10 @@ export interface ControlSocket {
  */
 export type PushListener = (kind: string, error: PushError | undefined) => void
 
-/** Creates the client. With `onResult`, a push that nginx rejects is reported there and does not stop the following ones. */
+/**
+ * Creates the client. With `onResult`, a push that nginx rejects is reported to that callback and does not stop the
+ * following pushes. A rejection with `takenOverStatus` still throws.
+ */
 export function createDataPush(socket: ControlSocket, onResult?: PushListener): DataPush {
   // The number that nginx assigned to this controller in `takeOver`. It is sent with every push.
   let ownerId: number | undefined

@@ -24,15 +24,15 @@ export interface OldWorkerCheck {
 }
 
 /**
- * How long a worker has to stop by itself before it gets SIGTERM. It learns of the order within a second, and needs two
- * more to close its client and then its backend connections.
+ * How long a worker has to stop by itself before it gets SIGTERM. It learns within a second that it must stop. It needs
+ * two more seconds to close its client connections and then its backend connections.
  */
 const stopLimitMs = 4500
 
 /**
- * Creates the check. A worker for which `isWatching` is true polls the controller and ends its sessions itself, so that
- * nginx logs them and releases their entries in shared memory. SIGTERM does neither, so it is used only for the other
- * workers and for those that do not stop in time.
+ * Creates the check. A worker for which `isWatching` is true polls the controller and ends its sessions (open requests
+ * and streams) itself, so that nginx logs them and releases their entries in shared memory. SIGTERM does neither, so it
+ * is used only for the other workers and for those that do not stop in time.
  */
 export function createOldWorkerCheck(
   { log, controllerMetrics }: Reporting,
@@ -57,7 +57,7 @@ export function createOldWorkerCheck(
     })
     replacedMs = new Map(groups.flatMap(({ old }) => old).map((pid) => [pid, replacedMs.get(pid) ?? nowMs]))
     // The kernel lists children in start order, so the last old workers belong to the most recently replaced
-    // configuration.
+    // configuration (`isLatest`). That configuration is assumed to have as many workers as the current one.
     const workers = groups.flatMap(({ old, current }) =>
       old.map(
         (pid, at): OldWorker => ({

@@ -35,9 +35,9 @@ const addressLimitMs = 30_000
 const podCidrLimitMs = 5 * 60_000
 
 /**
- * Waits until the Node has an IP address and, with `detectLocalMode: NodeCIDR` (`usesPodCidrs`), pod CIDRs. Without
- * that mode, the wait ends after 30 s: it logs an error and returns the Node without an address, or `undefined` if the
- * Node does not exist.
+ * Waits until the Node has an IP address. With `detectLocalMode: NodeCIDR` (`usesPodCidrs`), it also waits for pod
+ * CIDRs. In other modes, the wait ends after 30 s: it logs an error and returns the Node without an address, or
+ * `undefined` if the Node does not exist.
  *
  * @throws Error in NodeCIDR mode when the wait exceeds five minutes, or the signal's reason when it is aborted
  */

@@ -1,6 +1,6 @@
-// Runs `iptables`, `iptables-save` and `iptables-restore` for one IP family. The iptables backend, the canary and the
-// cleanup code all use this wrapper, which knows nothing about Services. Commands other than `iptables-save` run one at
-// a time, and wait up to five seconds for the xtables lock.
+// Runs `iptables`, `iptables-save` and `iptables-restore` for one IP family. The iptables backend, the check for
+// flushed tables (canary.ts) and the cleanup code all use this wrapper, which knows nothing about Services. Commands
+// other than `iptables-save` run one at a time, and wait up to five seconds for the xtables lock.
 
 import { CommandError, type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { IpFamily } from '@kubewire/kube-model'
@@ -84,7 +84,8 @@ const restoreArgs = [...lockArgs, '--noflush', '--counters', '--verbose']
 // taken effect. Waiting for the process to exit would take longer, because iptables-nft then waits for the kernel to
 // free the deleted rules.
 const doneLine = '# installed'
-// How long to wait for the echo when probing, once, whether this build of iptables-restore echoes before it exits.
+// `restoreNext` tests once whether this build of iptables-restore echoes `doneLine` before it exits, and waits this
+// long for the echo.
 const echoLimitMs = 2000
 
 /**
@@ -123,7 +124,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     const result = await run(`${name}-restore`, restoreArgs, { input: endedBy(pieces, `${doneLine}\n`), doneLine })
     if (result.isDone !== true && result.exitCode !== 0) throw restoreFailure(`${name}-restore`, result, pieces)
   }
-  // Runs `iptables`. Throws if the result is inconclusive (exit status 4, or killed), and leaves other statuses to the
+  // Runs `iptables`. Throws if the result is inconclusive (exit status 4, or SIGKILL), and leaves other statuses to the
   // caller.
   const command = async (args: readonly string[]): Promise<CommandResult> => {
     const result = await run(name, [...lockArgs, ...args])

@@ -125,7 +125,10 @@ interface NodeRules {
   readonly machine: Machine
 }
 
-/** Sends a packet from each client, and then from both ends of each source range that those packets were tested against. */
+/**
+ * Simulates a packet from each client. For each source range that a rule tested those packets against, it also
+ * simulates clients at both ends of the range.
+ */
 function simulateClients(
   { running, generated, machine }: NodeRules,
   { protocol, ip, port }: PacketDestination,

@@ -37,7 +37,8 @@ export function throughStreamRoutes(
   // `isOpaque` means that the user gave `HOST:PORT` instead of a URL. A plain HTTP URL cannot use a TLS listener.
   if (isTls && !request.isOpaque && request.scheme === 'http') return [noListener(context, parent, request, 'HTTP')]
   const names = parent.routes.flatMap(({ hostnames }) => hostnames).filter((name) => name !== anyHostname)
-  // A connection to an IP address does not show which TLS server name the client sends.
+  // A connection to an IP address does not show which TLS server name the client sends. The route is then unknown,
+  // unless one matches and no route is limited to particular hostnames.
   if (isTls && request.isOpaque && parseIp(request.host) !== undefined && (routes.length === 0 || names.length > 0))
     return [
       unknown('route', {
@@ -51,7 +52,7 @@ export function throughStreamRoutes(
   return andThen(listenerHops(context, parent, listener), (): Plan => {
     const [oldest] = routes
     if (oldest === undefined) return [noRoute(context, parent, listener, request)]
-    // The oldest route wins, but manifest files have no `creationTimestamp`.
+    // The oldest route wins. Manifest files have no `creationTimestamp`, so without one, every candidate is followed.
     const isOrdered = routes.every((route) => route.object.metadata?.creationTimestamp !== undefined)
     const routeNames = routes.map(({ ref }) => printRef(ref)).join(' and ')
     if (routes.length > 1) context.notes.add(`${routeNames} claim the same connections; the oldest gets them`)

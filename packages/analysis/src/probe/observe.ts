@@ -221,13 +221,14 @@ async function observeBackend(
     const isOpen = sockets?.some(({ port }) => port === readiness?.port) ?? true
     return { sockets, readiness: isOpen && readiness?.check ? await session.forward(pod, readiness.check) : undefined }
   }
-  // A port-forward adds nothing if all direct checks succeeded, nothing listens, or a listening socket is all that a
-  // TCP check needs.
+  // A port-forward adds nothing in three cases: all direct checks succeeded, nothing listens on the port, or the check
+  // is plain TCP and the port is listening.
   if (isSettled || isListening === false || (isListening && !isHttp)) return { sockets: listed }
   const answered = direct.find((reply) => reply?.status !== undefined && !isGood(reply))
   const forwarded = answered ? undefined : await session.forward(pod, check)
   const { outcome, status = 0, speaks, rejectsHost } = answered ?? forwarded ?? {}
-  // Retry with the other scheme, or with `Host: localhost`, if the reply suggests that as the cause.
+  // Retry with the other scheme, or with `Host: localhost`, if the reply suggests that as the cause. No retry is needed
+  // if the reply already shows the server's protocol (`speaks`), or that it rejects the host.
   const mayBeScheme = (outcome === 'closed' || outcome === 'silent' || status === 400) && speaks === undefined
   const mayBeHost = [400, 403, 404, 421].includes(status) && speaks === undefined && !rejectsHost
   const isUnbound = [...direct, forwarded].some((reply) => reply?.outcome === 'refused')

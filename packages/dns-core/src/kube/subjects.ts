@@ -10,9 +10,11 @@ import type { ChangedNames } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
 
 /**
- * Returns the subject of a name, or `undefined` if it is outside the cluster's zones. The subject is
- * `NAMESPACE/SERVICE` for a name at or below a Service name, whether or not the Service exists. It is the canonical
- * reverse name for an address or a verified Pod name, and otherwise the name itself.
+ * Returns the subject of a name, or `undefined` if it is outside the cluster's zones. The subject is:
+ *
+ * - `NAMESPACE/SERVICE` for a name at or below a Service name, whether or not the Service exists;
+ * - the canonical reverse name of the address, for a reverse name, and for a Pod name with `pods verified`;
+ * - otherwise the name itself.
  */
 export function subjectOf(queryName: Name, options: ZoneOptions): string | undefined {
   const name = foldName(queryName)

@@ -44,8 +44,8 @@ function convert(record: Answer): DnsRecord | undefined {
 }
 
 /**
- * Reports whether `decoded` preserves `given`. It allows for what decoding does: adding defaults, dropping the final
- * dot of a name, sorting lists of types, and returning TXT data as a list of Buffers.
+ * Reports whether `decoded` preserves `given`. It ignores letter case, and allows for what decoding does: adding
+ * defaults, dropping the final dot of a name, sorting lists of types, and returning TXT data as a list of Buffers.
  */
 function survivesRoundTrip(given: unknown, decoded: unknown): boolean {
   if (given === undefined) return true

@@ -23,7 +23,8 @@ export function writeName(
   offsets: NameOffsets | undefined,
   mayCompress: boolean,
 ): number {
-  // Take the fast path for a name other than the root that ends with a dot (code 46) and has no escapes.
+  // Without compression, take the fast path for a name other than the root that ends with a dot (code 46) and has no
+  // escapes.
   if (offsets === undefined && name.length > 1 && name.charCodeAt(name.length - 1) === 46 && !name.includes('\\')) {
     return writePlainName(bytes, start, limit, name)
   }

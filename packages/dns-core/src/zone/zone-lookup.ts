@@ -93,7 +93,8 @@ function followAlias(at: ZoneQuery, owner: Name, alias: DnsRecord): Eventually<Z
         if (referral !== undefined) return { ...referral, answer }
       }
     }
-    // The apex's SOA and NS records are not in `records`, so such a query also goes through the whole server.
+    // The apex's SOA and NS records are not in `records`. A query for that SOA, and any NS query, is therefore resolved
+    // through the whole server too.
     const isApexQuery = type === rrType.NS || (type === rrType.SOA && folded === zone.origin)
     if (!zone.records.has(folded) || isApexQuery) return resolveExternally(at, answer, target)
     const next = recordsOf(zone, folded, rrType.CNAME)

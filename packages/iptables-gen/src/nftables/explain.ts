@@ -18,8 +18,8 @@ export interface NftTrace {
 }
 
 /**
- * Traces the first packet of a connection through an nftables table. The explanation's first line lists the assumptions
- * of all paths.
+ * Traces the first packet of a connection through an nftables table. Random choices give it several possible paths, and
+ * the explanation's first line lists the assumptions of all of them.
  */
 export function traceNftPacket(table: TraceableTable, packet: Packet, machine: Machine): NftTrace {
   const paths = nftPaths(table, packet, machine)

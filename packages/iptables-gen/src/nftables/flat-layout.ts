@@ -1,9 +1,9 @@
 // The flat nftables layout (`--nftables-layout flat`), used by build-table.ts. A Service port consists only of elements
-// in shared sets and maps, so the cost of a change does not depend on the cluster's size. flat-static-chains.ts has the static
-// chains, and flat-ladder.ts explains how an endpoint is picked.
+// in shared sets and maps, so the cost of a change does not depend on the cluster's size. flat-static-chains.ts has the
+// static chains, and flat-ladder.ts explains how an endpoint is picked.
 //
-// Ports with session affinity keep kube-proxy's per-port chains, because deleting an endpoint's affinity set there
-// releases all its clients atomically.
+// The exception is a port with session affinity. It keeps kube-proxy's per-port chains, in which deleting an endpoint's
+// affinity set releases all its clients atomically.
 
 import type { EndpointInfo } from '../proxy/endpoint.ts'
 import type { PortView } from '../proxy/sections/section.ts'
@@ -27,8 +27,9 @@ import type { NftOptions } from './nft-options.ts'
 import { allowedSources, dispatchElements, natParts, noEndpointEntries } from './service-chains.ts'
 
 /**
- * The flat layout. `claims` returns a port's elements, in one group for each address and port. The groups have the same
- * IDs as in kube-proxy's layout, so if two Services use one address and port, the same Service wins in both layouts.
+ * The flat layout. `elementGroups` returns a port's elements, in one group for each address and port. The groups have
+ * the same IDs as in kube-proxy's layout, so if two Services use one address and port, the same Service wins in both
+ * layouts.
  */
 export const flatLayout: TableLayout = {
   chains: flatChains,
@@ -89,7 +90,8 @@ function endpointElements(port: PortView): readonly ElementGroup[] {
       id: `service-${to.addressing} ${to.key}`,
       entries: () => [
         [traitSet(isExternalLocal ? 'external-local' : 'external', to.addressing), to.key],
-        // Under the Local policy, traffic from Pods and from the node may still use all endpoints, so fill both pools.
+        // Under the Local policy, traffic from Pods and from the node may still use all endpoints. So store two pools
+        // of endpoints: all of them, and those on this node.
         ...slotEntries(to, cluster, isExternalLocal ? local : []),
       ],
     }),
@@ -110,7 +112,11 @@ function slotEntries(
   return [...slotsOf(to, 'endpoints', endpoints), ...slotsOf(to, 'local', local)]
 }
 
-/** Returns one map element for each endpoint, and the set elements that encode the destination's size class. */
+/**
+ * Returns the elements for one pool of a destination's endpoints. Each endpoint gets a numbered slot in a shared map.
+ * With more than four endpoints, the destination also has a size class, a number that says roughly how many slots are
+ * filled. It is stored in binary, as membership in one set for each bit.
+ */
 function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointInfo[]): readonly ContainerEntry[] {
   const map = endpointMap(pool, to.addressing, to.protocol)
   const entries = inSlotOrder(endpoints).map(

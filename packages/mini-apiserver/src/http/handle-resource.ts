@@ -91,8 +91,12 @@ async function checkGetVersion(state: ServerState, version: string): Promise<voi
 function checkMethod(kind: ApiKind, { namespace, name }: ResourceRoute, verb: string): void {
   const isCollection = name === ''
   const isAllNamespaces = kind.isNamespaced && namespace === ''
-  // A list needs a collection path, and a watch takes any path. A create or deletecollection needs a collection, and
-  // the other verbs need an object name. For a namespaced kind, only lists, watches and reviews may omit the namespace.
+  // The path must fit the verb:
+  // - a watch takes any path;
+  // - a list, create or deletecollection needs a collection;
+  // - the other verbs need an object name.
+  //
+  // For a namespaced kind, only lists, watches and reviews (such as LocalSubjectAccessReview) may omit the namespace.
   const isPathValidForVerb =
     verb === 'list' || verb === 'watch'
       ? isCollection || verb === 'watch'

@@ -69,8 +69,9 @@ const routesByName = oncePerObject(
  * Simulates a request to the model's Gateways. Returns `undefined` if an Ingress serves the request, or if no listener
  * matches it.
  *
- * @param gateway - the Gateway whose address the client connects to, as `namespace/name`. By default, Ingresses keep
- * their hosts, as on a shared address, and the Gateway with the most specific hostname is chosen.
+ * @param gateway - the Gateway whose address the client connects to, as `namespace/name`. By default, Gateways and
+ * Ingresses are assumed to share an address: an Ingress gets the requests for its hosts, and otherwise the Gateway with
+ * the most specific hostname is chosen.
  */
 export function simulateGateway(model: Model, request: SimulatedRequest, gateway?: string): GatewayTrace | undefined {
   if (!model.gateway?.ports.length) return undefined
@@ -106,10 +107,11 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
       host: hasSolverIngress ? catchAllHost : host,
       variable: () => '',
     })
-    // No match means that an Ingress has the default server as a server block, so it is not in the table.
+    // `class` means that the routing table has a match, and `ingress_name` is set if it belongs to an Ingress. If there
+    // is no match, an Ingress has the default server as a server block, which is not in the table.
     if (ingressMatch.kind !== 'class' || ingressMatch.set['ingress_name']) return undefined
   }
-  // A GRPCRoute match that wins a tie is in the table twice.
+  // A GRPCRoute match that wins a tie with an HTTPRoute is in the routing table twice: once more for gRPC calls only.
   const isRepeated = (match: MatchEntry, at: number): boolean =>
     match.source[0] === 'GRPCRoute' && found.matches.findIndex(({ source }) => source === match.source) < at
   const distinct = found.matches.filter((match, at) => !isRepeated(match, at))
@@ -236,7 +238,10 @@ function traceTarget(
   return { ...finished, outcome: { ...outcome, headers: { ...identityHeaders, ...outcome.headers } } }
 }
 
-/** A TypeScript copy of `take_shared_origin` in lua/kubewire/route.lua. */
+/**
+ * On an address shared with Ingresses, takes the client's scheme and port from the `gateway_*_shared` variables. A
+ * TypeScript copy of `take_shared_origin` in lua/kubewire/route.lua.
+ */
 function takeSharedOrigin(state: RequestState): void {
   const scheme = variable('gateway_scheme_shared', state)
   state.values.set('pass_access_scheme', scheme)

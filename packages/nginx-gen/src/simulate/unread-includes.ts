@@ -7,7 +7,7 @@ import type { TraceStep } from './trace.ts'
 /** Matches the standard files that ship with nginx, which neither route nor deny requests. */
 const harmless = /(?:^|\/)(?:mime\.types|\w+gi_params|fastcgi\.conf)$/
 
-/** Returns a trace step for each `include` in the blocks that the request entered. */
+/** Returns a trace step for each `include` in the blocks that the request entered, except for the `harmless` files. */
 export function unreadIncludeSteps(levels: readonly (readonly SourceNode[])[]): readonly TraceStep[] {
   return levels
     .flatMap((level) => childrenNamed(level, 'include'))

@@ -23,8 +23,8 @@ export interface NetworkDiff {
   /** Descriptions of input that could not be compared and may differ. */
   readonly notCompared: readonly string[]
   /**
-   * Whether some of the input in `notCompared` is known to differ, or a connection may be cut and the input does not
-   * show whether it is.
+   * Set if some of the input in `notCompared` is known to differ. It is also set if a connection may be cut, but the
+   * input does not show for certain.
    */
   readonly hasUncomparedChanges?: boolean
   /** The entries of `notCompared` that set `hasUncomparedChanges`. The other entries are unchanged or harmless. */
@@ -55,7 +55,10 @@ export const titles = {
 /** The sections that list changes, in the order in which they are printed. */
 export const sectionNames = Object.keys(titles) as (keyof typeof titles)[]
 
-/** Returns the sections that have changes and are listed in `failOn`. Without `failOn`, every section counts. */
+/**
+ * Returns the sections that have changes which are not accepted, and that are listed in `failOn`. Without `failOn`,
+ * every section counts.
+ */
 export function failingSections(result: NetworkDiff, failOn?: readonly string[]): readonly string[] {
   const differing = [
     ...sectionNames.filter((name) => result[name].some(({ isAccepted }) => !isAccepted)),

@@ -36,8 +36,8 @@ export const canaryWithoutMain: LintRule = {
 }
 
 /**
- * Reports whether another Ingress serves a path on one of the canary's hosts. If so, the main Ingress is in the files
- * and does not match.
+ * Reports whether another Ingress serves a path on one of the canary's hosts. If so, the main Ingress is assumed to be
+ * in the files, but with paths that do not match the canary's.
  */
 function hasMain(snapshot: ClusterSnapshot, { name, namespace }: ObjectRef): boolean {
   const hosts = (snapshot.ingresses.get(name, namespace)?.spec?.rules ?? []).map(({ host }) => host || '_')

@@ -129,10 +129,10 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
   }
   return {
     handle: (query) => answerFrom(tables, config, query),
-    // `ignores` and `treatsAlike` let the server bypass this plugin with pre-encoded responses of later plugins.
+    // Pre-encoded responses of later plugins may bypass this plugin for the queries that it passes on.
     ignores: (query) => answerFrom(tables, config, query).kind === 'next',
-    // All names below `suffix` pass through if they are outside the zones, or if they fall through and none has an
-    // entry.
+    // Reports whether all names below `suffix` are passed on. That requires that none of the plugin's zones is below
+    // `suffix`. The names must also be outside its zones, or else fall through and have no entry.
     treatsAlike: (suffix) =>
       !hasZoneUnder(suffix, config.zones) &&
       (longestZone(config.zones, suffix) === undefined ||

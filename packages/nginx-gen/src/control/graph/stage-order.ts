@@ -1,5 +1,5 @@
-// The stages of the ingress pipeline, in the order in which they run. A stage runs once for each of its cells, and
-// reads only tables that earlier stages fill. graph.ts explains stages, cells and tables.
+// The stages of the ingress pipeline, in the order in which they run. A stage is computed in cells, one for each key,
+// such as one Ingress. It reads only tables of results that earlier stages fill. graph.ts has the details.
 
 /** The names of the stages. Each comment says what one cell of that stage computes. */
 export const stageOrder = [

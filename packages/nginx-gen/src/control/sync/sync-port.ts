@@ -37,7 +37,10 @@ export interface Accepted {
   readonly haveGatewaysChanged: boolean
 }
 
-/** An event that the synchronizer reports to the daemon. */
+/**
+ * An event that the synchronizer reports to the daemon. `adopted` means that it took over a running nginx without a
+ * reload, and `quarantined` that it excluded something that nginx rejects.
+ */
 export type SyncReport =
   | ({ readonly kind: 'accepted' } & Accepted)
   | {
@@ -63,13 +66,13 @@ export type SyncReport =
 /** The synchronizer's side effects. A rejected promise fails the sync, which is then retried. */
 export interface SyncPort extends PatternCompiler {
   nowMs(): number
-  /** Schedules the event `elapsed` for this time, replacing any earlier request. */
+  /** Schedules the synchronizer's timer event, `elapsed`, for this time. It replaces any earlier request. */
   wakeAt(atMs: number): void
-  /** Called just before the pipeline reads the cluster state that the next `accepted` report will describe. */
+  /** Called just before the synchronizer reads the cluster state that the next `accepted` report will describe. */
   beforeUpdate(): void
   /**
    * Waits briefly for Secrets that were looked up for the first time, and starts resolving `externalNames` if given.
-   * Resolves to true if the pipeline should be updated again.
+   * Resolves to true if the pipeline, which translates cluster objects into configuration, should be updated again.
    */
   settle(externalNames: readonly string[] | undefined, hasStarted: boolean): Promise<boolean>
   writeFiles(files: readonly NamedFile[]): Promise<void>

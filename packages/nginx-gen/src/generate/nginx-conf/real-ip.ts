@@ -23,10 +23,7 @@ export interface ClientSource {
    * sets itself.
    */
   readonly header: string | undefined
-  /**
-   * Whether HTTPS connections arrive through the first hop of SSL passthrough, which reports its peer in a PROXY
-   * header.
-   */
+  /** Whether HTTPS connections arrive through the hop, which reports its peer in a PROXY header. */
   readonly isBehindHop: boolean
 }
 
@@ -139,7 +136,7 @@ export function renderRealIp(model: Model): readonly ConfigNode[] {
 }
 
 /**
- * Renders the directives that make a first hop connect from `hop.trusted` or `hop.untrusted`, depending on its peer.
+ * Renders the directives that make the hop connect from `hop.trusted` or `hop.untrusted`, depending on its peer.
  * Returns one list for the `stream` block and one for the hop's server. `port` makes the variable names unique.
  */
 export function renderHopSource(
@@ -180,8 +177,8 @@ function renderTry(header: string | undefined, trusted: readonly string[]): read
 }
 
 /**
- * Removes `hop.untrusted` from a trusted range. Otherwise a range such as 127.0.0.0/8 would make every peer of the hop
- * trusted. The result has one subrange for each host bit: the half that does not contain the address.
+ * Removes `hop.untrusted` (127.0.4.45) from a trusted range. Otherwise a range such as 127.0.0.0/8 would make every
+ * peer of the hop trusted. For example, 127.0.4.44/30 gives 127.0.4.44/32 and 127.0.4.46/31.
  */
 function withoutUntrustedHop(range: string): readonly string[] {
   const cidr = parseCidrSloppy(range.includes('/') ? range : `${range}/32`)

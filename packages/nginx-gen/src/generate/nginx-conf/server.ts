@@ -56,7 +56,7 @@ function renderServerUncached(server: Server, render: RenderModel): RenderedServ
 
 /**
  * Renders the server for `from-to-www-redirect`, which redirects between a name with and without `www.`. The target URL
- * always has a port, and never a trailing slash.
+ * always has a port, and drops the request's trailing slash.
  */
 export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel): ConfigNode {
   const { model } = render

@@ -51,8 +51,8 @@ export interface BaseConfig {
 }
 
 /**
- * Renders the base configuration of a model. The router serves Ingress hosts and Gateways if possible, otherwise only
- * Gateways, otherwise it is omitted.
+ * Renders the base configuration of a model, in the first of three variants that applies: the router serves Ingress
+ * hosts and Gateways, it serves only Gateways, or there is no router.
  */
 export function renderBaseConfig(routing: Routing): BaseConfig {
   const hosts = planModel(routing)
@@ -82,14 +82,16 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
   const routed = model.servers.filter((_, at) => hosts[at]?.kind === 'routed')
   const withBlocks = model.servers.filter((_, at) => hosts[at]?.kind !== 'routed')
   const [asServers, asRoutes] = areRedirectsServers(model) ? [model.wwwRedirects, []] : [[], model.wwwRedirects]
-  // The routed names that a server block could otherwise match. An additional server lists them in `server_name`.
+  // A server block with a wildcard or regex name could capture routed hosts. An additional server (`listing`) lists
+  // such hosts in its `server_name`, and passes their requests to the router.
   const names = listedNames([...namesOfHosts(routed, asRoutes), ...otherNames(model)], withBlocks, asServers)
   // The router is nginx's default server, unless the catch-all host needs a server block.
   const isDefaultServer = routed.some(({ host }) => host === catchAllHost)
   if (!isDefaultServer && names.length === 0 && !model.gateway?.ports.length) return undefined
   const blocksRender = { ...render, model: { ...model, servers: withBlocks, wwwRedirects: asServers } }
-  // nginx rejects a request for a host with client certificates over another host's connection (421) only if the SNI
-  // name matched some `server_name`. So the router must then match every name.
+  // A client must not reach a host that requires client certificates over a TLS connection to another host. nginx
+  // rejects that (421) only if the connection's SNI name matched some `server_name`, so the router's server must then
+  // match every name.
   const matchesEverySni = withBlocks.some(
     ({ clientAuth, snippet }) => clientAuth !== undefined || snippet?.includes('ssl_verify_client'),
   )
@@ -133,7 +135,7 @@ function renderNames(names: readonly NamePattern[]): readonly ConfigNode[] {
 
 /**
  * Renders the variant in which Ingress hosts keep their server blocks. The router serves only Gateways, and ACME solver
- * Ingresses on the hosts of their routes.
+ * Ingresses (those with only challenge paths) on the hosts of Gateway API routes.
  */
 function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
   const { render } = routing

@@ -15,8 +15,8 @@ import type { ServedTarget } from './target-features.ts'
 import { redirectsLate } from './target-features.ts'
 
 /**
- * Returns the action for one target of a rule, or `undefined` if requests are forwarded unchanged. `headers` are the
- * request headers that nginx sets itself.
+ * Returns the action for one target (weighted backend) of a rule, or `undefined` if requests are forwarded unchanged.
+ * `headers` are the request headers that nginx sets itself.
  */
 export function actionOf(
   rule: ResolvedRule,
@@ -70,8 +70,8 @@ function authOf(
 ): AuthEntry {
   // `before` has the effects of the filters that precede the ExternalAuth filter in the rule.
   const { requestHeaders: changes = [], rewrite } = before ?? {}
-  // A route must not be able to choose the client address that its Gateway's source ranges check. A change to one of
-  // these headers, and every later change, is therefore applied after the access checks.
+  // A route must not be able to choose the client address that its Gateway's source ranges check. A change to a header
+  // that carries this address, and every later change, is therefore applied after the access checks.
   const addressVariables = [settings['forwarded-for-header'], settings['forwarded-for-proxy-protocol-header']].map(
     headerVariable,
   )

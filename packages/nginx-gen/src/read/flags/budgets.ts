@@ -8,7 +8,7 @@ export const budgets = {
    */
   expandedBytes: 8_388_608,
   regexAliases: 32,
-  /** The maximum `backtrackingSteps` of a regex alias on a host of 64 characters. */
+  /** The maximum number of backtracking steps that a regex in `server-alias` may need for a host of 64 characters. */
   aliasSteps: 2e8,
   /** The maximum number of Pod ports that the Gateways of one namespace may use. */
   gatewayPortsPerNamespace: 256,

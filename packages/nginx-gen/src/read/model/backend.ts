@@ -37,8 +37,8 @@ export interface CookieAffinity {
   readonly changeOnFailure: boolean
   readonly locations: { readonly [host: string]: readonly string[] }
   /**
-   * Set for a Gateway API route, which sets the cookie on every path: the names of the equivalent Ingress backends. The
-   * route accepts the cookies of all of them, and writes the cookie of the first.
+   * Set for a Gateway API route, which sets the cookie on every path. It lists the names that Ingress backends for the
+   * same Service port would have. The route accepts the cookies of all of them, and writes the cookie of the first.
    */
   readonly ingressBackends?: readonly string[]
 }
@@ -74,7 +74,10 @@ export interface Backend {
   readonly alternatives: readonly string[]
 }
 
-/** Returns a unique name for a backend whose usual name, `namespace-service-port`, is also that of another Service. */
+/**
+ * Returns a unique name for a backend whose usual name (`label`, which is `namespace-service-port`) is also that of
+ * another Service.
+ */
 export function qualifiedBackendName(label: string, namespace: string, service: string): string {
   return `${label}~${namespace}~${service}`
 }

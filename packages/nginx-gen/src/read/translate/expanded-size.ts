@@ -21,7 +21,8 @@ export const settingsBytes: (features: FeatureValues) => number = oncePerObject(
 export function whyIngressTooLarge({ spec }: Ingress, annotationBytes: number): string | undefined {
   const { rules = [] } = spec ?? {}
   const entries = rules.reduce((count, { http }) => count + 1 + (http?.paths?.length ?? 0), 0)
-  // A route stores its path up to three times. The 1,024 bytes per entry below already cover a path of up to 128 bytes.
+  // The routing table stores a path up to three times. The allowance of 1,024 bytes for each host and path (below)
+  // covers the first 128 bytes of a path, so only the rest is added here.
   const longPaths = rules
     .flatMap(({ http }) => http?.paths ?? [])
     .reduce((bytes, { path }) => bytes + 3 * Math.max(byteLength(path ?? '') - 128, 0), 0)
