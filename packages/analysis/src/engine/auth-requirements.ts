@@ -28,8 +28,8 @@ export function accessOf(
   { trace, decision, features = model.plain, target }: RequestBranch,
   gateway?: GatewayTrace,
 ): RequestAccess {
-  // `no-auth-locations` is matched against the path of the nginx location, which is `/a` or `/a/` for the Prefix path
-  // `/a`.
+  // `no-auth-locations` is matched against the path of the nginx location, not of the rule. The Prefix path `/a` has
+  // two locations, `/a` and `/a/`.
   const path = gateway ? trace.variables['location_path'] : trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '')
   const protections = protectionsOf(model, features, path ?? '', target)
   const { passwords, authUrl, satisfiesAny } = protections
@@ -46,8 +46,8 @@ export function accessOf(
     (clientAuth?.matchCn !== undefined || (certificateMode === 'on' && scheme === 'https'))
   )
     requirements.push({ kind: 'client certificate', accepts: ['a certificate'] })
-  // The trace records only the one access check that decided the request. If it records any, then all configured checks
-  // apply, and are added below. It records none if the client's address alone admits it, or if a snippet disables the
+  // The trace records only the one access check that decided the request, so any recorded check means that all
+  // configured checks apply. None is recorded if the client's address alone admits it, or if a snippet disables the
   // checks.
   const isChecked =
     traceEvents.has('needs-password') || traceEvents.has('needs-subrequest') || traceEvents.has('address-denied')

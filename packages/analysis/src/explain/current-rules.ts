@@ -95,8 +95,8 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
 }
 
 /**
- * Explains a request from an arbitrary external client, and from private addresses too if that fails. If source ranges
- * apply, it uses one address from each group that they distinguish instead.
+ * Explains a request from an arbitrary external client, and from private addresses too if that fails. If this reveals
+ * source ranges, the result is instead for one address from each group of addresses that the ranges treat alike.
  */
 async function answersByClient(
   explainFrom: ExplainFrom,

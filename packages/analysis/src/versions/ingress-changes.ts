@@ -32,8 +32,8 @@ export function ingressChanges(
   const isSet = (change: VersionChange): boolean =>
     Object.hasOwn(data, change.setting?.[0] ?? '') || Object.keys(flagsOf([change])).some((name) => name in options)
   const unset = changesSince('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
-  // These settings make the controller accept more, so a translation shows who needs them. The other changes are always
-  // returned, without Ingresses.
+  // A change with a `setting` and no `shows` is one whose setting makes the controller accept more, so a translation
+  // reveals which Ingresses need it. The other changes are always returned, without Ingresses.
   const testable = unset.filter(({ setting, shows }) => setting && !shows)
   // A problem has an `effect` if it rejects an Ingress or denies requests. Without any, skip the extra translations.
   const hasErrors = translation.problems.some(({ effect }) => effect !== undefined)
@@ -41,8 +41,8 @@ export function ingressChanges(
     hasErrors ? withSettings(input, controller, some).translation.problems : []
   const keyOf = ({ object, path, code, effect, needsSetting }: Problem): string =>
     [printRef(object), path, code, effect, needsSetting].join()
-  // The problems that remain with all these settings. An Ingress needs a setting if omitting only that setting adds a
-  // problem.
+  // The problems that remain with all `testable` settings applied. An Ingress needs a setting if omitting only that
+  // setting adds a problem.
   const remaining = new Set(problemsWith(testable).map(keyOf))
   const ingressesNeeding = (change: VersionChange): readonly string[] => {
     // This setting affects only the admission webhook, so the translation does not show it.

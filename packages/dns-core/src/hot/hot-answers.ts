@@ -1,9 +1,9 @@
-// The server's fast path: a store of pre-encoded responses, keyed by the bytes of the question, which answers a
+// The server's fast ("hot") path: a store of pre-encoded responses, keyed by the bytes of the question, which answers a
 // repeated query without decoding it or running the plugin chain. The daemon has one for each listener.
 //
 // A response of the kubernetes plugin is reused until its TTL ends or an object that it depends on changes. A response
-// of the cache plugin is reused as long as the cache allows. Nothing is stored if other plugins may change the response
-// (see `ServerFacts.hot` and `ServerFacts.cached`).
+// of the cache plugin is reused as long as the cache allows; its `repeat` is that permission. Nothing is stored if
+// other plugins may change the response (see `ServerFacts.hot` and `ServerFacts.cached`).
 
 import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
 import type { QueryLogger, Repeat, ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
@@ -42,7 +42,10 @@ export interface HotOptions {
 
 type ReplyAnswer = Answer & { readonly kind: 'reply' }
 
-/** Estimated memory of a group with its counters. */
+/**
+ * Estimated memory of a group: the metric labels and counters that all responses with the same server block, rcode,
+ * type and plugin share.
+ */
 const groupBytes = 1024
 
 /**
@@ -78,7 +81,10 @@ export class HotAnswers {
   private readonly followed = new Set<ZoneIndex | SkippedPlugins>()
   private table = new HotTable()
   private groupCount = 0
-  /** The label counts of the names whose entries cover a subtree. `findAncestor` tries only these. */
+  /**
+   * A *subtree entry* is an NXDOMAIN that also answers for every name below its own. This lists the label counts of
+   * their names, and `findAncestor` tries only those.
+   */
   private subtreeDepths: number[] = []
   private readonly release = (repeat: Repeat): void => this.table.deleteSubject(repeat)
 
@@ -172,8 +178,8 @@ export class HotAnswers {
     const source = serverInfo.hot
     if (source === undefined || !isClusterReply(query, reply) || !source.index.hasSynced()) return
     const name = foldName(query.name)
-    // Names in the data of other record types copy the question's letter case, so they are learned only from lower-case
-    // questions.
+    // Except in A and AAAA records, names in the record data copy the question's letter case. Such responses are
+    // learned only from lower-case questions.
     if (name !== query.name && reply.answer.some((record) => record.data.kind !== 'address')) return
     const mayCoverSubtree = reply.rcode === rcode.NXDOMAIN && name === query.name
     const ancestor = mayCoverSubtree ? coveringAncestorOf(name, query.type, source) : undefined

@@ -130,8 +130,9 @@ async function rejectInvalid<R extends Rejection>(
 }
 
 /**
- * Reports whether nginx accepts the state without the unused settings classes (shared named locations) that are kept
- * from earlier states.
+ * Reports whether the state has unused settings classes, and nginx accepts it without them. A settings class is a named
+ * location that routes share. `state.classes` lists those in use, and `state.rendered` also those kept from earlier
+ * states.
  */
 async function isValidWithoutUnusedClasses<R extends Rejection>(
   parts: RecoveryParts<R>,
@@ -141,8 +142,8 @@ async function isValidWithoutUnusedClasses<R extends Rejection>(
   return (await parts.test(parts.renderer.renderOnly(usableSnapshot(parts), [...state.served.values()]))) === undefined
 }
 
-// Drops the unused settings classes, because one may refer to a variable or zone that is no longer defined. This is the
-// last resort: after the reload, requests for a dropped class fail until the new routes are pushed.
+// Drops the unused settings classes, because one may refer to a variable or zone that is no longer defined. This has a
+// cost: after the reload, requests for a dropped class fail until the new routes are pushed.
 function dropUnusedClasses<R extends Rejection>({ renderer }: RecoveryParts<R>, state: WantedState): boolean {
   if (state.rendered.length === state.classes.length) return false
   renderer.keepClasses([])
@@ -165,8 +166,8 @@ async function rejectConflicting<R extends Rejection>(
   return guilty.length > 0
 }
 
-// Falls back to the last valid version of an Ingress, unless that is the rejected version: a change elsewhere may have
-// broken it.
+// Falls back to the last valid version of an Ingress. The Ingress is dropped instead if it has no such version, or if
+// nginx has just rejected that very version because of a change elsewhere.
 function quarantine<R extends Rejection>(parts: RecoveryParts<R>, version: Ingress, rejection: R): void {
   const { renderer, snapshot } = parts
   const current = snapshot.ingresses.get(version.metadata?.name ?? '', version.metadata?.namespace) ?? version

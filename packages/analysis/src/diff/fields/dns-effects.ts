@@ -1,6 +1,5 @@
-// Compares the DNS records of two inputs, for every name and type in the cluster's zones. Called by `diffDns`. Each
-// result is listed as an effect: a `subject` (the DNS name), a `question` (the record type) and an `answer` (the
-// records).
+// Compares the DNS records that two inputs produce in the cluster's zones. Called by `diffDns`. Each result is listed
+// as an effect: a `subject` (the DNS name), a `question` (the record type) and an `answer` (the records).
 
 import { type DnsRecord, listClusterZones, printRecord, typeName } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
@@ -23,7 +22,7 @@ export function dnsChanges(
   const changesIn = (zonesOf: typeof forwardZones): readonly EffectChange[] =>
     diffEffects(dnsEffects(before, corefileFor(before), zonesOf), dnsEffects(after, corefileFor(after), zonesOf))
   const forward = changesIn(forwardZones)
-  // PTR records mostly repeat the forward zones, so they are compared only if those are equal.
+  // PTR records mostly repeat the forward zones, so they are compared only if the forward zones have no difference.
   return [
     ...(corefile === undefined ? configurationChanges(before, after) : []),
     ...(forward.length > 0 ? forward : changesIn(listClusterZones)),

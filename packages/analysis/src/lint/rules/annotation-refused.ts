@@ -1,5 +1,4 @@
-// Lint rule `annotation-refused`: reports annotations whose value the controller rejects. In a cluster, only the
-// controller's log shows the error and its consequence.
+// Lint rule `annotation-refused`: reports annotations whose value the controller rejects, and what it does instead.
 
 import { type ClusterSnapshot, compareText, type Problem, printRef } from '@kubewire/kube-model'
 import type { LintFinding, LintRule } from '../lint-rule.ts'
@@ -41,9 +40,10 @@ spec:
 }
 
 /**
- * Returns an `ifIncomplete` message, which turns the finding into a note if the files may not be the whole cluster. It
- * applies if the annotation may be rejected only because the input lacks the object that it names, or the ConfigMap
- * that allows it.
+ * Returns an `ifIncomplete` message, which turns the finding into a note if the files may not be the whole cluster.
+ * There is one if the input lacks:
+ * - the object that the annotation names, or
+ * - the controller's ConfigMap, when requests are denied for want of a setting in it.
  */
 function incompleteNote(
   snapshot: ClusterSnapshot,

@@ -45,7 +45,9 @@ export async function isolateInvalid<R extends Rejection>(
     }
     const mentioned = batch.length === 1 ? batch : batch.filter((one) => errorRefersTo(one, rejection))
     const certainlyInvalid = withSnippets.filter((one) => hasSameError(one, rejection))
-    // For a duplicate, nginx reports the second occurrence, which may belong to a valid Ingress.
+    // The culprit is known if it was tested alone, or if it is the only Ingress that the error refers to and has the
+    // rejected line. The latter does not hold for a duplicate: nginx reports the second occurrence, which may belong to
+    // a valid Ingress.
     if (
       batch.length === 1 ||
       (mentioned.length === 1 &&
@@ -54,10 +56,12 @@ export async function isolateInvalid<R extends Rejection>(
     )
       certainlyInvalid.push(...mentioned)
     for (const one of certainlyInvalid) invalid.set(one, rejection)
-    // If most Ingresses turn out to be invalid, testing each one alone is cheaper than bisecting.
+    // If failed tests outnumber the valid Ingresses found so far by more than two, most Ingresses are probably invalid.
+    // Testing each one alone is then cheaper than bisecting.
     if (++failedCount > 2 + validCount && batch.length > 1 && batch.length <= batchSize)
       batches.push(...batch.map((one) => [one]))
-    // Otherwise retest the batch without the invalid Ingresses, or test those that the error mentions alone, or bisect.
+    // Otherwise, in order of preference: retest the batch without the known invalid Ingresses; separate those that the
+    // error refers to, and test each alone; bisect.
     else if (batch.some((one) => invalid.has(one))) batches.push(batch)
     else if (mentioned.length > 0)
       batches.push(

@@ -39,8 +39,8 @@ import { renderVariables } from './variables.ts'
  */
 export interface Router extends RenderedServer {
   /**
-   * An additional server that lists the routing table's names that another server block could otherwise match, together
-   * with those names.
+   * An additional server block that claims those hosts of the routing table that another block could otherwise match.
+   * `names` are the names that it lists.
    */
   readonly listing?: { readonly server: ConfigNode; readonly names: readonly NamePattern[] } | undefined
 }
@@ -129,9 +129,9 @@ function renderHash({ settings, servers, wwwRedirects }: Model, listedNames: rea
     ...wwwRedirects.map(({ from }) => from),
   ]
   const longest = names.reduce((maxLength, { length }) => Math.max(maxLength, length), 0)
-  // A bucket must hold a name and three pointers, and its size is a power of two. With many names, several collide in
-  // one bucket. Without room for them, nginx would try every table size and then log a warning.
-  // 26 bytes cover the three 8-byte pointers and the 2-byte length of the name.
+  // A bucket must hold a name plus 26 bytes (three 8-byte pointers and a 2-byte length), and its size is a power of
+  // two. Above 500 names it gets room for eight, because several then collide in one bucket. Without that room, nginx
+  // would try every table size and then log a warning.
   const bucketBytes = names.length > 500 ? 8 * (longest + 26) : longest + 26
   const computed = 2 ** Math.ceil(Math.log2(Math.max(bucketBytes, 64)))
   const bucket = settings['server-name-hash-bucket-size'] || computed

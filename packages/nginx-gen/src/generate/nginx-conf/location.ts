@@ -81,7 +81,7 @@ export function locationSettings(location: Location, server: Server, render: Ren
   let cached = cache.get(key)
   if (cached === undefined) {
     cached = renderSettingsPart(location, server, render)
-    // Bounds the cache: some keys contain a path, and a features object can outlive its paths.
+    // Bounds the cache. Some keys contain a path, and stay in the cache after that path has been removed.
     if (cache.size >= 256) cache.clear()
     cache.set(key, cached)
   }
@@ -200,7 +200,8 @@ function renderContext(
     filePath,
     tempDir: paths.tempDir,
     hasRouteData: form === 'route-data',
-    // An extension may rely on nginx's own directives, so Lua does not take over connection counting if there is one.
+    // Lua takes over `limit-connections` only if there is no extension, because an extension may rely on nginx's own
+    // directives.
     mayCountConnections: watchesSessions(model.options) && model.options.hasExtension !== true,
     setHeader: isGrpc ? 'grpc_set_header' : 'proxy_set_header',
   }

@@ -59,8 +59,8 @@ export function luaHttpDirectives(
 }
 
 /**
- * Renders the session watcher for the `http` block of the TCP/UDP nginx. Its prefix is a subdirectory of the run
- * directory, hence `../`.
+ * Renders the Lua code that watches open sessions, for the `http` block of the TCP/UDP nginx. That nginx's prefix is a
+ * subdirectory of the run directory, hence `../`.
  */
 export function luaStreamWatch(luaDir: string): readonly ConfigNode[] {
   return [

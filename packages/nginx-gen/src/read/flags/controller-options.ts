@@ -96,7 +96,8 @@ export interface ControllerOptions {
   readonly hostOwnersConfigMap?: string | undefined
   /**
    * Whether timeouts, source ranges, CORS, auth URLs and the identity of a rate limit are stored in the routing table
-   * instead of nginx.conf, as ingress-ts does. Keys of the table that start with a capital letter are then not hosts.
+   * (the routes as data for Lua) instead of nginx.conf. ingress-ts sets this. The table is keyed by host, and then also
+   * has other keys, which start with a capital letter.
    */
   readonly routeData?: boolean | undefined
   /** The maximum number of hosts per namespace that may have a server block. Default: 1,000. */

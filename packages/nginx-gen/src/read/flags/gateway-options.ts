@@ -21,8 +21,8 @@ export interface GatewayOptions {
   /** For offline analysis: treats an HTTPS listener as working even if its Secret is not among the manifests. */
   readonly assumesCertificates?: boolean
   /**
-   * The error messages for what nginx rejected. Secrets and ConfigMaps are keyed by `versionKey`, and regexes by
-   * `wholeMatch`.
+   * The error messages for what nginx rejected. Secrets and ConfigMaps are keyed by `versionKey`, and regexes by their
+   * anchored form, which `wholeMatch` returns.
    */
   readonly rejected?: { readonly [version: string]: string }
 }
