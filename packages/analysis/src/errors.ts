@@ -1,4 +1,5 @@
-// The two errors that are thrown when an analysis cannot run at all. Every other error is returned as a `Problem`.
+// The two errors that are thrown when an analysis cannot run at all. Mistakes in individual objects are returned as
+// `Problem` values instead.
 
 /** An argument is malformed, or names an object that is not in the input. */
 export class ArgumentError extends Error {

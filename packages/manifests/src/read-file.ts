@@ -64,7 +64,7 @@ export function textsAt(path: string): readonly string[] {
   return filesAt(path).map((file) => readFileSync(file, 'latin1'))
 }
 
-/** Wraps `compute` so that it runs once for each key. */
+/** Wraps `compute` so that its result is cached by key. `undefined` and `null` are computed again. */
 export function memoized<T>(compute: (key: string) => T): (key: string) => T {
   const known = new Map<string, T>()
   return (key) => {

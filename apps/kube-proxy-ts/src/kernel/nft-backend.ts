@@ -44,8 +44,8 @@ export interface NftBackendOptions {
   readonly onFirstListing?: (listing: string) => void
 }
 
-// An audit lists the whole table, which is slow when it is large. Audits are spaced by this multiple of their duration,
-// so they take about 1% of the time.
+// An audit checks whether another process has changed the rules. It lists the whole table, which is slow when that is
+// large. An audit that took 50 ms delays the next one by 100 × 50 ms, so audits take at most about 1% of the time.
 const auditSpacingFactor = 100
 // The delay between flushing an unused chain and deleting it, the same as in kube-proxy.
 const removalDelayMs = 1000

@@ -34,7 +34,7 @@ export interface Nft {
   listTable(family: IpFamily): Promise<string | undefined>
   /** Returns the major, minor and patch version. Throws `IPT_NFT_MISSING` if nft is not installed. */
   version(): Promise<readonly [number, number, number]>
-  /** Reports whether nft accepts rules inside `add chain { … }`. Versions up to 1.0.6 silently drop them. */
+  /** Reports whether nft accepts rules inside `add chain { … }`. Upstream versions up to 1.0.6 silently drop them. */
   takesRulesInChains(family: IpFamily): Promise<boolean>
 }
 

@@ -11,8 +11,8 @@ import { clusterOptions, type ProxyServeOptions } from '../proxy-context.ts'
 type Running = Pick<ProxyServeOptions, 'configuration' | 'loadText' | 'master' | 'nftablesLayout'>
 
 /**
- * Returns the reasons why a restart with `text` as the configuration file might fail, or an empty list if it would
- * succeed. Rejects if the proxy mode or the kubeconfig is unusable.
+ * Returns the reasons why a restart with `text` as the configuration file might fail, or an empty list if none is
+ * found. Rejects if the kubeconfig does not load, or the node cannot run the proxy mode.
  */
 export async function restartObstacles(
   text: string,

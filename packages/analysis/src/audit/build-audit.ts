@@ -130,7 +130,8 @@ function serverBlockEntries(model: Model): AuditEntry[] {
   })
 }
 
-// The annotations that need a module which the nginx of ingress-ts lacks. Their only effect is to report a problem.
+// The annotations of the family (group) named `unavailable`, which need a module that the nginx of ingress-ts lacks. No
+// built-in family has that name at present, so the set is empty.
 const unavailable = new Set<unknown>(families.find(({ name }) => name === 'unavailable')?.annotations)
 
 /** Problems, keyed by the object and field path that they concern. */
@@ -177,7 +178,8 @@ function settingEntries(snapshot: ClusterSnapshot, problemAt: Problems, configMa
       | undefined
     const problem = problemAt.get(`${printRef(object)} data["${key}"]`)
     const change = setting?.difference ?? differenceOfValue(key, value)
-    // The nginx of ingress-ts never has the OpenTelemetry module, so the value does not matter.
+    // A setting that needs nginx's OpenTelemetry module is unavailable whatever its value, because ingress-ts traces
+    // with Lua instead.
     const status = setting?.module === 'opentelemetry' ? 'unavailable' : change ? 'changed' : 'supported'
     return {
       kind: 'setting',

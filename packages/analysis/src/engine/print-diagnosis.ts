@@ -6,7 +6,10 @@ import { type Cause, type Diagnosis, furtherFailures } from './hop.ts'
 
 const marks = { reaches: 'ok', fails: 'FAILS', partly: 'PARTLY', unknown: '?' } as const
 
-/** Prints the result of `explain` as the command line does. `isVerbose` adds the steps inside each hop. */
+/**
+ * Prints the result of `explain` as the command line does. `isVerbose` adds the details of each hop (step of the
+ * connection).
+ */
 export function printDiagnosis(
   { verdict, summary, cause, fix, hops, notes, assumptions = [] }: Diagnosis,
   options: { readonly isVerbose?: boolean } = {},

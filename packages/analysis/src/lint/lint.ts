@@ -79,8 +79,8 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const findings = [
     ...new Map(results.flatMap((result) => result.findings).map((one) => [JSON.stringify(one), one])).values(),
   ]
-    // A Gateway API object that is shared from another directory has no position here, and is reported with its own
-    // directory.
+    // A part borrows Gateways and similar objects from other directories, and has no position for them. Drop those
+    // findings, because the part that defines the object reports them.
     .filter(
       ({ object, position }) =>
         isSelected(object) && !(parts.length > 1 && object.kind in gatewayKinds && position === undefined),

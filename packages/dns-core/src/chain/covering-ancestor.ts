@@ -19,7 +19,8 @@ type ClusterSource = NonNullable<ServerFacts['hot']>
 export function coveringAncestorOf(name: Name, type: number, source: ClusterSource): Name | undefined {
   if ((type !== rrType.A && type !== rrType.AAAA) || !source.index.hasSynced()) return undefined
   const ancestor = absentAncestorOf(name, source)
-  // The fast path bypasses the `skipped` plugins, so they must not treat any name below the ancestor specially.
+  // The fast path bypasses the `skipped` plugins. `treatsAlike` confirms that they handle all names below the ancestor
+  // in the same way.
   return ancestor !== undefined && ancestor !== name && source.skipped?.treatsAlike(ancestor) ? ancestor : undefined
 }
 

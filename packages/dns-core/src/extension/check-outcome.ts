@@ -69,8 +69,8 @@ function checkRecord(pluginRecord: DnsRecord): DnsRecord {
 
 function checkData({ type, data }: DnsRecord): void {
   if (data.kind === 'address') {
-    // An upstream's AAAA record may hold an IPv4-mapped address.
-    // `recordFamily` returns `name` for text that is not an IP address.
+    // `recordFamily` only tests here whether the text is an IP address; it returns `name` if not. The type is chosen by
+    // the colon instead, because an AAAA record may hold an IPv4-mapped address, which `recordFamily` counts as IPv4.
     const family = typeof data.address === 'string' ? recordFamily(data.address) : 'name'
     const fits = family !== 'name' && type === (data.address.includes(':') ? rrType.AAAA : rrType.A)
     check(fits, 'an IP address that fits the record type', data.address)

@@ -82,7 +82,8 @@ export function auditChain(
     : 'the rules are out of order'
 }
 
-// Incremental updates insert rules at the head of the dispatch chains, so order matters only in per-Service chains.
+// Incremental updates insert rules at the head of shared chains such as KUBE-SERVICES, so order is checked only in
+// per-Service chains.
 function isUnordered(name: string): boolean {
   return !/^KUBE-(?:SVC|SVL|EXT|FW|SEP)-/.test(name)
 }

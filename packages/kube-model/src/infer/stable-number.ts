@@ -1,6 +1,6 @@
-// Derives numbers from names, for placeholder IPs, NodePorts and generated names. An object's value stays the same when
-// other objects are added, removed or scaled. With sequential numbers, one more replica would shift other addresses and
-// fill every diff with noise.
+// Derives numbers from names, for placeholder IPs, NodePorts and generated names. Unless two hashes collide, an
+// object's value stays the same when other objects are added, removed or scaled. With sequential numbers, one more
+// replica would shift other addresses and fill every diff with noise.
 
 /**
  * Hashes a key (FNV-1a) to a number from 1 to `size`. On a collision, returns the next free number.

@@ -170,7 +170,8 @@ function errorOf(
 function strayProblem(item: Item, object: KubeObject, field: StrayField, isSkipped: boolean): Problem | undefined {
   const { steps, name } = field
   const meant = meantField(field)
-  // An object with a UID came from a cluster, whose Kubernetes version may have newer fields. Report only likely typos.
+  // Report only likely typos if the object is skipped anyway, or if it has a UID. It then came from a cluster, whose
+  // Kubernetes version may have newer fields.
   if (meant === undefined && (isSkipped || object.metadata?.uid !== undefined)) return undefined
   const message = `unknown field ${quoteFound(name)}${meant === undefined ? '' : `, did you mean ${meant}?`}`
   const problem = errorOf(item, object, { steps: [...steps, name], message }, 'the field is ignored')

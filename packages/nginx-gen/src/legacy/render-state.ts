@@ -1,6 +1,6 @@
 // Renders a cluster snapshot as the complete state that nginx should have: nginx.conf, files and shared memory. If an
-// update of an Ingress is rejected, its last valid version is served, and quarantined Ingresses are omitted. The only
-// state kept is those last valid versions and caches. Deprecated, and kept for library users.
+// update of an Ingress is rejected, its last valid version is served. The caller can do the same for an Ingress that
+// nginx rejects, or omit it. Deprecated, and kept for library users.
 
 import {
   type ClusterSnapshot,
@@ -195,7 +195,8 @@ function createCachedRenderer(parts: StateRendererOptions): CachedRenderer {
     const { filesDir } = parts
     const certificate = defaultCertificateFile(model, parts.fallbackCertificate)
     const paths = { ...parts.paths, filesDir, sharedDicts, defaultCertificate: `${filesDir}/${certificate.name}` }
-    // An extension that transforms the tree expects a server block for each host, so it disables dynamic routing.
+    // An extension that transforms the tree expects a server block for each host, so it disables dynamic routing, in
+    // which hosts are served from a Lua routing table.
     const isRouted = parts.routes === 'data' && extension?.transform === undefined
     const { table, ...form } = isRouted
       ? routedForm(routedRenderer.render(model, paths, classes.all, classes.entered))

@@ -100,8 +100,9 @@ function portNames(rules: readonly PolicyRule[]): readonly string[] {
 }
 
 /**
- * Returns one address from each group that the `ipBlock` peers distinguish. An address is marked `isExcluded`, so that
- * admitting it counts as a lost protection, if the old side excepts it or if no block narrower than `/0` contains it.
+ * Returns one address from each group that the `ipBlock` peers distinguish. `isExcluded` means that newly admitting the
+ * address counts as a lost protection. It is set in two cases: an `except` on the old side lists the address, or no
+ * block other than a `/0` contains it.
  */
 function addressClasses(peers: readonly PolicyPeer[], oldPeers: readonly PolicyPeer[]): readonly Party[] {
   const blocks = peers.flatMap(({ ipBlock }) => ipBlock ?? [])

@@ -63,8 +63,8 @@ export function onlyUnrendered({ skipped = [] }: Input, other: Input): readonly 
   const shared = new Set(other.skipped?.map(({ name, id = name }) => id))
   return (
     skipped
-      // These reasons do not hide whole objects that could serve traffic. `field` means that only some fields were not
-      // rendered.
+      // Input that was skipped for one of these three reasons does not hide whole objects that could serve traffic.
+      // `field` means that only some fields were not rendered.
       .filter(({ reason, digest }) => digest !== undefined && !['encrypted', 'not-manifest', 'field'].includes(reason))
       .map(({ name, id = name }) => id)
       .filter((id) => !shared.has(id))

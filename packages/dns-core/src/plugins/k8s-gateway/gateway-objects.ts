@@ -83,8 +83,8 @@ export function serviceHostnames(service: Service): readonly string[] {
   const { name, namespace, annotations = {} } = service.metadata ?? {}
   const listed = (key: string): readonly string[] | undefined => annotations[key]?.replaceAll(' ', '').split(',')
   // `coredns.io/hostname` replaces all other names. Otherwise the alpha annotation replaces the default
-  // `NAME.NAMESPACE`. The stable annotation only adds names, because k8s_gateway 1.8 ignores it and its names must keep
-  // working.
+  // `NAME.NAMESPACE`. The stable annotation only adds names: k8s_gateway 1.8 ignores that annotation, and the names
+  // that 1.8 serves must keep working.
   return (
     listed(corednsHostnameAnnotation) ?? [
       ...(listed(alphaHostnameAnnotation) ?? [`${name}.${namespace}`]),

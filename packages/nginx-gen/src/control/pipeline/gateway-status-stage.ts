@@ -1,12 +1,13 @@
-// Publishes the status of each route. That of a GRPCRoute needs a stage of its own, `grpc-ties`, because it depends on
-// the HTTPRoutes with the same hostname. gateway-route-stages.ts calls it for every route.
+// Publishes the status of each Gateway API route. gateway-route-stages.ts calls this for every route. The status of a
+// GRPCRoute depends on the HTTPRoutes with the same hostname. It therefore has its own pipeline stage, `grpc-ties`,
+// which runs again when those change.
 
 import { type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
 import { contendersOf, withLostTies } from '../../generate/routing/grpc-ties.ts'
 import { emptyResolution, type GatewayStageParts, reportErrors, type ServedRoute } from './gateway-tables.ts'
 import { byPrecedence } from './route-precedence.ts'
 
-/** Adds the stage, and returns the function that takes a route with its other conditions. */
+/** Adds the stage. Returns the function to call for each route once its other status conditions are known. */
 export function addStatusStage(parts: GatewayStageParts): (key: string, served: ServedRoute) => void {
   const { graph, tables } = parts
   const grpcRoutes = graph.table<ServedRoute>({ onChange: (key) => tieStage.dirty.add(key) })
@@ -17,6 +18,7 @@ export function addStatusStage(parts: GatewayStageParts): (key: string, served: 
   }
   // Adds a condition to a GRPCRoute if an HTTPRoute takes precedence for some of its calls.
   const tieStage = graph.stage('grpc-ties', (key) => {
+    // `peek` reads without recording a dependency, because the table's `onChange` already schedules this stage.
     const [served] = grpcRoutes.peek(key)
     if (served === undefined) return
     const listeners = served.listeners.map(({ id, ref, hostname }) => {

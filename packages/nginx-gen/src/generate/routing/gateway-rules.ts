@@ -126,15 +126,15 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
           ...{ weight, backend: backend && targetBackendName(backend, target.features), action: key },
           ...(hasClientValidation && { identity: identityHeaders(context.validatesClients, target.features) }),
           ...(featureOf(target.features, affinity).isOn && { isSticky: true }),
-          // An h2c backend needs a second settings class with HTTP/1.1, because nginx can upgrade only that to a
-          // WebSocket.
+          // For an h2c (cleartext HTTP/2) backend, WebSocket requests need a second settings class that uses HTTP/1.1,
+          // because nginx can upgrade only HTTP/1.1 connections.
           ...(backend?.isHttp2 && ref.kind === 'HTTPRoute' && { websocket: entryFor({ isHttp2: false }) }),
           // gRPC calls are not mirrored, because a mirror would wait for the end of the stream.
           ...(backend?.isHttp2 && action?.mirrors && { grpc: entryFor({ mirrorSlots: 0 }) }),
         }
       })
       const stored: StoredTargets = { source: [ref.kind, ref.namespace ?? '', ref.name, rule.index], targets }
-      // The value of `$location_path`. It is omitted if it equals the prefix.
+      // The value of `$location_path`. It is omitted for a non-empty prefix match, where it equals the prefix.
       const path = conditions.prefix ? undefined : match.path || '/'
       const entry = { ...conditions, path, targets: store(JSON.stringify(stored)) }
       const { exact, prefix, pattern, headers = [] } = conditions

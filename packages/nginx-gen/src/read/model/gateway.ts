@@ -34,7 +34,10 @@ export interface GatewayModel {
   readonly denied: string | undefined
   /** The Secrets and ConfigMaps whose content nginx loads with its configuration, and can therefore reject. */
   readonly loaded: readonly KubeObject[]
-  /** The ACME challenges of all routes. Set if `resolution` does not list the routes. */
+  /**
+   * The ACME challenges of all routes. The controller's pipeline sets this field, because its `resolution` does not
+   * list the routes.
+   */
   readonly challenges?: readonly Challenge[]
 }
 
@@ -61,8 +64,8 @@ export interface GatewayPort {
   /** Maps each hostname to the id of its certificate in `Model.tls`. */
   readonly certificates: { readonly [hostname: string]: string }
   /**
-   * Maps each hostname to the ids of further certificates with other key types. The algorithms that the client supports
-   * decide.
+   * Maps each hostname to the ids of further certificates with other key types. Each client gets a certificate whose
+   * key type it supports.
    */
   readonly moreCertificates?: { readonly [hostname: string]: readonly string[] }
   readonly clientValidation: { readonly caFile: string; readonly isOptional: boolean } | undefined
@@ -73,8 +76,8 @@ export interface GatewayPort {
   /** Whether the Gateway's Service targets a `GatewayPassthrough`, which forwards HTTPS connections to this port. */
   readonly isBehindPassthrough?: boolean
   /**
-   * Offline tools give every Gateway its own port. This marks one that could share the address of the Ingresses in a
-   * real cluster, and so treats forwarded headers as they do.
+   * Offline tools give every Gateway its own port. This marks a Gateway that could share the address of the Ingresses
+   * in a real cluster. It therefore treats forwarded headers as Ingresses do.
    */
   readonly isAssumedShared?: boolean
 }
