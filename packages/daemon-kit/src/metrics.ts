@@ -24,8 +24,8 @@ export interface Metrics {
 }
 
 /**
- * Creates a registry with the `process_*` metrics that Go programs expose. It does not use prom-client's global
- * registry.
+ * Creates a registry with `process_*` metrics for the start time, memory, CPU time and file descriptors, named as in Go
+ * programs. It does not use prom-client's global registry.
  */
 export function createMetrics(): Metrics {
   const registry = new Registry()

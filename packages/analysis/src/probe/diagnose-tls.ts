@@ -8,7 +8,10 @@ import { fails, type Hop, unknown } from '../engine/hop.ts'
 import { hostNameOf } from './commands.ts'
 import type { ProbeExchange } from './observe.ts'
 
-/** Returns a hop for the first certificate that the client rejected, or undefined if it accepted them all. */
+/**
+ * Returns a hop (a reported step of the connection) for the first certificate that the client rejected, or undefined if
+ * it accepted them all.
+ */
 export function diagnoseCertificate(
   context: ExplainContext,
   exchanges: readonly ProbeExchange[],
@@ -22,7 +25,8 @@ export function diagnoseCertificate(
   // An application may trust its own CA, so an unknown issuer is inconclusive. A wrong name or an expired certificate
   // fails for every client.
   const createHop = /mismatch|match|expired|default certificate/i.test(reply.certificate) ? fails : unknown
-  // `serverName` is set only if it differs from the Host header, which then probably selected the wrong certificate.
+  // `serverName` (SNI) is set only if it differs from the Host header. That name then probably selected the wrong
+  // certificate.
   if (check.serverName !== undefined) {
     const mismatch = otherServerName(check.serverName, host, check.port)
     return createHop('client', { what: `${what}; ${mismatch.what}`, fix: `${mismatch.fix}; or pass --insecure` })

@@ -20,7 +20,7 @@ interface CaseSettings extends Partial<Question>, ExplainOptions, Pick<Input, 's
 
 /** Further expectations of a test case. */
 interface Details {
-  /** Matches the text of the deciding hop, followed by the message of its cause. */
+  /** Matches the text of the hop (one reported step) that decides the verdict, followed by the message of its cause. */
   readonly says?: RegExp
   /** Matches the fix that `explain` offers after simulating it. */
   readonly fix?: RegExp

@@ -106,8 +106,8 @@ export function importedService(object: ServiceImport): ClusterService {
 export interface SliceOptions {
   readonly isImported: boolean
   /**
-   * Whether to keep the topology zones of endpoints. COMPAT: without zonal names they are dropped, so changing them
-   * does not count as a change.
+   * Whether to keep the topology zones of endpoints, which only zone-specific DNS names need. COMPAT: otherwise they
+   * are dropped, so a change of zone does not count as a change of the slice.
    */
   readonly keepsZones: boolean
 }

@@ -74,7 +74,8 @@ export function resolveRoute(
       attachments.flatMap((attachment) => (attachment === undefined || isFault(attachment) ? [] : attachment)),
     ),
   ]
-  // The number of listener and hostname pairs that serve the route, by which its size is multiplied.
+  // The route's rules are stored once for each pair of listener and hostname, so the size check needs the number of
+  // pairs.
   const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
   const sizeError = scope.options.checkSize?.(ref, resolved.rules, copies)
   const { rules, rejection, dropped, unresolved } =

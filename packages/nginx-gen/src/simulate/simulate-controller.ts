@@ -9,7 +9,7 @@ import { simulateIngress } from './ingress.ts'
 import type { SimulatedRequest } from './request.ts'
 import type { Trace } from './trace.ts'
 
-/** The trace and decision for one weighted share of the requests. */
+/** The trace of one weighted share of the requests. `decision` classifies its outcome, such as proxied to a backend. */
 export interface RequestBranch extends GatewayBranch {
   readonly decision: Decision
 }

@@ -49,8 +49,8 @@ async function load(): Promise<Engine> {
 }
 
 /**
- * Sends the callers and verdicts of each Service to the page. It yields between Services so that trace requests are
- * answered meanwhile, and stops when a newer input is loaded.
+ * Sends the page a survey of each Service: who may call it, and whether its entry points from outside work. It yields
+ * between Services so that trace requests are answered meanwhile, and stops when a newer input is loaded.
  */
 async function surveyServices(loading: Promise<Engine>): Promise<void> {
   const ready = await loading

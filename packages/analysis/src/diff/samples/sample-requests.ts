@@ -1,5 +1,6 @@
-// Generates the sample HTTP requests that `diff` and `ingress compare` send to both sides. They cover each rule's path
-// and similar paths, with and without its match conditions, on every host and port that either side serves.
+// Generates the sample HTTP requests that `diff` and `ingress compare` simulate against the two configurations that
+// they compare. They cover each rule's path and similar paths, with and without its match conditions, on every host and
+// port that either configuration serves.
 
 import { groupBy, type Ingress } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedMatch, type ValueMatch } from '@kubewire/kube-model/gateway'
@@ -27,7 +28,7 @@ export interface SchemePort {
 
 type Conditions = Pick<SimulatedRequest, 'method' | 'headers'> & { readonly query?: string }
 
-/** The sample requests for one hostname. Each request is sent to each socket. */
+/** The sample requests for one hostname. Each request is sent to every scheme and port in `sockets`. */
 export interface HostRequests {
   readonly hostname: string
   readonly sockets: readonly SchemePort[]

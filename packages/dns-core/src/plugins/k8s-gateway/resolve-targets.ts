@@ -1,5 +1,5 @@
-// Resolves the hostnames of load balancers to addresses, for the k8s_gateway plugin. It tries this server first,
-// including the plugin's own zones, and then the system's resolver.
+// Resolves the *targets* of a name for the k8s_gateway plugin: the addresses and hostnames of its load balancers. For a
+// hostname, it tries this server first, including the plugin's own zones, and then the system's resolver.
 
 import type { PluginContext, PluginPorts } from '../../extension/define-plugin.ts'
 import { absoluteName, foldName, isUnder, isValidName, type Name } from '../../message/name.ts'
@@ -74,9 +74,10 @@ function resolveHostname(resolving: DnsTargetContext, name: Name): Eventually<re
   const targetsInZone = ownTargets(name)
   const queryLaterPlugins = (): Eventually<Reply | undefined> =>
     whenReady(context.next(query), (outcome) => (outcome.kind === 'reply' ? outcome.reply : undefined))
-  // The plugin's zone hides the same names in public DNS. In two cases the later plugins, such as `forward`, are
-  // therefore queried directly: if the hostname's target is the hostname itself, which would loop, and if the hostname
-  // is in the zone but no object has it.
+  // The plugin's zone hides the same names in public DNS. So the later plugins, such as `forward`, are queried directly
+  // in two cases:
+  // - the hostname is its own target, which would loop;
+  // - the hostname is in the zone, but no object has it.
   const isOwnTarget = targetsInZone?.some(({ value }) => foldName(absoluteName(value)) === name)
   const pendingReply = whenReady(isOwnTarget ? undefined : context.lookup(query), (reply) =>
     isOwnTarget || (targetsInZone?.length === 0 && reply?.rcode === rcode.NXDOMAIN) ? queryLaterPlugins() : reply,

@@ -1,5 +1,5 @@
-// Answers nginx workers that ask whether their open sessions are still authorized. This is the controller's side of
-// lua/kubewire/session_watch.lua.
+// Answers nginx workers that ask whether their open sessions (long-running requests and connections) are still
+// authorized. This is the controller's side of lua/kubewire/session_watch.lua.
 //
 // Sessions are grouped by *site*: a protocol, port and host. A worker submits each session once, and again when a
 // response says that the rules of its site have changed. The controller keeps state only for each site, not for each
@@ -127,8 +127,9 @@ export class WorkerAnswers {
       worker.sites.delete(name)
       worker.changed.push(name)
     }
-    // The step is below 1 for an unknown worker, or for a new process with the same pid. Its state then starts empty,
-    // and the response lists `undefined`, which means all sites.
+    // How far the sequence number has advanced, normally 1. It is below 1 for an unknown worker, or for a new process
+    // with the same pid. The worker's state then starts empty, and the response has `changed: undefined`, meaning all
+    // sites.
     const sequenceStep = (sequence ?? 0) - (this.#workers.get(pid)?.sequence ?? Number.POSITIVE_INFINITY)
     if (sequenceStep < 1) this.forget(pid)
     const worker: Worker = this.#workers.get(pid) ?? { sequence: undefined, sites: new Map(), changed: [] }
@@ -137,8 +138,8 @@ export class WorkerAnswers {
       this.#reads.forget(site)
       worker.sites.delete(site.name)
     }
-    // After a gap in the sequence, repeat the sites of the lost response, so that a busy controller need not check all
-    // sessions again.
+    // A gap in the sequence means that the last response may have been lost. Repeat its sites, which is cheaper than
+    // having the worker submit all its sessions again.
     const missedSites = sequenceStep === 1 ? [] : worker.lastChanged
     const newlyChanged = worker.changed.splice(0)
     worker.lastChanged = missedSites && [...new Set([...missedSites, ...newlyChanged])]
@@ -152,7 +153,7 @@ export class WorkerAnswers {
     const site = worker.sites.get(name) ?? { name, worker }
     worker.sites.set(name, site)
     const rules = this.#reads.rulesFor(site)
-    // A request that was redirected internally must be admitted by both rules.
+    // After an internal redirect, both the original request and the redirected one must still be admitted.
     const { heir, refusal = redirected && reauthorizeSession(redirected, rules).refusal } = reauthorizeSession(
       session,
       rules,
