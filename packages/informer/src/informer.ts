@@ -177,6 +177,7 @@ export function createInformer<T extends KubeObject, Index extends string = neve
 }
 
 declare global {
-  // Projects with an older `lib` and @types/node lack this name. Elsewhere it merges with the real declaration.
+  // Declares `AsyncDisposable` for projects whose older `lib` and @types/node lack it. Elsewhere this empty interface
+  // merges with the real declaration.
   interface AsyncDisposable {}
 }

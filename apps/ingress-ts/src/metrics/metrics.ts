@@ -316,7 +316,8 @@ function registerAdmissionCost(metrics: Metrics, gauge: (name: string, help: str
       'admission_roundtrip_duration',
       'The complete duration of the admission controller at the time to process a new event',
     ),
-    // ingress-nginx has only the prefixed name. The name without the prefix is kept because ingress-ts has released it.
+    // ingress-nginx has only the prefixed name. The name without the prefix is kept because an earlier release of
+    // ingress-ts exported it.
     configSizes: [prefix, ''].map((start) =>
       metrics.gauge({
         name: `${start}admission_config_size`,

@@ -37,11 +37,13 @@ export async function startReporting(
   const owners = createOwnerWriter(cluster, pipeline, log)
   shutdown.defer('record of host owners', () => owners.close())
   const status = startStatus(context, pipeline, gateways, owners)
-  // Without --update-status there is no leader election, so every replica writes the host ownership ConfigMap.
+  // Without --update-status there is no leader election, so every replica writes the ConfigMap that records who owns
+  // each host name.
   if (status === undefined) owners.onLeader(true)
   state.changes$.subscribe((change) => {
     gateways?.onChange(change)
-    // `previous` marks an update such as a status change, which triggers no sync, so check that status here.
+    // `previous` is set for an update that triggers no sync, such as a change of only the Ingress's status. The status
+    // writer must therefore be woken here.
     if (change.kind === 'ingresses' && change.previous !== undefined) status?.wake([change.key])
     if (change.kind === 'services' && change.key === flags['publish-service']) status?.wake()
   })
@@ -58,7 +60,8 @@ export async function startReporting(
     gateways?.onAccepted(result)
     if (result.ingresses.length > 0) status?.wake(result.ingresses.map(keyOf))
   }
-  // The Services and statuses of Gateways depend on the TCP and UDP ports, so treat this as a change of Gateways.
+  // Called when the TCP and UDP ports change. The Services and statuses of Gateways depend on them, so it counts as a
+  // change of Gateways.
   const onStreamPorts = (): void => gateways?.onAccepted({ routes: [], haveGatewaysChanged: true })
   return { report, refresh: reporter.refresh, status, onStreamPorts }
 }

@@ -55,8 +55,8 @@ export async function startProxying(
       endpointSlices: slices.store.size,
     })
   })
-  // Remove the IPVS state only after the old rules of both families are gone, because their iptables rules reference
-  // its ipsets.
+  // Leftovers are the rules of an earlier proxy in another mode. Remove the IPVS state only after both families have
+  // removed theirs, because the iptables rules of IPVS mode reference its ipsets.
   const removeRemainingLeftovers = async () => [
     // If IPv6 is not served, no IPv6 sync removes an old IPv6 nftables table, so remove it here.
     ...(running.some(({ family }) => family === 6) ? [] : await cleanUpNftables(6)),

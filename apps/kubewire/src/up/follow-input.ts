@@ -65,7 +65,7 @@ export function followInput(server: Server, input: DemoInput, say: (text: string
     } catch (error) {
       report([`${messageOf(error)}; the cluster keeps its objects`])
     }
-    // Poll a large repository less often, so that scanning takes at most about 5% of the time.
+    // Wait 20 times as long as the scan took, so that scanning a large repository uses at most about 5% of the time.
     timer = setTimeout(poll, Math.max(pollMs, 20 * scanMs)).unref()
   }
   load()

@@ -147,7 +147,7 @@ export function verdictOf(hops: readonly Hop[]): Verdict {
 
 /**
  * Returns the Services to which an Ingress or route sends the request, as `svc/NAMESPACE/NAME`. Includes Services that
- * are not in the input.
+ * are not in the input. The list is empty if the verdict is `fails`.
  */
 export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
   // The objects after the last routing step include a Service that is missing from the input.
@@ -168,7 +168,8 @@ export function andThen<T>(hops: readonly Hop[], rest: () => readonly T[]): read
 
 /**
  * Combines paths that each carry a share of the connections, such as one for each endpoint, and returns the worst. If
- * only some fail, the failure becomes `partly`, or `unknown` if all the others are unknown.
+ * only some paths fail, the failure becomes `partly`. If all the other paths are `unknown`, it becomes `unknown`
+ * instead.
  *
  * @param noun - What the paths represent, for messages such as "for 1 of 3 endpoints".
  */

@@ -8,8 +8,9 @@ import { slicesOf } from '../input/slices-of.ts'
 import { finding, type LintFinding } from './lint-rule.ts'
 
 /**
- * Returns a function that creates the finding for a Service. The finding has an `ifIncomplete` message, unless the
- * Service has EndpointSlices or its selector is clearly wrong.
+ * Returns a function that creates the finding for a Service. If the input may be incomplete, the finding is only a
+ * note, because the Pods may be defined elsewhere. That does not apply if the Service has EndpointSlices, or if its
+ * selector is clearly wrong.
  */
 export function noEndpoints(
   snapshot: ClusterSnapshot,

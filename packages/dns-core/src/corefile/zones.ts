@@ -68,8 +68,8 @@ function zonesOfHost(host: string): readonly Name[] | undefined {
 }
 
 /**
- * Returns the reverse zones that cover a CIDR. Zones end at octet (IPv4) or nibble (IPv6) boundaries, so a /23 gives
- * two.
+ * Returns the reverse zones that cover a CIDR. Zones end at octet (IPv4) or nibble (IPv6) boundaries, so an IPv4 /23
+ * gives two /24 zones.
  */
 function reverseZones(cidr: Cidr): readonly Name[] {
   const bitsPerLabel = cidr.family === 4 ? 8 : 4

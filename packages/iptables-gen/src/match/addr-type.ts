@@ -66,8 +66,8 @@ export function hasAddressType(packet: PacketState, end: 'source' | 'destination
   if (ip.family === 6 && types.includes('UNICAST')) return types.length === 1 ? true : undefined
   if (isLocalAddress(packet.machine, ip) || (end === 'destination' && packet.isRedirected))
     return types.includes('LOCAL')
-  // `excluded` lists the types that the address cannot have at this point. It can be a broadcast address only if its
-  // two lowest bits are set, because the smallest subnet with a broadcast address is a /30.
+  // `excluded` lists the types that the address cannot have. The checks above ruled out LOCAL and MULTICAST. BROADCAST
+  // needs the two lowest bits set, because the smallest subnet with a broadcast address is a /30.
   const excluded = ['LOCAL', 'MULTICAST', ...((ip.value & 3n) === 3n ? [] : ['BROADCAST'])]
   if (types.every((type) => excluded.includes(type))) return false
   // The remaining cases depend on the routes, unless the caller told the simulator to assume unicast addresses.

@@ -1,6 +1,6 @@
 // Assigns endpoints to the numbered map slots from which the flat nftables layout picks at random. Called by
-// flat-layout.ts. The assignment depends only on the endpoints, so a restart does not change it. Adding or removing one
-// of N endpoints moves about 2 ln N of the others.
+// flat-layout.ts. The assignment depends only on the endpoints, so a restart does not change it. In a long list of N
+// endpoints, adding or removing one moves only about 2 ln N of the others.
 
 import type { EndpointInfo } from '../proxy/endpoint.ts'
 import { exactSlots } from './flat-ladder.ts'
@@ -37,8 +37,9 @@ export function inSlotOrder(endpoints: readonly EndpointInfo[]): readonly Endpoi
  */
 function consistentSlot(key: number, count: number): number {
   const seed = mix(key)
-  // Draw a slot of `bits` bits, repeating until it is below `count`. Keep it if it is in the upper half of the range.
-  // Otherwise draw again with one bit less, as would have happened when `count` was smaller.
+  // Start with the smallest power of two that covers `count`, such as 32 for 20. Draw from 0 to 31 until the slot is
+  // below 20, and keep it if it is at least 16. Otherwise repeat with 0 to 15, exactly as for a `count` of 16, so that
+  // the key gets the slot that it had then.
   for (let bits = 32 - Math.clz32(count - 1); bits > 0; bits--) {
     let slot = count
     for (let round = 0; slot >= count; round++) slot = mix(seed + bits + (round << 5)) >>> (32 - bits)

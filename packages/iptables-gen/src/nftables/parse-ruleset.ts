@@ -111,7 +111,7 @@ function containersIn({ blocks }: Block, family: IpFamily): Containers {
     const one = kind === 'set' || kind === 'map' ? parseContainer(name, lines) : undefined
     if (one === undefined) continue
     if (one.kind === 'set') sets.set(name, one)
-    // Only the endpoint maps of the flat layout have a `protocol`.
+    // Only maps to endpoints have a `protocol`. They are used by `--nftables-layout flat`.
     else if ('protocol' in one) endpointMaps.set(name, one)
     else maps.set(name, one)
   }

@@ -1,6 +1,6 @@
-// The base chains and other nftables chains that exist regardless of Services. Used by both layouts. Priorities are
-// written as numbers, because nft 1.0.6 does not accept `dstnat` at the output hook. Source: kube-proxy 1.36
-// pkg/proxy/nftables/proxier.go.
+// The base chains and other nftables chains that exist regardless of Services. Used by both layouts of the table
+// (kube-proxy's and the flat one). Priorities are written as numbers, because nft 1.0.6 does not accept `dstnat` at the
+// output hook. Source: kube-proxy 1.36 pkg/proxy/nftables/proxier.go.
 
 import type { Cidr } from '@kubewire/kube-model'
 import { parseCidr } from '@kubewire/kube-model'
@@ -57,7 +57,7 @@ function checkChains(options: NftOptions): readonly NftChain[] {
       comment: 'Drop traffic to unallocated ClusterIPs',
     }),
   )
-  // The filter chains run after DNAT, so a packet that is still addressed to a cluster IP matched no Service port.
+  // `cluster-ips-check` runs after DNAT, so a packet that is still addressed to a cluster IP matched no Service port.
   const wrongPort: NftRule = {
     when: [toClusterIp],
     action: { kind: 'reject' },
@@ -100,8 +100,8 @@ function natChains(options: NftOptions, mark: number): readonly NftChain[] {
 }
 
 /**
- * Returns the rule that marks traffic to cluster IPs for masquerading: all of it with `masqueradeAll`, and otherwise
- * what `detector` does not recognize as Pod traffic.
+ * Returns the rule that marks traffic to cluster IPs for masquerading. With `masqueradeAll` it marks all of it, and
+ * otherwise what `detector` does not recognize as Pod traffic. With neither option, there is no rule.
  */
 function clusterIpMasquerade({ masqueradeAll, detector }: NftOptions, mark: number): readonly NftRule[] {
   if (!masqueradeAll && detector === undefined) return []

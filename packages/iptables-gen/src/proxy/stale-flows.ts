@@ -48,7 +48,8 @@ export type AddressTest = (address: string) => boolean
  * serving endpoints.
  *
  * Only the `serving` condition matters, not readiness, termination, traffic policies or hints. If Services share a
- * destination, the endpoints of all of them count. Entries for a NodePort without any serving endpoint are kept.
+ * destination, the endpoints of all of them count. As an exception, entries for a NodePort without any serving endpoint
+ * are kept, as in kube-proxy.
  *
  * @param isNodePortAddress - reports whether the node serves NodePorts on an address. By default, a NodePort is matched
  * by its number alone, as in kube-proxy.

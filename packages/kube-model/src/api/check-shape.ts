@@ -45,7 +45,10 @@ export function checkShape(value: JsonObject, typeName: string): CheckedShape {
   return shapeOf(decodeFields(value, typeName, { messageOf, isAsStored: false }))
 }
 
-/** Like `checkShape`, but normalizes the kinds in `networkTypes` to their stored form, as the generators do. */
+/**
+ * Like `checkShape`, but the networking kinds that the generators read (`networkTypes`) are also normalized to the form
+ * in which an API server would store them.
+ */
 export function checkStoredShape(value: JsonObject, typeName: string): CheckedShape {
   const decoded = decodeNetworkObject(value)
   return decoded === undefined ? checkShape(value, typeName) : shapeOf(decoded)

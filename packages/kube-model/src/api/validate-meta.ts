@@ -63,7 +63,7 @@ export function validateMeta(object: ApiObject, kind: NamedKind): FieldError[] {
   }
   causes.push(...labelCauses(labels, 'metadata.labels'))
   for (const key of Object.keys(annotations)) {
-    // Annotation keys follow the rule for label keys, except that their prefix may contain upper case.
+    // Annotation keys follow the rule for label keys, except that their prefix may contain upper-case letters.
     if (!isLabelKey(key.toLowerCase())) causes.push(invalidValue('metadata.annotations', key, keyRule))
   }
   const annotationBytes = Object.entries(annotations).reduce((sum, [key, value]) => sum + key.length + value.length, 0)

@@ -5,16 +5,17 @@ import { readFrame } from '../generate/routing/render-routed.ts'
 import type { NginxState } from '../generate/shared-memory/changes.ts'
 
 /**
- * Returns the state that a running nginx will have once the data of `wanted` is pushed to it. The text and the settings
- * classes come from `text`, and everything else from `wanted`.
+ * Returns the state that a running nginx will have once the data of `wanted` is pushed to it. The fields `text`,
+ * `frame` and `rendered` (its settings classes: the named locations that routes share) come from `text`, and all others
+ * from `wanted`.
  *
  * @param text - the nginx.conf that the running workers have loaded
  *
  * @deprecated Since 0.2.0. There is no public successor.
  */
 export function foundState<S extends NginxState>(text: string, wanted: S): S {
-  // `frame` identifies nginx.conf without its settings classes (the named locations that routes share). Without a
-  // routing table, it is the whole text.
+  // `frame` identifies nginx.conf without its settings classes. If nginx.conf uses no routing table, `frame` is the
+  // whole text.
   const { frame, classes } = readFrame(text) ?? { frame: text, classes: [] }
   return { ...wanted, text, frame, rendered: classes }
 }

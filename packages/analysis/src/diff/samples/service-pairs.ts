@@ -55,7 +55,7 @@ export function servicePairs(
       ].map((name): ServiceClientPair => [key, name]),
     ),
     ...changedClients.flatMap((name) =>
-      // `commonCallees` are the cluster DNS and the internet.
+      // Every changed client is also paired with `commonCallees`: the cluster DNS and the internet.
       [...nearest(calleeKeys, calleesIn.get(clientNamespace(name))), ...commonCallees.keys()].map(
         (key): ServiceClientPair => [key, name],
       ),

@@ -26,7 +26,7 @@ spec:
 `,
   check: (snapshot) => {
     const known = annotations.flatMap(({ names }) => names)
-    // Retired annotations are skipped, because the translation already reports them.
+    // Skip annotations that the controller's own problems already cover, such as those that ingress-nginx has removed.
     const reported = new Set(translationOf(snapshot).problems.map(({ path }) => path))
     return sortedObjects(snapshot.ingresses).flatMap((ingress) =>
       sortedEntries(ingress.metadata?.annotations)

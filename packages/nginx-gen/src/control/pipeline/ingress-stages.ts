@@ -1,4 +1,6 @@
-// The pipeline stages that turn Ingresses into hosts (../graph/graph.ts explains stages and tables).
+// The pipeline stages that turn Ingresses into hosts. A stage computes one *cell* for each key, and publishes the
+// results in pipeline tables. A cell is recomputed when something that it has read changes, unless it read that with
+// `peek` (../graph/graph.ts).
 //
 // Each group of related Ingresses is translated alone. Most hosts then become entries of the *routing table*, which
 // nginx's Lua router reads from shared memory, so they can change without a reload. A group that needs a server block,
@@ -47,8 +49,8 @@ interface Group extends TranslatedHosts {
   /** The servers whose own settings require a server block. */
   readonly blocks: readonly Server[]
   /**
-   * The group's routing table entries and the named locations that they use; `undefined` if it belongs in the base
-   * configuration under any layout.
+   * The group's routing table entries and the named locations that they use. `undefined` if the group itself needs the
+   * base configuration, whatever the `HostLayout`.
    */
   readonly routes: ReturnType<typeof routesOf> | undefined
 }
@@ -58,7 +60,7 @@ export interface IngressStages {
   readonly layoutStage: PipelineStage
   readonly groups: IngressGroups
   readonly layout: PipelineTable<HostLayout>
-  /** Merges the hosts of all groups, or of only those in the base configuration. */
+  /** Merges the hosts of all groups or, with `frame`, of only those in the base configuration. */
   hosts(which: 'all' | 'frame'): TranslatedHosts
   /** Returns the hosts of the group that contains an Ingress (`namespace/name`). */
   hostsAround(ingress: string): TranslatedHosts | undefined
@@ -78,8 +80,8 @@ export function addIngressStages(parts: StageParts): IngressStages {
   const { graph, outputs, settings } = parts
   const groups = new IngressGroups(() => settings().context.options.annotationsPrefix)
   const changed = new Map<string, ReadIngress | undefined>()
-  // These tables are keyed by group: all groups, those that influence the layout, and (`inBaseConfig`) those in the base
-  // configuration.
+  // `translated` has all groups, `layoutGroups` those that influence the layout, and `inBaseConfig` those in the base
+  // configuration. Each is keyed by group.
   const translated = graph.table<Group>({ onChange: (key) => placementStage.dirty.add(key) })
   const layoutGroups = graph.table<Group>()
   const layout = graph.table<HostLayout>({ isEqual: deepEqual })

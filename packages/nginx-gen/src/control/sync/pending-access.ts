@@ -1,8 +1,9 @@
 // Finds the changes to access checks that nginx has not applied yet, so that access-guard.ts can deny the affected
 // paths.
 //
-// The pipeline's tables `servers` and `attachments` remember the last committed value of each key (see
-// ../graph/graph.ts). A host or route is committed whenever it takes effect, so the committed values are what nginx
+// It reads two of the pipeline's output tables (see ../graph/graph.ts): `servers` has the hosts of Ingresses, and
+// `attachments` has each Gateway API route on each of its listeners and hostnames. Both remember the last committed
+// value of each key. A host or route is committed whenever it takes effect, so the committed values are what nginx
 // applies, and the current ones are what it should apply.
 
 import { deepEqual, groupBy, type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
@@ -34,18 +35,21 @@ export interface PendingObject {
   readonly hasGained: boolean
 }
 
-/** Returns all uncommitted changes of the two tables. */
+/** Returns all uncommitted changes of `servers` and `attachments`. */
 export function pendingAccess({ servers, attachments }: Outputs): AccessUpdate {
   return { servers: servers.changes(), attachments: attachments.changes() }
 }
 
 /**
- * Returns the uncommitted changes that are already in effect without a reload, because their routing table entries have
- * been pushed.
+ * Returns the uncommitted changes that are already in effect without a reload, because their entries have been pushed
+ * to the routing table in nginx's shared memory.
  */
 export function pushedAccess({ servers, attachments, data }: Outputs, running: WantedBaseConfig): AccessUpdate {
-  // `P<n> ` marks a part of a large entry. An entry counts as unpushed while any of its parts is.
+  // A large routing table entry is stored in parts, whose keys start with `P<n> `. An entry counts as unpushed while
+  // any of its parts is.
   const unpushed = new Set(data.routes.changes().map(([key]) => key.replace(/^P\d+ /, '')))
+  // A host is routed if nginx serves it from the routing table instead of a server block. `peek` reads the host's
+  // entry.
   const isRouted = (host: string, current: Server | undefined): boolean =>
     !hostsWithBlocks(running).has(host) && (current === undefined || data.routes.peek(host).length > 0)
   // Client certificate validation is part of nginx.conf, so a change to it needs a reload.

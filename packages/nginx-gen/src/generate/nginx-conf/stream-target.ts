@@ -65,7 +65,7 @@ export function renderPass(value: ReturnType<typeof literal>, options: Controlle
 
 /**
  * Returns a value for `renderPass` that chooses among the targets by weight, and the blocks that it needs in `stream`.
- * `hopOf` can send a target through another stream server.
+ * `hopOf` can replace a target with an intermediate stream server that forwards to it.
  */
 export function renderChoice(
   targets: readonly StreamTarget[],

@@ -1,6 +1,6 @@
-// Renders the directives for Gateway API RequestMirror filters, for gateway-settings-class.ts. A shared location has a fixed
-// number of `mirror` directives ("slots"). Lua sets the target of each, and ends the subrequests of the slots that a
-// rule does not use.
+// Renders the directives for Gateway API RequestMirror filters, for gateway-settings-class.ts. Rules with equal
+// settings share one named location, which has a fixed number of `mirror` directives ("slots"). Lua sets the target of
+// each, and ends the subrequests of the slots that a rule does not use.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, lua } from '../../language/syntax/node.ts'
@@ -9,8 +9,8 @@ import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.t
 import { renderPool } from './gateway-upstream.ts'
 
 /**
- * Renders `slots` `mirror` directives, their internal location and its upstream. The request headers are copied from
- * `body`, the directives of the mirrored location.
+ * Renders one `mirror` directive for each slot, their internal location and its upstream. The request headers are
+ * copied from `body`, the directives of the mirrored location.
  */
 export function renderMirrors(
   slots: number,

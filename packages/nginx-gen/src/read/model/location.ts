@@ -1,6 +1,6 @@
 // The model's types for an nginx location: which requests it matches (`Route`), and the settings from its annotations
-// (`features`). The settings are plain data, stored by annotation family; annotation.ts defines how they are typed and
-// rendered.
+// (`features`). The settings are plain data, stored by annotation family (group of related annotations); annotation.ts
+// defines how they are typed and rendered.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 
@@ -42,14 +42,10 @@ export interface Location {
   readonly denied: string | undefined
   /** The Ingress field that defines the location, such as `spec.rules[0].http.paths[1]`. */
   readonly field: string
-  /** Values of the annotation families by family name. */
   readonly features: FeatureValues
 }
 
-/**
- * The resolved value of each annotation family (group of related annotations), by family name. Read it with
- * `featureOf`.
- */
+/** The resolved value of each annotation family, by family name. Read it with `featureOf`. */
 export interface FeatureValues {
   readonly [family: string]: unknown
 }

@@ -1,5 +1,5 @@
 // Computes the endpoints of a Service port from EndpointSlices or an ExternalName, for HTTP backends and streams.
-// Addresses that the destination policy forbids are dropped.
+// Addresses that nginx is not allowed to connect to (`whyForbidden`) are dropped.
 // Source: ingress-nginx 1.15 internal/ingress/controller/endpointslices.go and serviceEndpoints.
 
 import {
@@ -93,8 +93,9 @@ export function externalTarget(service: Service, port: ServicePort): readonly Ba
 }
 
 /**
- * Returns the port numbers to connect to on a slice's endpoints. A slice port that is not the named Service port, or a
- * slice without ports, gives the Service's numeric `targetPort`, if it has one.
+ * Returns the port numbers to connect to on a slice's endpoints. A slice port gives its own number if it has the
+ * Service port's name, or if the Service port is unnamed. Any other slice port, and a slice without ports, gives the
+ * Service's numeric `targetPort`, if it has one.
  */
 function slicePorts(slice: EndpointSlice, port: ServicePort, protocol: 'TCP' | 'UDP'): readonly number[] {
   const target = typeof port.targetPort === 'number' ? port.targetPort : undefined
@@ -128,7 +129,7 @@ function hintedEndpoints(
   // Hints are used only if every endpoint of the slice has one.
   if (zone === undefined || endpoints.some((endpoint) => zonesOf(endpoint).length === 0)) return endpoints
   const inZone = endpoints.filter((endpoint) => zonesOf(endpoint).includes(zone))
-  // With `trafficDistribution`, a zone without endpoints falls back to all endpoints.
+  // With `trafficDistribution: PreferClose`, a zone without endpoints falls back to all endpoints.
   return inZone.length === 0 && service.spec?.trafficDistribution === 'PreferClose' ? endpoints : inZone
 }
 
