@@ -43,8 +43,8 @@ export interface HotOptions {
 type ReplyAnswer = Answer & { readonly kind: 'reply' }
 
 /**
- * Estimated memory of a group: the metric labels and counters that all responses with the same server block, rcode,
- * type and plugin share.
+ * Estimated memory of a group: the metric labels and counters that all responses with the same zone, view, rcode, type
+ * and plugin share.
  */
 const groupBytes = 1024
 
