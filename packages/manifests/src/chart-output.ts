@@ -57,8 +57,8 @@ function includedBy(text: string, definitions: ReadonlyMap<string, readonly Defi
 }
 
 /**
- * Returns a function that maps a line of `output` to a position in its template. That is the template's only line with
- * the same YAML key, or else line 1.
+ * Returns a function that maps a line of `output` to a position in its template. If exactly one line of the template
+ * has the same YAML key, that line is used, and otherwise line 1.
  */
 export function templateLocator(chart: string, output: string): NonNullable<ManifestFile['locate']> {
   if (!isDirectory(chart)) return () => ({ file: chart, line: 1 })
@@ -73,7 +73,8 @@ export function templateLocator(chart: string, output: string): NonNullable<Mani
     return { start, file: isThere ? file : undefined, keys: isThere ? readFileText(file).split('\n').map(keyOf) : [] }
   })
   return (line) => {
-    // `start` is the 0-based index of the `# Source` comment, which equals the 1-based line of the `---` above it.
+    // Find the document that contains the line. `start` counts from 0 and `line` from 1, so the `---` above a `#
+    // Source` comment already belongs to that comment's document.
     const { file = join(chart, 'Chart.yaml'), keys = [] } = documents.findLast(({ start }) => start <= line) ?? {}
     const key = keyOf(lines[line - 1])
     const at = keys.indexOf(key)

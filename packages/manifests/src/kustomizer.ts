@@ -1,6 +1,6 @@
 // Renders kustomizations with `kubectl kustomize`, each only once. Unless downloads are allowed, remote resources and
-// charts are omitted. A kustomization that must be modified, for that or for Flux or Argo CD, is rendered from a
-// temporary copy.
+// charts are omitted. If a kustomization must be modified, to omit these or to apply the edits of Flux or Argo CD, it
+// is rendered from a temporary copy.
 import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { ManifestFile } from '@kubewire/analysis'
@@ -55,7 +55,8 @@ export interface Kustomizer {
 /**
  * Creates a kustomizer for one repository.
  *
- * @param root - the repository root. No file outside it is read, unless kustomize's own load restrictions allow that.
+ * @param root - the repository root. kustomize's load restrictions are lifted only for kustomizations whose files are
+ * all inside it.
  */
 export function createKustomizer(workspace: Workspace, root: string, allowsDownloads: boolean): Kustomizer {
   const known = new Map<string, Kustomization | undefined>()
@@ -181,8 +182,8 @@ function requireInsideRepository(path: string, { file }: Kustomization, root: st
 }
 
 /**
- * Renders, and retries if a patch or a `replicas` entry fails because its object is in an omitted part. `again` gives
- * patches explicit targets, and drops the `replicas` entries that are named in `absent`.
+ * Runs `first`, and retries with `again` if a patch or a `replicas` entry fails because its object is in an omitted
+ * part. `again` gives patches explicit targets, and drops the `replicas` entries that are named in `absent`.
  */
 function withoutAbsentTargets(first: Rendering, again: (absent: readonly string[]) => Rendering): string {
   const absent: string[] = []

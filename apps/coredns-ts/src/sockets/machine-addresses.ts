@@ -9,8 +9,8 @@ import { type Libc, linux, loadLibc, openSocket } from './libc.ts'
 import { decodeSocketAddress } from './socket-address.ts'
 
 /**
- * Returns the addresses of an interface, with a `%NAME` scope on link-local ones. Returns `undefined` if the interface
- * has no address or does not exist.
+ * Returns the addresses of an interface, or `undefined` if it has none or does not exist. A link-local IPv6 address
+ * gets a `%NAME` scope, and is omitted if the interface is down.
  */
 export function interfaceAddresses(name: string): readonly string[] | undefined {
   if (isIP(name) !== 0) return undefined
@@ -37,8 +37,8 @@ function ipv4AddressesOf(name: string): string[] {
     return []
   }
   const fd = openSocket(libc, 4, linux.SOCK_DGRAM)
-  // Without a buffer, the kernel reports the size that it needs.
-  // This is a `struct ifconf`: the buffer's length, and a pointer to the buffer.
+  // This is a `struct ifconf`: the buffer's length, and a pointer to the buffer. The first ioctl has no buffer, so the
+  // kernel reports the size that it needs.
   const list = new BigUint64Array(2)
   libc.ioctl(fd, linux.SIOCGIFCONF, list)
   const memory = new ArrayBuffer(Number(list[0]) + requestBytes)

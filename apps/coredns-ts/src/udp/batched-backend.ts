@@ -55,7 +55,8 @@ function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, ends: Datag
   for (let slot = 0; slot < count; slot++) {
     try {
       const length = batch.select(slot)
-      // Try the fast path, which writes a pre-encoded response and returns 0 if there is none.
+      // Try the fast path, which writes a pre-encoded response and returns 0 if there is none. `isFollowing` tells it
+      // that the previous datagram of this batch was answered that way too.
       const written = receiver.answerNow(batch.message, length, batch.out, isFollowing, ends)
       isFollowing = written > 0
       if (isFollowing) batch.queue(written)

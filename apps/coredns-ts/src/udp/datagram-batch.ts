@@ -109,8 +109,8 @@ export class DatagramBatch {
       const from = this.selected * path.words
       for (let i = 0; i < path.words; i++) paths[to + i] = this.incoming.paths[from + i] as number
     } else for (let i = 0; i < path.words; i++) paths[to + i] = earlier[i] as number
-    // Clear the interface index so that routing chooses the interface. An IPv6 link-local source address (fe80::/10,
-    // here in little-endian order) keeps its index.
+    // Clear the interface index so that routing chooses the interface. An IPv6 link-local source address keeps its
+    // index. `0x80fe` under the mask `0xc0ff` is the prefix fe80::/10 with its two bytes swapped (little-endian).
     if (isIpv4(paths, to)) paths[to + path.data] = 0
     else if (((paths[to + path.data] as number) & 0xc0ff) !== 0x80fe) paths[to + path.data + 4] = 0
     headers[slot * header.words + header.controlLength] = earlier?.[path.words] ?? this.controlLength()

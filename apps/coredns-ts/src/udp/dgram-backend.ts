@@ -17,7 +17,8 @@ export const dgramBackend: UdpBackend = {
 }
 
 /**
- * Opens a connected socket to an upstream. A message that is sent before the socket has connected is held until then.
+ * Opens a connected socket to an upstream. The last message that is sent before the socket has connected is held until
+ * then.
  */
 function dial(
   { address, port }: PeerAddress,

@@ -63,12 +63,13 @@ export function createStreamNginx(
         await nginx.start(configFile)
       } else nginx.reload()
       await waitForConfig(nginx, runDir, config.id, loadLimitMs).catch(async (error: unknown) => {
-        // Look for ports that another process uses. The ports of the running configuration must be excluded, so skip
-        // the search if that is unknown.
+        // Look for ports that another process uses. nginx's own ports would look busy too, so skip the search if its
+        // running configuration is unknown.
         const running = nginx.pid === undefined ? '' : confirmed
         if (running !== undefined) await busyPorts.find(text, running)
-        // If a busy port caused the failure, nginx still runs the previous configuration. Record that: once the port is
-        // omitted, the desired configuration may be the same, and a needless reload would end the UDP sessions.
+        // If a busy port caused the failure, nginx still runs the previous configuration, so restore `loaded`. Without
+        // the busy port, the desired configuration may equal that one, and a needless reload would end the UDP
+        // sessions.
         const hasBusyPort = listensOf(text).some(({ port }) => busyPorts.has(port))
         if (hasBusyPort && !unconfirmedIds.has(await runningConfigId(runDir))) loaded = confirmed
         throw error

@@ -1,5 +1,5 @@
 // Reports the problems that nginx-gen finds in the cluster's objects, such as an invalid annotation or a missing
-// Service. Each is logged once, and also gets an Event if the object's owner must fix it. Used by report.ts.
+// Service. Each is logged once, and may also get an Event if the object's owner must fix it. Used by report.ts.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { type Problem, printProblem, printRef } from '@kubewire/kube-model'
@@ -32,8 +32,8 @@ export function createProblemReporter(
   pipeline: Pipeline,
   nowMs: () => number,
 ): ProblemReporter {
-  // `accepted` has the problems of the generated configuration. `diagnostics` has further warnings, which do not wait
-  // for a sync to succeed.
+  // Both are tables of the pipeline that computes the configuration. `accepted` has the problems of that configuration.
+  // `diagnostics` has further warnings, which do not wait for a sync to succeed.
   const { problems: accepted, diagnostics } = pipeline.outputs
   const limiter = createLogLimiter(log, nowMs)
   // A deferred problem starts in `newlyDeferred`, moves to `dueAtNextPoll` at the next poll, and is reported at the poll after that.
@@ -56,7 +56,7 @@ export function createProblemReporter(
     poll: () => {
       for (const problem of dueAtNextPoll) {
         const key = printProblem(problem)
-        // Report the problem only if it still exists.
+        // Report the problem only if it still exists. `peek` returns a table's current values for a key.
         if (accepted.peek(key).length + diagnostics.peek(key).length > 0) report(problem)
       }
       dueAtNextPoll = [...newlyDeferred, ...added(diagnostics).map(([, problem]) => problem)]

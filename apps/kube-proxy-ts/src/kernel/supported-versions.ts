@@ -7,8 +7,8 @@ import type { IptablesVersion } from './iptables.ts'
 // The first version in which iptables-restore can wait for the xtables lock.
 const oldestVersion = '1.6.2'
 
-// The oldest version whose iptables-restore process is reused. Older ones are untested, and might cache tables between
-// COMMITs.
+// The oldest version for which one iptables-restore process is kept running across syncs. Older ones are untested, and
+// might cache tables between COMMITs.
 const oldestReusable = '1.8.9'
 
 /** Returns whether an iptables-restore process can be reused. Throws if iptables is too old. */

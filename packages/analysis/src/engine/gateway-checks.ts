@@ -1,6 +1,6 @@
 // The checks that `explain` makes at a Gateway, apart from matching route rules: listeners, route attachment, source
 // ranges, reported status and vendor policies. Each check returns hops (steps of the connection) that fail or are
-// `unknown`, and nothing if it passes.
+// `unknown`, and nothing if it passes. `context.knows(kind)` says whether the input has all objects of that kind.
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import {
@@ -74,7 +74,8 @@ export function listenerHops(
   const [absent] = secrets.filter(
     ({ name, namespace }) => name !== vendorCertificate && !context.snapshot.secrets.get(name, namespace),
   )
-  // A Secret that is missing from manifest files may still be created by cert-manager or a secret store.
+  // Only a live cluster shows that the Secret is missing. One that manifest files lack may still be created by
+  // cert-manager or a secret store.
   if (absent !== undefined && context.input.isCluster && context.knows('Secret', absent.namespace))
     return [missing(context, 'route', absent, { object: ref, field: 'spec.listeners', fix: 'create the TLS Secret' })]
   const className = gateway.object.spec?.gatewayClassName ?? ''

@@ -119,8 +119,8 @@ async function sendQuery(
 }
 
 /**
- * Adds a Namespace for every Service. RBAC may hide the real Namespaces, and the `kubernetes` plugin answers nothing
- * without them.
+ * Adds a Namespace for every Service. RBAC may hide the real Namespaces, and the `kubernetes` plugin does not resolve a
+ * Service whose Namespace it does not know.
  */
 function withNamespaces(snapshot: ClusterSnapshot): ClusterSnapshot {
   const used = [...snapshot.services].map((service) => ({

@@ -1,6 +1,6 @@
 // Finds the network paths from outside the cluster to a Service through Ingresses and routes, for `explain` and the
-// isolation checks. Each path is tested with a sample request, and counts as closed only if its failure would apply to
-// every request.
+// isolation checks. Each path is tested with a sample request (`question`), and counts as closed only if its failure
+// would apply to every request.
 import { keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { controllersOf } from '../input/find-controller.ts'
 import { otherRoutes } from '../input/vendor-objects.ts'
@@ -64,11 +64,11 @@ function conclusivePath({ owner, service, question }: Publication, { hops, arriv
   const path = { name: question.to, hops, arrivals: arrivals.filter((one) => isService(one.service)) }
   const { verdict, stage, cause } = decidingHop(hops) ?? {}
   if (path.arrivals.length > 0 || verdict === 'unknown') return path
-  // A failure before routing, or at the Service and its Pods, does not depend on the request.
+  // A failure before routing, or at the Service and its Pods, applies to every request.
   const endsEarly = !hops.some((hop) => hop.stage === 'route')
   const endsBehind = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
-  // A failure applies to every request if a specific field causes it. An unmatched path or a snippet may depend on the
-  // request.
+  // So does a failure caused by a specific field of the Ingress or route, a Gateway or the ConfigMap. An unmatched path
+  // (`spec.rules`) or a cause without a field, such as a snippet, may depend on the request.
   const isBarred =
     cause?.object !== undefined &&
     !['', 'spec.rules'].includes(cause.field) &&

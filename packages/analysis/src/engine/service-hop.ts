@@ -1,5 +1,5 @@
 // The Service step of `explain`. It checks the port and the load balancer, simulates kube-proxy's rules, and continues
-// to each endpoint.
+// to each endpoint. A hop is the result of one step, which passes, fails or is `unknown`.
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
 import { isInternalBalancer, isInternalName } from '../input/access.ts'
 import { neverReady } from '../input/never-ready.ts'
@@ -120,7 +120,8 @@ function balancerHops(context: ExplainContext, { service, via, from, purpose, ip
   // Ignore `spec.loadBalancerIP`, which requests an address but does not show that one was assigned.
   const { loadBalancerIP: _, ...spec } = service.spec
   if (!context.input.isCluster || externalAddresses({ ...service, spec }).length > 0) return []
-  // An ingress controller may still be reachable through host ports or node ports, as with kind.
+  // The Service of an ingress controller (`entrance`) may still be reachable through host ports or node ports, as in a
+  // kind cluster.
   return [
     (purpose?.kind === 'entrance' ? unknown : fails)('service', {
       what: `the load balancer of ${printRef(object)} is pending: it has no address`,

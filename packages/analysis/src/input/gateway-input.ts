@@ -178,8 +178,8 @@ export function servedStreams(
 }
 
 /**
- * Returns the backendRefs with a positive weight, each with its index. Their order matches the resolved rule's
- * `targets`.
+ * Returns the backendRefs with a positive weight, each with its original index (`at`). Their order matches the resolved
+ * rule's `targets`.
  */
 export function weighted<T extends GatewayReference & { readonly weight?: number }>(
   backendRefs: readonly T[] = [],

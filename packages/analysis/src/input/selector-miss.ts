@@ -21,14 +21,15 @@ export interface SelectorMiss {
 const runTimeLabel = /role|leader|master|primary|active|standby/i
 
 /**
- * Returns the closest workload, or `undefined` if none has the Service's name or anything in common with its selector.
+ * Returns the closest workload in the Service's namespace, or else one in another namespace that matches the selector.
+ * Returns `undefined` if there is no candidate, or if the closest one already matches.
  */
 export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | undefined {
   const { selector = {} } = service.spec ?? {}
   const wanted = Object.entries(selector)
   const hasSameName = ({ object }: KnownPod): boolean => keyOf(object) === keyOf(service)
-  // A matching label scores 2, and its value under another key 1. A typo (3) or the Service's own name (2.5) outweighs
-  // one matching label.
+  // A matching label scores 2, because it is counted by both filters. Its value under another key scores 1. A typo (3)
+  // or the Service's own name (2.5) outweighs one matching label.
   const similarity = (pod: KnownPod): number =>
     wanted.filter(([key, value]) => pod.labels[key] === value).length +
     wanted.filter(([, value]) => Object.values(pod.labels).includes(value)).length +

@@ -262,7 +262,8 @@ function textAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupRes
   if (isDefaultNameServer(zoneLookup, name)) return nxdomain
   const found = findEntries(zoneLookup, name)
   if (found.kind === 'missing') return nxdomain
-  // COMPAT: names that exist without records are NXDOMAIN for TXT, except zonal names.
+  // COMPAT: for TXT, a name that exists without records gets NXDOMAIN. Names that select a topology zone (`._zone.`)
+  // get NODATA.
   return found.entries.length > 0 || name.includes('._zone.') ? nodata : nxdomain
 }
 

@@ -5,8 +5,8 @@ import { type ConfigureInput, definePlugin, type PluginDefinition } from '../cha
 import { parseIntegerOrError } from './shared/zone-arguments.ts'
 
 /**
- * Settings of the https plugin. An absent limit means the default; a `maxConnections` of 0 leaves only the memory
- * limit.
+ * Settings of the https plugin. An absent limit means the default. With a `maxConnections` of 0, connections are
+ * limited only by the daemon's overall limit, which it derives from the available memory.
  */
 export interface HttpsConfig {
   readonly maxConnections?: number

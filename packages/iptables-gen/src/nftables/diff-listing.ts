@@ -81,11 +81,10 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
   ]
 }
 
-/**
- * Returns the changes that create a table from scratch. The chains of Service ports are generated lazily, in groups.
- */
+/** Returns the changes that create a table from scratch. The chains of each Service port are generated lazily. */
 export function diffFromNothing({ frame, lots }: BuiltNftTable): NftChanges {
-  // `frame` is the part that all ports share, and `lots` has one function per port that generates its own chains.
+  // `frame` is the part that all ports share. `lots` has a function for each port with chains of its own, which
+  // generates them.
   return { ...diffNftTables(undefined, frame), fresh: lots }
 }
 

@@ -92,7 +92,8 @@ export function resolveListeners(
       routes: [],
     }
   })
-  // Record the reservations only now, because `conflictOf` compares the listeners of one object directly.
+  // Record the reservations only now. They are for the listeners of later objects; `conflictOf` compares those of this
+  // object with each other directly.
   for (const { socket, heldSocket, hostname, object, conditions } of resolved) {
     if (heldSocket !== undefined && hostname !== anyHostname)
       reservations.holders.set(`${heldSocket} ${hostname}`, owner)
@@ -126,9 +127,11 @@ function validateProtocol({ options }: ReferenceContext, listener: Listener): Fa
 }
 
 /**
- * Returns a listener's protocol or hostname conflict. Conflicting listeners of one object are all rejected, except that
- * an HTTP or HTTPS listener keeps its port against a stream listener. Between objects, the one with higher precedence
- * wins.
+ * Returns a listener's protocol or hostname conflict.
+ *
+ * - Within one Gateway or ListenerSet, conflicting listeners are all rejected. The exception is an HTTP or HTTPS
+ *   listener, which keeps its port against a TLS or TCP listener.
+ * - Between objects, the one with higher precedence wins.
  */
 function conflictOf(
   { options }: ReferenceContext,

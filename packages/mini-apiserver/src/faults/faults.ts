@@ -48,7 +48,10 @@ export interface FaultContext {
 
 /** The active fault rules of a server. */
 export interface FaultRules {
-  /** Adds a rule. A server fault is not stored: it happens immediately, or after `afterMs`. */
+  /**
+   * Adds a rule. A fault of the whole server, such as `restart`, is not stored: it happens immediately, or after
+   * `afterMs`.
+   */
   add(rule: FaultRule): void
   clear(): void
   /** Returns the rules that apply to this request, and counts it against their `skip` and `times`. */

@@ -15,9 +15,9 @@ import type { Trace, TraceStep } from './trace.ts'
 import { unknownPatternSteps } from './unknown-patterns.ts'
 
 /**
- * Simulates a request and returns its trace. With dynamic routing, many hosts share one server and one named location,
- * which name no Ingress. The trace's `server` and `location` are therefore replaced by those of the host's equivalent
- * server block, as callers of `explainIngress` and `ingressOf` expect.
+ * Simulates a request and returns its trace. With dynamic routing, many hosts share one server, whose Lua router jumps
+ * to a shared named location. Neither of these identifies an Ingress. So the trace's `server` and `location` are
+ * replaced by those of the host's equivalent server block, as callers of `explainIngress` and `ingressOf` expect.
  */
 export function simulateIngress(model: Model, request: SimulatedRequest): Trace {
   const running = runningConfig(model)
@@ -41,8 +41,8 @@ function callsRouter(location: SourceNode | undefined): boolean {
 }
 
 /**
- * Replaces the shared server in a trace by the host's own. The warnings about unknown regexes are replaced too, because
- * the shared server has the regexes of other hosts' settings and lacks those of this host's paths.
+ * Replaces the shared server in a trace by the host's own. The warnings about regexes that cannot be simulated are
+ * recomputed too, because the shared server has other regexes than the host's own block.
  */
 function withServer(trace: Trace, { server, serverName, why }: ServerMatch, { path = '/' }: SimulatedRequest): Trace {
   const steps = trace.steps.flatMap((step): readonly TraceStep[] => {
@@ -70,7 +70,8 @@ function withLocations(trace: Trace, server: SourceNode, routedUris: readonly st
       continue
     }
     const uri = uris.shift() ?? ''
-    // A host-wide redirect, such as that of `app-root`, belongs to no path.
+    // `isRouted` is false if the router answered with a host-wide redirect, such as that of `app-root`, which belongs
+    // to no location.
     const isRouted = trace.steps[at + 1]?.fact === 'enters-class'
     const match = isRouted ? matchLocation(server.children, uri) : undefined
     const node = match?.path.at(-1)

@@ -28,16 +28,16 @@ export interface StockInput {
 }
 
 /**
- * Builds the snapshot. It adds the assumed IngressClass, and denying replacements for an unusable main ConfigMap and
- * for unreadable Ingresses with access rules.
+ * Builds the snapshot. It adds the controller's IngressClass if that is missing, and denying replacements for an
+ * unusable main ConfigMap and for unreadable Ingresses with access rules.
  */
 export function readInput(input: ReadObjects, givenFlags: Partial<ControllerOptions>): StockInput {
   const main = (givenFlags.configMap ?? '') === '' ? undefined : mainConfigMap(input, givenFlags.configMap)
   const flags = main === undefined ? givenFlags : { ...givenFlags, configMap: keyOf(main.configMap) }
   const options = { ...defaultExtendedOptions, ...flags }
 
-  // The empty Ingress ensures that the class is assumed even if no Ingress could be read, since the replacements need
-  // it.
+  // `assumeClasses` adds the IngressClass only if there is an Ingress. The empty one ensures that, because the
+  // replacements need the class even if no Ingress could be read.
   const classes = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
   const read = indexObjects([...withDefaultClass(input.objects), ...classes])
   const snapshot = { ...read, configMaps: withObjects(read.configMaps, main ? [main.configMap] : []).configMaps }
@@ -62,7 +62,8 @@ export function readInput(input: ReadObjects, givenFlags: Partial<ControllerOpti
 }
 
 /**
- * Merges the problems of parsing with those of `readInput`, whose version of the same problem states the final effect.
+ * Merges the problems of parsing with those of `readInput`. If both have the same problem, that of `readInput` is kept,
+ * because it states the final effect.
  */
 export function inputProblems(read: ReadObjects, { problems }: StockInput): readonly Problem[] {
   return [...new Map([...read.problems, ...problems].map((problem) => [causeOf(problem), problem])).values()]

@@ -36,8 +36,9 @@ function toServe(
       : branches.map(({ trace }) => controller.doubt?.(request, trace, isServed)).find(Boolean)
   const found = branches.flatMap((branch) => matchingExpectations(controller, branch))
   const pass = found.some((names) => names.includes(wanted))
-  // If this controller has a rule for the request, a passing result stands even if another controller also serves the
-  // host.
+  // An uncertain result throws, with one exception. If this controller has a rule for the request and the result
+  // passes, it stands even if another controller also serves the host. A Gateway regex that cannot be evaluated always
+  // throws.
   const hasRule = isServed || decision.kind !== 'denied' || (decision.by !== 'no-rule' && decision.by !== 'listener')
   if (uncertainty !== undefined && !(pass && hasRule && !gatewayTrace?.isUncertain))
     throw new Error(`the answer is not known: ${uncertainty}`)
@@ -58,8 +59,8 @@ function toServe(
     // A rejected Ingress has no location, so the trace cannot name it. Rejections are therefore always listed.
     const rejections = (controller.problems ?? []).filter(({ effect }) => effect === 'rejects')
     return [
-      // For each backend, show `404` for the built-in one, and otherwise its second spelling, which is the one with the
-      // path.
+      // `names` lists the equivalent expectations for one outcome. Show `404` if that comes first, and otherwise the
+      // second entry, if any, which for a backend includes the path.
       `expected ${pass ? 'anything but ' : ''}${answer}, found ${found.map((names) => (names[0] === '404' ? names[0] : names.slice(0, 2).at(-1))).join('; ')}\n`,
       ...steps
         .filter(({ kind }) => kind !== 'detail')

@@ -40,7 +40,7 @@ export function problemsOf(cluster: SimulatedCluster): readonly string[] {
     .sort()
 }
 
-/** Returns the sorted Ingress hosts in the routing table of the running nginx. */
+/** Returns the sorted Ingress hosts in the Lua routing table of the running nginx. */
 export function hostsIn({ nginx }: Running): readonly string[] {
   return (
     Object.keys(nginx?.data.routes ?? {})

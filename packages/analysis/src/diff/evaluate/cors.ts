@@ -17,8 +17,9 @@ export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
   let level = 0
   if (allowed === origin) level = offersCredentials ? 2 : 1
   else if (allowed === '*') level = 1
-  // Replacing `*` with a list of origins is the safe way to enable credentials, so it does not count as a loss.
-  // `unknownOrigin` is a sample origin that no rule lists, so allowing credentials for it is always a loss.
+  // `*` with credentials has level 1, because browsers refuse the credentials. The safe fix is to list the origins,
+  // which gives level 2, so `acceptedLevel` keeps `diff` from reporting that as a lost protection. `unknownOrigin` is a
+  // sample origin that no rule lists, so allowing credentials for it is always a loss.
   const mayBecomeListed = allowed === '*' && offersCredentials && origin !== unknownOrigin
   return {
     name: 'CORS',
@@ -30,8 +31,8 @@ export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
 }
 
 /**
- * Returns the remaining CORS headers that a browser reads, normalized for order and letter case. The answer for a
- * redirect has no guards, so for a redirect the result also includes the CORS level.
+ * Returns the remaining CORS headers that a browser reads, normalized for order and letter case. For a redirect, `diff`
+ * compares no guards, so the result also includes the text of `corsGuard`.
  */
 export function corsDetails(
   { method, headers = {} }: SimulatedRequest,

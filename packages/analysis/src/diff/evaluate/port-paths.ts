@@ -129,8 +129,8 @@ function hostPortPaths({ objects }: Input): readonly PortPath[] {
 /** Returns a path for each backend of a TLSRoute, TCPRoute or UDPRoute. */
 function routeStreams(input: Input): readonly PortPath[] {
   if (routesOf(input.snapshot).length === 0) return []
-  // The second argument names the Gateways' controller to exclude. With `undefined`, all Gateways are resolved, from
-  // the specification alone.
+  // The second argument lists Gateways to exclude. With `undefined`, all Gateways are resolved, from the specification
+  // alone.
   const { resolution, assumed } = resolveOtherGateways(input.snapshot, undefined)
   return resolution.gateways.flatMap(({ ref, object, listeners }) => {
     const { isInternal, filters, allowed, denied, objects } = gatewayExposure(input, ref)

@@ -1,10 +1,13 @@
-// One side (successes or denials) of a `CacheStore`: its items by key and in insertion order, with their total size.
-// The order is a linked list, because finding the first key of a Map takes time proportional to the keys deleted before
-// it.
+// One half of a `CacheStore`, either its successful or its negative responses (denials): the items by key and in
+// insertion order, with their total size. The order is a linked list, because finding the first key of a Map takes time
+// proportional to the keys deleted before it.
 
 import type { CacheItem } from './cache-item.ts'
 
-/** The estimated memory of an item excluding its strings, and of each of its entries in the subject index. */
+/**
+ * The estimated memory of an item excluding its strings, and of each of its subjects: the cluster objects whose change
+ * invalidates it.
+ */
 const itemBytes = 256
 const subjectBytes = 512
 

@@ -87,8 +87,9 @@ function answerInZone(lookup: GatewayQuery): Eventually<Outcome> {
 }
 
 /**
- * Returns the targets of a name. An exact match takes precedence over a wildcard. For each of the two, the kinds are
- * tried in the order of `resources`, and the first with a target is used. An object's hostname may omit the zone.
+ * Returns the targets of a name: its addresses, load balancer hostnames and TXT values. The exact name is tried first,
+ * and then a wildcard. Each is looked up kind by kind, in the order of `resources`, until a kind has a target. An
+ * object's hostname may omit the zone.
  */
 function targetsOf({ sources, zone }: ServedZone, name: Name): readonly HostnameTarget[] {
   const zoneLabels = labelsOf(zone)

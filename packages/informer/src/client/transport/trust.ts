@@ -35,8 +35,9 @@ const trustedForServers = Buffer.from('300c300a06082b06010505070301', 'hex')
  * not. If that is why OpenSSL rejected `peer`, and the cluster's CA signed it, returns the options for a second
  * handshake that trusts only this certificate. Otherwise returns `undefined`.
  *
- * OpenSSL reports only its last error. It checks dates and name constraints after the usage, so those have passed. It
- * checks the issuer before the usage, so the issuer is verified again here.
+ * OpenSSL reports only its last error. It checks dates and name constraints after the usage, so a usage error means
+ * that those have passed. It checks the issuer before the usage, so a usage error could hide a wrong issuer, and the
+ * issuer is verified again here.
  */
 export function anyUsageTrust(
   host: string,

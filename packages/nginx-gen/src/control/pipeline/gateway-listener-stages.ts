@@ -1,9 +1,10 @@
-// The Gateway API stages that run once for the whole cluster: they resolve the Gateways and their listeners, assign the
-// listeners to ports, and compute what depends on all routes of a listener. gateway-stages.ts adds them.
+// The Gateway API stages of the controller's pipeline that run once for the whole cluster. They resolve the Gateways
+// and their listeners, assign the listeners to ports, and compute what depends on all routes of a listener.
+// gateway-stages.ts adds them.
 //
-// Each `put…` function writes its result into tables that later stages read (see ../graph/graph.ts). A table with a
-// single value uses the key `''`. The *shared address* is that of the Ingresses, which a Gateway without its own
-// Service also uses.
+// Each `put…` function is one stage or part of one, and writes its result into tables that later stages read (see
+// ../graph/graph.ts). A table with a single value uses the key `''`. The *shared address* is that of the Ingresses,
+// which a Gateway without its own Service also uses.
 
 import { printRef } from '@kubewire/kube-model'
 import { type ResolvedListener, type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
@@ -70,8 +71,8 @@ function putPorts(parts: GatewayStageParts): void {
   // Collects the certificates, files and policy values that the ports need.
   const resources = new Resources(context, reader, model)
   const ports = gatewayPorts(resolution.gateways, context.snapshot, model.options.gateway, resources)
-  // `denied` is the reason why every route must answer 503, if an access restriction in the main ConfigMap cannot be
-  // applied. Reading an empty Ingress yields it.
+  // `denied` is set if an access restriction in the main ConfigMap cannot be applied, and says why every route must
+  // then answer 503. An empty Ingress has no annotations, so reading one shows the ConfigMap's effect alone.
   const gateway = { resolution, ports, features: resources.features, denied: reader({}).denied, loaded: [] }
   const withGateway = withGatewayParts(model, gateway, { ...resources, backends: [] })
   tables.gateways.put('', gateway)

@@ -1,5 +1,6 @@
-// The pipeline stages that decide, for each Ingress, which version is translated and which of its host names it may use
-// (../graph/graph.ts explains stages and tables).
+// The pipeline stages that decide, for each Ingress, which version is translated and which of its host names it may
+// use. A stage runs once per key (a *cell*), and reruns when a table entry that it read changes. `peek` reads without
+// creating that dependency. See ../graph/graph.ts.
 //
 // If the current version is invalid or quarantined (rejected by nginx), the last good version is used. Failing that, an
 // Ingress with access rules is replaced by a *denial*, whose paths answer 503 instead of falling through to another
@@ -24,7 +25,7 @@ import { diagnoseClass } from './diagnostics.ts'
 import type { ChosenIngress } from './outputs.ts'
 import type { PipelineSettings, StageParts } from './stage-parts.ts'
 
-/** The stages that `Pipeline` marks directly. */
+/** The stages that `Pipeline` itself schedules to rerun. */
 export interface VersionStages {
   /** One cell for each Ingress, keyed by `namespace/name`. */
   readonly ingresses: PipelineStage
@@ -50,7 +51,7 @@ export function addVersionStages(parts: StageParts): VersionStages {
     const { annotationsPrefix, hostOwnership } = settings().context.options
     const served = chosen?.version === 'last-good' ? chosen.reading.ingress : wanted
     const claimant = ingressClaimant(wanted, annotationsPrefix, served)
-    // Without `--host-ownership`, only aliases compete for host names.
+    // Without `--host-ownership`, an Ingress competes for host names only through exact `server-alias` names.
     if (hostOwnership || claimant.claims.some(competesWithAliases)) claimants.put(key, claimant)
     if (chosen === undefined) return
     versions.put(key, chosen)
@@ -135,8 +136,8 @@ function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chos
 }
 
 /**
- * Reports whether a TLS Secret of the Ingress has not been fetched yet. A lookup triggers the fetch, so all of them are
- * looked up first.
+ * Reports whether a TLS Secret of the Ingress has not been fetched yet. Looking a Secret up starts its fetch, so all of
+ * them are looked up first.
  */
 function awaitsCertificate({ metadata, spec }: Ingress, { view, settings }: StageParts): boolean {
   const names = (spec?.tls ?? []).map(({ secretName = '' }) => secretName)
@@ -146,7 +147,7 @@ function awaitsCertificate({ metadata, spec }: Ingress, { view, settings }: Stag
 
 /**
  * Reports whether the inputs of a quarantined Ingress are unchanged: the objects that its rejected versions refer to,
- * and the other Ingresses on its hosts. Reading them also makes the cell depend on them.
+ * and the other Ingresses on its hosts. Reading them also makes the calling cell rerun when they change.
  */
 function hasSameInputs({ rejected, neighbours }: QuarantinedIngress, { reader, snapshot }: PipelineSettings): boolean {
   return (

@@ -1,10 +1,10 @@
 // Finds by bisection the items that make a test fail. The controller uses it with `nginx -t` to find invalid Ingresses
 // and settings. It does no I/O other than through the test that it is given.
 
-/** An item that makes the test fail, with the error of the shortest failing prefix that ends with it. */
+/** An item that makes the test fail: the last item of the shortest failing prefix of the list. */
 export interface Guilty<T, R> {
   readonly item: T
-  /** The error that the test returned. */
+  /** The error that the test returned for that prefix. */
   readonly refusal: R
 }
 

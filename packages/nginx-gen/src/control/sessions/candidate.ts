@@ -1,5 +1,6 @@
-// The common form of a rule that matches an open session, whether it belongs to an Ingress or to a Gateway API route.
-// reauthorize-session.ts uses these candidates to decide whether the session may continue after a configuration change.
+// The common form of a rule that matches an open session (such as a WebSocket), whether it belongs to an Ingress or to
+// a Gateway API route. reauthorize-session.ts uses these candidates to decide whether the session may continue after a
+// configuration change.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { Session } from '../../read/model/session.ts'

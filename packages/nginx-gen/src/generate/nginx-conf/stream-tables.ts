@@ -156,8 +156,9 @@ function withFailoverTargets(endpoints: readonly BackendEndpoint[]): readonly st
     return [...members.values()].flatMap((group) => {
       const labels = group.map(([, { address }]) => hexOf(address))
       return group.map(([, { address }], at) => {
-        // Each endpoint gets a name that starts with its own address. nginx rotates a cached answer, but all sessions
-        // that were waiting for an answer get its first address.
+        // nginx rotates the addresses of a cached answer, but all sessions that were waiting for an answer get its
+        // first address. To spread those too, each endpoint gets a name that starts with its own address. Above
+        // `maxOwnNames` endpoints, a group shares one name.
         const first = all.length <= maxOwnNames ? at : 0
         const name = [...labels.slice(first), ...labels.slice(0, first), 'addresses.invalid'].join('.')
         return joinHostPort(all.length === 1 ? address : name, port)

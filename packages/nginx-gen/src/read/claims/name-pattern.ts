@@ -52,8 +52,8 @@ export function mayOverlap(a: NamePattern, b: NamePattern): boolean {
 }
 
 /**
- * Returns a function that reports whether a pattern overlaps any of `patterns`. For an exact name it needs only a few
- * lookups.
+ * Returns a function that reports whether a pattern overlaps any of `patterns`. An exact name is looked up in an index,
+ * and compared one by one only with the regex and prefix patterns.
  */
 export function createOverlapTest(patterns: readonly NamePattern[]): (name: NamePattern) => boolean {
   const isIndexed = ({ match }: NamePattern): boolean => match !== 'regex' && match !== 'prefix'

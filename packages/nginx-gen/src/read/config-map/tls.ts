@@ -57,7 +57,8 @@ const cacheSize: ValueParser<string> = {
 /**
  * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
  * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
- * (`notSimulated`). A `protective` key restricts access, so an invalid value never falls back to its default.
+ * (`notSimulated`). A `protective` key restricts access, so an invalid value is replaced by the last good value, or
+ * else by the result of `invalid`.
  */
 export const tlsSettings: SettingTable<TlsSettings> = {
   'ssl-protocols': {

@@ -1,6 +1,7 @@
 // Encodes and decodes the DNS names that nginx sends to the controller. nginx resolves the host names that tenants
-// choose through the controller, which applies the destination policy (policy.ts) to the answer. The policy also needs
-// the port and purpose, so the query name includes them: `HOST_.PORT.USE.NAMESPACE.destination.invalid`.
+// choose through the controller, which rejects addresses that the destination policy (policy.ts) forbids, such as
+// loopback. The policy also needs the port and purpose, so the query name includes them:
+// `HOST_.PORT.USE.NAMESPACE.destination.invalid`.
 
 import { type ConfigNode, directive } from '../../language/syntax/node.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
