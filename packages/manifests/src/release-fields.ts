@@ -86,8 +86,8 @@ const exceptions: { readonly [path: string]: (value: unknown, spec: Fields) => b
 }
 
 /**
- * Reports whether a release's unread fields may change its objects of `kind`. Requires a non-empty `unread` to be
- * meaningful. If `ignoreDifferences` is the only unread field, only networking kinds count as affected.
+ * Reports whether a release's unread fields may change its objects of `kind`. A networking kind always counts. Other
+ * kinds count only if a field other than `ignoreDifferences` is unread.
  */
 export function mayAlter(unread: readonly string[], kind: string): boolean {
   return networkingKind.test(kind) || unread.some((path) => path !== 'spec.ignoreDifferences')
