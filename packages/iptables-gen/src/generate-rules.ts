@@ -209,10 +209,10 @@ function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSn
   // `vips` are the load balancer IPs, which are the only addresses that source ranges restrict.
   const loadBalancerPorts = ports.filter(({ facts }) => facts.vips.length > 0)
   return [...byService(loadBalancerPorts).values()].flatMap(
-    ({ service, sourceRanges: findSourceRangeProblems }): Problem | [] => {
+    ({ service, sourceRanges }): Problem | [] => {
       const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
       const hasOwnFamily = ranges.some((text) => text.includes(':') === (family === 6))
-      if (findSourceRangeProblems.length > 0 || ranges.length === 0 || hasOwnFamily) return []
+      if (sourceRanges.length > 0 || ranges.length === 0 || hasOwnFamily) return []
       return openToAll(service, `none of the ranges is IPv${family}`, `IPv${family} client`)
     },
   )

@@ -25,12 +25,12 @@ export const internalMasqueradeSection: OwnSection = (port, { options }) => {
   const { facts, endpoints, hash } = port
   // `detector` recognizes traffic from Pods. Without it, only `masqueradeAll` causes masquerading.
   if (!endpoints.hasInternal || (!options.masqueradeAll && options.detector === undefined)) return []
-  const { header: withComment, module } = transport(facts.protocol, facts.port)
+  const { header, module } = transport(facts.protocol, facts.port)
   const notLocal =
     options.masqueradeAll || options.detector === undefined ? undefined : notLocalTrafficMatch(options.detector)
   return ownChain(facts.isInternalLocal ? localChain(hash) : clusterChain(hash), [
     rule(
-      [notLocal, toAddress(facts.clusterIp), withComment, commentOf(`${facts.id} cluster IP`), module],
+      [notLocal, toAddress(facts.clusterIp), header, commentOf(`${facts.id} cluster IP`), module],
       toMarkMasq,
       originOf(port),
     ),
