@@ -17,11 +17,20 @@ export function graceMs(settings: Settings): number {
   return msOf(settings['worker-shutdown-timeout']) || defaultTimeoutMs
 }
 
-const unitSeconds: Readonly<Record<string, number>> = { ms: 0.001, m: 60, h: 3600, d: 86_400, w: 604_800 }
+// As in nginx, a month (`M`) has 30 days and a year has 365.
+const unitSeconds: Readonly<Record<string, number>> = {
+  ms: 0.001,
+  m: 60,
+  h: 3600,
+  d: 86_400,
+  w: 604_800,
+  M: 30 * 86_400,
+  y: 365 * 86_400,
+}
 
 /** Converts an nginx time value to milliseconds: `"1m30s"` gives 90000. */
 export function msOf(time: string): number {
-  return [...time.matchAll(/(\d+)([a-z]*)/g)].reduce(
+  return [...time.matchAll(/(\d+)([a-zM]*)/g)].reduce(
     (ms, [, count, unit = '']) => ms + 1000 * Number(count) * (unitSeconds[unit] ?? 1),
     0,
   )

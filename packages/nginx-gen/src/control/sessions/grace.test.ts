@@ -1,0 +1,12 @@
+import { expect, it } from 'vitest'
+import { msOf } from './grace.ts'
+
+it.each([
+  ['90', 90_000],
+  ['500ms', 500],
+  ['1m30s', 90_000],
+  ['1M', 30 * 86_400_000],
+  ['1y', 365 * 86_400_000],
+])('converts the nginx time %s to %d ms', (time, ms) => {
+  expect(msOf(time)).toBe(ms)
+})
