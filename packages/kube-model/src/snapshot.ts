@@ -68,7 +68,8 @@ export const snapshotKinds: { readonly [kind: string]: keyof ClusterSnapshot } =
 
 /**
  * Reports whether a custom resource could be mistaken for a built-in object of a snapshot, such as a Knative Service.
- * Custom workloads such as a third-party StatefulSet are excluded, because they do create Pods.
+ * The result is false for a custom workload such as a third-party StatefulSet, which creates Pods just as the built-in
+ * kind does.
  */
 export function isLookalikeResource(object: KubeObject): boolean {
   return isOtherGroup(object) && (object.kind === 'Endpoints' || Object.hasOwn(snapshotKinds, object.kind ?? ''))
@@ -160,9 +161,7 @@ export function skippedObjects(snapshot: object): readonly Problem[] {
 /** A snapshot without any objects. */
 export const emptySnapshot: ClusterSnapshot = snapshotOf([])
 
-/**
- * Returns the objects of a collection sorted by namespace and then name, which is the order of all generated output.
- */
+/** Returns the objects of a collection sorted by namespace and then name, for deterministic output. */
 export function sortedObjects<T extends KubeObject>(collection: ObjectCollection<T>): T[] {
   return [...collection].sort(compareObjects)
 }

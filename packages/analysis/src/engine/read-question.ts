@@ -150,7 +150,8 @@ export function readClients(
       )
     const { ip } = parseConnectionEnd(from, context.snapshot)
     const peer = peerAt(context, ip)
-    // If credentials are given, treat the address as an external visitor, although an unknown Pod might have it.
+    // `unseen` means that a Pod outside the input might have this address. If credentials are given, treat it as an
+    // external visitor instead.
     return [peer.kind === 'unseen' && credentials ? { kind: 'address', ip } : peer]
   }
   const named = context.pods.all.filter((pod) => isNamed(pod, kind, name))
@@ -189,7 +190,8 @@ export function readClients(
   const closest = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
   const hint = closest && `; did you mean ${printObjectName(closest)}?`
   if (isHidden)
-    // Overriding `knows` forces the verdict `unknown`, for which `missing` supplies its own fix.
+    // `missing` builds the hop for an absent object. Overriding `knows` makes its verdict `unknown`, for which it
+    // supplies its own fix.
     return missing({ ...context, knows: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)
   const existing = ofKind.slice(0, 5).map(printObjectName).join(', ') || `no ${kind}`
   throw new ArgumentError(

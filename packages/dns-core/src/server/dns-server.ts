@@ -37,8 +37,8 @@ export type Answer =
       /** Restricts `repeat` to certain clients. */
       readonly condition?: RepeatCondition
       /**
-       * Whether the reply depends on more than the cluster objects of the query name, because it follows a CNAME or is
-       * cacheable.
+       * Whether the reply may depend on more than the cluster objects of the query name: a plugin looked up another
+       * name, such as a CNAME target, or marked the reply as cacheable.
        */
       readonly hasOtherInputs?: boolean
     }
@@ -132,7 +132,8 @@ function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[]
 function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string, ports: Ports): ZoneBlock[] {
   const viewsOf = ({ plugins }: RunningBlock): NamedPlugin[] =>
     plugins.filter(({ plugin }) => plugin.admits !== undefined)
-  // With views, the choice of block depends on the client, so no response may be pre-encoded for all clients.
+  // With views, the choice of block depends on the client, so no encoded response may be stored and resent to all
+  // clients.
   const hasViews = members.some(({ block }) => viewsOf(block).length > 0)
   const zones = members.map(({ zone }) => zone)
   return members.map(({ zone, block }) => {
@@ -174,7 +175,8 @@ function createListener(
     facts: noBlockLabels,
     plugin: '',
   }
-  // COMPAT: queries of classes other than IN are accepted only if some block of the listener has one of these plugins.
+  // COMPAT: queries of classes other than IN are accepted only if some block of the listener has the `chaos`, `forward`
+  // or `proxy` plugin.
   const acceptsOtherClasses = entries.some(({ block }) =>
     block.plugins.some(({ name }) => name === 'chaos' || name === 'forward' || name === 'proxy'),
   )
@@ -209,7 +211,8 @@ function createListener(
     }
     return runGuarded(entry, query, context, boundary)
   }
-  // Runs a plugin's internal lookup. `lookups` are the enclosing ones, so a query that is already among them is a loop.
+  // Runs a plugin's internal lookup. `lookups` are the internal lookups that led to this one, so a query that is
+  // already among them is a loop.
   const internalLookup = (
     query: Query,
     lookups: readonly Query[],

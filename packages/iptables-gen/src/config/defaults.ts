@@ -72,7 +72,7 @@ export function withDefaults(given: GivenValues, { isOfFlags = false }: Defaults
     values.set(field.path, value === undefined || (field.zeroIsDefault && isZero) ? field.default : value)
   }
   const text = (path: string): string => String(values.get(path) ?? '')
-  // Only in a file does an IPv6 `bindAddress` select IPv6 defaults for the health and metrics servers.
+  // An IPv6 `bindAddress` selects IPv6 defaults for the health and metrics servers, but only if it comes from a file.
   const isIp6 = !isOfFlags && text('bindAddress').includes(':')
   const addresses = [
     ['healthzBindAddress', isIp6 ? '[::]:10256' : '0.0.0.0:10256', 10256],

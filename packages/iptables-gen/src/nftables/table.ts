@@ -1,5 +1,6 @@
 // The data model of nftables mode: the chains, rules, sets and maps of the `kube-proxy` table in one IP family. The
-// builder produces it, and the printer, planner and simulator read it.
+// builder produces it, and the printer, planner and simulator read it. Some parts exist only for the "flat" layout,
+// which stores endpoints in shared maps instead of kube-proxy's per-Service chains.
 
 import type { Cidr, IpFamily } from '@kubewire/kube-model'
 
@@ -12,7 +13,10 @@ export type NftVerdict =
   | { readonly kind: 'jump'; readonly chain: string }
   | { readonly kind: 'drop' }
 
-/** One condition of a rule. The rule applies if all its conditions are true. */
+/**
+ * One condition of a rule. The rule applies if all its conditions are true. `translated` means that DNAT has been
+ * applied to the connection.
+ */
 export type NftCondition =
   | { readonly kind: 'new-connection' }
   | { readonly kind: 'translated' }

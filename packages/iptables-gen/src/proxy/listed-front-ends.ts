@@ -5,8 +5,8 @@
 import { joinHostPort } from '@kubewire/kube-model'
 import type { FrontEnds } from './stale-flows.ts'
 
-// Patterns for iptables and for kube-proxy's nftables layout. `flatMaps` covers the flat layout, whose maps are named
-// after the protocol.
+// Patterns for iptables and for kube-proxy's nftables layout. `flatMaps` covers the other nftables layout
+// (`--nftables-layout flat`), which stores endpoints in numbered slots of maps that are named after the protocol.
 const addressPatterns = [
   /^-A KUBE-SERVICES -d (\S+)\/\d+ -p udp .*--dport (\d+) -j KUBE-/gm,
   /\s([\da-f.:]+) \. udp \. (\d+) : goto (?:service|external)-/g,

@@ -63,7 +63,7 @@ function dnatWithOptions(args: readonly string[], packet: PacketState): TargetEf
 
 /**
  * Simulates NETMAP, which replaces the network part of an address and keeps the host part. It changes the destination
- * before routing, and the source at the other hooks.
+ * in PREROUTING and OUTPUT, and the source at the other hooks.
  */
 function netmap(args: readonly string[], packet: PacketState): TargetEffect {
   const network = parseCidr(valueAfter(args, '--to') ?? '')
@@ -93,8 +93,8 @@ function snat(args: readonly string[], packet: PacketState): TargetEffect {
     : { kind: 'accept', packet: { ...packet, isSnat: true, snatSource } }
 }
 
-// An incoming packet is redirected to the address of its interface, which is known only if the host has exactly one
-// non-loopback address.
+// A locally generated packet is redirected to loopback. An incoming one is redirected to the address of its interface,
+// which is known only if the host has exactly one non-loopback address of that family.
 function redirect(args: readonly string[], packet: PacketState): TargetEffect {
   const ports = valueAfter(args, '--to-ports') ?? valueAfter(args, '--to-port') ?? valueAfter(args, '--to')
   const destinationPort = ports === undefined ? packet.destinationPort : Number(ports)

@@ -125,8 +125,8 @@ function decodeValue(value: Json, type: FieldType, decoding: Decoding, key?: str
     return btoa(value.map((one) => String.fromCharCode(Number(one))).join(''))
   if (!fits(value, type)) {
     decoding.misfits.push({ steps: [...steps], key, type, value })
-    // In the stored form, a list or object in the wrong position, or a scalar instead of one, becomes an empty value,
-    // so that readers of the copy can rely on its structure. A scalar of the wrong type is kept.
+    // A scalar of the wrong type, such as a number for a string, is kept. In the stored form, any other mismatch
+    // becomes an empty value, so that readers of the copy can rely on its structure.
     const isScalar = typeof value !== 'object' && typeof zeroOf(type) !== 'object'
     return isAsStored && !isScalar ? (zeroOf(type) ?? 0) : value
   }

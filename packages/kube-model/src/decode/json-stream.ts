@@ -100,8 +100,8 @@ function skipBlanks(text: string, start: number): number {
 }
 
 /**
- * Finds duplicate keys. There are some only if the text has more colons outside strings than the value has keys, and
- * only then is it parsed again, as YAML.
+ * Finds duplicate keys. Each key is followed by a colon, so duplicates exist only if the text has more colons outside
+ * strings than the parsed value has keys. Only then is the text parsed again, as YAML, to locate them.
  */
 function repeatedKeys(text: string, start: number, value: unknown): readonly RepeatedKey[] {
   let colons = 0

@@ -16,7 +16,8 @@ export interface Party {
   /** The labels of the Pod's namespace, if the namespace is synthetic too. */
   readonly namespaceLabels?: Labels | undefined
   /**
-   * The party represents any client, or those that the old side explicitly excluded. Admitting it is a lost protection.
+   * Set if the party stands for any client, or for clients that the old side's policies explicitly excluded. If the new
+   * side admits it, that is reported as a lost protection.
    */
   readonly isExcluded?: boolean
 }
@@ -110,7 +111,8 @@ export function podClasses(
     const examples = [...kept.slice(0, maxExamples), ...newPods.slice(0, maxExamples)].map((pod) =>
       workloadParty(sides, pod),
     )
-    // A selector that drops a label allows more Pods, even if no workload of the input is among them.
+    // If another selector has these labels and more, this one allows more Pods. The synthetic Pod shows that, even if
+    // no workload of the input does.
     const isWider = candidates.some((other) => other.name === name && isProperSubset(labels, other.labels))
     const isVague = oldPods.length + newPods.length === 0 || Object.keys(labels).length === 0
     return isVague || isWider || isExcluded ? [...examples, synthetic] : examples
@@ -167,8 +169,8 @@ function namespacesOf(
 }
 
 /**
- * Returns sample label sets for a selector: one that matches it, and one for each value in its `matchExpressions`.
- * Those for `NotIn` and `DoesNotExist` do not match and are marked `isException`.
+ * Returns sample label sets for a selector: one that matches it, and one more for each value in its `matchExpressions`.
+ * The sets for `NotIn` and `DoesNotExist` have the forbidden label, so they do not match, and are marked `isException`.
  */
 export function labelSets({
   matchLabels = {},

@@ -41,8 +41,8 @@ spec: {ports: [{port: 4180}]}
       const found = finding(object, path, `${what}: requests return 500; ${fix}`)
       // With `needsComplete`, the finding is reported only if the input is known to be the whole cluster.
       if (service.error === 'absent') return [{ ...found, needsComplete: true }]
-      // The remaining error is a short name, which only ingress-nginx cannot resolve. If the input does not show which
-      // controller runs, the result is `undefined`, and the finding may become a note.
+      // A wrong port affects every controller, but a short name only ingress-nginx. If the input does not show which
+      // controller runs, `runsIngressNginx` returns `undefined`, and the finding may become a note.
       const isAffected = service.error === 'port' || runsIngressNginx(objects)
       if (isAffected === undefined) return [{ ...found, ifIncomplete: `${what}, although ingress-ts does; ${fix}` }]
       return isAffected ? [found] : []

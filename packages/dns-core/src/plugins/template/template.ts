@@ -87,8 +87,8 @@ export const template: PluginDefinition<readonly TemplateRule[]> = definePlugin(
   configure: (input) => input.directives.map((directive) => configureRule(input, directive)),
   create: (rules, ports) => ({
     handle: (query, context) => answerFromRules(rules, query, context, ports),
-    // `ignores` and `treatsAlike` let the server bypass this plugin with pre-encoded responses, for a query that no
-    // rule answers, or for all names below a suffix that overlaps no rule's zones.
+    // The server may bypass this plugin with pre-encoded responses in two cases: for a query that every rule passes on
+    // (`ignores`), and for all names below a suffix that overlaps no rule's zones (`treatsAlike`).
     ignores: (query) => rules.every((rule) => skipsQuery(rule, query)),
     treatsAlike: (suffix) =>
       rules.every(({ zones }) => longestZone(zones, suffix) === undefined && !hasZoneUnder(suffix, zones)),

@@ -1,6 +1,9 @@
-// The Gateway API stages that have one cell for each route, keyed by `KIND namespace/name`. `routes` attaches the route
-// to its listeners and claims its host names. `served-routes` runs when the owners of all host names are known, and
-// hands the route to the stages of the status and of the routing table. gateway-stages.ts adds them.
+// Two stages of the incremental pipeline (../graph/graph.ts), which gateway-stages.ts adds. Each has one *cell*, or
+// unit of recomputation, for each Gateway API route, keyed by `KIND namespace/name`.
+//
+// - `routes` attaches the route to its listeners and claims its host names.
+// - `served-routes` runs when the owners of all host names are known. It hands the route to the stages that compute its
+//   status and its entries in nginx's routing table.
 
 import { printRef } from '@kubewire/kube-model'
 import {
@@ -44,7 +47,7 @@ interface RouteConsumers {
   readonly putEntries: (served: ServedRoute) => void
 }
 
-/** Adds the stages, and returns the first, whose cells the pipeline marks dirty when a route changes. */
+/** Adds the stages, and returns `routes`, whose cells the pipeline marks dirty when a route changes. */
 export function addRouteStages(parts: GatewayStageParts): PipelineStage {
   const { graph } = parts
   const consumers = { putStatus: addStatusStage(parts), putEntries: addEntryStages(parts) }
@@ -59,7 +62,10 @@ export function addRouteStages(parts: GatewayStageParts): PipelineStage {
   })
 }
 
-/** Resolves a route against its parents, and records its claims. Returns undefined if it is deleted or not watched. */
+/**
+ * Resolves a route against its parents, and records the host names that it claims. Returns undefined if it is deleted
+ * or not watched.
+ */
 function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners | undefined {
   const { view, outputs, settings, tables } = parts
   const [kind, name] = key.split(' ') as [(typeof routeKinds)[number], string]
@@ -118,7 +124,8 @@ function serveRoute(
   const served = { route, listeners, features }
   putRouteResources(parts, key, served, resources)
   const layout = parts.layout.get('')
-  // Without a routing table, the `frame` stage renders the route into nginx.conf.
+  // `isWhole` means that there is no routing table. The stage for the base configuration (`frame`) then renders the
+  // route into nginx.conf.
   if (layout?.isWhole !== false) return
   consumers.putEntries(served)
   for (const { hostname, isShared } of listeners)

@@ -156,8 +156,8 @@ export function withShadowedHost(
   hasCatchAll = false,
 ): ResolvedRoute {
   const conflicts = new Map<string, Condition>()
-  // Each hostname overwrites the notice of its parent, so the reverse order makes the message name the first
-  // conflict.
+  // `conflicts` keeps one condition for each parent, and a later hostname overwrites an earlier one. The hostnames are
+  // reversed, so that the message names a listener's first conflict.
   for (const { ref, hostname } of listeners)
     for (const host of servedHostnames(route.hostnames, hostname).toReversed()) {
       const owner = ownerOf(hosts, hasCatchAll && host === anyHostname ? catchAllHost : host)
@@ -211,8 +211,8 @@ export function withShadowedHosts(
 }
 
 /**
- * Sets `ResolvedRefs` to False on each parent where one of the route's rules denies requests because its access rules
- * cannot be combined.
+ * Sets `ResolvedRefs` to False on each parent where one of the route's rules denies requests, because that rule's
+ * access rules cannot be combined with each other or with the Gateway's.
  */
 export function withConflicts(
   route: ResolvedRoute,

@@ -11,16 +11,17 @@ export function isTooCostly(hash: string, maxCost: number): boolean {
 }
 
 /**
- * Returns the equivalent bcrypt cost of a hash, or `unlimited` for an unknown scheme. One bcrypt round takes about as
- * long as 128 rounds of the SHA-based schemes.
+ * Returns the equivalent bcrypt cost of a hash, or `unlimited` for an unknown scheme. Cost N means 2^N bcrypt rounds,
+ * and one such round takes about as long as 128 rounds of the SHA-based schemes. So `rounds=131072` equals 1024 bcrypt
+ * rounds, or cost 10.
  */
 function costOf(hash: string): number {
   const bcrypt = /^\$2[abxy]?\$(\d\d)\$/.exec(hash)?.[1]
   if (bcrypt !== undefined) return Number(bcrypt)
   const rounds = /^\$(?:[56]\$rounds=|sha1\$)(\d+)\$/.exec(hash)?.[1]
   if (rounds !== undefined) return Math.log2(Number(rounds) / 128)
-  // yescrypt up to its default cost counts as 9. Schemes with a fixed amount of work, such as apr1, count as 0.
+  // yescrypt up to its default cost counts as 9.
   if (/^\$g?y\$j[7-9][5T]\$/.test(hash)) return 9
-  // Matches the cheap schemes: DES and `{SHA}`-style hashes, apr1, MD5, NT, and SHA-2 with its default rounds.
+  // The cheap schemes count as 0: DES and `{SHA}`-style hashes, apr1, MD5, NT, and SHA-2 with its default rounds.
   return /^(?:[^$_]|$|\$(?:apr1|1|3)\$|\$[56]\$(?!rounds=))/.test(hash) ? 0 : unlimited
 }

@@ -58,8 +58,9 @@ export interface BackendDraft extends Backend {
   alternatives: string[]
   /**
    * Whether a non-canary Ingress created the backend. If not, it is reachable only as the canary of another backend.
-   * COMPAT: so a canary that is older than its main Ingress and uses the same Service makes that path unreachable
-   * (controller.go, NoServer).
+   *
+   * COMPAT: the oldest Ingress that uses a Service port creates its backend. If that is a canary, the paths of a newer
+   * main Ingress with the same Service port are unreachable (controller.go, NoServer).
    */
   isOrdinary: boolean
   /** The Ingress that decided the load balancing. `isFromDefaultBackend` is true if it did so through `spec.defaultBackend`. */
