@@ -49,8 +49,8 @@ function accessLogPath(path: string, paths: ConfigPaths): string {
 function errorLogPath(settings: Model['settings'], paths: ConfigPaths): string {
   const path = settings['error-log-path']
   if (isStdout(path)) return paths.stdout ?? '/dev/stdout'
-  // `paths.stdout` is set if nginx cannot open `/dev/stdout`, and the same then goes for `/dev/stderr`. With the
-  // keyword `stderr`, nginx opens no path.
+  // `paths.stdout` exists because nginx may be unable to open `/dev/stdout`, and the same goes for `/dev/stderr`. With
+  // the keyword `stderr`, nginx opens no path.
   if (path === '/dev/stderr' && paths.stdout !== undefined) return 'stderr'
   return path === '/var/log/nginx/error.log' ? (paths.errorLog ?? path) : path
 }
