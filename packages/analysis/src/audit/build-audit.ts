@@ -12,7 +12,6 @@ import {
 } from '@kubewire/kube-model'
 import {
   annotations,
-  families,
   type Model,
   predictSnippetFaults,
   renderRouted,
@@ -130,10 +129,6 @@ function serverBlockEntries(model: Model): AuditEntry[] {
   })
 }
 
-// The annotations of the family (group) named `unavailable`, which need a module that the nginx of ingress-ts lacks. No
-// built-in family has that name at present, so the set is empty.
-const unavailable = new Set<unknown>(families.find(({ name }) => name === 'unavailable')?.annotations)
-
 /** Problems, keyed by the object and field path that they concern. */
 type Problems = ReadonlyMap<string, Problem>
 
@@ -146,8 +141,7 @@ function annotationEntries(snapshot: ClusterSnapshot, problemAt: Problems): Audi
         const name = key.slice(annotationPrefix.length)
         const definition = annotations.find(({ names }) => names.includes(name))
         const problem = problemAt.get(`${printRef(object)} ${annotationPath(name)}`)
-        const lacksModule = problem !== undefined && unavailable.has(definition)
-        const problemStatus = problem === undefined ? undefined : lacksModule ? 'unavailable' : statusOf(problem)
+        const problemStatus = problem === undefined ? undefined : statusOf(problem)
         // The status from a reported problem or an unknown name. If undefined, the annotation is applied, with or
         // without a documented difference.
         const here = problemStatus ?? (definition === undefined ? 'unknown' : undefined)
