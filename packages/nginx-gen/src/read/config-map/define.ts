@@ -23,7 +23,7 @@ export interface Setting<T> {
    */
   invalid?(text: string): T
   /**
-   * Whether the key restricts access. An invalid value then never falls back to the default:
+   * Whether the key restricts access. An invalid value is then not simply replaced by the default:
    *
    * - A running controller keeps the last good value.
    * - Without a last good value, the result of `invalid` is used.

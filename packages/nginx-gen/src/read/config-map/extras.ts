@@ -60,7 +60,7 @@ const decimal = textOf(/^[0-9]*\.?[0-9]+$/, 'a number')
 /**
  * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
  * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
- * (`notSimulated`). A `protective` key restricts access, so an invalid value never falls back to its default. `needs`
+ * (`notSimulated`). A `protective` key restricts access, so a running controller keeps its last good value. `needs`
  * is like `plain`, for a key that needs an optional nginx module.
  */
 export const extraSettings: SettingTable<ExtraSettings> = {

@@ -37,7 +37,7 @@ const mapPattern: ValueParser<string> = {
 /**
  * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
  * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
- * (`notSimulated`). A `protective` key restricts access, so an invalid value never falls back to its default.
+ * (`notSimulated`). A `protective` key restricts access, so a running controller keeps its last good value.
  */
 export const securitySettings: SettingTable<SecuritySettings> = {
   'allow-snippet-annotations': notSimulated(plain(flag, false, 'lets annotations hold raw nginx configuration')),
