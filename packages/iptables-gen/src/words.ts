@@ -1,6 +1,6 @@
-// Splits and quotes the arguments of an iptables rule as iptables-restore and iptables-save do (xtables
-// xs_save_string). Spaces separate arguments, double quotes group them, and inside quotes a backslash escapes the next
-// character. Used by the rule parser and printers.
+// Splits the arguments of an iptables rule as iptables-restore does, and quotes them in the syntax of iptables-save
+// (`xtables_save_string`). Spaces separate arguments, double quotes group them, and inside quotes a backslash escapes
+// the next character. Used by the rule parser and printers.
 
 /** Splits a rule line into arguments. An unclosed quote extends to the end of the line. */
 export function splitWords(line: string): string[] {
@@ -39,7 +39,10 @@ export function quoteArgument(arg: string): string {
 
 const special = /[\u0000-\u001f\u007f"'\\]/
 
-/** Always double-quotes an argument, as iptables-save does for comments. */
+/**
+ * Always double-quotes an argument. iptables-save quotes a comment in the same way, but leaves it bare if it consists
+ * only of letters, digits, `_` and `-`.
+ */
 export function forceQuotes(arg: string): string {
   return special.test(arg)
     ? `"${arg.replaceAll(/[\u0000-\u001f\u007f]/g, ' ').replaceAll(/["'\\]/g, '\\$&')}"`

@@ -1,11 +1,11 @@
-// Provides the external programs and the temporary directories that rendering needs, so that the user's repository is
-// never modified.
+// Provides the external programs and the temporary directories for rendering Helm charts and kustomizations into
+// manifests, so that the user's repository is never modified.
 import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, delimiter, join, resolve } from 'node:path'
 import { createRunner, type ProgramRunner } from './runner.ts'
 
-/** The program runner and temporary files of one load. */
+/** The program runner and temporary files for reading one set of manifests, as in one call of `loadEnvironment`. */
 export interface Workspace extends ProgramRunner {
   /** Reports whether a program is on `PATH`. */
   isInstalled(program: string): boolean
@@ -50,8 +50,9 @@ export function isInstalled(program: string): boolean {
 }
 
 /**
- * Copies a file or directory to `target` plus its own absolute path, so that relative references between copies still
- * work. Returns the copy's path.
+ * Copies a file or directory into `target`, and returns the copy's path. The copy keeps the whole absolute path, so
+ * that relative references between copies still work: with the target `/tmp/x`, `/repo/base` becomes
+ * `/tmp/x/repo/base`.
  */
 export function copyInto(target: string, path: string): string {
   const copy = join(target, resolve(path))

@@ -47,8 +47,11 @@ export function createFrontend(
     metricsText: group === undefined ? services.metricsText : async () => sumExpositions(await group.gather('metrics')),
     ...(group === undefined ? {} : { waiting: async () => (await group.gather('waiting')).flat() }),
   }
+  // `checksPorts` makes this process check that no other program uses a UDP port. With `-workers`, only the first
+  // worker checks, because the others share its ports.
   const socketOptions = { backend: services.udpBackend(), checksPorts: group === undefined || group.isFirst }
-  // The callback counts each zone transfer that is rejected for lack of memory.
+  // Zone transfers in progress have their own memory budget, which is as large as that of the caches (`cacheBytes`). A
+  // transfer that does not fit is rejected. The metric has no label for transfers, so it counts as a dropped `query`.
   const inFlight = new InFlight(services.limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
   const listeners = createOpenListeners({
     ...services,
@@ -74,6 +77,7 @@ export function createFrontend(
       try {
         await http.switchTo(first.server)
         await first.waitForClusters()
+        // With `isExclusive`, fail if a DNS port is in use. By default, ports are shared through SO_REUSEPORT.
         await (isExclusive ? onUnusedPorts(first.server, () => answerWith(first)) : answerWith(first))
       } catch (error) {
         await http.close()

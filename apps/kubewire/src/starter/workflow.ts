@@ -14,9 +14,14 @@ export const workflowPath = '.github/workflows/kubewire.yml'
  */
 export const copyPath = '.github/kubewire'
 
-/** Which of the optional steps the workflow has. */
+/** The optional steps that the workflow should have. An existing workflow may differ, which `workflowGaps` reports. */
 export interface Steps {
+  /**
+   * Whether to run `kubewire lint`. `init --ci` sets this only if lint passes now, so that CI does not start out
+   * failing.
+   */
   readonly hasLint: boolean
+  /** Whether to run `kubewire test` on the directory `kubewire-tests`. */
   readonly hasTests: boolean
 }
 
@@ -37,6 +42,7 @@ export function gitPackageOf(source: string): string {
 }
 
 function commandsOf({ settings }: Config, { hasLint, hasTests }: Steps): readonly string[] {
+  // `--accepted` names the file of findings that were accepted as intended. Omit it if kubewire.yaml names that file.
   const accepted = settings.diff?.accepted === undefined ? ` --accepted ${defaultAcceptedFile}` : ''
   return [
     ...(hasLint ? ['lint -o github'] : []),
@@ -78,8 +84,8 @@ ${gitPackage ? install : ''}${runs.join('')}`
 }
 
 /**
- * Describes the missing and superfluous steps of an existing workflow. Teams edit their workflows, so this searches for
- * the commands instead of comparing the whole text.
+ * Describes the steps that an existing workflow (`text`) lacks or should not have, given the wanted `steps`. Teams edit
+ * their workflows, so this searches for the commands instead of comparing the whole text.
  */
 export function workflowGaps(
   text: string,

@@ -8,29 +8,36 @@ import { longestZone, type Name } from '../message/name.ts'
 import { rrType } from '../message/record-types.ts'
 import type { ServerFacts } from './plugin.ts'
 
-/** The index and options of a kubernetes plugin whose responses may be pre-encoded. */
+/**
+ * A kubernetes plugin whose responses may be pre-encoded: its `index` of cluster objects, its `options`, and the
+ * conditions for pre-encoding. `ServerFacts` describes a server block, and has this as `hot` if the block qualifies.
+ */
 type ClusterSource = NonNullable<ServerFacts['hot']>
 
 /**
- * For an A or AAAA query, returns the highest ancestor of the lower-case `name` below which all such queries get the
- * same NXDOMAIN. For example, `example.com.svc.cluster.local.` gives `com.svc.cluster.local.`. A few such ancestors
- * cover all search-list expansions of external names.
+ * For an A or AAAA query, returns an ancestor of the lower-case `name` that does not exist, provided that all such
+ * queries below it get the same NXDOMAIN. Of several missing ancestors, it returns the shortest. For example,
+ * `www.example.com.svc.cluster.local.` gives `com.svc.cluster.local.` if there is no namespace `com`. A few such
+ * ancestors cover all search-list expansions of external names.
  */
 export function coveringAncestorOf(name: Name, type: number, source: ClusterSource): Name | undefined {
   if ((type !== rrType.A && type !== rrType.AAAA) || !source.index.hasSynced()) return undefined
   const ancestor = absentAncestorOf(name, source)
-  // The fast path bypasses the `skipped` plugins. `treatsAlike` confirms that they handle all names below the ancestor
-  // in the same way.
+  // `skipped` stands for the plugins that do not run when the fast path answers. Its `treatsAlike` confirms that none
+  // of them would handle some name below the ancestor differently, as a `rewrite` rule might.
   return ancestor !== undefined && ancestor !== name && source.skipped?.treatsAlike(ancestor) ? ancestor : undefined
 }
 
-/** Returns the zone of a lower-case name, if responses for that zone may be pre-encoded. */
+/**
+ * Returns the zone of a lower-case name, if responses for that zone may be pre-encoded. `options.zones` has all zones
+ * of the kubernetes plugin, and `zones` only those in which the fast path may bypass the block's plugins.
+ */
 export function preEncodedZoneOf(name: Name, { options, zones }: ClusterSource): Name | undefined {
   const zone = longestZone(options.zones, name)
   return zone === undefined || !zones.includes(zone) || isMulticlusterZone(options, zone) ? undefined : zone
 }
 
-/** Returns the highest ancestor of `name`, or `name` itself, that is known not to exist in the cluster. */
+/** Returns the shortest ancestor of `name`, or `name` itself, that is known not to exist in the cluster. */
 function absentAncestorOf(name: Name, source: ClusterSource): Name | undefined {
   const { options, index } = source
   const zone = preEncodedZoneOf(name, source)

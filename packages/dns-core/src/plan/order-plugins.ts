@@ -8,7 +8,8 @@ import { pluginRegistry } from '../plugins/registry.ts'
  * is already used or `before` names an unknown plugin.
  */
 export function orderPlugins(customPlugins: readonly AnyPluginDefinition[]): readonly AnyPluginDefinition[] {
-  // A custom plugin may replace the built-in k8s_gateway, because extensions with that name may predate it.
+  // k8s_gateway is the only built-in plugin that a custom plugin may replace. Users may have written their own before
+  // it was built in, and those must keep working.
   const ordered = pluginRegistry.filter(
     ({ name }) => name !== 'k8s_gateway' || !customPlugins.some((custom) => custom.name === name),
   )

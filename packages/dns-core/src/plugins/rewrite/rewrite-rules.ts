@@ -18,7 +18,10 @@ export type ReplyRule =
 export interface RuleEffect {
   readonly query: Query
   readonly replyRules: readonly ReplyRule[]
-  /** Set if the rule changed the query but does not count as a match, so that `stop` does not end the processing. */
+  /**
+   * Set if the rule does not count as a match, so that later rules run even in `stop` mode. This happens when an
+   * `edns0` rule with `replace` finds no option to replace. The rule still adds an OPT record to a query without one.
+   */
   readonly isIgnored?: boolean
   /** For `revert`: the EDNS option to remove from the reply, and the query's original option to restore. */
   readonly undoneOption?: { readonly code: number; readonly before: EdnsOption | undefined }
@@ -28,7 +31,10 @@ export interface RuleEffect {
 export interface RewriteRule {
   /** Whether later rules still run after this one has matched. */
   readonly mode: 'stop' | 'continue'
-  /** The code of an EDNS option that replies echo if the rewritten query has it. */
+  /**
+   * The option code of an `edns0 local` rule. If the rewritten query has an EDNS option with this code, the option is
+   * copied into the reply.
+   */
   readonly repeats?: number
   /** Whether matching depends on more than name, type and class. */
   readonly dependsOnClient?: boolean
@@ -49,6 +55,7 @@ export function revertReply(reply: Reply, rules: readonly ReplyRule[]): Reply {
     (value, rule) => (rule.kind === 'rcode' && rule.from === value ? rule.to : value),
     reply.rcode,
   )
+  // `saysDnssecOk` is the DO ("DNSSEC OK") bit of the reply's own OPT record. If unset, the query decides that bit.
   const saysDnssecOk = reversed.reduce(clampDnssecOk, reply.saysDnssecOk)
   return {
     ...reply,
@@ -60,7 +67,10 @@ export function revertReply(reply: Reply, rules: readonly ReplyRule[]): Reply {
   }
 }
 
-/** COMPAT: the DO bit is stored in the OPT record's TTL field, so CoreDNS's TTL rules clamp it too. */
+/**
+ * COMPAT: the DO bit is bit 0x8000 of the OPT record's TTL field, so CoreDNS's TTL rules clamp it too. For example, a
+ * maximum TTL of 30 clears it.
+ */
 function clampDnssecOk(dnssecOk: boolean | undefined, rule: ReplyRule): boolean | undefined {
   if (rule.kind !== 'ttl' || dnssecOk === undefined) return dnssecOk
   return (Math.min(rule.max, Math.max(rule.min, dnssecOk ? 0x8000 : 0)) & 0x8000) !== 0

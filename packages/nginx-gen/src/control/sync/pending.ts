@@ -1,5 +1,14 @@
-// Tells the synchronizer what has not yet been pushed to nginx or reported. It reads the journals of the pipeline's
-// tables, which list the keys that changed since their last commit (see ../graph/graph.ts).
+// Tracks, for the synchronizer, what has not yet been pushed to nginx or reported. Each output table of the pipeline
+// lists in `changes()` the keys that differ from their *committed* value, which is the value last recorded as delivered
+// (see ../graph/graph.ts). `earlyChange` and the function that `checkpoint` returns also commit values.
+//
+// The keys of the routing table, `data.routes`, have these forms (see generate/routing/gateway-entry.ts):
+//
+// - `shop.example`: an Ingress host. `_` is the catch-all host.
+// - `Rhttp *.example shop.example`: Gateway API rules, by scheme or port, listener hostname and route hostname.
+// - `P3 Rhttp *.example shop.example`: part 3 of such an entry, if it is large enough to be split.
+// - `S` and a hash: a value that several routes share.
+// - Another capital first: other Gateway API data, such as the listener `Lhttp *.example`.
 
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
 import { classesIn, type DataChange, type ReloadCause, reloadCauses } from '../../generate/shared-memory/changes.ts'
@@ -46,6 +55,8 @@ export function pendingChange(outputs: Outputs): DataChange {
  * - routes that need a settings class (a shared named location) that is not in `classes`;
  * - entries that refer to a file that is not written yet, or to one of the `reassignedBackends`;
  * - removals of anything that the running configuration may still use.
+ *
+ * As a side effect, `reassignedBackends` commits the new entries of `outputs.backends`.
  */
 export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet<string>): DataChange {
   const reassigned = reassignedBackends(outputs).map((name) => JSON.stringify(backendLabel(name)))
@@ -55,8 +66,7 @@ export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet
   // Remove a route entry early only if its host is really gone. An entry also disappears when its host moves to a
   // server block, or when a large entry is split into different parts. Those removals must wait for the reload.
   const isGone = (key: string): boolean =>
-    // A key that begins with `R` holds Gateway API rules and ends with their hostname. A key that begins with another
-    // capital or `_` is internal. Any other key is an Ingress host.
+    // Only Gateway API rules (`R…`) and Ingress hosts other than the catch-all host (`_`) are ever removed early.
     key.startsWith('R')
       ? gateway.hostnames.get(key.slice(key.lastIndexOf(' ') + 1)) === undefined
       : !/^[A-Z_]/.test(key) && outputs.hosts.get(key) === undefined
@@ -69,11 +79,11 @@ export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet
 }
 
 /**
- * Returns the backend names that now refer to a Service in another namespace. Such a backend must not be pushed while
- * old routes still use the name.
+ * Returns the backend names that now refer to a Service in another namespace: `a-b-c-80` can mean `a/b-c` or `a-b/c`.
+ * Such a backend must not be pushed while old routes still use the name. Also commits all new backends.
  */
 function reassignedBackends({ backends }: Outputs): readonly string[] {
-  // Treat new backends as committed, because nginx may have them from this push on.
+  // nginx may have the new backends from this push on, so later calls must compare with their current Services.
   backends.commitValues(added(backends))
   return backends.changes().flatMap(([name, now]) => {
     const before = backends.committed(name)?.service
@@ -102,11 +112,12 @@ export function reasonsToReload(
     .slice(0, 10)
   if (baseConfig.id === before.id)
     return hosts.length > 0 ? hosts : [{ kind: 'other', text: 'settings of routes are new' }]
+  // `routed` has the hosts that Lua serves from the routing table. They have no server block, so leave them out.
   const withOnlyServerBlocks = ({ model, routed }: WantedBaseConfig): typeof model => ({
     ...model,
     servers: model.servers.filter(({ host }) => !routed.has(host)),
   })
-  // The log shows at most ten hosts, which leaves room for one other cause.
+  // Log at most 11 causes. `hosts` has at most 10, so it cannot crowd out the first cause from `reloadCauses`.
   return [...hosts, ...reloadCauses(withOnlyServerBlocks(before), withOnlyServerBlocks(baseConfig))].slice(0, 11)
 }
 
@@ -121,8 +132,11 @@ export function newCertificates({ outputs, settings }: Pipeline): Accepted['cert
 
 /**
  * Captures the pipeline's current state, and returns a function to call once nginx serves that state, even if the
- * pipeline has changed since. That function records the captured objects as the last good versions, and returns what is
- * new.
+ * pipeline has changed since. That function:
+ *
+ * - records the captured Ingresses and settings as the last good versions, the fallback if later ones are rejected;
+ * - commits the captured changes;
+ * - returns the changed Ingresses and routes and the new problems (`Accepted`), for statuses, Events and metrics.
  */
 export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificates'> {
   const { outputs, quarantine, gateway, settings } = pipeline
@@ -134,6 +148,7 @@ export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificat
     ...pipeline.statusTables(),
   ] as PipelineTable<unknown>[]
   const changes = tables.map((table) => table.changes())
+  // `outputs.served` has each Ingress that is served, in its current or its last good version.
   const served = outputs.served.changes()
   const accepted = {
     problems: added(outputs.problems).map(([, problem]) => problem),

@@ -18,7 +18,10 @@ interface Part {
   /** The characters that a match of this part can start with. */
   readonly first: Characters
   readonly mayBeEmpty: boolean
-  /** Returns a bound on the number of ways in which this part can match, given the characters that may follow it. */
+  /**
+   * Returns a bound on the number of ways in which this part can match. `follow` has the characters that the rest of
+   * the pattern can start with: for `a*` in `a*[bc]`, these are `b` and `c`.
+   */
   readonly ways: (follow: Characters) => MatchCount
 }
 
@@ -87,6 +90,8 @@ function charactersOf(text: string): Characters {
   if (text.length === 1 && text !== '.')
     return bitOf(text.toLowerCase().charCodeAt(0)) | bitOf(text.toUpperCase().charCodeAt(0))
   const matchers = [new RegExp(text, 's'), new RegExp(text, 'is')]
+  // Bit 128 stands for all non-ASCII characters. Set it if the token may match one: `.`, a negated class, `\s`, `\S`,
+  // `\D`, `\W`, a numeric escape (`\x`, `\u` or octal), or a non-ASCII literal.
   let characters = /^\.|^\[\^|\\[sSDWxu0-7]|[^\0-\x7f]/.test(text) ? bitOf(128) : 0n
   for (let code = 0; code < 128; code++)
     if (matchers.some((one) => one.test(String.fromCharCode(code)))) characters |= bitOf(code)
@@ -97,7 +102,10 @@ function bitOf(code: number): Characters {
   return 1n << BigInt(Math.min(code, 128))
 }
 
-/** Returns the characters that can come next when `follow` comes after the part. */
+/**
+ * Returns the characters that the part and the rest of the pattern, taken together, can start with. The first
+ * characters of the rest (`follow`) count only if the part may match the empty string.
+ */
 function startOf({ first, mayBeEmpty }: Part, follow: Characters): Characters {
   return mayBeEmpty ? first | follow : first
 }
@@ -160,9 +168,12 @@ function repeat(body: Part, [min, max]: readonly [number, number]): Part {
       const hasChoice = min < max && (body.mayBeEmpty || (body.first & follow) !== 0n)
       return (length) => {
         const rounds = Math.min(max, Math.max(min, length))
+        // A repeated body that may be empty, as in `(a?)*`, counts as at least two ways: it consumes text, or it does
+        // not.
         const each = Math.max(inner(length), body.mayBeEmpty && max > 1 ? 2 : 1)
         // If the body matches in only one way, the engine tries at most each number of repetitions. Otherwise, the
-        // body's ways multiply with every repetition.
+        // body's ways multiply with every repetition. With `hasChoice`, the engine also tries fewer repetitions, which
+        // at most doubles the total: 1 + 2 + 4 + 8 is less than 2 * 8.
         return each === 1 ? (hasChoice ? rounds + 1 : 1) : each ** rounds * (hasChoice ? 2 : 1)
       }
     },
