@@ -16,7 +16,8 @@ export const comment: MatchDefinition<CommentMatch> = defineMatch<CommentMatch>(
   place: 'module',
   modules: ['comment'],
   options: { '--comment': 1 },
-  // iptables-save quotes every comment. kube-proxy omits the quotes around a single word, such as `shop/tea:http`.
+  // iptables-save quotes a comment with `/` or a space, as all of kube-proxy's have.
+  // kube-proxy itself omits the quotes around a single word, such as `shop/tea:http`.
   print: ({ text }, { form }) => `--comment ${form === 'save' || !bareText.test(text) ? forceQuotes(text) : text}`,
   parse: ([option]) => (option?.negated === false ? { kind: 'comment', text: option.values[0] ?? '' } : undefined),
   holds: () => true,
