@@ -22,13 +22,13 @@ const exceptions = [
     /mini-apiserver\/|ingress-ts\/src\/nginx\/|nginx-gen\/.*\/quarantine\//,
     'the messages are those of nginx or of the API server',
   ],
-  [/coredns-ts\/src\/daemon-log|dns-core\/src\/server\/query-dns/, "the log lines have CoreDNS's format"],
+  [/coredns-ts\/src\/process\/daemon-log|dns-core\/src\/server\/query-dns/, "the log lines have CoreDNS's format"],
   [
-    /input\/read-manifests|lint\/run-lint|manifests\/src\/object-faults/,
+    /input\/read-manifests|lint\/run-lint|manifests\/src\/validate-object/,
     "they look for a variable in the user's own text, which the message quotes",
   ],
   [/shorten-explanation|print-diagnosis|hop-path/, 'they only omit text that repeats'],
-  [/kube-proxy-ts\/src\/suggest-fix/, 'the messages are those of iptables and nft'],
+  [/kube-proxy-ts\/src\/report\/suggest-fix/, 'the messages are those of iptables and nft'],
   [/values\/pattern/, 'its subject is that of a regex'],
 ]
 
