@@ -147,7 +147,7 @@ describe.skipIf(whyNoNetns() !== undefined || kubectl === undefined)('an ordinar
     const expectStatus = (command, status) =>
       vi.waitFor(async () => expect(await run(command)).toContain(status), { timeout: 60_000, interval: 250 })
     await run("sed -i 's|path: /api|path: /beans|' examples/ci/manifests/api.yaml")
-    const beans = curl.replace(/\/api$/, '/beans')
+    const beans = curl.replace('example.org/api', 'example.org/beans')
     await expectStatus(curl, '404')
     await expectStatus(beans, '200')
     await run(
