@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2026-12-30T14:08:43Z"
+date: "2026-12-31T17:11:56Z"
 gatewayAPIChannel: standard
 gatewayAPIVersion: v1.7.0
 implementation:
