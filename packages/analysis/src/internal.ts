@@ -74,7 +74,7 @@ export { policyIndex } from './policy/policy-index.ts'
 export {
   checkSeconds,
   maxOutputBytes,
-  type ProbeCommand as ProbeCommand,
+  type ProbeCommand,
   type ProbeCommandResult,
   type ProbeOptions,
 } from './probe/commands.ts'

@@ -208,14 +208,12 @@ function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot,
 function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSnapshot, family: IpFamily): Problem[] {
   // `vips` are the load balancer IPs, which are the only addresses that source ranges restrict.
   const loadBalancerPorts = ports.filter(({ facts }) => facts.vips.length > 0)
-  return [...byService(loadBalancerPorts).values()].flatMap(
-    ({ service, sourceRanges }): Problem | [] => {
-      const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
-      const hasOwnFamily = ranges.some((text) => text.includes(':') === (family === 6))
-      if (sourceRanges.length > 0 || ranges.length === 0 || hasOwnFamily) return []
-      return openToAll(service, `none of the ranges is IPv${family}`, `IPv${family} client`)
-    },
-  )
+  return [...byService(loadBalancerPorts).values()].flatMap(({ service, sourceRanges }): Problem | [] => {
+    const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
+    const hasOwnFamily = ranges.some((text) => text.includes(':') === (family === 6))
+    if (sourceRanges.length > 0 || ranges.length === 0 || hasOwnFamily) return []
+    return openToAll(service, `none of the ranges is IPv${family}`, `IPv${family} client`)
+  })
 }
 
 /** Warns about each Service with session affinity, which is lost when the table is replaced. */

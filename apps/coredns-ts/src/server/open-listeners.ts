@@ -170,7 +170,7 @@ function siteOf(
 /** Opens the TCP socket of an endpoint, and passes each connection to the site for its local address. */
 async function listenStreams(
   first: ListenEndpoint,
-  { metrics, log, boundary, socketOptions: socketOptions }: ListenerServices,
+  { metrics, log, boundary, socketOptions }: ListenerServices,
 ): Promise<OpenEndpoint> {
   let endpoint = first
   const name = (): string => nameOf(endpoint.siteAt('').answering.listener)

@@ -235,7 +235,7 @@ export class ConnectionPool {
   }
 
   private finish(exchange: Exchange, result: ExchangeResult): void {
-    const { connection, pendingNode: pendingNode, stopTimer, resolve } = exchange
+    const { connection, pendingNode, stopTimer, resolve } = exchange
     if (pendingNode !== undefined) this.pending.remove(pendingNode)
     stopTimer()
     // An error can occur without any I/O. Report it on the next turn of the event loop, so that unlimited retries

@@ -36,7 +36,7 @@ interface RareInput {
 }
 
 const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | undefined } = {
-  CAA({ tokens: tokens }) {
+  CAA({ tokens }) {
     const [flags] = numbersOf(tokens, [8]) ?? []
     const [, tag = '', value] = tokens
     if (flags === undefined || value === undefined || tokens.length !== 3 || !/^[0-9A-Za-z]{1,255}$/.test(tag)) return
@@ -44,27 +44,27 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
     // Any tag is valid, but dns-packet's type lists only a few.
     return { kind: 'CAA', data: { flags, tag: tag as 'issue', value: text } }
   },
-  DS({ tokens: tokens }) {
+  DS({ tokens }) {
     const [keyTag, algorithm, digestType] = numbersOf(tokens, [16, 8, 8]) ?? []
     const digest = hexOf(tokens.slice(3))
     if (keyTag === undefined || algorithm === undefined || digestType === undefined || digest === undefined) return
     return { kind: 'DS', data: { keyTag, algorithm, digestType, digest } }
   },
-  DNSKEY({ tokens: tokens }) {
+  DNSKEY({ tokens }) {
     const [flags, protocol, algorithm] = numbersOf(tokens, [16, 8, 8]) ?? []
     const key = base64Of(tokens.slice(3))
     // RFC 4034 §2.1.2: any other protocol makes the key invalid.
     if (flags === undefined || protocol !== 3 || algorithm === undefined || key === undefined) return
     return { kind: 'DNSKEY', data: { flags, algorithm, key } }
   },
-  NSEC({ tokens: tokens, absolute }) {
+  NSEC({ tokens, absolute }) {
     const nextDomain = plainName(absolute(tokens[0] ?? ''))
     const rrtypes = typesOf(tokens.slice(1))
     return nextDomain === undefined || rrtypes === undefined
       ? undefined
       : { kind: 'NSEC', data: { nextDomain, rrtypes } }
   },
-  NSEC3({ tokens: tokens }) {
+  NSEC3({ tokens }) {
     const [algorithm, flags, iterations] = numbersOf(tokens, [8, 8, 16]) ?? []
     const salt = tokens[3] === '-' ? Buffer.alloc(0) : hexOf(tokens.slice(3, 4))
     const nextDomain = base32Of(tokens[4] ?? '')
@@ -73,13 +73,13 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
     if (salt === undefined || salt.length > 255 || nextDomain === undefined || rrtypes === undefined) return
     return { kind: 'NSEC3', data: { algorithm, flags, iterations, salt, nextDomain, rrtypes } }
   },
-  RP({ tokens: tokens, absolute }) {
+  RP({ tokens, absolute }) {
     const [mbox, txt] = [absolute(tokens[0] ?? ''), plainName(absolute(tokens[1] ?? ''))]
     // dns-packet supports an escaped dot in the mailbox, but no other escapes.
     if (mbox === undefined || /\\[^.]/.test(mbox) || txt === undefined || tokens.length !== 2) return
     return { kind: 'RP', data: { mbox, txt } }
   },
-  RRSIG({ tokens: tokens, absolute }) {
+  RRSIG({ tokens, absolute }) {
     const covered = typeNumber(tokens[0] ?? '')
     const [algorithm, labels, originalTTL] = numbersOf(tokens.slice(1), [8, 8, 32]) ?? []
     const [expiration, inception] = [timeOf(tokens[4] ?? ''), timeOf(tokens[5] ?? '')]
@@ -92,13 +92,13 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
     const numbers = { algorithm, labels, originalTTL, expiration, inception, keyTag }
     return { kind: 'RRSIG', data: { typeCovered: `UNKNOWN_${covered}`, ...numbers, signersName, signature } }
   },
-  SSHFP({ tokens: tokens }) {
+  SSHFP({ tokens }) {
     const [algorithm, hash] = numbersOf(tokens, [8, 8]) ?? []
     const fingerprint = hexOf(tokens.slice(2))
     if (algorithm === undefined || hash === undefined || fingerprint === undefined) return
     return { kind: 'SSHFP', data: { algorithm, hash, fingerprint: fingerprint.toString('hex') } }
   },
-  TLSA({ tokens: tokens }) {
+  TLSA({ tokens }) {
     const [usage, selector, matchingType] = numbersOf(tokens, [8, 8, 8]) ?? []
     const certificate = hexOf(tokens.slice(3))
     if (usage === undefined || selector === undefined || matchingType === undefined || certificate === undefined) return

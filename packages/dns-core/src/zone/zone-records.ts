@@ -50,7 +50,7 @@ function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRec
   let owner = origin
   const records: DnsRecord[] = []
   for (const line of splitZoneText(text)) {
-    const { tokens: tokens, isIndented } = line
+    const { tokens, isIndented } = line
     const argument = tokens[1]
     const fail = (message: string, token = argument): ZoneRecords => {
       const position = token?.position ?? tokens[tokens.length - 1]?.position ?? `${line.line}:0`
@@ -93,7 +93,7 @@ function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRec
 }
 
 function includedRecords(
-  { tokens: tokens }: ZoneLine,
+  { tokens }: ZoneLine,
   start: ParserState,
   read: ReadZoneFile,
 ): ZoneRecords | { failure: string } {
@@ -111,7 +111,7 @@ function includedRecords(
 }
 
 function generatedRecords(
-  { tokens: tokens }: ZoneLine,
+  { tokens }: ZoneLine,
   start: ParserState,
   read: ReadZoneFile,
 ): ZoneRecords | { failure: string } {

@@ -225,7 +225,7 @@ async function campaign(
 
 // Reports whether this candidate may still act as leader. It stops at the renew deadline, which comes before others may
 // take the Lease.
-function stillLeads(state: LeaseState, { candidate: candidate, clock, renewDeadlineMs }: Election): boolean {
+function stillLeads(state: LeaseState, { candidate, clock, renewDeadlineMs }: Election): boolean {
   const nowMs = clock.nowMs()
   return holdsLease(state, candidate, nowMs) && nowMs < (state.renewedAtMs ?? 0) + renewDeadlineMs
 }
@@ -249,7 +249,7 @@ async function tryAcquireOrRenew(
   state: LeaseState,
   signal: AbortSignal,
 ): Promise<Attempt> {
-  const { candidate: candidate, clock } = election
+  const { candidate, clock } = election
   // A leader's requests time out at the renew deadline, but get at least a second. Without the timeout, a hanging
   // request would hide the loss of leadership.
   const timeoutMs = Math.max(1000, msUntilRenewDeadline(state, election, holdsLease(state, candidate, clock.nowMs())))
@@ -291,7 +291,7 @@ async function writeLease(
   state: LeaseState,
   limits: Limits,
 ): Promise<LeaseState | undefined> {
-  const { candidate: candidate, clock, wallMs } = election
+  const { candidate, clock, wallMs } = election
   const body = acquiredLease(state, candidate, wallMs())
   const path = leasePath(candidate)
   // Count the lease duration from before the request. Other candidates count from when they see the change, which is
@@ -314,7 +314,7 @@ async function writeLease(
 
 // Releases the Lease if this candidate holds it. As in client-go, it is read again first, because a write that the
 // shutdown aborted may still have been stored.
-async function release(cluster: Cluster, { candidate: candidate, wallMs, onError }: Election): Promise<void> {
+async function release(cluster: Cluster, { candidate, wallMs, onError }: Election): Promise<void> {
   const request = { path: `${leasePath(candidate)}/${encodeURIComponent(candidate.name)}`, timeoutMs: 5000 }
   for (let attempt = 1; ; attempt++) {
     try {

@@ -112,7 +112,7 @@ export function remainingSeconds(item: CacheItem, nowMs: number): number {
 export function createItem(
   key: string,
   packed: string,
-  { reply, replyClass: replyClass, seconds }: ClassifiedReply,
+  { reply, replyClass, seconds }: ClassifiedReply,
   nowMs: number,
 ): CacheItem {
   return {

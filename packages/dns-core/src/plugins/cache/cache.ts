@@ -245,7 +245,7 @@ function refresh(
       return failure
     }
     if (outcome.kind !== 'reply') return outcome
-    const { reply, seconds, replyClass: replyClass } = withCacheTtl(caching, query, outcome.reply)
+    const { reply, seconds, replyClass } = withCacheTtl(caching, query, outcome.reply)
     const mayStore = shouldStore(config, mode, query, outcome.reply)
     if (seconds > 0 && mayStore && isStorable(query, replyClass, outcome.reply)) {
       storeReply(
@@ -273,7 +273,7 @@ function storeReply(
   changeCountAtQuery: number,
 ): void {
   const { config, store, ports } = caching
-  const { reply, replyClass: replyClass } = classified
+  const { reply, replyClass } = classified
   if (!store.accepts(replyClass, query.name)) return
   context.answeredBy.isCacheable = true
   const { received, aliases = [] } = context.answeredBy
