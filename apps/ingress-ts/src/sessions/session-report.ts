@@ -60,13 +60,13 @@ export function createSessionReport({
       deniedByWorker.set(request.pid, request.refusedCount)
       for (const [reason, count] of request.ended) if (count > 0) ended.inc({ ...labels, reason }, count)
     },
-    // `begun` has the cause of each session whose grace period begins now. `stuck` has the reasons of the revoked
+    // `newDenials` has the cause of each session whose grace period begins now. `stuck` has the reasons of the revoked
     // streams that cannot be ended.
-    noteResponse: ({ answer, begun, stuck }) => {
+    noteResponse: ({ answer, newDenials, stuck }) => {
       // The first revoked session starts the timer for the Event.
-      if (begun.length > 0 && byCause.size === 0)
+      if (newDenials.length > 0 && byCause.size === 0)
         setTimeout(warnOfGrace, gatherMs, new Date(Date.now() + 1000 * answer.graceSeconds)).unref()
-      for (const cause of begun.map(describeCause)) byCause.set(cause, (byCause.get(cause) ?? 0) + 1)
+      for (const cause of newDenials.map(describeCause)) byCause.set(cause, (byCause.get(cause) ?? 0) + 1)
       for (const reason of stuck) {
         const text = `a refused stream stays open, because its HTTP/2 connection carries other requests (${reason}). This closes such connections`
         warnNotEnded(text, '/dbg end-sessions')

@@ -16,7 +16,7 @@ import type { DataChange, NginxState } from '../generate/shared-memory/changes.t
 import { type Backend, backendLabel, defaultBackendName } from '../read/model/backend.ts'
 import { catchAllHost, type Server } from '../read/model/server.ts'
 
-type Reported = NginxState & { readonly problems: readonly Problem[] }
+type StateWithProblems = NginxState & { readonly problems: readonly Problem[] }
 
 /**
  * Returns a snapshot with only these Ingresses and the Services and EndpointSlices that they use. Other kinds are
@@ -50,20 +50,18 @@ function serviceNames({ spec }: Ingress): readonly string[] {
  *
  * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */
-export function planAddition(running: Reported, added: Reported): DataChange | undefined {
+export function planAddition(running: StateWithProblems, added: StateWithProblems): DataChange | undefined {
   const { model, data } = added
-  const isIndependent =
-    // A canary without a main Ingress might belong to one of the new Ingresses.
-    running.problems.every(({ code }) => code !== 'NGX_CANARY') &&
-    added.problems.every(({ object }) => object.kind !== 'Ingress') &&
-    // The running nginx.conf must already have every settings class (shared named location) that the new routes use.
-    // `rendered` lists the classes that it has.
-    added.classes.every((name) => running.rendered.includes(name)) &&
-    model.wwwRedirects.length + model.streamSnippets.length + externalNames(model).length === 0 &&
-    // Each new host must be `routed`: served from the routing table, without a `server` block.
-    model.servers.every((server) => added.routed.has(server.host) && isNewHost(server, running)) &&
-    model.backends.every((backend) => isCompatible(backend, running, data))
-  if (!isIndependent) return undefined
+  // A canary without a main Ingress might belong to one of the new Ingresses.
+  if (running.problems.some(({ code }) => code === 'NGX_CANARY')) return undefined
+  if (added.problems.some(({ object }) => object.kind === 'Ingress')) return undefined
+  // The running nginx.conf must already have every settings class (shared named location) that the new routes use.
+  // `rendered` lists the classes that it has.
+  if (added.classes.some((name) => !running.rendered.includes(name))) return undefined
+  if (model.wwwRedirects.length + model.streamSnippets.length + externalNames(model).length > 0) return undefined
+  // Each new host must be `routed`: served from the routing table, without a `server` block.
+  if (!model.servers.every((server) => added.routed.has(server.host) && isNewHost(server, running))) return undefined
+  if (!model.backends.every((backend) => isCompatible(backend, running, data))) return undefined
   const newEntriesOf = (kind: keyof DynamicData): DataChange['routes'] =>
     Object.fromEntries(Object.entries(data[kind]).filter(([key]) => !Object.hasOwn(running.data[kind], key)))
   return {
@@ -77,13 +75,8 @@ export function planAddition(running: Reported, added: Reported): DataChange | u
 /** Reports whether a host can be added without affecting a host that nginx already serves. */
 function isNewHost({ host, aliases, passthrough, locations }: Server, { model, data }: NginxState): boolean {
   if (host === catchAllHost) return locations.every(({ route }) => route.ingress === undefined)
-  if (
-    aliases.length > 0 ||
-    passthrough !== undefined ||
-    Object.hasOwn(data.routes, host) ||
-    Object.hasOwn(data.servers, host)
-  )
-    return false
+  if (aliases.length > 0 || passthrough !== undefined) return false
+  if (Object.hasOwn(data.routes, host) || Object.hasOwn(data.servers, host)) return false
   return !model.servers.some((server) => server.host === host)
 }
 

@@ -22,7 +22,7 @@ export type PatternAudit = (wanted: Pick<WantedState, 'model' | 'data'>) => Prom
  *
  * @deprecated Since 0.2.0. There is no public successor.
  */
-export function createPatternAudit(push: PatternCompiler): PatternAudit {
+export function createPatternAudit(compiler: PatternCompiler): PatternAudit {
   let validPatterns: ReadonlySet<string> = new Set()
   return async ({ model, data }) => {
     const regexLocations = model.servers.flatMap((server) =>
@@ -32,7 +32,7 @@ export function createPatternAudit(push: PatternCompiler): PatternAudit {
     )
     const patterns = new Set(regexLocations.map(({ route }) => patternOf(route.path)))
     const unchecked = [...patterns].filter((pattern) => !validPatterns.has(pattern))
-    const errors = unchecked.length === 0 ? new Map<string, string>() : await push.refusedPatterns(unchecked)
+    const errors = unchecked.length === 0 ? new Map<string, string>() : await compiler.refusedPatterns(unchecked)
     validPatterns = new Set([...patterns].filter((pattern) => !errors.has(pattern)))
     return regexLocations.flatMap(({ route, field }) => {
       const message = errors.get(patternOf(route.path))

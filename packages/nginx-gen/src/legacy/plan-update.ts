@@ -9,6 +9,7 @@ import {
   type NginxState,
   reloadReasons,
 } from '../generate/shared-memory/changes.ts'
+import type { Backend } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
 import type { Server } from '../read/model/server.ts'
 
@@ -89,20 +90,22 @@ function earlyChange(
   isNewClass: (name: string) => boolean,
   before: Model,
   after: Model,
-  routed: ReadonlySet<string>,
+  routingTableHosts: ReadonlySet<string>,
 ): DataChange {
   // If a backend's name now refers to a Service in another namespace, it must not change while old routes still use it.
   const namespaces = new Map(before.backends.map(({ name, service }) => [name, service?.namespace]))
-  if (
-    after.backends.some(
-      ({ name, service }) => service && (namespaces.get(name) ?? service.namespace) !== service.namespace,
-    )
+  const hasChangedNamespace = ({ name, service }: Backend): boolean => {
+    const oldNamespace = namespaces.get(name)
+    if (service === undefined || oldNamespace === undefined) return false
+    return service.namespace !== oldNamespace
+  }
+  if (after.backends.some(hasChangedNamespace)) return noChange
+  // A host that still has a server block does not read its route until the reload. Its route can therefore be pushed now, even if it needs a new class.
+  const serverBlockHosts = new Set(
+    before.servers.map(({ host }) => host).filter((host) => !routingTableHosts.has(host)),
   )
-    return noChange
-  // `routed` has the hosts that are served from the routing table. Any other host still has a server block, and does
-  // not read its route until the reload. Its route can therefore be pushed now, even if it needs a new class.
-  const blocks = new Set(before.servers.map(({ host }) => host).filter((host) => !routed.has(host)))
-  const needsNewClass = (text: string, host: string): boolean => !blocks.has(host) && classesIn(text).some(isNewClass)
+  const needsNewClass = (text: string, host: string): boolean =>
+    !serverBlockHosts.has(host) && classesIn(text).some(isNewClass)
   return {
     backends: additions(change.backends),
     servers: additions(change.servers),
@@ -115,11 +118,9 @@ function additions(
   entries: { readonly [key: string]: string | null },
   mustWait: (text: string, key: string) => boolean = () => false,
 ): { readonly [key: string]: string } {
-  return Object.fromEntries(
-    Object.entries(entries).filter(
-      (entry): entry is [string, string] => entry[1] !== null && !mustWait(entry[1], entry[0]),
-    ),
-  )
+  const result: { [key: string]: string } = {}
+  for (const [key, text] of Object.entries(entries)) if (text !== null && !mustWait(text, key)) result[key] = text
+  return result
 }
 
 function withEntriesChanged(
@@ -135,19 +136,21 @@ function withEntriesChanged(
 // class.
 function reasonsOf(running: NginxState, wanted: NginxState, isNewClass: (name: string) => boolean): readonly string[] {
   const hasServerBlock = ({ host }: Server): boolean => !running.routed.has(host) || !wanted.routed.has(host)
-  const serversOf = (state: NginxState): Model => ({
+  const withOnlyServerBlocks = (state: NginxState): Model => ({
     ...state.model,
     servers: state.model.servers.filter(hasServerBlock),
   })
-  const waiting = Object.entries(wanted.data.routes).filter(
+  const changedRoutes = Object.entries(wanted.data.routes).filter(([key, text]) => running.data.routes[key] !== text)
+  const hostReasons = changedRoutes
     // A key that starts with `P` is a part of a large entry, and would repeat its host.
-    ([host, text]) => !host.startsWith('P') && running.data.routes[host] !== text && classesIn(text).some(isNewClass),
-  )
-  const hostReasons = waiting
+    .filter(([key, text]) => !key.startsWith('P') && classesIn(text).some(isNewClass))
     .slice(0, maxReasons)
     .map(([host]) => `host ${host.split(' ').at(-1)} has settings that are new`)
   if (running.frame === wanted.frame) return hostReasons.length > 0 ? hostReasons : ['settings of routes are new']
-  return [...hostReasons, ...reloadReasons(serversOf(running), serversOf(wanted))].slice(0, maxReasons + 1)
+  return [...hostReasons, ...reloadReasons(withOnlyServerBlocks(running), withOnlyServerBlocks(wanted))].slice(
+    0,
+    maxReasons + 1,
+  )
 }
 
 function changedEntries(

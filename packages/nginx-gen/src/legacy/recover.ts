@@ -53,19 +53,22 @@ export async function recoverState<R extends Rejection>(
   let state = wanted
   let rejection: R | undefined = first
   while (rejection !== undefined) {
-    const served = [...state.served.values()]
-    // Try each remedy in turn, and stop at the first that finds something.
-    const isFound: boolean =
-      (await rejectSetting(parts, served)) ||
-      (await rejectInvalid(parts, served)) ||
-      ((await isValidWithoutUnusedClasses(parts, state)) && dropUnusedClasses(parts, state)) ||
-      (await rejectConflicting(parts, served)) ||
-      dropUnusedClasses(parts, state)
-    if (!isFound) throw new Error(`nginx rejects the configuration: ${rejection.message}`)
+    if (!(await applyFirstRemedy(parts, state)))
+      throw new Error(`nginx rejects the configuration: ${rejection.message}`)
     state = parts.renderer.render(usableSnapshot(parts), parts.fateOf)
     rejection = await parts.test(state)
   }
   return state
+}
+
+/** Tries each remedy in turn, and stops at the first that finds something. Returns false if none does. */
+async function applyFirstRemedy<R extends Rejection>(parts: RecoveryParts<R>, state: WantedState): Promise<boolean> {
+  const served = [...state.served.values()]
+  if (await rejectSetting(parts, served)) return true
+  if (await rejectInvalid(parts, served)) return true
+  if (await isValidWithoutUnusedClasses(parts, state)) return dropUnusedClasses(parts, state)
+  if (await rejectConflicting(parts, served)) return true
+  return dropUnusedClasses(parts, state)
 }
 
 function usableSnapshot<R extends Rejection>({
@@ -104,10 +107,10 @@ async function rejectSetting<R extends Rejection>(
   if (rejection === undefined) return false
   const [found] = (await findGuilty(keys, rejection, test, 1)).guilty
   const value = found && mainConfigMap(parts.snapshot, parts.configMap)?.data?.[found.item]
-  const isAlreadyRejected = found !== undefined && parts.leftOut.get(found.item) === value
-  if (found === undefined || value === undefined || (isAlreadyRejected && !parts.renderer.goodSettings[found.item])) {
-    throw new Error(`nginx rejects the configuration: ${rejection.message}`)
-  }
+  const error = new Error(`nginx rejects the configuration: ${rejection.message}`)
+  if (found === undefined || value === undefined) throw error
+  const isAlreadyRejected = parts.leftOut.get(found.item) === value
+  if (isAlreadyRejected && !parts.renderer.goodSettings[found.item]) throw error
   // The value was already replaced by its last valid one, so nginx has now rejected that too.
   if (isAlreadyRejected) parts.renderer.forgetSetting(found.item)
   parts.leftOut.set(found.item, value)

@@ -39,30 +39,23 @@ export function refreshEndpoints(
 function affectsConfigText(model: Model, services: ReadonlySet<ObjectKey>): boolean {
   if (model.options.balancing === 'static') return true
   if (model.stream.some(({ service }) => services.has(objectKey(service.namespace, service.name)))) return true
-  const changedBackends = new Set(model.backends.filter((one) => services.has(serviceKey(one))).map((one) => one.name))
+  const changedBackends = new Set(
+    model.backends.filter((backend) => services.has(serviceKey(backend))).map((backend) => backend.name),
+  )
   if (changedBackends.has(defaultBackendName)) return true
   return model.servers.some((server) => {
-    const isRootTouched = server.locations.some(({ route }) => route.path === '/' && changedBackends.has(route.backend))
-    if (server.passthrough !== undefined && isRootTouched) return true
+    const isRootBackendChanged = server.locations.some(
+      ({ route }) => route.path === '/' && changedBackends.has(route.backend),
+    )
+    if (server.passthrough !== undefined && isRootBackendChanged) return true
     return server.locations.some(({ route, features }) => {
       const { service } = featureOf(features, errorHandling)
       if (service === undefined) return false
-      return (
-        changedBackends.has(route.backend) ||
-        services.has(objectKey(route.ingress?.namespace, service)) ||
-        isRuleServiceChanged(route, services)
-      )
+      if (changedBackends.has(route.backend)) return true
+      // If the rule's Service has no endpoints, `route.backend` is the default backend, so check `serviceName` too.
+      return [service, route.serviceName].some((name) => services.has(objectKey(route.ingress?.namespace, name)))
     })
   })
-}
-
-// If a location's Service has no endpoints, its backend is the default backend, but `serviceName` is still the rule's
-// Service.
-function isRuleServiceChanged(
-  route: Model['servers'][number]['locations'][number]['route'],
-  services: ReadonlySet<ObjectKey>,
-): boolean {
-  return services.has(objectKey(route.ingress?.namespace, route.serviceName))
 }
 
 function serviceKey({ service }: Backend): ObjectKey {

@@ -111,27 +111,27 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
   const subsetRenderer = createCachedRenderer(parts)
   const configure = (changed: Partial<ControllerOptions>): void => {
     options = { ...options, ...changed }
-    for (const pipeline of [fullRenderer, subsetRenderer])
-      pipeline.translator = createTranslator({ ...options, extraFamilies: extension?.families ?? [] })
+    for (const cachedRenderer of [fullRenderer, subsetRenderer])
+      cachedRenderer.translator = createTranslator({ ...options, extraFamilies: extension?.families ?? [] })
   }
   const extend = (next: NamedExtension | undefined): void => {
     if (next === extension) return
     extension = next
     configure({})
   }
-  const render = (pipeline: CachedRenderer, snapshot: ClusterSnapshot, classes: RunningClasses): WantedState => {
+  const render = (cachedRenderer: CachedRenderer, snapshot: ClusterSnapshot, classes: RunningClasses): WantedState => {
     const configMapKey = options.configMap as ObjectKey | undefined
     const { value: kept, problems } = withLastGoodSettings(snapshot, configMapKey, goodSettings)
-    const first = pipeline.translator.translate(kept)
-    const rejectedKeys = first.refused
+    const translation = cachedRenderer.translator.translate(kept)
+    const rejectedKeys = translation.refused
       .map((ref) => objectKey(ref.namespace, ref.name))
       .filter((key) => lastGoodIngresses.has(key))
     // A rejected update keeps the previous version active, as in ingress-nginx.
     const used = rejectedKeys.length === 0 ? kept : withLastGoodVersions(kept, new Set(rejectedKeys), lastGoodIngresses)
-    const { value: model, accepted } = used === kept ? first : pipeline.translator.translate(used)
+    const { value: model, accepted } = used === kept ? translation : cachedRenderer.translator.translate(used)
     return {
-      ...pipeline.render(model, extension, classes),
-      problems: [...problems, ...first.problems],
+      ...cachedRenderer.render(model, extension, classes),
+      problems: [...problems, ...translation.problems],
       served: servedOf(used, accepted, lastGoodIngresses),
       settingTexts: mainConfigMap(used, configMapKey)?.data ?? {},
     }
@@ -197,8 +197,8 @@ function createCachedRenderer(parts: StateRendererOptions): CachedRenderer {
     const paths = { ...parts.paths, filesDir, sharedDicts, defaultCertificate: `${filesDir}/${certificate.name}` }
     // An extension that transforms the tree expects a server block for each host, so it disables dynamic routing, in
     // which hosts are served from a Lua routing table.
-    const isRouted = parts.routes === 'data' && extension?.transform === undefined
-    const { table, ...form } = isRouted
+    const usesRoutingTable = parts.routes === 'data' && extension?.transform === undefined
+    const { table, ...form } = usesRoutingTable
       ? routedForm(routedRenderer.render(model, paths, classes.all, classes.entered))
       : staticForm(printTransformed(renderer.render(model, paths), extension, model))
     const data = dynamicData(model, parts.resolve, table)
@@ -212,7 +212,10 @@ function createCachedRenderer(parts: StateRendererOptions): CachedRenderer {
   return { translator: createTranslator(parts.options), render }
 }
 
-/** The fields of a state that depend on whether dynamic routing is used. */
+/**
+ * The fields of a state that depend on whether there is a routing table. `classes` lists the settings classes in use,
+ * and `rendered` those in nginx.conf. `frame` identifies the rest of nginx.conf, and `routed` has the table's hosts.
+ */
 type StateForm = Pick<NginxState, 'text' | 'frame' | 'classes' | 'rendered' | 'routed'> & {
   readonly table: RoutedConfig['table']
 }
@@ -237,15 +240,15 @@ function servedOf(
   lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress>,
 ): ReadonlyMap<ObjectKey, Ingress> {
   const served = new Map<ObjectKey, Ingress>()
-  const fresh = new Map<ObjectKey, Ingress>()
+  const notYetAccepted = new Map<ObjectKey, Ingress>()
   for (const { namespace, name } of accepted) {
     const ingress = snapshot.ingresses.get(name, namespace)
     if (ingress === undefined) continue
     const key = objectKey(namespace, name)
     if (lastGoodIngresses.get(key) === ingress) served.set(key, ingress)
-    else fresh.set(key, ingress)
+    else notYetAccepted.set(key, ingress)
   }
-  for (const [key, ingress] of fresh) served.set(key, ingress)
+  for (const [key, ingress] of notYetAccepted) served.set(key, ingress)
   return served
 }
 
@@ -257,9 +260,10 @@ function withQuarantineApplied(
   let isChanged = false
   const kept: Ingress[] = []
   for (const ingress of snapshot.ingresses) {
-    const treatment = fateOf(ingress)
-    const version =
-      treatment === 'serve' ? ingress : treatment === 'previous' ? lastGoodIngresses.get(keyOf(ingress)) : undefined
+    const fate = fateOf(ingress)
+    let version: Ingress | undefined
+    if (fate === 'serve') version = ingress
+    else if (fate === 'previous') version = lastGoodIngresses.get(keyOf(ingress))
     if (version !== undefined) kept.push(version)
     if (version !== ingress) isChanged = true
   }
@@ -268,12 +272,12 @@ function withQuarantineApplied(
 
 function withLastGoodVersions(
   snapshot: ClusterSnapshot,
-  wanted: ReadonlySet<ObjectKey>,
+  keys: ReadonlySet<ObjectKey>,
   lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress>,
 ): ClusterSnapshot {
   const ingresses = [...snapshot.ingresses].map((ingress) => {
     const key = keyOf(ingress)
-    return wanted.has(key) ? (lastGoodIngresses.get(key) ?? ingress) : ingress
+    return keys.has(key) ? (lastGoodIngresses.get(key) ?? ingress) : ingress
   })
   return { ...snapshot, ingresses: collectionOf(ingresses) }
 }

@@ -39,7 +39,8 @@ export function snapshotOfHostnames(
       kind,
       [...hostnames].flatMap((name) => index.routesOf(kind, name)),
     )
-  const [http, grpc] = [routesOf('HTTPRoute'), routesOf('GRPCRoute')]
+  const http = routesOf('HTTPRoute')
+  const grpc = routesOf('GRPCRoute')
   const services = collectionOf(
     [...http, ...grpc]
       .flatMap(routeServices)
@@ -69,14 +70,9 @@ export function planRouteChange(
   hostnames: ReadonlySet<string>,
 ): DataChange | undefined {
   const { model, data } = partial
+  if (model.gateway === undefined || running.model.gateway === undefined) return undefined
   // `routed` has the hosts that are served from the routing table. Both renderings must use that table.
-  if (
-    model.gateway === undefined ||
-    running.model.gateway === undefined ||
-    running.routed.size === 0 ||
-    partial.routed.size === 0
-  )
-    return undefined
+  if (running.routed.size === 0 || partial.routed.size === 0) return undefined
   if (!deepEqual(running.settingTexts, partial.settingTexts) || externalNames(model).length > 0) return undefined
   const keys = model.gateway.ports.flatMap((port) =>
     port.listeners.flatMap(({ hostname }) =>
@@ -87,8 +83,8 @@ export function planRouteChange(
   )
   // A reload is needed if an entry uses a settings class (shared named location) that nginx.conf lacks. `rendered`
   // lists the classes that it has.
-  if (keys.some((key) => classesIn(data.routes[key] ?? '').some((name) => !running.rendered.includes(name))))
-    return undefined
+  const neededClasses = keys.flatMap((key) => classesIn(data.routes[key] ?? ''))
+  if (neededClasses.some((name) => !running.rendered.includes(name))) return undefined
   // Keys that start with `S` hold values that routes share. A large entry is also split into parts, which have their
   // own keys.
   const shared = Object.keys(data.routes).filter((key) => key.startsWith('S'))

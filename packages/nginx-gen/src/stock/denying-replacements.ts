@@ -45,7 +45,8 @@ export function denyingReplacements(unread: readonly Unread[], context: Context)
     if (salvaged === undefined) return []
     const { ingress } = salvaged
     // Skip an Ingress that clearly belongs to another controller.
-    if (classOf(ingress) && !hasOwnClass(ingress) && !isNearOwnClass(ingress)) return []
+    const mayHaveOwnClass = hasOwnClass(ingress) || isNearOwnClass(ingress)
+    if (classOf(ingress) && !mayHaveOwnClass) return []
     const denial = denialFor(withFreeName(salvaged, usedKeys), neighbours, context)
     if (denial === undefined) return []
     const hosts = [...new Set(denial.spec?.rules?.map(({ host }) => host || 'the catch-all host'))].join(', ')
@@ -65,16 +66,19 @@ function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingr
     const name = classOf(ingress)
     if (name === undefined || typeof ingressClasses.get(name)?.spec?.controller === 'string') return false
     const field = ingress.spec?.ingressClassName
-    // The annotation names this controller's class, but the field names another. An API server refuses to create such
-    // an Ingress. An Ingress with a uid is exempt, because an API server has already stored it.
-    const contradictsAnnotation =
-      field !== options.ingressClass &&
-      classOf({ ...ingress, spec: {} }) === options.ingressClass &&
-      !ingress.metadata?.uid
-    const isRejected =
-      field !== undefined && (contradictsAnnotation || !/^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/.test(field))
-    return isRejected || ownClassNames.some((own) => isTypo(name, own))
+    if (field !== undefined && isInvalidClassField(field, ingress, options.ingressClass)) return true
+    return ownClassNames.some((own) => isTypo(name, own))
   }
+}
+
+/** Reports whether an API server would refuse to create an Ingress with this `spec.ingressClassName`. */
+function isInvalidClassField(field: string, ingress: Ingress, ownClassName: string): boolean {
+  if (!/^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/.test(field)) return true
+  // An Ingress with a uid has already been stored by an API server.
+  if (ingress.metadata?.uid) return false
+  // The field must not contradict the class annotation.
+  const annotatedClass = classOf({ ...ingress, spec: {} })
+  return annotatedClass === ownClassName && field !== ownClassName
 }
 
 /**
@@ -82,7 +86,9 @@ function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingr
  * short word (`nginx2`, or `nginx-a` and `nginx-b`) are taken to be separate classes.
  */
 function isTypo(name: string, own: string): boolean {
-  const [words = [], ownWords = []] = [name, own].map((text): string[] => text.toLowerCase().match(/[a-z]+|\d+/g) ?? [])
+  const wordsOf = (text: string): string[] => text.toLowerCase().match(/[a-z]+|\d+/g) ?? []
+  const words = wordsOf(name)
+  const ownWords = wordsOf(own)
   if (words.join('') === ownWords.join('')) return name !== own
   const differing = ownWords.find((word, at) => word !== words[at]) ?? ''
   return /^[a-z]{4}/.test(differing) && isOneEditAway(name.trim().toLowerCase(), own)
@@ -123,17 +129,17 @@ function denialFor(salvaged: Salvaged, served: Neighbours, context: Context): In
   if (rules.length === 0) return undefined
 
   const annotations = { ...ingress.metadata?.annotations, 'kubernetes.io/ingress.class': options.ingressClass }
-  const own = {
+  const withOwnClass = {
     ...ingress,
     metadata: { ...ingress.metadata, annotations },
     spec: { rules, tls: ingress.spec?.tls ?? [] },
   }
-  const pathDenial = denialOf(own, context)
+  const pathDenial = denialOf(withOwnClass, context)
   if (pathDenial === undefined && hasAllAnnotations) return undefined
   const deniesWholeHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
   // If some annotations or paths are unknown, block the hosts entirely, as an unusable client certificate setting
   // would. Unlike a `server-snippet`, this works regardless of the host's other Ingresses.
-  return deniesWholeHosts ? strictDenialOf(own, context, 'client-certificates') : pathDenial
+  return deniesWholeHosts ? strictDenialOf(withOwnClass, context, 'client-certificates') : pathDenial
 }
 
 /**
@@ -146,8 +152,8 @@ function guessedRules(
 ): readonly { readonly host: string; readonly http: { readonly paths: readonly IngressPath[] } }[] {
   return [...new Set(hosts)].flatMap((host) => {
     if (!patternsFor(host).some((pattern) => byHost.has(pattern))) return []
-    const own = (byHost.get(host) ?? []).flatMap(({ http }) => http?.paths ?? [])
-    const unservedPaths = paths?.filter(({ path }) => !own.some((one) => one.path === path))
+    const servedPaths = (byHost.get(host) ?? []).flatMap(({ http }) => http?.paths ?? [])
+    const unservedPaths = paths?.filter(({ path }) => !servedPaths.some((served) => served.path === path))
     return unservedPaths?.length === 0 ? [] : { host, http: { paths: unservedPaths ?? [] } }
   })
 }
@@ -158,7 +164,8 @@ function hostsOf({ spec }: Ingress): readonly string[] {
 
 /** Returns the rule hosts that could match requests for `host`: the catch-all, the host itself, and its wildcards. */
 function patternsFor(host: string): readonly string[] {
-  return ['', host, ...[...host.matchAll(/\./g)].map(({ index }) => `*${host.slice(index)}`)]
+  const wildcards = [...host.matchAll(/\./g)].map((dot) => `*${host.slice(dot.index)}`)
+  return ['', host, ...wildcards]
 }
 
 /** Renames the Ingress until its name is unique. A guessed name must not replace a served Ingress or another denial. */

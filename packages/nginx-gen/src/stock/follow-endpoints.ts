@@ -32,8 +32,9 @@ export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot:
   for (const [at, old] of model.backends.entries()) {
     if (old.service === undefined || !changed.has(objectKey(old.service.namespace, old.service.name))) continue
     const updated = withEndpoints(old, { snapshot, options }, slicesOf)
-    if (defaultBackendServices.size > 0 && (old.endpoints.length === 0) !== (updated.endpoints.length === 0))
-      return undefined
+    const hadEndpoints = old.endpoints.length > 0
+    const hasEndpoints = updated.endpoints.length > 0
+    if (defaultBackendServices.size > 0 && hadEndpoints !== hasEndpoints) return undefined
     // `withEndpoints` leaves a backend unchanged if its endpoint is the cluster IP, assuming `service-upstream`. If a
     // slice listed that address, the assumption may be wrong.
     if (updated === old && listsAddress(before, old.endpoints[0]?.address ?? '')) return undefined

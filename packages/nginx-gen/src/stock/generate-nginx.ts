@@ -100,9 +100,9 @@ export interface GeneratedNginx {
 /** The intermediate results that a later call reuses through the `previous` option. */
 interface CachedResult extends Translated {
   readonly flags: Partial<ControllerOptions>
-  readonly read: ReadObjects
+  readonly parsed: ReadObjects
   /** The parsed objects by kind, before `readInput` adds any, such as an assumed IngressClass. */
-  readonly given: ClusterSnapshot
+  readonly indexed: ClusterSnapshot
   readonly renderer: Renderer
 }
 
@@ -140,14 +140,19 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
   const { previous, ...rest } = options
   const { resolvers = [], ...flags } = keptOptions(rest, optionNames)
   for (const [name, port] of Object.entries(flags).filter(([name]) => name.endsWith('Port')))
-    if (typeof port !== 'number' || !Number.isInteger(port) || port < 1 || port > 65_535)
-      throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
+    if (!isPortNumber(port)) throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
   const cached = previous && cachedResults.get(previous)
   // The previous result can be reused only if the options are the same.
   const before = deepEqual(cached?.flags, flags) ? cached : undefined
-  const read = readObjects(objects, flags, { findProtections: protectionsUnder(flags.annotationsPrefix) }, before?.read)
-  const indexed = indexObjects(read.objects, before?.given)
-  const { input, translation, warnings } = (before && withNewEndpoints(before, read, indexed)) ?? translate(read, flags)
+  const parsed = readObjects(
+    objects,
+    flags,
+    { findProtections: protectionsUnder(flags.annotationsPrefix) },
+    before?.parsed,
+  )
+  const indexed = indexObjects(parsed.objects, before?.indexed)
+  const reused = before && withNewEndpoints(before, parsed, indexed)
+  const { input, translation, warnings } = reused ?? translate(parsed, flags)
   const renderer = before?.renderer ?? createRenderer()
   const model = translation.value
 
@@ -167,20 +172,25 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
     ...(model.tls.defaultCertificate === undefined ? [] : [{ ...certificate, content: String(certificate.content) }]),
     { name: 'nginx.conf', content: printConfig(tree), isSecret: true },
   ]
-  const problems = completeProblems(read, [
-    ...inputProblems(read, input),
+  const problems = completeProblems(parsed, [
+    ...inputProblems(parsed, input),
     ...optionProblems(options),
     ...translation.problems.map((problem) => withCertificateEffect(problem, model)),
     ...warnings,
-    ...unservedProblems(read.objects, translation, resolvers),
+    ...unservedProblems(parsed.objects, translation, resolvers),
   ])
   const result = { files: files.map(toWritable), problems }
-  cachedResults.set(result, { flags, read, given: indexed, renderer, input, translation, warnings })
+  cachedResults.set(result, { flags, parsed, indexed, renderer, input, translation, warnings })
   return result
 }
 
-function translate(read: ReadObjects, flags: Partial<ControllerOptions>): Translated {
-  const input = readInput(read, flags)
+function isPortNumber(value: unknown): boolean {
+  if (typeof value !== 'number' || !Number.isInteger(value)) return false
+  return value >= 1 && value <= 65_535
+}
+
+function translate(parsed: ReadObjects, flags: Partial<ControllerOptions>): Translated {
+  const input = readInput(parsed, flags)
   const translation = translateForStock(input.snapshot, input.flags)
   const served = translation.accepted.flatMap(
     ({ name, namespace }) => input.snapshot.ingresses.get(name, namespace) ?? [],
@@ -201,13 +211,14 @@ function withNewEndpoints(
   { unread }: ReadObjects,
   indexed: ClusterSnapshot,
 ): Translated | undefined {
-  const areOtherKindsSame =
-    translatedKinds.every((name) => indexed[name] === before.given[name]) &&
-    unread.length === before.read.unread.length &&
-    unread.every((one, at) => one === before.read.unread[at])
-  const value = areOtherKindsSame ? followEndpoints(before.translation.value, before.given, indexed) : undefined
+  if (translatedKinds.some((kind) => indexed[kind] !== before.indexed[kind])) return undefined
+  const unreadBefore = before.parsed.unread
+  if (unread.length !== unreadBefore.length || unread.some((object, index) => object !== unreadBefore[index]))
+    return undefined
+  const model = followEndpoints(before.translation.value, before.indexed, indexed)
+  if (model === undefined) return undefined
   const input = { ...before.input, snapshot: { ...before.input.snapshot, endpointSlices: indexed.endpointSlices } }
-  return value && { input, translation: { ...before.translation, value }, warnings: before.warnings }
+  return { input, translation: { ...before.translation, value: model }, warnings: before.warnings }
 }
 
 function toWritable({ name, content, encoding, isSecret }: ConfigFile): GeneratedNginx['files'][number] {

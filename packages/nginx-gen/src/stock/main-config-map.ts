@@ -45,15 +45,17 @@ export function decidesAccess(key: string): boolean {
 export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfigMap {
   const [, namespace = 'default', name] = /^([^/]+)\/([^/]+)$/.exec(String(reference)) ?? []
   const object = { kind: 'ConfigMap', namespace, name: name ?? 'unnamed' }
-  const isNamed = (one: ConfigMap): boolean =>
-    one.kind === 'ConfigMap' && one.metadata?.name === name && (one.metadata?.namespace || 'default') === namespace
+  const isMainConfigMap = ({ kind, metadata }: ConfigMap): boolean => {
+    if (kind !== 'ConfigMap') return false
+    return metadata?.name === name && (metadata?.namespace || 'default') === namespace
+  }
   if (name === undefined)
     return missingConfigMap(object, `expected namespace/name as the option configMap, got ${quoteFound(reference)}`)
 
-  const read = input.objects.find(isNamed)
-  if (read !== undefined) return checkValues(object, read, [])
+  const parsed = input.objects.find(isMainConfigMap)
+  if (parsed !== undefined) return checkValues(object, parsed, [])
   // Look among the objects that could not be parsed, and repair the ConfigMap if that is safe.
-  const unread = input.unread.findLast(({ source }) => typeof source !== 'string' && isNamed(source))
+  const unread = input.unread.findLast(({ source }) => typeof source !== 'string' && isMainConfigMap(source))
   if (unread === undefined)
     return missingConfigMap(object, 'the option configMap names it, but it is not among the objects')
 
@@ -62,8 +64,8 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
     .filter(([key, value]) => value !== undefined || isAccessRule(key))
     .map(([key, value]) => [key, value === null ? '' : scalarText(value)] as const)
   const hasUnreadProtection = entries.some(([key, text]) => text === undefined && decidesAccess(key))
-  if (!isMapping(data) || hasUnreadProtection || unread.protections?.misplaced.length)
-    return denyAllFor(object, [unread.problem])
+  const mayLoseProtection = hasUnreadProtection || Boolean(unread.protections?.misplaced.length)
+  if (!isMapping(data) || mayLoseProtection) return denyAllFor(object, [unread.problem])
   const fallback = 'numbers and booleans are read as text, and other values are ignored'
   const readable = Object.fromEntries(entries.flatMap(([key, text]) => (text === undefined ? [] : [[key, text]])))
   return checkValues(object, { data: readable }, [{ ...unread.problem, fallback }])

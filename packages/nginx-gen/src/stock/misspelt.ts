@@ -19,12 +19,12 @@ export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: strin
     const ingressAnnotations = ingress.metadata?.annotations ?? {}
     return Object.keys(ingressAnnotations).flatMap((key): Problem | [] => {
       const name = key.slice(key.lastIndexOf('/') + 1)
-      const isUnknown = key.startsWith(`${prefix}/`) && !known.includes(name) && !retiredAnnotations.includes(name)
-      const isMisplaced =
-        protections.includes(name) &&
-        !(`${prefix}/${name}` in ingressAnnotations) &&
-        isLikePrefix(key.slice(0, -name.length - 1), prefix)
-      if (!isUnknown && !isMisplaced) return []
+      const isKnownName = known.includes(name) || retiredAnnotations.includes(name)
+      const isUnknown = key.startsWith(`${prefix}/`) && !isKnownName
+      const isLostProtection = protections.includes(name) && !(`${prefix}/${name}` in ingressAnnotations)
+      const keyPrefix = key.slice(0, -name.length - 1)
+      const hasWrongPrefix = isLostProtection && isLikePrefix(keyPrefix, prefix)
+      if (!isUnknown && !hasWrongPrefix) return []
       const suggestion = nearestWord(name, known, 3)
       return {
         code: 'NGX_ANNOTATION_UNKNOWN',
@@ -64,15 +64,16 @@ export function blankAccessRules(ingresses: readonly Ingress[], prefix: string):
       effect: 'ignored',
     })
     const lacksType = Boolean(ingressAnnotations[`${prefix}/auth-secret`]) && !ingressAnnotations[`${prefix}/auth-type`]
-    // A blank value of the annotations in this list denies access, which the translation already reports.
-    const denyWhenBlank = [
-      'allowlist-source-range',
-      ...(ingressAnnotations[`${prefix}/auth-type`]?.trim() ? ['auth-secret'] : []),
-    ]
+    // A blank `allowlist-source-range` or `auth-secret` denies access, which the translation already reports.
+    const alreadyReported = ['allowlist-source-range']
+    if (ingressAnnotations[`${prefix}/auth-type`]?.trim()) alreadyReported.push('auth-secret')
+    // A blank `auth-type` gets its own warning below.
+    if (lacksType) alreadyReported.push('auth-type')
     const blank = Object.keys(ingressAnnotations)
-      .filter((key) => key.startsWith(`${prefix}/`) && ingressAnnotations[key]?.trim() === '' && isAccessRule(key))
+      .filter((key) => key.startsWith(`${prefix}/`) && isAccessRule(key))
+      .filter((key) => ingressAnnotations[key]?.trim() === '')
       .map((key) => key.slice(prefix.length + 1))
-      .filter((name) => !denyWhenBlank.includes(name) && !(lacksType && name === 'auth-type'))
+      .filter((name) => !alreadyReported.includes(name))
       .map((name) => ignored(name, name === 'auth-url' ? 'expected a URL, got ""' : 'the value is blank'))
     return lacksType ? [ignored('auth-secret', 'expected auth-type beside it'), ...blank] : blank
   })

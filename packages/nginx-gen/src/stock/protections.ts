@@ -35,27 +35,30 @@ export function protectionsUnder(
     if (!isIngress && object.kind !== 'ConfigMap') return undefined
     // The field where access rules belong. In the results, `steps` is the path to a field.
     const expectedPath = isIngress ? ['metadata', 'annotations'] : ['data']
-    const inPlace = (isIngress ? object.metadata?.annotations : object.data) ?? {}
+    const entries = (isIngress ? object.metadata?.annotations : object.data) ?? {}
     const isOwnRule = (key: string): boolean => key.startsWith(prefix) && isAccessRule(key)
     const inLabels = Object.keys(object.metadata?.labels ?? {})
-      .filter((key) => isOwnRule(key) && !inPlace[key])
+      .filter((key) => isOwnRule(key) && !entries[key])
       .map((key) => ({ steps: ['metadata', 'labels', key], message: `expected it under ${expectedPath.join('.')}` }))
     const misplaced = inLabels.length > 0 ? inLabels : lostProtections(decoded, expectedPath, keys)
     // An access rule whose value is `undefined`, such as an unset variable in the caller's code, would be dropped
     // silently.
-    const undefinedValues = entriesOf(expectedPath.reduce<unknown>(fieldOf, rawObject))
-      .filter(([key, value]) => value === undefined && (isIngress ? isOwnRule : isAccessRule)(key))
+    const rawEntries = entriesOf(expectedPath.reduce<unknown>(fieldOf, rawObject))
+    const isRuleKey = isIngress ? isOwnRule : isAccessRule
+    const undefinedValues = rawEntries
+      .filter(([key, value]) => value === undefined && isRuleKey(key))
       .map(([key]) => ({ steps: [...expectedPath, key], message: 'expected string, got undefined' }))
     if (!isIngress)
-      return { isProtected: Object.keys(inPlace).some(decidesAccess), misplaced, mistakes: undefinedValues }
+      return { isProtected: Object.keys(entries).some(decidesAccess), misplaced, mistakes: undefinedValues }
 
     const isProtected =
       undefinedValues.length > 0 ||
-      Object.entries(inPlace).some(
+      Object.entries(entries).some(
         ([key, text]) => key.startsWith(prefix) && isAccessAnnotation(key.slice(prefix.length), text),
       )
+    const isMeantToBeProtected = isProtected || misplaced.length > 0
     const lost = lostFields(decoded, object).filter(
-      ({ field }) => isProtected || misplaced.length > 0 || narrowingFields.includes(field),
+      ({ field }) => isMeantToBeProtected || narrowingFields.includes(field),
     )
     const mistakes = [...undefinedValues, ...lost, ...(isProtected ? unmatchedPaths(object) : [])]
     // These annotations decide which requests the access rules apply to, so they must not be misplaced either.
@@ -64,8 +67,9 @@ export function protectionsUnder(
       `${prefix}rewrite-target`,
       ...(object.spec?.ingressClassName ? [] : ['kubernetes.io/ingress.class']),
     ]
-    const all = isProtected && misplaced.length === 0 ? lostProtections(decoded, expectedPath, scopeKeys) : misplaced
-    return { isProtected, misplaced: all, mistakes, lostFields: lost.map(({ field }) => field) }
+    const allMisplaced =
+      isProtected && misplaced.length === 0 ? lostProtections(decoded, expectedPath, scopeKeys) : misplaced
+    return { isProtected, misplaced: allMisplaced, mistakes, lostFields: lost.map(({ field }) => field) }
   }
 }
 
@@ -96,12 +100,14 @@ function lostFields(
     path: paths.some(({ path }) => path === undefined),
     pathType: paths.some(({ pathType }) => pathType === undefined),
   }
-  return unknown.flatMap((stray) => {
-    const field = [meantField(stray), stray.name].find((name) => isMissing[name ?? ''] === true)
+  return unknown.flatMap((unknownField) => {
+    const field = [meantField(unknownField), unknownField.name].find((name) => isMissing[name ?? ''] === true)
+    if (field === undefined || unknownField.value === null) return []
     // A missing `pathType` means Prefix, so only a lost `Exact` matters.
-    if (field === undefined || stray.value === null || (field === 'pathType' && stray.value !== 'Exact')) return []
-    const message = field === stray.name ? 'the field does not belong here' : `unknown field, did you mean ${field}?`
-    return { field, steps: [...stray.steps, stray.name], message }
+    if (field === 'pathType' && unknownField.value !== 'Exact') return []
+    const message =
+      field === unknownField.name ? 'the field does not belong here' : `unknown field, did you mean ${field}?`
+    return { field, steps: [...unknownField.steps, unknownField.name], message }
   })
 }
 
@@ -110,19 +116,21 @@ function lostFields(
  * and a `path` entry that starts with `/`.
  */
 function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingress): DecodedFields['unknown'] {
+  // No field is defined in labels or annotations, so there are no known names to suggest.
   const known = new Map()
   // `misfits` are the values of the wrong type, such as a `rules` list that was indented under `annotations`.
-  const strays = misfits.flatMap(({ steps, key, value }) =>
+  const fields = misfits.flatMap(({ steps, key, value }) =>
     key === undefined ? [] : { steps, name: key, value, known },
   )
   const needsPath = spec?.rules?.some(({ http }) =>
     http?.paths?.some(({ path, pathType }) => !path && pathType !== 'ImplementationSpecific'),
   )
-  for (const map of needsPath ? (['labels', 'annotations'] as const) : (['labels'] as const)) {
+  for (const map of ['labels', 'annotations'] as const) {
+    if (map === 'annotations' && !needsPath) continue
     const value = String(metadata?.[map]?.['path'])
-    if (value.startsWith('/')) strays.push({ steps: ['metadata', map], name: 'path', value, known })
+    if (value.startsWith('/')) fields.push({ steps: ['metadata', map], name: 'path', value, known })
   }
-  return strays
+  return fields
 }
 
 /**
@@ -130,12 +138,12 @@ function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingres
  * here the requests would go to another Ingress.
  */
 function unmatchedPaths({ spec }: Ingress): readonly UnusableObject[] {
-  return (spec?.rules ?? []).flatMap(({ http }, i) => {
-    const steps = ['spec', 'rules', i, 'http', 'paths']
+  return (spec?.rules ?? []).flatMap(({ http }, ruleIndex) => {
+    const steps = ['spec', 'rules', ruleIndex, 'http', 'paths']
     if (http !== undefined && !http.paths?.length) return { steps, message: 'expected a path, got none' }
-    return (http?.paths ?? []).flatMap(({ path, pathType }, j) =>
+    return (http?.paths ?? []).flatMap(({ path, pathType }, pathIndex) =>
       matchesNoRequest(String(path), pathType)
-        ? { steps: [...steps, j, 'path'], message: 'expected a path without //, /./, /../ or %2f' }
+        ? { steps: [...steps, pathIndex, 'path'], message: 'expected a path without //, /./, /../ or %2f' }
         : [],
     )
   })

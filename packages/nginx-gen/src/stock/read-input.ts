@@ -39,19 +39,19 @@ export function readInput(input: ReadObjects, givenFlags: Partial<ControllerOpti
   // `assumeClasses` adds the IngressClass only if there is an Ingress. The empty one ensures that, because the
   // replacements need the class even if no Ingress could be read.
   const classes = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
-  const read = indexObjects([...withDefaultClass(input.objects), ...classes])
-  const snapshot = { ...read, configMaps: withObjects(read.configMaps, main ? [main.configMap] : []).configMaps }
+  const parsed = indexObjects([...withDefaultClass(input.objects), ...classes])
+  const snapshot = { ...parsed, configMaps: withObjects(parsed.configMaps, main ? [main.configMap] : []).configMaps }
   // `input.unread` lists the objects that could not be parsed.
-  const denied = denyingReplacements(input.unread, {
+  const replacements = denyingReplacements(input.unread, {
     snapshot,
     options,
     settings: parseSettings(main?.configMap.data).value,
   })
 
-  const replacementProblems = [...(main?.problems ?? []), ...denied.map(({ problem }) => problem)]
+  const replacementProblems = [...(main?.problems ?? []), ...replacements.map(({ problem }) => problem)]
   const { ingresses } = withObjects(
     snapshot.ingresses,
-    denied.map(({ denial }) => denial),
+    replacements.map(({ denial }) => denial),
   )
   const problems = [
     ...missingClasses(input.objects, classes),
@@ -65,8 +65,8 @@ export function readInput(input: ReadObjects, givenFlags: Partial<ControllerOpti
  * Merges the problems of parsing with those of `readInput`. If both have the same problem, that of `readInput` is kept,
  * because it states the final effect.
  */
-export function inputProblems(read: ReadObjects, { problems }: StockInput): readonly Problem[] {
-  return [...new Map([...read.problems, ...problems].map((problem) => [causeOf(problem), problem])).values()]
+export function inputProblems(parsed: ReadObjects, { problems }: StockInput): readonly Problem[] {
+  return [...new Map([...parsed.problems, ...problems].map((problem) => [causeOf(problem), problem])).values()]
 }
 
 /** Indexes objects of one kind. Objects in `added` replace those of the same name. */

@@ -58,39 +58,40 @@ function rewrite(scope: Block, inherited: Inherited): Block {
   const ownHeaders = headersIn(children)
   const headers = lastOfEachName([...inherited.headers, ...ownHeaders])
   const ownNative = directivesNamed(children, nativeDirectives)
-  // The inherited native directives, which the block would lose once it gets one of the same name.
-  const repeated = directivesNamed(
-    inherited.native,
-    nativeDirectives.filter((name) => directivesNamed(ownNative, [name]).length === 0),
-  )
+  // The block inherits the directives whose name it does not use itself. It must repeat them, because it would lose them
+  // once this function adds one of the same name.
+  const inheritedNames = nativeDirectives.filter((name) => directivesNamed(ownNative, [name]).length === 0)
+  const repeated = directivesNamed(inherited.native, inheritedNames)
   const forChildren = { headers, native: [...repeated, ...ownNative] }
   const otherChildren = children
     .filter((node) => !isNamed(node, moduleDirectives))
-    .map((node) => (isScope(node) ? (node.name === 'server' ? rewriteServer : rewrite)(node, forChildren) : node))
+    .map((node) => {
+      if (!isScope(node)) return node
+      return node.name === 'server' ? rewriteServer(node, forChildren) : rewrite(node, forChildren)
+    })
 
   // An `if` block cannot hide headers, so its location does that for it. An `if` with `return` reaches no backend and
   // is skipped.
-  const conditional = children
+  const headersOfIfBlocks = children
     .filter(isScope)
     .filter((node) => node.name === 'if' && directivesNamed(node.children, ['return']).length === 0)
     .flatMap((node) => headersIn(node.children))
   // A block that changes no header simply inherits everything.
-  if (ownHeaders.length + ownNative.length + conditional.length === 0) return { ...scope, children: otherChildren }
+  if (ownHeaders.length + ownNative.length + headersOfIfBlocks.length === 0)
+    return { ...scope, children: otherChildren }
 
   const added = headers
     .filter(({ value }) => value !== '')
     .map(({ name, value }) => directive('add_header', literal(name), interpolated(value), 'always'))
-  const hidden = lastOfEachName([...headers, ...conditional]).flatMap(({ name }) =>
+  const hidden = lastOfEachName([...headers, ...headersOfIfBlocks]).flatMap(({ name }) =>
     hideDirectives.map((hide) => directive(hide, literal(name))),
   )
   // An empty `add_header` sends nothing, but stops this block from inheriting a header that it removes.
   const inheritanceStops =
     added.length === 0 ? ownHeaders.map(({ name }) => directive('add_header', literal(name), literal(''))) : []
-  const all = [...repeated, ...added, ...inheritanceStops, ...hidden]
-  return {
-    ...scope,
-    children: [...(scope.name === 'if' ? directivesNamed(all, ['add_header']) : all), ...otherChildren],
-  }
+  const generated = [...repeated, ...added, ...inheritanceStops, ...hidden]
+  const allowedHere = scope.name === 'if' ? directivesNamed(generated, ['add_header']) : generated
+  return { ...scope, children: [...allowedHere, ...otherChildren] }
 }
 
 function headersIn(nodes: ConfigTree): readonly Header[] {

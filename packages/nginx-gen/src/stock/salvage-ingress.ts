@@ -28,7 +28,8 @@ export interface Salvaged {
 /** Recovers what it can from an unreadable object. Returns `undefined` if the object does not look like an Ingress. */
 export function salvageIngress({ source, kind: intendedKind, protections }: Unread): Salvaged | undefined {
   if (typeof source === 'string') return salvageDocument(source)
-  const [metadata, spec] = [fieldOf(source, 'metadata'), fieldOf(source, 'spec')]
+  const metadata = fieldOf(source, 'metadata')
+  const spec = fieldOf(source, 'spec')
   const kind = intendedKind ?? (typeof source.kind === 'string' ? source.kind : '')
   const isIngress = kind === '' ? fieldOf(spec, 'rules') !== undefined : kind === 'Ingress'
   if (!isIngress || isOtherGroup({ ...source, kind: 'Ingress' })) return undefined
@@ -37,12 +38,13 @@ export function salvageIngress({ source, kind: intendedKind, protections }: Unre
   const texts = entriesOf(annotations)
     .filter(([key, value]) => value !== undefined || isAccessRule(key))
     .map(([key, value]) => [key, scalarText(value ?? '') ?? jsonText(value)])
-  const tls = itemsOf(fieldOf(spec, 'tls')).map((one) => ({
-    hosts: hostsIn(fieldOf(one, 'hosts')),
-    secretName: scalarText(fieldOf(one, 'secretName')) ?? '',
+  const tls = itemsOf(fieldOf(spec, 'tls')).map((entry) => ({
+    hosts: hostsIn(fieldOf(entry, 'hosts')),
+    secretName: scalarText(fieldOf(entry, 'secretName')) ?? '',
   }))
   const className = fieldOf(spec, 'ingressClassName')
   const { creationTimestamp } = source.metadata ?? {}
+  const areAnnotationsReadable = isMapping(metadata) && isMapping(annotations) && !hasUnreadSnippet(annotations)
   return {
     ingress: {
       kind: 'Ingress',
@@ -55,8 +57,7 @@ export function salvageIngress({ source, kind: intendedKind, protections }: Unre
       spec: { tls, ...(typeof className === 'string' && { ingressClassName: className }) },
     },
     rules: salvageRules(source, protections?.lostFields ?? []),
-    hasAllAnnotations:
-      isMapping(metadata) && isMapping(annotations) && !hasUnreadSnippet(annotations) && !protections?.misplaced.length,
+    hasAllAnnotations: areAnnotationsReadable && !protections?.misplaced.length,
   }
 }
 
@@ -78,16 +79,16 @@ function salvageRule(rule: unknown): SalvagedRule {
   if (!isMapping(rule)) return unknownRule
   const host = fieldOf(rule, 'host') ?? ''
   const hosts = typeof host === 'string' && isValidRule({ host }) ? [host] : hostsIn(host)
-  const http = fieldOf(rule, 'http') ?? {}
+
+  return { hosts: hosts.length > 0 ? hosts : undefined, paths: salvagePaths(fieldOf(rule, 'http')) }
+}
+
+/** Returns the paths of a rule's `http` field, or `undefined` unless there are some and all can be read. */
+function salvagePaths(http: unknown): readonly IngressPath[] | undefined {
+  // A rule without `http` is valid, and has no paths.
+  if (http === undefined) return []
   const paths = itemsOf(fieldOf(http, 'paths')).map(salvagePath)
-  return {
-    hosts: hosts.length > 0 ? hosts : undefined,
-    // The paths are known only if all could be read. An empty list counts only if the rule has no `http` at all.
-    paths:
-      isMapping(http) && (paths.length > 0 || rule['http'] == null) && paths.every((one) => one !== undefined)
-        ? paths
-        : undefined,
-  }
+  return paths.length > 0 && paths.every((path) => path !== undefined) ? paths : undefined
 }
 
 function salvagePath(entry: unknown): IngressPath | undefined {

@@ -18,12 +18,12 @@ export function standalone(tree: ConfigTree, model: Model, defaultCertificate: s
     missingCertificate: model.tls.defaultCertificate === undefined ? defaultCertificate : undefined,
     hasCertificates: model.tls.certificates.length > 0,
   }
-  const inHttp = (node: ConfigNode): ConfigNode | [] =>
+  const adaptIfServer = (node: ConfigNode): ConfigNode | [] =>
     node.kind === 'block' && node.name === 'server' ? standaloneServer(node, context) : node
   return withoutNamed(tree, 'load_module', 'stream').map((node) => {
     if (node.kind !== 'block') return node
     if (node.name === 'events') return { ...node, children: withoutNamed(node.children, 'use') }
-    return { ...node, children: withoutNamed(node.children, 'include', 'aio').flatMap(inHttp) }
+    return { ...node, children: withoutNamed(node.children, 'include', 'aio').flatMap(adaptIfServer) }
   })
 }
 
@@ -36,7 +36,7 @@ interface ServerContext {
 
 /** Adapts one server, or returns `[]` to drop the status server. The result is cached for each server and context. */
 const standaloneServer = oncePerTerms((server: Block, context: ServerContext): Block | [] => {
-  if (server.children.some((one) => hasArgument(one, 'listen', context.statusAddress))) return []
+  if (server.children.some((node) => hasArgument(node, 'listen', context.statusAddress))) return []
   return context.missingCertificate === undefined
     ? server
     : withoutDefaultCertificate(server, context, context.missingCertificate)

@@ -63,11 +63,11 @@ function missingModuleErrors(
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const configMap = { kind: 'ConfigMap', namespace, name }
   const errors: Problem[] = []
-  const report = (object: Problem['object'], path: string, what: string): void => {
-    const message = `${what} needs a module that stock nginx lacks`
+  const report = (object: Problem['object'], path: string, feature: string): void => {
+    const message = `${feature} needs a module that stock nginx lacks`
     errors.push({ code: 'NGX_NEEDS_MODULE', severity: 'error', object, path, message, fallback: '' })
   }
-  const inspect = (object: Problem['object'], field: string, entries: readonly [string, unknown][]): void => {
+  const checkSnippets = (object: Problem['object'], field: string, entries: readonly [string, unknown][]): void => {
     for (const [key, text] of entries.filter(([key]) => snippetKey.test(key))) {
       const directives = nestedDirectives(snippetDirectives(snippetNode(String(text)).text))
       // `hasStockForm` is true for the headers-more directives that response-headers.ts can replace.
@@ -75,12 +75,13 @@ function missingModuleErrors(
       if (found !== undefined) report(object, `${field}["${key}"]`, found.name)
     }
   }
-  inspect(configMap, 'data', Object.entries(settings))
+  checkSnippets(configMap, 'data', Object.entries(settings))
   if (settings['use-proxy-protocol'] && settings['use-forwarded-headers'])
     report(configMap, 'data["use-forwarded-headers"]', 'its combination with use-proxy-protocol')
-  for (const ref of settings['allow-snippet-annotations'] ? accepted : []) {
+  if (!settings['allow-snippet-annotations']) return errors
+  for (const ref of accepted) {
     const annotations = Object.entries(snapshot.ingresses.get(ref.name, ref.namespace)?.metadata?.annotations ?? {})
-    inspect(
+    checkSnippets(
       ref,
       'metadata.annotations',
       annotations.filter(([key]) => key.startsWith(`${options.annotationsPrefix}/`)),
@@ -98,7 +99,9 @@ function denyingReplacement(ingress: Ingress, errors: readonly Problem[], model:
   if (unreadable.length === 0) return denialOf(ingress, model)
   const serverSnippet = `metadata.annotations["${model.options.annotationsPrefix}/server-snippet"]`
   const isHostWide = unreadable.some(({ path }) => path === serverSnippet)
-  return strictDenialOf(ingress, model, hostGuardOf(ingress, model) ?? (isHostWide ? 'server-snippet' : undefined))
+  // A protection that applies to a whole host requires denying the whole host.
+  const hostProtection = hostGuardOf(ingress, model) ?? (isHostWide ? 'server-snippet' : undefined)
+  return strictDenialOf(ingress, model, hostProtection)
 }
 
 function effectOf(denial: Ingress | undefined): string {

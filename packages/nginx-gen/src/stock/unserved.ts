@@ -19,6 +19,7 @@ export function unservedProblems(
   const served = new Set(accepted.map(printRef))
   const [namespace = '', name = ''] = (model.options.configMap ?? '').split('/')
   const prefix = `${model.options.annotationsPrefix}/`
+  const annotatedIngresses = objects.filter(({ kind, metadata }) => kind === 'Ingress' && metadata?.annotations)
   return [
     ...objects
       .filter((object) => gatewayKindOf(object)?.endsWith('Route'))
@@ -27,10 +28,8 @@ export function unservedProblems(
     ...Object.entries(model.settings).flatMap(([key, value]) =>
       settingProblems({ kind: 'ConfigMap', namespace, name }, key, String(value), resolvers),
     ),
-    ...objects
-      .filter(
-        (object) => object.kind === 'Ingress' && object.metadata?.annotations && served.has(printRef(refOf(object))),
-      )
+    ...annotatedIngresses
+      .filter((ingress) => served.has(printRef(refOf(ingress))))
       .flatMap((ingress) =>
         Object.entries(ingress.metadata?.annotations ?? {})
           .filter(([key]) => key.startsWith(prefix))
@@ -46,8 +45,8 @@ export function unservedProblems(
  * stock nginx has none.
  */
 export function withCertificateEffect(problem: Problem, { tls }: Model): Problem {
-  const isRejected = problem.code === 'NGX_CERTIFICATE' && tls.defaultCertificate === undefined
-  return isRejected ? { ...problem, fallback: 'a host without a certificate rejects HTTPS connections' } : problem
+  const rejectsHttps = problem.code === 'NGX_CERTIFICATE' && tls.defaultCertificate === undefined
+  return rejectsHttps ? { ...problem, fallback: 'a host without a certificate rejects HTTPS connections' } : problem
 }
 
 function backendProblems(backend: Backend): readonly Problem[] {
@@ -92,7 +91,7 @@ function certificateProblems({ servers, tls }: Model): readonly Problem[] {
     .flatMap(({ host, locations }) => {
       const ingress = locations.find(({ route }) => route.ingress !== undefined)?.route.ingress
       const message = `${host} has no certificate; pass its Secret, or name one in the option defaultCertificate`
-      return ingress === undefined || host === '_'
+      return ingress === undefined || host === catchAllHost
         ? []
         : warning('NGX_NEEDS_OPTION', ingress, message, 'HTTPS connections are rejected')
     })
@@ -103,8 +102,11 @@ function certificateProblems({ servers, tls }: Model): readonly Problem[] {
  * a certificate; without Lua it is the same for the whole server block.
  */
 function redirectProblems({ host, aliases, certificate, locations }: Server, { tls }: Model): readonly Problem[] {
-  const hasCertificate = (name: string): boolean =>
-    name !== catchAllHost && [name, name.replace(/^[^.]+/, '*')].some((one) => Object.hasOwn(tls.hosts, one))
+  const hasCertificate = (name: string): boolean => {
+    if (name === catchAllHost) return false
+    const wildcard = name.replace(/^[^.]+/, '*')
+    return Object.hasOwn(tls.hosts, name) || Object.hasOwn(tls.hosts, wildcard)
+  }
   const serverRedirects = certificate !== undefined
   const ingress = locations.find(({ route }) => route.ingress !== undefined)?.route.ingress
   if (ingress === undefined) return []

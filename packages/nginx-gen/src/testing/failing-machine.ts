@@ -6,6 +6,8 @@ import type { Rejection } from '../control/quarantine/isolate.ts'
 import type { CandidateConfig } from '../control/sync/sync-port.ts'
 import { rejectionOf, SyncSimulation } from './sync-simulation.ts'
 
+const stepMs = 250
+
 /**
  * The kinds of outage:
  *
@@ -25,7 +27,7 @@ export class FailingMachine extends SyncSimulation {
   readonly failing: Set<(typeof outages)[number]> = new Set()
   tests = 0
   #wakeMs = 0
-  readonly #testing: (() => void)[] = []
+  readonly #pendingTests: (() => void)[] = []
 
   constructor(objects: readonly KubeObject[]) {
     super(objects)
@@ -40,7 +42,7 @@ export class FailingMachine extends SyncSimulation {
       },
       test: async (candidate) => {
         this.tests++
-        await new Promise<void>((resolve) => this.#testing.push(resolve))
+        await new Promise<void>((resolve) => this.#pendingTests.push(resolve))
         await failIfDown('disk', 'fork')
         return this.#rejectionOf(candidate)
       },
@@ -57,11 +59,11 @@ export class FailingMachine extends SyncSimulation {
 
   /** Advances the clock by this many seconds, and lets the synchronizer work in each step. */
   async pass(seconds: number): Promise<this> {
-    for (let steps = 4 * seconds; steps > 0; steps--) {
+    for (let elapsedMs = 0; elapsedMs < 1000 * seconds; elapsedMs += stepMs) {
       await this.runPushes()
-      this.nowMs += 250
+      this.nowMs += stepMs
       if (this.synchronizer.state.phase === 'reloading') await this.run(1)
-      for (const resolve of this.#testing.splice(0)) resolve()
+      for (const resolve of this.#pendingTests.splice(0)) resolve()
       if (this.nowMs >= this.#wakeMs) this.synchronizer.dispatch({ kind: 'elapsed' })
       this.synchronizer.tick()
     }

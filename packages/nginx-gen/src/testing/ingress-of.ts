@@ -69,17 +69,15 @@ export function ingressOf(
     problems: [...problems, ...inferred.problems],
     servicePorts: [...inferred.snapshot.services].flatMap((service) =>
       (service.spec?.ports ?? []).map(({ port, name }) =>
-        [port, name ?? port].map((one) => `${keyOf(service)}:${one}`),
+        [port, name ?? port].map((numberOrName) => `${keyOf(service)}:${numberOrName}`),
       ),
     ),
     doubt: ({ host }, _, isServed) => {
       const name = host.replace(/:\d+$/, '').toLowerCase()
-      const otherServer = isAlone
+      const otherRule = isAlone
         ? undefined
         : findOtherControllerRule(inferred.snapshot, model, [...accepted, ...rejected], name, isServed)
-      return (
-        otherServer && `${otherServer} may serve ${name}; use toReach, or name the class to simulate with ingressClass`
-      )
+      return otherRule && `${otherRule} may serve ${name}; use toReach, or name the class to simulate with ingressClass`
     },
     request: (request) => simulateController(model, readRequest(request)).branches[0].trace,
   }

@@ -19,23 +19,18 @@ export function findOtherControllerRule(
   host: string,
   isServed: boolean,
 ): string | undefined {
-  const names = coveringHostnames(host).filter((name) => name !== '*' || !isServed)
-  const ownObjects = new Set(
-    [
-      ...ownIngresses,
-      ...(gateway?.resolution.gateways ?? []).flatMap((one) => [one, ...one.listenerSets]).map(({ ref }) => ref),
-    ].map(printRef),
-  )
+  const matchingHosts = coveringHostnames(host).filter((name) => name !== '*' || !isServed)
+  const ownParents = (gateway?.resolution.gateways ?? []).flatMap((parent) => [parent, ...parent.listenerSets])
+  const ownObjects = new Set([...ownIngresses, ...ownParents.map(({ ref }) => ref)].map(printRef))
   for (const ingress of snapshot.ingresses) {
     const { rules = [], defaultBackend } = ingress.spec ?? {}
     const hosts = [...rules.map((rule) => rule.host || '*'), ...(defaultBackend ? ['*'] : [])]
     const name = printRef(refOf(ingress, 'Ingress'))
-    if (!ownObjects.has(name) && hosts.some((one) => names.includes(one)))
+    if (!ownObjects.has(name) && hosts.some((ruleHost) => matchingHosts.includes(ruleHost)))
       return `${name} of class ${classOf(ingress) ?? '(none)'}`
   }
-  for (const route of [snapshot.httpRoutes, snapshot.grpcRoutes, snapshot.tlsRoutes].flatMap((all) => [
-    ...(all ?? []),
-  ])) {
+  const { httpRoutes = [], grpcRoutes = [], tlsRoutes = [] } = snapshot
+  for (const route of [...httpRoutes, ...grpcRoutes, ...tlsRoutes]) {
     for (const parentRef of route.spec?.parentRefs ?? []) {
       const key = parentKey(refOf(route), parentRef)
       const { listeners = [{ hostname: '*' }], gatewayClassName = '(not known)' } =
@@ -43,7 +38,8 @@ export function findOtherControllerRule(
       const hosts = route.spec?.hostnames?.length
         ? route.spec.hostnames
         : listeners.map(({ hostname = '*' }) => hostname)
-      if (key !== '' && !ownObjects.has(key) && hosts.some((one) => names.includes(one)))
+      const hasOtherParent = key !== '' && !ownObjects.has(key)
+      if (hasOtherParent && hosts.some((ruleHost) => matchingHosts.includes(ruleHost)))
         return `${printRef(refOf(route))} on ${key} of class ${gatewayClassName}`
     }
   }

@@ -11,8 +11,8 @@ export interface RequestTable {
   readonly rows: readonly RequestRow[]
 }
 
-const serverBlock = (name: string, names: string, more = ''): string =>
-  `server { listen 80 ${more}; server_name ${names}; location / { return 200 ${name}; } location /pass { proxy_pass http://${name}; } }`
+const serverBlock = (name: string, names: string, listenOptions = ''): string =>
+  `server { listen 80 ${listenOptions}; server_name ${names}; location / { return 200 ${name}; } location /pass { proxy_pass http://${name}; } }`
 
 /**
  * The tables of nginx's behaviour. To run them on a real nginx, the caller must define the upstreams and a password

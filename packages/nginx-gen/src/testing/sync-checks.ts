@@ -18,7 +18,7 @@ type Running = Pick<SyncSimulation, 'nginx'>
 
 /** Returns the nginx.conf and shared memory that the pipeline currently wants nginx to have. */
 export function wantedBy(cluster: SimulatedCluster): Running {
-  const { frame: baseConfig, outputs } = cluster.updated()
+  const { baseConfig, outputs } = cluster.updated()
   return { nginx: { text: baseConfig.textWith(outputs.classes.values()), data: wholeData(outputs) } }
 }
 
@@ -67,10 +67,10 @@ export function answerOf({ nginx }: Running, host: string, uri = '/'): string {
  * Returns the incremental pipeline's output and the result of translating the whole cluster at once. The two should be
  * equal.
  */
-export function withFullTranslation(world: SimulatedCluster): readonly [object, object] {
-  const pipeline = world.updated()
-  const { value: model, problems } = translateCluster(world.snapshot(), pipeline.options.options)
-  const { frame: baseConfig, outputs } = pipeline
+export function withFullTranslation(cluster: SimulatedCluster): readonly [object, object] {
+  const pipeline = cluster.updated()
+  const { value: model, problems } = translateCluster(cluster.snapshot(), pipeline.options.options)
+  const { baseConfig, outputs } = pipeline
   const defaultCertificate = `/files/${defaultCertificateFile(model, '').name}`
   const whole = renderRouted(model, { filesDir: '/files', defaultCertificate })
   // Ignores `NGX_BACKEND`: the pipeline reports a missing Service for every Ingress that uses it, and the full
@@ -84,14 +84,14 @@ export function withFullTranslation(world: SimulatedCluster): readonly [object, 
         .entries()
         .map(([name]) => name)
         .sort(),
-      frame: baseConfig.id,
+      baseConfigId: baseConfig.id,
       problems: printed(outputs.problems.values()),
       model: comparable(pipeline.model()),
     },
     {
-      data: dynamicData(model, (name) => world.addresses.get(name) ?? [], whole.table),
+      data: dynamicData(model, (name) => cluster.addresses.get(name) ?? [], whole.table),
       classes: whole.classes,
-      frame: whole.classes.length > 0 ? whole.frame : printConfig(whole.tree),
+      baseConfigId: whole.classes.length > 0 ? whole.frame : printConfig(whole.tree),
       problems: printed(problems),
       model: comparable(model),
     },

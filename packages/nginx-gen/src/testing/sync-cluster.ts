@@ -56,11 +56,11 @@ export class SimulatedCluster {
   constructor(
     objects: readonly KubeObject[],
     flags: Partial<ControllerOptions> = {},
-    more: Partial<PipelineOptions> = {},
+    overrides: Partial<PipelineOptions> = {},
   ) {
-    for (const one of objects) this.#objects.set(`${one.kind} ${keyOf(one)}`, one)
+    for (const object of objects) this.#objects.set(`${object.kind} ${keyOf(object)}`, object)
     const options = { ...simulatedOptions, ...flags }
-    this.#options = { options, paths: {}, routes: 'data', filesDir: '/files', fallbackCertificate: 'PEM', ...more }
+    this.#options = { options, paths: {}, routes: 'data', filesDir: '/files', fallbackCertificate: 'PEM', ...overrides }
     this.pipeline = this.newPipeline()
   }
 
@@ -74,12 +74,12 @@ export class SimulatedCluster {
   }
 
   put(...objects: readonly KubeObject[]): this {
-    for (const one of objects) this.#objects.set(`${one.kind} ${keyOf(one)}`, one)
+    for (const object of objects) this.#objects.set(`${object.kind} ${keyOf(object)}`, object)
     return this.#changed(objects)
   }
 
   remove(...objects: readonly KubeObject[]): this {
-    for (const one of objects) this.#objects.delete(`${one.kind} ${keyOf(one)}`)
+    for (const object of objects) this.#objects.delete(`${object.kind} ${keyOf(object)}`)
     return this.#changed(objects)
   }
 
@@ -129,10 +129,10 @@ export class SimulatedCluster {
 
   #changed(objects: readonly KubeObject[]): this {
     this.#snapshot = undefined
-    for (const one of objects)
+    for (const object of objects)
       this.note({
-        kind: collections[one.kind ?? ''] ?? 'kinds',
-        key: one.kind === 'EndpointSlice' ? serviceOf(one) : keyOf(one),
+        kind: collections[object.kind ?? ''] ?? 'kinds',
+        key: object.kind === 'EndpointSlice' ? serviceOf(object) : keyOf(object),
       })
     return this
   }

@@ -37,10 +37,13 @@ export function hostDenials({ locations }: Server, changes: readonly (AccessChan
     const { match, path } = location.route
     return match === 'regex' ? patternOf(location, at) : { match, path, route: at }
   })
-  const routes = changes.map((change) => ({
-    denies: change === 'gained-on-https' ? ('https' as const) : isGain(change) ? ('all' as const) : undefined,
-  }))
+  const routes = changes.map((change) => ({ denies: deniedSchemes(change) }))
   return { ...indexPaths(paths), routes }
+}
+
+function deniedSchemes(change: AccessChange | undefined): 'all' | 'https' | undefined {
+  if (change === 'gained-on-https') return 'https'
+  return isGain(change) ? 'all' : undefined
 }
 
 /**

@@ -66,7 +66,8 @@ export function gainsProtection(
 }
 
 /**
- * Returns the access checks of a location. Plain HTTP cannot bypass a client certificate if it is redirected to HTTPS.
+ * Returns the access checks of a location. If it redirects plain HTTP to HTTPS, its client certificate check covers all
+ * requests.
  */
 function locationAccess({ features, route }: Location, server: Server, settings: Settings): PathAccess {
   const access = readAccess(features, route.path, settings, server)
@@ -81,18 +82,17 @@ function locationAccess({ features, route }: Location, server: Server, settings:
  * that matches the shortest URI of the new path.
  */
 function createLocationFinder(locations: readonly Location[]): (route: Route) => Location | undefined {
-  const byPath = new Map(locations.map((one) => [`${one.route.match} ${one.route.path}`, one]))
-  const byRule = new Map(locations.map((one) => [one.route.rulePath, one]))
+  const byPath = new Map(locations.map((location) => [`${location.route.match} ${location.route.path}`, location]))
+  const byRule = new Map(locations.map((location) => [location.route.rulePath, location]))
   return ({ match, path, rulePath }) => {
     // `rulePath` is the path as written in the Ingress, which stays the same when a host's paths become regexes.
-    const same = byPath.get(`${match} ${path}`) ?? (match === 'regex' ? byRule.get(rulePath) : undefined)
-    if (same !== undefined) return same
+    const withSamePath = byPath.get(`${match} ${path}`) ?? (match === 'regex' ? byRule.get(rulePath) : undefined)
+    if (withSamePath !== undefined) return withSamePath
     const uri = match === 'regex' ? literalStart(path) || '/' : path
     // Locations are sorted longest path first, so the first match is the most specific.
-    return locations.find(({ route }) =>
-      route.match === 'regex'
-        ? compilePattern(`^${route.path}`, true)?.test(uri)
-        : route.match === 'prefix' && uri.startsWith(route.path),
-    )
+    return locations.find(({ route }) => {
+      if (route.match === 'regex') return compilePattern(`^${route.path}`, true)?.test(uri)
+      return route.match === 'prefix' && uri.startsWith(route.path)
+    })
   }
 }

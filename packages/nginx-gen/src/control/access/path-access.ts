@@ -64,7 +64,9 @@ function kindsOf({ checks }: PathAccess): readonly CheckKind[] {
 }
 
 function subsetsOf<T>(items: readonly T[]): readonly (readonly T[])[] {
-  return Array.from({ length: 2 ** items.length }, (_, bits) => items.filter((_, at) => bits & (1 << at)))
+  let subsets: (readonly T[])[] = [[]]
+  for (const item of items) subsets = [...subsets, ...subsets.map((subset) => [...subset, item])]
+  return subsets
 }
 
 /**
@@ -74,10 +76,10 @@ function subsetsOf<T>(items: readonly T[]): readonly (readonly T[])[] {
 function admits(access: PathAccess, passed: readonly CheckKind[]): boolean {
   const kinds = kindsOf(access).filter((kind) => kind !== 'certificate')
   const passes = (kind: CheckKind): boolean => passed.includes(kind) || (kind === 'allowlist' && access.allowsAll)
-  const ranges = kinds.filter((kind) => kind === 'allowlist' || kind === 'denylist')
-  const others = kinds.filter((kind) => kind !== 'allowlist' && kind !== 'denylist')
-  if (!access.satisfiesAny || others.length === 0) return kinds.every(passes)
+  const rangeChecks = kinds.filter((kind) => kind === 'allowlist' || kind === 'denylist')
+  const authChecks = kinds.filter((kind) => kind !== 'allowlist' && kind !== 'denylist')
+  if (!access.satisfiesAny || authChecks.length === 0) return kinds.every(passes)
   // With `satisfy any`, being absent from a deny list is not enough: the client must be on the allow list or
   // authenticate.
-  return (ranges.includes('allowlist') && ranges.every(passes)) || others.some(passes)
+  return (rangeChecks.includes('allowlist') && rangeChecks.every(passes)) || authChecks.some(passes)
 }

@@ -24,11 +24,15 @@ export interface SettingsPair {
 export type HasAnnotation = (...names: readonly string[]) => boolean
 
 /** For each kind of check: the annotations that add it, and the ConfigMap key that applies if none of them is set. */
-const checkSources: readonly (readonly [CheckKind, readonly string[], (keyof Settings)?])[] = [
-  ['allowlist', ['allowlist-source-range', 'whitelist-source-range'], 'whitelist-source-range'],
-  ['denylist', ['denylist-source-range'], 'denylist-source-range'],
-  ['external', ['auth-url'], 'global-auth-url'],
-  ['basic', ['auth-type']],
+const checkSources: readonly { kind: CheckKind; annotations: readonly string[]; setting?: keyof Settings }[] = [
+  {
+    kind: 'allowlist',
+    annotations: ['allowlist-source-range', 'whitelist-source-range'],
+    setting: 'whitelist-source-range',
+  },
+  { kind: 'denylist', annotations: ['denylist-source-range'], setting: 'denylist-source-range' },
+  { kind: 'external', annotations: ['auth-url'], setting: 'global-auth-url' },
+  { kind: 'basic', annotations: ['auth-type'] },
 ]
 
 /** Returns the access checks of a path. `features` holds the parsed values of its annotations. */
@@ -72,7 +76,9 @@ export function annotationsOf({ metadata }: Ingress, prefix: string): HasAnnotat
  * an annotation is invalid: it has no parsed values, so only the annotation names show which checks were intended.
  */
 export function withUnusableChecks(access: PathAccess, hasAnnotation: HasAnnotation): PathAccess {
-  const placeholders = checkSources.filter(([, names]) => hasAnnotation(...names)).map(([kind]) => [kind, 'unusable'])
+  const placeholders = checkSources
+    .filter(({ annotations }) => hasAnnotation(...annotations))
+    .map(({ kind }) => [kind, 'unusable'])
   return { ...access, checks: { ...access.checks, ...Object.fromEntries(placeholders) }, satisfiesAny: false }
 }
 
@@ -80,8 +86,8 @@ export function withUnusableChecks(access: PathAccess, hasAnnotation: HasAnnotat
  * Returns `after` with each check that it inherits from the ConfigMap reset to its value in `before`, so that only the
  * object's own changes are compared.
  *
- * @param isSameObject - whether the same object served the path before. If so, an inherited check that appears while
- * the ConfigMap is unchanged was enabled by that object, and is kept.
+ * @param isSameObject - whether the same object served the path before. That object can enable an inherited check
+ * itself, for example by removing `enable-global-auth: "false"`. Such a check is not reset.
  */
 export function withoutInheritedChanges(
   before: PathAccess,
@@ -90,11 +96,12 @@ export function withoutInheritedChanges(
   { running, wanted }: SettingsPair,
   isSameObject: boolean,
 ): PathAccess {
-  const inherited = checkSources.flatMap(([kind, names, key]) => {
-    if (key === undefined || hasAnnotation(...names)) return []
-    const isSwitchedOn = isSameObject && before.checks[kind] === undefined && deepEqual(running[key], wanted[key])
-    return isSwitchedOn ? [] : kind
+  const inherited = checkSources.flatMap(({ kind, annotations, setting }) => {
+    if (setting === undefined || hasAnnotation(...annotations)) return []
+    const isNewCheck = before.checks[kind] === undefined
+    const isEnabledByObject = isSameObject && isNewCheck && deepEqual(running[setting], wanted[setting])
+    return isEnabledByObject ? [] : kind
   })
   const checks = { ...after.checks, ...Object.fromEntries(inherited.map((kind) => [kind, before.checks[kind]])) }
-  return { ...after, checks, allowsAll: (inherited.includes('allowlist') ? before : after).allowsAll }
+  return { ...after, checks, allowsAll: inherited.includes('allowlist') ? before.allowsAll : after.allowsAll }
 }

@@ -43,17 +43,14 @@ export function routeChanges(
 ): readonly MatchChange[] {
   return wanted.route.rules.flatMap((rule) =>
     rule.matches.flatMap((match) => {
-      const old = running && findRule(running.route, match)
+      const runningMatch = running && findRule(running.route, match)
       const changes = rule.targets.map((target) => {
-        // Compare with the running target that has the same backend, or else with the rule's first target.
-        const oldTarget = old?.rule.targets.find((one) => backendOf(one) === backendOf(target)) ?? old?.rule.targets[0]
         const before =
-          running && old && oldTarget
-            ? targetAccess(running, { ...old, target: oldTarget }, settings.running)
-            : openAccess
+          running && runningMatch ? runningAccess(running, runningMatch, target, settings.running) : openAccess
         const after = targetAccess(wanted, { rule, match, target }, settings.running)
         const hasAnnotation = annotationsOfTarget(wanted, target)
-        return compareAccess(before, withoutInheritedChanges(before, after, hasAnnotation, settings, old !== undefined))
+        const wasServed = runningMatch !== undefined
+        return compareAccess(before, withoutInheritedChanges(before, after, hasAnnotation, settings, wasServed))
       })
       // Report one change for the match. Added protection on any of its targets takes priority.
       const change = changes.find(isGain) ?? changes.find((one) => one !== undefined)
@@ -72,15 +69,28 @@ interface RuleMatch {
  */
 function findRule({ rules }: ResolvedRoute, wanted: ResolvedMatch): RuleMatch | undefined {
   const all = rules.flatMap((rule) => rule.matches.map((match) => ({ rule, match })))
-  const covers = ({ pathType, path, method, headers, queryParams }: ResolvedMatch): boolean =>
-    method === undefined &&
-    headers.length + queryParams.length === 0 &&
+  const covers = ({ pathType, path, method, headers, queryParams }: ResolvedMatch): boolean => {
+    const matchesOnPathOnly = method === undefined && headers.length + queryParams.length === 0
+    if (!matchesOnPathOnly) return false
+    if (pathType !== 'PathPrefix') return path === wanted.path
     // A prefix is stored without its trailing slash, so the prefix `/` is stored as the empty string.
-    (pathType === 'PathPrefix' ? path === '' || `${wanted.path}/`.startsWith(`${path}/`) : path === wanted.path)
-  return (
-    all.find(({ match }) => deepEqual(match, wanted)) ??
-    all.filter(({ match }) => covers(match)).sort((a, b) => b.match.path.length - a.match.path.length)[0]
-  )
+    return path === '' || `${wanted.path}/`.startsWith(`${path}/`)
+  }
+  const identical = all.find(({ match }) => deepEqual(match, wanted))
+  if (identical !== undefined) return identical
+  const covering = all.filter(({ match }) => covers(match))
+  return covering.sort((a, b) => b.match.path.length - a.match.path.length)[0]
+}
+
+/** Returns the checks of the running target that has the same backend as `wanted`, or else of the rule's first target. */
+function runningAccess(
+  running: RouteAttachment,
+  { rule, match }: RuleMatch,
+  wanted: RuleTarget,
+  settings: Settings,
+): PathAccess {
+  const target = rule.targets.find((other) => backendOf(other) === backendOf(wanted)) ?? rule.targets[0]
+  return target === undefined ? openAccess : targetAccess(running, { rule, match, target }, settings)
 }
 
 function backendOf({ backend }: RuleTarget): string | undefined {
@@ -116,6 +126,8 @@ function annotationsOfTarget({ route, features, policy }: RouteAttachment, targe
   const featureSets = [features[extensionKey(route.ref.namespace, extensions)], policy?.features]
   // An ExtensionRef filter that cannot be read may have been an access check, so it counts as `auth-url` too.
   const hasAuth = filter !== undefined || (target.failure !== undefined && extensions.length > 0)
-  return (...names) =>
-    (hasAuth && names.includes('auth-url')) || featureSets.some((one) => one && isGiven(one, ...names))
+  return (...names) => {
+    if (hasAuth && names.includes('auth-url')) return true
+    return featureSets.some((values) => values && isGiven(values, ...names))
+  }
 }

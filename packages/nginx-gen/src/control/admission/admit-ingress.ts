@@ -8,7 +8,6 @@ import {
   type ClusterSnapshot,
   type Ingress,
   keyOf,
-  type ObjectCollection,
   type ObjectRef,
   objectKey,
   type Problem,
@@ -30,6 +29,7 @@ import { defaultExtendedOptions, type ExtendedOptions } from '../../read/model/e
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 import { inspect, ownClass, selectIngresses, watchedNamespace } from '../../read/translate/select.ts'
+import { collectionOf } from '../quarantine/collection-of.ts'
 import { regexWarnings } from './regex-warnings.ts'
 
 /** The admission webhook's decision on one object. */
@@ -52,10 +52,10 @@ export interface Admission {
 export function admitIngress(
   snapshot: ClusterSnapshot,
   ingress: Ingress,
-  given: Partial<ExtendedOptions> = {},
+  givenOptions: Partial<ExtendedOptions> = {},
 ): Admission {
-  return admitAmong(snapshot, ingress, given, (claimant) =>
-    whyNotAdmitted(claimant, claimantsOf(snapshot, given), recordedOwners(snapshot, given)),
+  return admitAmong(snapshot, ingress, givenOptions, (claimant) =>
+    whyNotAdmitted(claimant, claimantsOf(snapshot, givenOptions), recordedOwners(snapshot, givenOptions)),
   )
 }
 
@@ -68,10 +68,10 @@ export function admitIngress(
 export function admitAmong(
   snapshot: ClusterSnapshot,
   ingress: Ingress,
-  given: Partial<ExtendedOptions>,
+  givenOptions: Partial<ExtendedOptions>,
   ownershipError: (claimant: Claimant) => string | undefined,
 ): Admission {
-  const options = { ...defaultExtendedOptions, ...definedOptions(given) }
+  const options = { ...defaultExtendedOptions, ...definedOptions(givenOptions) }
   if (ingress.metadata?.deletionTimestamp !== undefined) return allowed([])
   const unsafeValue = inspect(ingress, options)
   if (unsafeValue !== undefined) return rejection(`${unsafeValue.path}: ${unsafeValue.message}`)
@@ -86,6 +86,16 @@ export function admitAmong(
     ? ownershipError(ingressClaimant(ingress, options.annotationsPrefix))
     : undefined
   if (ownershipMessage !== undefined) return rejection(ownershipMessage)
+  return admitTranslated(snapshot, ingress, options, settings)
+}
+
+/** Runs the checks that need the Ingress translated together with the others in the snapshot. */
+function admitTranslated(
+  snapshot: ClusterSnapshot,
+  ingress: Ingress,
+  options: ExtendedOptions,
+  settings: Settings,
+): Admission {
   // COMPAT: the Ingress is checked as the newest one, whatever its age (CheckIngress appends it to the list).
   const withNewIngress = withIngress(snapshot, {
     ...ingress,
@@ -176,8 +186,7 @@ export function strictPathError(ingress: Ingress): string | undefined {
 
 /**
  * Returns an error if another Ingress already serves one of this Ingress's hosts and paths. The check uses the
- * translated locations. There, the Prefix path `/a` has the two locations `/a/` and `= /a`, and an Exact rule for `/a`
- * takes over the second.
+ * translated locations, in which the Prefix path `/a` has become the two locations `/a/` and `= /a`.
  *
  * COMPAT: an Ingress with `canary: "false"` skips the check (controller.go, checkOverlap).
  */
@@ -188,18 +197,16 @@ function findOverlap(
   options: ControllerOptions,
 ): string | undefined {
   const canaryValue = canaryAnnotationOf(ingress, options)
-  if (canaryValue === 'no') return undefined
-  const servedBy = canaryValue === 'yes' ? canariesAt(withNewIngress, ingress, options) : ownersIn(model)
+  if (canaryValue === 'false') return undefined
+  const isCanary = canaryValue === 'true'
+  const servedBy = isCanary ? canariesAt(withNewIngress, ingress, options) : ownersIn(model)
+  // A canary conflicts with another canary. Any other Ingress conflicts only with one that has no `canary` annotation.
+  const conflicts = ({ namespace, name }: ObjectRef): boolean => {
+    if (objectKey(namespace, name) === keyOf(ingress)) return false
+    return isCanary || canaryAnnotationOf(withNewIngress.ingresses.get(name, namespace), options) === 'absent'
+  }
   for (const { host, path } of pathsOf(ingress)) {
-    const others = servedBy.get(hostPathKey(host, path)) ?? []
-    // A canary conflicts with another canary. Any other Ingress conflicts only with one that has no `canary`
-    // annotation.
-    const other = others.find(
-      (one) =>
-        objectKey(one.namespace, one.name) !== keyOf(ingress) &&
-        (canaryValue === 'yes' ||
-          canaryAnnotationOf(withNewIngress.ingresses.get(one.name, one.namespace), options) === 'absent'),
-    )
+    const other = servedBy.get(hostPathKey(host, path))?.find(conflicts)
     if (other !== undefined)
       return `host "${host}" and path "${path}" is already defined in ingress ${objectKey(other.namespace, other.name)}`
   }
@@ -233,7 +240,7 @@ function ownersIn(model: Model): Owners {
 function canariesAt(withNewIngress: ClusterSnapshot, ingress: Ingress, options: ControllerOptions): Owners {
   const owners = new Map<string, ObjectRef[]>()
   for (const other of selectIngresses(withNewIngress, options).value) {
-    if (keyOf(other) === keyOf(ingress) || canaryAnnotationOf(other, options) !== 'yes') continue
+    if (keyOf(other) === keyOf(ingress) || canaryAnnotationOf(other, options) !== 'true') continue
     for (const { host, path } of pathsOf(other)) owners.set(hostPathKey(host, path), [refOf(other, 'Ingress')])
   }
   return owners
@@ -251,11 +258,11 @@ function hostPathKey(host: string, path: string): string {
   return `${host}\n${path}`
 }
 
-function canaryAnnotationOf(ingress: Ingress | undefined, options: ControllerOptions): 'absent' | 'yes' | 'no' {
+function canaryAnnotationOf(ingress: Ingress | undefined, options: ControllerOptions): 'absent' | 'true' | 'false' {
   const value = ingress?.metadata?.annotations?.[`${options.annotationsPrefix}/canary`]
   if (value === undefined) return 'absent'
   // These are the spellings of true that Go's `strconv.ParseBool` accepts.
-  return ['1', 't', 'T', 'true', 'TRUE', 'True'].includes(value) ? 'yes' : 'no'
+  return ['1', 't', 'T', 'true', 'TRUE', 'True'].includes(value) ? 'true' : 'false'
 }
 
 function annotationNames(ingress: Ingress): readonly string[] {
@@ -269,15 +276,8 @@ function settingsOf(snapshot: ClusterSnapshot, options: ControllerOptions): Sett
 }
 
 function withIngress(snapshot: ClusterSnapshot, ingress: Ingress): ClusterSnapshot {
-  const key = keyOf(ingress)
-  const others = [...snapshot.ingresses].filter((one) => keyOf(one) !== key)
-  const all = new Map([...others, ingress].map((one) => [keyOf(one), one] as const))
-  const ingresses: ObjectCollection<Ingress> = {
-    size: all.size,
-    get: (name, namespace) => all.get(objectKey(namespace, name)),
-    [Symbol.iterator]: () => all.values(),
-  }
-  return { ...snapshot, ingresses }
+  const others = [...snapshot.ingresses].filter((other) => keyOf(other) !== keyOf(ingress))
+  return { ...snapshot, ingresses: collectionOf([...others, ingress]) }
 }
 
 function isRefTo(object: Problem['object'], ingress: Ingress): boolean {

@@ -21,25 +21,25 @@ export function admitRoute(
   ownershipError: (claimant: Claimant) => string | undefined = () => undefined,
 ): Admission {
   const none = collectionOf<never>([])
-  const routeIfOfKind = (kind: string): GatewaySnapshot['httpRoutes'] & object =>
-    route.kind === kind && !route.metadata?.deletionTimestamp ? collectionOf([route]) : none
+  const isBeingDeleted = Boolean(route.metadata?.deletionTimestamp)
+  const onlyRoute: GatewaySnapshot['httpRoutes'] = isBeingDeleted ? none : collectionOf([route])
   // Translate the cluster with this as its only route, and without Ingresses.
   const routeSnapshot: GatewaySnapshot = {
     ...snapshot,
     ingresses: none,
     endpointSlices: none,
-    httpRoutes: routeIfOfKind('HTTPRoute'),
-    grpcRoutes: routeIfOfKind('GRPCRoute'),
-    ...{ tlsRoutes: none, tcpRoutes: none, udpRoutes: none },
+    httpRoutes: route.kind === 'HTTPRoute' ? onlyRoute : none,
+    grpcRoutes: route.kind === 'GRPCRoute' ? onlyRoute : none,
+    tlsRoutes: none,
+    tcpRoutes: none,
+    udpRoutes: none,
   }
   const { problems } = translateCluster(routeSnapshot, options)
-  const message =
-    problems.find(({ object, reason }) => object.kind === route.kind && reason === 'TooLarge')?.message ??
-    (options.hostOwnership
-      ? claimantsOf(routeSnapshot, options)
-          .filter(({ ref }) => ref.kind === route.kind)
-          .map(ownershipError)
-          .find(Boolean)
-      : undefined)
+  let message = problems.find(({ object, reason }) => object.kind === route.kind && reason === 'TooLarge')?.message
+  if (message === undefined && options.hostOwnership) {
+    // A claimant is an object together with the hostnames that it wants to use.
+    const claimants = claimantsOf(routeSnapshot, options).filter(({ ref }) => ref.kind === route.kind)
+    message = claimants.map(ownershipError).find(Boolean)
+  }
   return { isAllowed: message === undefined, message: message ?? '', warnings: [], configBytes: 0 }
 }

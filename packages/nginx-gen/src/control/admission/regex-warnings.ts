@@ -1,8 +1,6 @@
 // Admission warnings about hosts whose paths are regexes. If one Ingress uses `use-regex` or `rewrite-target`, all
 // paths of its host become regexes, and an Exact path no longer matches exactly. This is kept for compatibility with
 // ingress-nginx, so the webhook warns about it.
-//
-// Source: reference, quirks.
 
 import { type Ingress, keyOf, objectKey } from '@kubewire/kube-model'
 import { forcesRegex, rewrite } from '../../read/annotations/rewrite.ts'
@@ -22,16 +20,14 @@ function warningsOf({ host, locations }: Server, ingressKey: string): readonly s
   const rules = locations.filter(({ isDefaultBackend }) => !isDefaultBackend)
   const ownLocations = rules.filter((location) => ownerOf(location) === ingressKey)
   const otherIngresses = new Set(rules.map(ownerOf).filter((owner) => owner !== ingressKey))
-  const changesOthers = otherIngresses.size > 0 && ownLocations.some(isRegexLocation)
+  const plainLocations = ownLocations.filter((location) => !isRegexLocation(location))
+  const warnings = plainLocations.map((location) => plainPathWarning(host, location))
+  const affectsOtherIngresses = otherIngresses.size > 0 && ownLocations.some(isRegexLocation)
+  if (!affectsOtherIngresses) return warnings
+  const names = [...otherIngresses].join(', ')
   return [
-    ...(changesOthers
-      ? [
-          `host ${host}: rewrite-target or use-regex makes regexes of all its paths, also those of ${[...otherIngresses].join(', ')}`,
-        ]
-      : []),
-    ...ownLocations
-      .filter((location) => !isRegexLocation(location))
-      .map((location) => plainPathWarning(host, location)),
+    `host ${host}: rewrite-target or use-regex makes regexes of all its paths, also those of ${names}`,
+    ...warnings,
   ]
 }
 

@@ -48,7 +48,7 @@ export function predictSnippetFaults(
   const renderModel = renderModelOf(model, defaultConfigPaths, undefined, false)
   const problems: Problem[] = []
   const served = accepted.flatMap((ref) => snapshot.ingresses.get(ref.name, ref.namespace) ?? [])
-  const report = (object: ObjectRef, path: string, message: string | undefined, effect: string): void => {
+  const report = (object: ObjectRef, path: string, message: string | undefined, consequence: string): void => {
     if (message !== undefined)
       problems.push({
         code: 'NGX_CONFIG_DIRECTIVE',
@@ -56,7 +56,7 @@ export function predictSnippetFaults(
         object,
         path,
         message,
-        fallback: `${effect} until you correct or remove that line`,
+        fallback: `${consequence} until you correct or remove that line`,
       })
   }
   // Check each kind of snippet, first in the ConfigMap and then in each Ingress.
@@ -79,10 +79,7 @@ export function predictSnippetFaults(
       const servers = model.servers
         .filter(({ host }) => hosts.includes(host))
         .map((server) => renderServer(server, renderModel).server)
-      const snippetIdentities = new Set(nestedDirectives(snippetDirectives(text)).map(identityOf))
-      const conflict = nestedDirectives(plainTree(servers)).flatMap((parent) =>
-        conflictsIn(parent, snippetIdentities),
-      )[0]
+      const conflict = firstConflict(text, servers)
       report(
         ref,
         `metadata.annotations["${annotation}"]`,
@@ -93,18 +90,13 @@ export function predictSnippetFaults(
   }
   // Check the variables in the other annotations.
   for (const ingress of served) {
-    for (const {
-      names: [key],
-      value,
-    } of annotations) {
+    for (const { names, value: valueType } of annotations) {
+      const [key] = names
       const annotation = `${options.annotationsPrefix}/${key}`
       const text = annotationText(ingress, annotation, options.annotationsPrefix)
-      if (
-        text === undefined ||
-        !expandsInNginx.test(key) ||
-        parseValue(value, text, options.validatesAnnotations) === undefined
-      )
-        continue
+      if (text === undefined || !expandsInNginx.test(key)) continue
+      const isValid = parseValue(valueType, text, options.validatesAnnotations) !== undefined
+      if (!isValid) continue
       report(
         refOf(ingress, 'Ingress'),
         `metadata.annotations["${annotation}"]`,
@@ -151,29 +143,34 @@ function snippetError(
   )
   const [problem] = [...problems, ...checkConfig(tree)]
   if (problem !== undefined) return problem.message
-  for (const { name, args } of nestedDirectives(plainTree(value))) {
-    // Skip the arguments in which `$` may be part of a regex rather than a variable.
-    const expandedArgs =
-      name === 'rewrite'
-        ? args.slice(1)
-        : name === 'if'
-          ? args.slice(0, 1)
-          : /^(?:location|modsecurity_rules)$/.test(name)
-            ? []
-            : args
-    const unknown = variableError(expandedArgs.join(' '), served, { settings, options })
+  for (const directive of nestedDirectives(plainTree(value))) {
+    const unknown = variableError(argumentsWithVariables(directive).join(' '), served, { settings, options })
     if (unknown !== undefined) return unknown
-    const zone =
-      name === 'limit_req'
-        ? /zone=(\S+)/.exec(args.join(' '))?.[1]
-        : /^(?:proxy_cache|limit_conn)$/.test(name)
-          ? args[0]
-          : undefined
+    const zone = zoneOf(directive)
     // `off` and a name with a variable need no zone at startup.
-    if (zone !== undefined && !/^off$|\$/.test(zone) && !settings['http-snippet'].includes(`zone=${zone}`))
-      return `the http-snippet does not define the zone ${zone}`
+    if (zone === undefined || zone === 'off' || zone.includes('$')) continue
+    if (!settings['http-snippet'].includes(`zone=${zone}`)) return `the http-snippet does not define the zone ${zone}`
   }
   return undefined
+}
+
+/** Returns the arguments in which `$` begins a variable, rather than being part of a regex. */
+function argumentsWithVariables({ name, args }: PlainNode): readonly string[] {
+  if (name === 'rewrite') return args.slice(1)
+  if (name === 'if') return args.slice(0, 1)
+  return name === 'location' || name === 'modsecurity_rules' ? [] : args
+}
+
+/** Returns the shared memory zone that a directive uses, if any. */
+function zoneOf({ name, args }: PlainNode): string | undefined {
+  if (name === 'limit_req') return /zone=(\S+)/.exec(args.join(' '))?.[1]
+  return name === 'proxy_cache' || name === 'limit_conn' ? args[0] : undefined
+}
+
+/** Returns the first conflict between a snippet and the rest of the server blocks that contain it. */
+function firstConflict(snippet: string, servers: ConfigTree): string | undefined {
+  const snippetIdentities = new Set(nestedDirectives(snippetDirectives(snippet)).map(identityOf))
+  return nestedDirectives(plainTree(servers)).flatMap((parent) => conflictsIn(parent, snippetIdentities))[0]
 }
 
 /** Returns a key that is equal for two directives which nginx considers duplicates. */
@@ -198,11 +195,13 @@ function conflictsIn(parent: PlainNode, snippetIdentities: ReadonlySet<string>):
       return [`${identity} appears twice in one block`]
     seen.add(identity)
     if (parent.name !== 'location' || node.name !== 'location') return []
-    // nginx allows no location inside an exact one. Elsewhere, a nested location must be a regex or extend its parent's
-    // path.
-    const isInside =
-      parent.args[0] !== '=' &&
-      (node.args[0]?.startsWith('~') || node.args.at(-1)?.startsWith(parent.args.at(-1) ?? ''))
-    return isInside ? [] : [`${identity} cannot be nested in ${plainLine(parent)}`]
+    return canNestLocation(node, parent) ? [] : [`${identity} cannot be nested in ${plainLine(parent)}`]
   })
+}
+
+/** nginx allows no location inside an exact one. Elsewhere, a nested location must be a regex or extend its parent's path. */
+function canNestLocation(child: PlainNode, parent: PlainNode): boolean {
+  if (parent.args[0] === '=') return false
+  if (child.args[0]?.startsWith('~')) return true
+  return child.args.at(-1)?.startsWith(parent.args.at(-1) ?? '') === true
 }

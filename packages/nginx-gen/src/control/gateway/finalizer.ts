@@ -28,14 +28,14 @@ export function planClassFinalizers(
     const { metadata = {}, spec } = gatewayClass
     const { name, finalizers = [], deletionTimestamp } = metadata
     const hasFinalizer = finalizers.includes(finalizer)
-    // Skip the classes of other controllers, and those whose finalizer already reflects whether they are in use.
-    if (spec?.controllerName !== options.gateway?.controllerName || hasFinalizer === usedClassNames.has(name)) return []
-    // Two changes are skipped:
-    // - removal, if this controller watches only one namespace and so may not see every Gateway. It still removes the
-    //   finalizer if the class is being deleted or the last replica is stopping.
-    // - addition to a class that is being deleted, which the API server forbids.
-    if (hasFinalizer ? options.watchNamespace && !deletionTimestamp && !isLastReplicaStopping : deletionTimestamp)
-      return []
+    if (spec?.controllerName !== options.gateway?.controllerName) return []
+    const needsFinalizer = usedClassNames.has(name)
+    if (hasFinalizer === needsFinalizer) return []
+    // The API server forbids adding a finalizer to an object that is being deleted.
+    if (needsFinalizer && deletionTimestamp) return []
+    // A controller that watches only one namespace may not see every Gateway, so it removes the finalizer only if it must.
+    const mustRemove = Boolean(deletionTimestamp) || isLastReplicaStopping
+    if (hasFinalizer && options.watchNamespace && !mustRemove) return []
     const changed = hasFinalizer ? finalizers.filter((one) => one !== finalizer) : [...finalizers, finalizer]
     return { ...gatewayClass, metadata: { ...metadata, finalizers: changed } }
   })

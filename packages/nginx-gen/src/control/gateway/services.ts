@@ -61,9 +61,8 @@ export function isGatewayService(
   if (owner?.kind !== 'Gateway' || metadata?.annotations?.[controllerAnnotation] !== controllerName) return false
   const { name = '' } = owner
   const gateway = gateways?.get(name, metadata.namespace)
-  return (
-    gateway !== undefined && owner.uid === (gateway.metadata?.uid ?? '') && metadata.name === gatewayServiceName(name)
-  )
+  if (gateway === undefined) return false
+  return owner.uid === (gateway.metadata?.uid ?? '') && metadata.name === gatewayServiceName(name)
 }
 
 /** A port of a Gateway's Service, with the local port of nginx that it forwards to. */
@@ -112,16 +111,13 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
   const wanted = gateways.flatMap(({ ref, object }) => {
     const ports = portsOf.get(printRef(ref))
     const current = snapshot.gateways?.get(ref.name, ref.namespace)
-    return ports === undefined || current === undefined || current.metadata?.deletionTimestamp
-      ? []
-      : serviceOf(object, ports, options)
+    const isDeleted = current === undefined || current.metadata?.deletionTimestamp
+    return ports === undefined || isDeleted ? [] : serviceOf(object, ports, options)
   })
   const needsApply = (service: Service): boolean => {
     const found = snapshot.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
-    return (
-      found === undefined ||
-      (isGatewayService(found, options, snapshot) && !deepEqual(comparedFields(found), comparedFields(service)))
-    )
+    if (found === undefined) return true
+    return isGatewayService(found, options, snapshot) && !deepEqual(comparedFields(found), comparedFields(service))
   }
   // A Service is obsolete if its Gateway now shares the address of the Ingresses, or belongs to another controller. A
   // missing GatewayClass does not count, because a load balancer address is hard to get back. When the Gateway is
@@ -130,11 +126,8 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
     const owner = snapshot.gateways?.get(metadata?.ownerReferences?.[0]?.name ?? '', metadata?.namespace)
     const controller =
       snapshot.gatewayClasses?.get(owner?.spec?.gatewayClassName ?? '')?.spec?.controllerName ?? options.controllerName
-    return (
-      owner !== undefined &&
-      !metadata?.deletionTimestamp &&
-      (sharesAddress(options, owner) || controller !== options.controllerName)
-    )
+    if (owner === undefined || metadata?.deletionTimestamp) return false
+    return sharesAddress(options, owner) || controller !== options.controllerName
   }
   // The ConfigMap also stores the last valid parameters of each GatewayClass in use, which apply if the current ones
   // become invalid.
@@ -159,21 +152,14 @@ function planPorts(
   gateways: readonly ResolvedGateway[],
   services: readonly Service[],
   { options, stream }: Model,
-  record: ConfigMap | undefined,
+  portsConfigMap: ConfigMap | undefined,
   lastGood: Readonly<Record<string, string>>,
 ): readonly InfrastructureWrite[] {
   const { first, last } = gatewayPortRange
   const size = last - first + 1
-  const recorded = recordedPorts(record)
-  const sockets = [...groupBy(gateways, ({ ref }) => ref.namespace).values()].flatMap((ofNamespace) =>
-    ofNamespace
-      .flatMap((one) => [...listenersBySocket(one).keys()])
-
-      // Each namespace may use only a limited number of ports. Recorded ports sort first and are always kept, even if
-      // an earlier release allocated more than that.
-      .sort((a, b) => Number(recorded.has(b)) - Number(recorded.has(a)))
-      .filter((socket, at) => at < budgets.gatewayPortsPerNamespace || recorded.has(socket)),
-  )
+  const recorded = recordedPorts(portsConfigMap)
+  const gatewaysByNamespace = groupBy(gateways, ({ ref }) => ref.namespace)
+  const sockets = [...gatewaysByNamespace.values()].flatMap((ofNamespace) => socketsWithinBudget(ofNamespace, recorded))
   const wanted = new Set(sockets)
   const taken = new Set<unknown>([
     ...recorded.values(),
@@ -186,7 +172,7 @@ function planPorts(
     ...Object.entries(options).flatMap(([name, value]) => (name.endsWith('Port') ? [value] : [])),
   ])
   // The key `allocated` stores the position at which the round-robin search continues.
-  let cursor = Math.abs(Number.parseInt(record?.data?.['allocated'] ?? '', 10)) || 0
+  let cursor = Math.abs(Number.parseInt(portsConfigMap?.data?.['allocated'] ?? '', 10)) || 0
   const allocate = (): number | undefined => {
     for (let step = 0; step < size; step++) {
       const port = first + ((cursor + step) % size)
@@ -203,14 +189,28 @@ function planPorts(
     ...lastGood,
     allocated: String(cursor),
   }
-  if (record === undefined ? entries.length === 0 : deepEqual(record.data, data)) return []
+  const isUpToDate = portsConfigMap === undefined ? entries.length === 0 : deepEqual(portsConfigMap.data, data)
+  if (isUpToDate) return []
   const [namespace = '', name = ''] = (options.gateway?.portsConfigMap ?? '').split('/')
   return [
     {
-      verb: record === undefined ? 'create' : 'update',
-      object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: record?.metadata ?? { namespace, name }, data },
+      verb: portsConfigMap === undefined ? 'create' : 'update',
+      object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: portsConfigMap?.metadata ?? { namespace, name }, data },
     },
   ]
+}
+
+/**
+ * Returns the sockets of one namespace's Gateways that get a local port. The number of ports per namespace is limited, but
+ * a socket that already has one always keeps it.
+ */
+function socketsWithinBudget(
+  gateways: readonly ResolvedGateway[],
+  recorded: ReadonlyMap<string, number>,
+): readonly string[] {
+  const sockets = gateways.flatMap((gateway) => [...listenersBySocket(gateway).keys()])
+  const recordedFirst = sockets.sort((a, b) => Number(recorded.has(b)) - Number(recorded.has(a)))
+  return recordedFirst.filter((socket, index) => index < budgets.gatewayPortsPerNamespace || recorded.has(socket))
 }
 
 /** Returns the key under which the ConfigMap records a port of a Gateway's Service. */
@@ -224,8 +224,8 @@ function serviceOf(
   { controllerName, ...options }: GatewayOptions,
 ): Service {
   const { serviceType = options.serviceType ?? '', ...parameters } = ports[0]?.parameters ?? {}
-  // The IP families of the requested addresses: true for IPv6, false for IPv4.
-  const families = new Set(spec?.addresses?.flatMap(({ value }) => (value ? value.includes(':') : [])))
+  const requestedAddresses = (spec?.addresses ?? []).flatMap(({ value }) => value || [])
+  const families = new Set(requestedAddresses.map((address) => (address.includes(':') ? 'IPv6' : 'IPv4')))
   // The policy `Local` preserves the client's address, which source ranges and rate limits need.
   const {
     externalTrafficPolicy = serviceType === 'LoadBalancer' ? 'Local' : undefined,
@@ -236,7 +236,7 @@ function serviceOf(
   const serviceParameters = [parameters.externalTrafficPolicy, ipFamilyPolicy, ipFamilies, sourceRanges]
   const { name = '', namespace = '', uid = '' } = metadata ?? {}
   // Never set `externalIPs`: a Gateway's owner could use them to capture traffic to any address (CVE-2020-8554).
-  const loadBalancerIP = serviceType === 'LoadBalancer' ? spec?.addresses?.find(({ value }) => value)?.value : undefined
+  const loadBalancerIP = serviceType === 'LoadBalancer' ? requestedAddresses[0] : undefined
   const gatewayLabels = {
     [`${gatewayGroup}/gateway-name`]: name,
     [`${gatewayGroup}/gateway-class-name`]: spec?.gatewayClassName ?? '',
@@ -315,10 +315,9 @@ export function planGatewaySlices(
     (service.spec?.ipFamilies ?? ['IPv4']).flatMap((family): readonly InfrastructureWrite[] => {
       const object = sliceOf(service, family, sources, recorded)
       const found = snapshot.endpointSlices.get(object.metadata?.name ?? '', object.metadata?.namespace)
-      return found !== undefined &&
-        deepEqual([found.endpoints ?? [], found.ports ?? []], [object.endpoints, object.ports])
-        ? []
-        : [{ verb: 'apply', object }]
+      const isUpToDate =
+        found && deepEqual([found.endpoints ?? [], found.ports ?? []], [object.endpoints, object.ports])
+      return isUpToDate ? [] : [{ verb: 'apply', object }]
     }),
   )
 }

@@ -11,7 +11,7 @@ function dictionary(options = {}) {
   const runs = []
   const letters = graph.table({ hasJournal: true, ...options })
   const lists = graph.table()
-  const list = graph.stage('frame', (letter) => {
+  const list = graph.stage('base-config', (letter) => {
     runs.push(letter)
     lists.put(letter, (letter === '*' ? letters.values() : letters.all(letter)).toSorted().join())
   })

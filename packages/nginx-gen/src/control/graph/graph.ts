@@ -23,8 +23,9 @@ import { type StageName, stageOrder } from './stage-order.ts'
 interface Cell {
   readonly stage: PipelineStage
   readonly key: string
+  /** The inputs that the cell read when it was last computed. */
   reads: string[]
-  /** The values that the cell put into tables, flattened into triples: table, key, value, table, key, value, … */
+  /** The arguments of the cell's `put` calls: table, key, value, table, key, value, … A flat list saves memory. */
   puts: unknown[]
 }
 
@@ -87,7 +88,7 @@ export class Graph {
     return this.#readers.delete(input)
   }
 
-  /** Marks every cell as dirty, except that of the first stage (`settings`), which is the caller. */
+  /** Marks every cell as dirty, except in the first stage. That stage, `settings`, is the one that calls this. */
   invalidateAll(): void {
     for (const { cells, dirty } of this.#stages.slice(1)) for (const key of cells.keys()) dirty.add(key)
   }
@@ -116,8 +117,10 @@ export class Graph {
   #compute(cell: Cell): void {
     const { stage, key, reads, puts } = cell
     for (const input of reads) remove(this.#readers, input, cell)
-    for (let at = 0; at < puts.length; at += 3)
-      (puts[at] as PipelineTable<unknown>).retract(puts[at + 1] as string, puts[at + 2])
+    for (let at = 0; at < puts.length; at += 3) {
+      const table = puts[at] as PipelineTable<unknown>
+      table.retract(puts[at + 1] as string, puts[at + 2])
+    }
     cell.reads = []
     cell.puts = []
     stage.cells.set(key, cell)
@@ -229,10 +232,14 @@ export class PipelineTable<V> {
     const { isEqual = Object.is, onChange, hasJournal } = this.#options
     for (const [key, before] of this.#touched) {
       const after = this.peek(key)
-      if (before.length === after.length && before.every((value, at) => isEqual(value, after[at] as V))) continue
+      const isUnchanged = before.length === after.length && before.every((value, at) => isEqual(value, after[at] as V))
+      if (isUnchanged) continue
       this.version++
-      // Keep the key's committed value in the journal, or drop the entry if the key has returned to that value.
-      if (hasJournal) this.commitValues([[key, this.#journal.has(key) ? this.#journal.get(key) : before[0]]])
+      if (hasJournal) {
+        // Keep the key's committed value in the journal, or drop the entry if the key has returned to that value.
+        const committed = this.#journal.has(key) ? this.#journal.get(key) : before[0]
+        this.commitValues([[key, committed]])
+      }
       this.#graph.invalidate(`${this.#name} ${key}`)
       this.#graph.invalidate(this.#name)
       onChange?.(key, before[0], after[0])

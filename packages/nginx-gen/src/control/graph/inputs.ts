@@ -19,7 +19,7 @@ import type { Graph } from './graph.ts'
 export interface ClusterView {
   /**
    * Returns the current objects. The collections may change in place. When a kind is added, the pipeline must be given
-   * a `PipelineChange` of kind `kinds`.
+   * a `PipelineChange` of kind `collections`.
    */
   snapshot(): GatewaySnapshot
   slicesOf(service: ObjectKey): readonly EndpointSlice[]
@@ -59,7 +59,7 @@ export function inputName({ kind, key }: PipelineChange): string {
  * of the call.
  */
 export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
-  const recorded = (
+  const withRecording = (
     kind: PipelineChange['kind'],
     objects: ObjectCollection<KubeObject>,
   ): ObjectCollection<KubeObject> => ({
@@ -76,12 +76,12 @@ export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
       return objects[Symbol.iterator]()
     },
   })
-  const kinds = Object.entries(view.snapshot()).map(([kind, objects]) => [
+  const collections = Object.entries(view.snapshot()).map(([kind, objects]) => [
     kind,
-    recorded(kind as PipelineChange['kind'], objects),
+    withRecording(kind as PipelineChange['kind'], objects),
   ])
   return {
-    snapshot: Object.fromEntries(kinds),
+    snapshot: Object.fromEntries(collections),
     slicesOf: (namespace, service) => {
       graph.read(inputName({ kind: 'endpointSlices', key: objectKey(namespace, service) }))
       return view.slicesOf(objectKey(namespace, service)).toSorted(compareObjects)

@@ -29,7 +29,7 @@ export const stageOrder = [
   'stream-routes', // all TLS, TCP and UDP routes
   'flag-services', // the default backend, and the TCP and UDP services of the ConfigMaps
   'backends', // one backend with its endpoints
-  'frame', // the base configuration: nginx.conf without the named locations that routes share
+  'base-config', // the base configuration: nginx.conf without the named locations that routes share
   'stream-nginx', // the configuration and the target files of the TCP/UDP nginx
 ] as const
 

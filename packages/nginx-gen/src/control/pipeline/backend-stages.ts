@@ -37,7 +37,7 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
     const definitions = outputs.backendDefinitions.peek(name)
     if (definitions.length === 0) return
     const { context, slicesOf, resolve, model } = settings()
-    const definition = definitions.reduce((best, one) => (takesPrecedence(one, best) ? one : best))
+    const definition = definitions.reduce((best, next) => (takesPrecedence(next, best) ? next : best))
     const backend = definition.hasEndpoints ? definition.backend : withEndpoints(definition.backend, context, slicesOf)
     outputs.backends.put(name, backend)
     outputs.putDiagnostics(diagnoseEndpoints(backend, definition.origin?.key, context, resolve))
@@ -58,10 +58,10 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
  * balancing. The newest Ingress that uses the backend as `spec.defaultBackend` wins; if there is none, the oldest
  * Ingress wins.
  */
-function takesPrecedence({ origin: one }: BackendDefinition, { origin: second }: BackendDefinition): boolean {
+function takesPrecedence({ origin: first }: BackendDefinition, { origin: second }: BackendDefinition): boolean {
   // Only definitions from Ingresses have an origin and compete.
-  if (one === undefined || second === undefined) return false
-  if (one.isFromDefaultBackend !== second.isFromDefaultBackend) return one.isFromDefaultBackend
-  const isOlder = compareAges(one, second) < 0
-  return one.isFromDefaultBackend ? !isOlder : isOlder
+  if (first === undefined || second === undefined) return false
+  if (first.isFromDefaultBackend !== second.isFromDefaultBackend) return first.isFromDefaultBackend
+  const isOlder = compareAges(first, second) < 0
+  return first.isFromDefaultBackend ? !isOlder : isOlder
 }

@@ -50,8 +50,8 @@ it('serves the default backend and TCP services that flags name, and reports an 
 
 it('does not render nginx.conf again when the endpoints of the default backend change', () => {
   const cluster = new SimulatedCluster(tea, { defaultBackendService: 'shop/tea' })
-  const { frame } = cluster.updated()
-  expect(cluster.put(endpoints).updated().frame).toBe(frame)
+  const { baseConfig } = cluster.updated()
+  expect(cluster.put(endpoints).updated().baseConfig).toBe(baseConfig)
 })
 
 it('writes endpoints into nginx.conf when there is no Lua', () => {
@@ -78,8 +78,8 @@ it.each([
   ],
   ['without a routing table', [settings({ 'location-snippet': 'location /a {}' })], [], false],
 ])('%s, the base configuration lists its routed hosts and settings classes', (_, objects, routed, hasClasses) => {
-  const { frame } = new SimulatedCluster([...backend('shop/tea'), ...objects], { gateway: undefined }).updated()
-  expect([[...frame.routed], frame.classes.length > 0]).toEqual([routed, hasClasses])
+  const { baseConfig } = new SimulatedCluster([...backend('shop/tea'), ...objects], { gateway: undefined }).updated()
+  expect([[...baseConfig.routingTableHosts], baseConfig.classes.length > 0]).toEqual([routed, hasClasses])
 })
 
 it('passes every host, backend and route to the transform of an extension', () => {

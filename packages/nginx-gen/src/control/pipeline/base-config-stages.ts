@@ -1,7 +1,7 @@
 // The last stages of the controller's pipeline. A stage is a computation that reruns when a table entry that it read
 // changes (see ../graph/graph.ts). A table with a single value stores it under the key ''.
 //
-// These stages render the *base configuration* (`frame` in the code): nginx.conf without its settings classes. A
+// These stages render the *base configuration*: nginx.conf without its settings classes. A
 // settings class is a named location that all paths with equal settings share. A change to the base configuration needs
 // a reload.
 
@@ -38,23 +38,23 @@ export interface WantedBaseConfig {
   /** The model, reduced to the hosts that nginx.conf depends on. */
   readonly model: Model
   /** The hosts of `model` that Lua serves from the routing table in shared memory, rather than by a server block. */
-  readonly routed: ReadonlySet<string>
-  /** The names of the settings classes that the hosts in `routed` use. */
+  readonly routingTableHosts: ReadonlySet<string>
+  /** The names of the settings classes that the hosts in `routingTableHosts` use. */
   readonly classes: readonly string[]
 }
 
 /** The stages and tables that `Pipeline` uses. */
 export interface BaseConfigStages {
   /** The stages that run once for the whole cluster, not once per object. */
-  readonly singles: readonly PipelineStage[]
-  readonly frameStage: PipelineStage
-  readonly frames: PipelineTable<WantedBaseConfig>
+  readonly clusterWideStages: readonly PipelineStage[]
+  readonly baseConfigStage: PipelineStage
+  readonly baseConfigs: PipelineTable<WantedBaseConfig>
   readonly wantedStreams: PipelineTable<WantedStreams>
   /** Assembles the model of the whole cluster. */
   model(): Model
 }
 
-/** Adds the stages `flag-services`, `backends`, `frame` and `stream-nginx` to the graph. */
+/** Adds the stages `flag-services`, `backends`, `base-config` and `stream-nginx` to the graph. */
 export function addBaseConfigStages(
   parts: StageParts,
   { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
@@ -88,25 +88,30 @@ export function addBaseConfigStages(
   // Adds the njs script to the files of the HTTP nginx, if TLS passthrough needs it.
   const putScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
     const { script, directory } = options.streamNginx ?? {}
-    if (script === undefined || (headlessBackends(model).length === 0 && !recordsPassthrough(model))) return {}
+    if (script === undefined) return {}
+    const needsScript = headlessBackends(model).length > 0 || recordsPassthrough(model)
+    if (!needsScript) return {}
     const name = scriptName(script)
     outputs.files.put(name, { name, content: script, isSecret: false })
     return { streamScript: { file: `${options.filesDir}/${name}`, tables: `${directory}/tables` } }
   }
-  const baseConfigStage = graph.stage('frame', () => {
-    const { form, extension, model: base } = settings()
-    const ports = gateway.gateways.get('')
-    const gateways = ports && { ...ports, challenges: gateway.challenges.values() }
+  // Assembles the model of what nginx.conf contains.
+  const baseConfigModel = (): Model => {
+    const { form, extension } = settings()
+    const withoutRoutes = gateway.gateways.get('')
+    const gateways = withoutRoutes && { ...withoutRoutes, challenges: gateway.challenges.values() }
     // Endpoints normally reach nginx through shared memory. They belong in this model only without Lua, or for an
     // extension's `transform`.
     const hasBackends = form === 'without-lua' || extension?.transform !== undefined
-    const assembled = assembleModel(
-      ingress.hosts('frame'),
-      // Without a routing table (`isWhole`), Gateway API routes are rendered into nginx.conf too.
-      ingress.layout.get('')?.isWhole ? withAllRoutes(gateways) : gateways,
-      hasBackends,
-    )
-    const model = { ...withStreams(assembled, !usesStreamNginx()), tableNames: outputs.tableNames.values() }
+    const hosts = ingress.hosts('base-config')
+    // Without a routing table, Gateway API routes are rendered into nginx.conf too.
+    const includesRoutes = ingress.layout.get('')?.usesRoutingTable === false
+    const model = assembleModel(hosts, includesRoutes ? withAllRoutes(gateways) : gateways, hasBackends)
+    return { ...withStreams(model, !usesStreamNginx()), tableNames: outputs.tableNames.values() }
+  }
+  const baseConfigStage = graph.stage('base-config', () => {
+    const { form, extension, model: settingsModel } = settings()
+    const model = baseConfigModel()
     const certificate = defaultCertificateFile(model, options.fallbackCertificate)
     const { filesDir } = options
     const controllerPaths = {
@@ -118,19 +123,25 @@ export function addBaseConfigStages(
     outputs.putResources(model)
     outputs.files.put(certificate.name, certificate)
     const baseConfig = hasRoutingTable(form)
-      ? renderBaseConfig(routingOf(model, paths, settings().routingOf(base)))
+      ? renderBaseConfig(routingOf(model, paths, settings().routingOf(settingsModel)))
       : undefined
     // `used` lists the settings classes of the routing table. If there are none, the text is complete and serves as its
     // own ID.
     if (baseConfig !== undefined && baseConfig.used.size > 0) {
       outputs.putRoutes(baseConfig.table, baseConfig.used.values())
-      const routed = new Set(baseConfig.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : [])))
+      const routingTableHosts = new Set(baseConfig.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : [])))
       const textWith: WantedBaseConfig['textWith'] = (classes) => printConfig(withClasses(baseConfig, classes))
-      return baseConfigs.put('', { id: baseConfig.hash, textWith, model, routed, classes: [...baseConfig.used.keys()] })
+      return baseConfigs.put('', {
+        id: baseConfig.hash,
+        textWith,
+        model,
+        routingTableHosts,
+        classes: [...baseConfig.used.keys()],
+      })
     }
     const tree: ConfigTree = baseConfig?.treeWith([]) ?? staticRenderer.render(model, paths)
     const text = printConfig(extension?.transform?.(tree, model) ?? tree)
-    baseConfigs.put('', { id: text, textWith: () => text, model, routed: new Set(), classes: [] })
+    baseConfigs.put('', { id: text, textWith: () => text, model, routingTableHosts: new Set(), classes: [] })
   })
   const streamStage = addStreamStage(
     parts,
@@ -139,10 +150,10 @@ export function addBaseConfigStages(
     options,
   )
   return {
-    singles: [flagStage, baseConfigStage, streamStage.stage],
+    clusterWideStages: [flagStage, baseConfigStage, streamStage.stage],
     wantedStreams: streamStage.wanted,
-    frameStage: baseConfigStage,
-    frames: baseConfigs,
+    baseConfigStage,
+    baseConfigs,
     model: () => {
       const model = withStreams(
         assembleModel(ingress.hosts('all'), withAllRoutes(gateway.gateways.get('')), true),

@@ -52,20 +52,19 @@ export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context):
   }
   const annotation = ingress.metadata?.annotations?.[classAnnotation]
   if (annotation !== undefined) {
-    const isForeign = (controllerOf(annotation) ?? options.controllerClass) !== options.controllerClass
+    const belongsToOtherController = (controllerOf(annotation) ?? options.controllerClass) !== options.controllerClass
     const message = `expected the class ${quoteFound(options.ingressClass)}, got ${quoteFound(annotation)}`
-    return isForeign ? [] : ignored(`metadata.annotations["${classAnnotation}"]`, message, 'OtherAnnotation')
+    return belongsToOtherController
+      ? []
+      : ignored(`metadata.annotations["${classAnnotation}"]`, message, 'OtherAnnotation')
   }
   if (name === undefined) return ignored(field, 'it has no class', 'NoClass')
   return name === options.ingressClass ? ignored(field, 'IngressClasses are not readable', 'ClassesForbidden') : []
 }
 
 /** Returns a warning for each backend of an Ingress that refers to a port which its Service does not have. */
-export function diagnosePorts(
-  { backendRefs: mentions, namespace, ref }: ReadIngress,
-  { snapshot }: Context,
-): readonly Problem[] {
-  return mentions.flatMap(({ backend, path }) => {
+export function diagnosePorts({ backendRefs, namespace, ref }: ReadIngress, { snapshot }: Context): readonly Problem[] {
+  return backendRefs.flatMap(({ backend, path }) => {
     const name = backend.service?.name ?? ''
     const service = snapshot.services.get(name, namespace)
     if (service === undefined || hasPort(service, portText(backend))) return []
@@ -91,7 +90,8 @@ export function diagnoseEndpoints(
   const service = ref && context.snapshot.services.get(ref.name, ref.namespace)
   if (ref === undefined || service === undefined) return []
   const isExternal = service.spec?.type === 'ExternalName'
-  if ((endpoints.length > 0 && !isExternal) || (ingress !== undefined && !hasPort(service, port))) return []
+  if (endpoints.length > 0 && !isExternal) return []
+  if (ingress !== undefined && !hasPort(service, port)) return []
   const fallback = `${ingress === undefined ? 'its requests' : `requests to Ingress ${ingress}`} are answered 503`
   const unserved = (path: string, message: string, reason: string): readonly Problem[] => [
     { ...warning('NGX_NO_ENDPOINTS', ref, path, message, fallback), reason },
@@ -136,11 +136,11 @@ export function diagnoseStreams(
 /** Returns a warning for each backend without endpoints among the TLS, TCP or UDP routes of one port. */
 export function diagnoseStreamRoutes({ hosts }: Pick<GatewayStream, 'hosts'>): readonly Problem[] {
   return hosts.flatMap(({ route, targets }) =>
-    targets.flatMap(({ backend }) =>
-      route === undefined || backend === undefined || backend.endpoints.length > 0
-        ? []
-        : noReadyEndpoint(backend.service, backend.port, `${printRef(route)} closes its connections`),
-    ),
+    targets.flatMap(({ backend }) => {
+      if (route === undefined || backend === undefined) return []
+      if (backend.endpoints.length > 0) return []
+      return noReadyEndpoint(backend.service, backend.port, `${printRef(route)} closes its connections`)
+    }),
   )
 }
 

@@ -95,8 +95,8 @@ function clusterOf({ headless, routes, texts, sites }) {
   return new SimulatedCluster([...fixed, settings(texts), ...services, ...ingresses], options, { routes, streamNginx })
 }
 
-const configurationsOf = ({ frame, outputs, streams }) => [
-  frame.textWith([]),
+const configurationsOf = ({ baseConfig, outputs, streams }) => [
+  baseConfig.textWith([]),
   outputs.classes
     .entries()
     .map(([name]) => name)

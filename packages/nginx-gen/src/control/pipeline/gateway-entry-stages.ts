@@ -50,12 +50,12 @@ export function addEntryStages({ graph, outputs, settings }: StageParts): (serve
   return ({ route, listeners, features }) => {
     const { render, splitTarget: split } = settings().routingOf(settings().model)
     const gateway = { features, denied: denialReasonOf(settings()) }
-    const common = { gateway, settings: render.model.settings, headers: render.headers, split }
+    const renderContext = { gateway, settings: render.model.settings, headers: render.headers, split }
     // Listeners with equal TLS and policy settings share one rendering of the route.
     for (const group of groupBy(listeners, renderingKey).values()) {
       const { clientPairFile, clientValidation, policy } = group[0] as ServedListener
       const validatesClients = clientValidation !== undefined
-      const rendered = renderRoute(route, { ...common, clientPairFile, validatesClients, policy })
+      const rendered = renderRoute(route, { ...renderContext, clientPairFile, validatesClients, policy })
       const keys = group.flatMap((listener) => entryKeysOf(route, listener))
       if (keys.length === 0) continue
       // A route that solves ACME challenges also goes into the entries that are reserved for those.

@@ -105,7 +105,8 @@ function putServedListeners(tables: GatewayTables, { resolution, ports }: Gatewa
 /** Computes the status of each BackendTLSPolicy, which lists the Gateways whose routes use its Service. */
 function putPolicies(parts: GatewayStageParts): void {
   const { tables } = parts
-  const [scope, gateway] = [tables.scopes.get(''), tables.gateways.get('')]
+  const scope = tables.scopes.get('')
+  const gateway = tables.gateways.get('')
   if (scope === undefined || gateway === undefined) return
   const refs = gateway.resolution.gateways.map(({ ref }) => ref)
   const policies = withAncestors(scope.policies, refs, (service) => tables.policyUsers.all(service))

@@ -69,9 +69,13 @@ export function addRouteStages(parts: GatewayStageParts): PipelineStage {
 function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners | undefined {
   const { view, outputs, settings, tables } = parts
   const [kind, name] = key.split(' ') as [(typeof routeKinds)[number], string]
-  const [object] = wellFormed<GatewayRoute>(kind, [objectOf(view.snapshot()[gatewayKinds[kind]], name) ?? []].flat())
-  const scope = object && tables.scopes.get('')
-  if (!object || !scope || scope.options.watches?.(object.metadata?.namespace ?? '') === false) return undefined
+  const found = objectOf(view.snapshot()[gatewayKinds[kind]], name)
+  const [object] = wellFormed<GatewayRoute>(kind, found ? [found] : [])
+  if (!object) return undefined
+  const scope = tables.scopes.get('')
+  if (!scope) return undefined
+  const isUnwatched = scope.options.watches?.(object.metadata?.namespace ?? '') === false
+  if (isUnwatched) return undefined
   const extensions: Extensions = new Map()
   const options = resolveOptions(settings().context, settings().reader, extensions)
   const attached = resolveRoute({ ...scope, options }, kind, object, (parent) => tables.parents.get(parent))
@@ -80,8 +84,9 @@ function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners 
   for (const listener of takenListeners(attached)) outputs.takenListeners.put(listener.id, listener)
   for (const pattern of regexesOf(attached.route.rules)) outputs.patterns.put(pattern, {})
   // The status of a BackendTLSPolicy lists the Gateways whose routes use its Service.
-  for (const { namespace, name } of scope.policies.all.length === 0 ? [] : routeServices(object))
-    for (const { gateway } of attached.listeners) tables.policyUsers.put(`${namespace}/${name}`, gateway)
+  if (scope.policies.all.length > 0)
+    for (const { namespace, name } of routeServices(object))
+      for (const { gateway } of attached.listeners) tables.policyUsers.put(`${namespace}/${name}`, gateway)
   return { ...attached, extensions }
 }
 
@@ -118,15 +123,14 @@ function serveRoute(
   consumers.putStatus(key, { route: withConditions(parts, attached, listeners, features), listeners, features })
   for (const listener of attached.listeners) {
     tables.listenerRoutes.put(listener.id, route)
-    putClosedHosts(parts, route, listener)
+    putInvalidListenerHosts(parts, route, listener)
   }
   if (listeners.length === 0) return
   const served = { route, listeners, features }
   putRouteResources(parts, key, served, resources)
   const layout = parts.layout.get('')
-  // `isWhole` means that there is no routing table. The stage for the base configuration (`frame`) then renders the
-  // route into nginx.conf.
-  if (layout?.isWhole !== false) return
+  // Without a routing table, the stage `base-config` renders the route into nginx.conf.
+  if (!layout?.usesRoutingTable) return
   consumers.putEntries(served)
   for (const { hostname, isShared } of listeners)
     if (isShared) outputs.putTableNames(namesOfRoute(route.hostnames, hostname), needsListingTestOf(layout))
@@ -167,10 +171,15 @@ function withConditions(
 }
 
 /** If the listener is invalid, makes the route's hosts answer 503 on its socket. */
-function putClosedHosts(parts: GatewayStageParts, route: RestrictedRoute, { id, hostname }: ParentListener): void {
+function putInvalidListenerHosts(
+  parts: GatewayStageParts,
+  route: RestrictedRoute,
+  { id, hostname }: ParentListener,
+): void {
   const socket = parts.tables.closedSockets.get(id)
-  const layout = socket === undefined ? undefined : parts.layout.get('')
-  if (socket === undefined || layout?.isWhole !== false) return
+  if (socket === undefined) return
+  const layout = parts.layout.get('')
+  if (!layout?.usesRoutingTable) return
   parts.outputs.putRoutes(closedEntries(route, { socket, hostname }), [])
   parts.outputs.putTableNames(namesOfRoute(route.hostnames, hostname), needsListingTestOf(layout))
 }

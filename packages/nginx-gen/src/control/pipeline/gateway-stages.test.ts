@@ -88,9 +88,9 @@ describe('routes alongside Ingresses', () => {
   const objects = [gateway('shop/edge', [{}, tls]), httpRoute('web'), ofKind('TLSRoute', 'r')]
   const hosts = ['r.routes.example', 'web.routes.example']
   const wildcard = site('w', { 'ssl-ciphers': 'HIGH', 'server-alias': '*.example' })
-  const passed = ({ frame }) =>
-    frame.model.gateway.passthrough.flatMap(({ hosts }) => hosts.map(({ hostname }) => hostname))
-  const listed = ({ frame }) => frame.model.tableNames.map(({ name }) => name)
+  const passed = ({ baseConfig }) =>
+    baseConfig.model.gateway.passthrough.flatMap(({ hosts }) => hosts.map(({ hostname }) => hostname))
+  const listed = ({ baseConfig }) => baseConfig.model.tableNames.map(({ name }) => name)
 
   it('are listed in nginx.conf if a wildcard alias covers them, and lose their hostname to an Ingress host', () => {
     const cluster = clusterOf([...objects, wildcard])
@@ -106,7 +106,7 @@ describe('routes alongside Ingresses', () => {
   it('have their TLS passthrough in acceptedState once nginx has accepted it', () => {
     const cluster = clusterOf(objects)
     accept(cluster)
-    expect(passed({ frame: cluster.pipeline.acceptedState() })).toEqual([hosts[0]])
+    expect(passed({ baseConfig: cluster.pipeline.acceptedState() })).toEqual([hosts[0]])
   })
 
   const later = [site('bar/a', {}, { host: hosts, minute: 1 }), ...backend('bar/tea', '10.0.0.1')]
@@ -139,9 +139,9 @@ it('without --enable-gateway-api, Gateways and routes have no effect', () => {
 it('adding a route changes neither the Gateways nor nginx.conf', () => {
   const cluster = clusterOf([httpRoute('r')])
   accept(cluster)
-  const { frame } = cluster.pipeline
+  const { baseConfig } = cluster.pipeline
   expect(accept(cluster.put(httpRoute('s'))).haveGatewaysChanged).toBe(false)
-  expect(cluster.pipeline.frame).toBe(frame)
+  expect(cluster.pipeline.baseConfig).toBe(baseConfig)
 })
 
 describe('a TCP listener', () => {
@@ -165,7 +165,7 @@ describe('a TCP listener', () => {
     )
     const { pipeline } = cluster
     accept(cluster)
-    expect([routeNames(pipeline.frame.model), pipeline.streams.hasStreams, pipeline.acceptedState()]).toEqual([
+    expect([routeNames(pipeline.baseConfig.model), pipeline.streams.hasStreams, pipeline.acceptedState()]).toEqual([
       [],
       true,
       undefined,

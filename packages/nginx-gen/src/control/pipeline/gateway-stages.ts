@@ -21,7 +21,7 @@ import type { StageParts } from './stage-parts.ts'
 /** The stages and tables that later stages and the status writer use. */
 export interface GatewayStages extends GatewayTables {
   /** The stages that have a single cell. */
-  readonly singles: readonly PipelineStage[]
+  readonly clusterWideStages: readonly PipelineStage[]
   /** One cell for each route, keyed by `KIND namespace/name`. */
   readonly routeStage: PipelineStage
   /**
@@ -43,7 +43,7 @@ export function addGatewayStages(stageParts: StageParts, layout: PipelineTable<H
   const parts = { ...stageParts, tables, layout }
   return {
     ...tables,
-    singles: addListenerStages(parts),
+    clusterWideStages: addListenerStages(parts),
     routeStage: addRouteStages(parts),
     // The empty key stands for a rule without ExtensionRef filters, whose default values are stored with the Gateways.
     // `peek` reads a pipeline table without recording a dependency.

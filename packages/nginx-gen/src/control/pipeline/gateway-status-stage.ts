@@ -22,6 +22,7 @@ export function addStatusStage(parts: GatewayStageParts): (key: string, served: 
     const [served] = grpcRoutes.peek(key)
     if (served === undefined) return
     const listeners = served.listeners.map(({ id, ref, hostname }) => {
+      // Returns the matches of this listener's HTTPRoutes for a hostname, which compete with those of the GRPCRoute.
       const contenders = (name: string): ReturnType<typeof contendersOf> =>
         httpRoutesByHostname
           .all(name)

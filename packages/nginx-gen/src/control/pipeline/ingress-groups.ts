@@ -16,7 +16,7 @@ import type { ReadIngress } from '../../read/translate/drafts.ts'
 /** Maintains the groups as Ingresses change. A group's name is the `namespace/name` of one of its members. */
 export class IngressGroups {
   /** The parsed Ingresses, by `namespace/name`. */
-  readonly #readings = new Map<string, ReadIngress>()
+  readonly #parsedIngresses = new Map<string, ReadIngress>()
   readonly #groupOf = new Map<string, string>()
   readonly #members = new Map<string, readonly string[]>()
   /** The Ingresses that use each host name. */
@@ -28,7 +28,7 @@ export class IngressGroups {
   /**
    * Returns the host names that link an Ingress to others. A name that appears only under `spec.tls` does not count.
    */
-  readonly hostsOf: (one: ReadIngress) => readonly string[]
+  readonly hostsOf: (parsed: ReadIngress) => readonly string[]
 
   constructor(annotationsPrefix: () => string) {
     this.hostsOf = oncePerObject(({ ingress }: ReadIngress) =>
@@ -37,13 +37,13 @@ export class IngressGroups {
   }
 
   /** Returns the keys of the other Ingresses that share a host with this one. */
-  neighboursOf(one: ReadIngress): readonly string[] {
-    const keys = new Set([...new Set(this.hostsOf(one))].flatMap((host) => this.#hosts.get(host) ?? []))
-    return [...keys].filter((key) => key !== keyOf(one.ingress))
+  neighboursOf(parsed: ReadIngress): readonly string[] {
+    const keys = new Set([...new Set(this.hostsOf(parsed))].flatMap((host) => this.#hosts.get(host) ?? []))
+    return [...keys].filter((key) => key !== keyOf(parsed.ingress))
   }
 
   members(group: string): readonly ReadIngress[] {
-    return (this.#members.get(group) ?? []).map((key) => this.#readings.get(key) as ReadIngress)
+    return (this.#members.get(group) ?? []).map((key) => this.#parsedIngresses.get(key) as ReadIngress)
   }
 
   groupOf(ingress: string): string | undefined {
@@ -57,9 +57,8 @@ export class IngressGroups {
 
   /** Returns the keys of all Ingresses in the groups that use these hosts. */
   onHosts(hosts: readonly string[]): readonly string[] {
-    const groups = new Set(
-      hosts.flatMap((host) => this.#hosts.get(host)?.slice(0, 1) ?? []).map((key) => this.#groupOf.get(key)),
-    )
+    const ingresses = hosts.flatMap((host) => this.firstOnHost(host) ?? [])
+    const groups = new Set(ingresses.map((key) => this.#groupOf.get(key)))
     return [...groups].flatMap((group) => this.#members.get(group ?? '') ?? [])
   }
 
@@ -74,8 +73,8 @@ export class IngressGroups {
     const dissolve = (key: string): void => {
       const group = this.#groupOf.get(key)
       if (group === undefined) return
-      for (const one of this.members(group))
-        for (const [name] of backendsOf(one)) if (this.#changedBy.get(name) === group) this.#changedBy.delete(name)
+      for (const parsed of this.members(group))
+        for (const { name } of backendsOf(parsed)) if (this.#changedBy.get(name) === group) this.#changedBy.delete(name)
       for (const member of this.#members.get(group) ?? []) {
         this.#groupOf.delete(member)
         ungrouped.add(member)
@@ -88,15 +87,15 @@ export class IngressGroups {
     // `dissolve` adds keys during this loop, and a Set iterates over those too.
     for (const key of ungrouped) {
       ungrouped.delete(key)
-      if (!this.#readings.has(key) || this.#groupOf.has(key)) continue
+      if (!this.#parsedIngresses.has(key) || this.#groupOf.has(key)) continue
       this.#collect(key, dissolve)
       changed.add(key)
     }
     return changed
   }
 
-  // Builds the group of the Ingress `group` by following shared hosts and backends, and dissolves each group that it
-  // absorbs.
+  // Builds a group by following shared hosts and backends, and dissolves each group that it absorbs. `group` is the key
+  // of the first Ingress, and becomes the group's name.
   #collect(group: string, dissolve: (key: string) => void): void {
     const members = new Set([group])
     const hosts = new Set<string>()
@@ -111,47 +110,58 @@ export class IngressGroups {
     }
     // `members` grows during this loop, until no shared host or backend is left to follow.
     for (const key of members) {
-      const one = this.#readings.get(key) as ReadIngress
-      for (const host of this.hostsOf(one)) if (!hosts.has(host) && hosts.add(host)) absorb(this.#hosts.get(host))
-      const newBackends = backendsOf(one).flatMap(([name]) => (followedBackends.has(name) ? [] : name))
+      const parsed = this.#parsedIngresses.get(key) as ReadIngress
+      for (const host of this.hostsOf(parsed)) {
+        if (hosts.has(host)) continue
+        hosts.add(host)
+        absorb(this.#hosts.get(host))
+      }
+      const newBackends = backendsOf(parsed).flatMap(({ name }) => (followedBackends.has(name) ? [] : name))
       for (const name of newBackends) unfollowedBackends.add(name)
-      changesBackends ||= changesItsBackends(one)
+      changesBackends ||= changesItsBackends(parsed)
       // Once a member modifies its backends, the backends of all earlier members must be followed too.
       for (const name of changesBackends ? unfollowedBackends : newBackends) {
         const byService = this.#backends.get(name) ?? new Map<string, string[]>()
-        // Sharing a backend links nothing if no group modifies it and only one Service has its name.
-        if (!changesBackends && byService.size < 2 && !this.#changedBy.has(name)) continue
+        const isModified = changesBackends || this.#changedBy.has(name)
+        const isAmbiguous = byService.size > 1
+        if (!isModified && !isAmbiguous) continue
         unfollowedBackends.delete(name)
         followedBackends.add(name)
         for (const keys of byService.values()) absorb(keys)
       }
     }
     for (const key of members) this.#groupOf.set(key, group)
-    for (const name of changesBackends ? followedBackends : []) this.#changedBy.set(name, group)
+    if (changesBackends) for (const name of followedBackends) this.#changedBy.set(name, group)
     this.#members.set(group, [...members])
   }
 
   #replace(key: string, parsed: ReadIngress | undefined): void {
-    const before = this.#readings.get(key)
+    const before = this.#parsedIngresses.get(key)
     if (before !== undefined) this.#index(before, (lists, name) => removeKey(lists, name, key))
-    this.#readings.delete(key)
+    this.#parsedIngresses.delete(key)
     if (parsed === undefined) return
-    this.#readings.set(key, parsed)
-    this.#index(parsed, (lists, name) => lists.get(name)?.push(key) ?? lists.set(name, [key]))
+    this.#parsedIngresses.set(key, parsed)
+    this.#index(parsed, (lists, name) => addKey(lists, name, key))
   }
 
   /**
    * Applies `change` (adding or removing the Ingress's key) to each list in `#hosts` and `#backends` where it belongs.
    */
-  #index(one: ReadIngress, change: (lists: Map<string, string[]>, name: string) => unknown): void {
-    for (const host of this.hostsOf(one)) change(this.#hosts, host)
-    for (const [name, service] of backendsOf(one)) {
+  #index(parsed: ReadIngress, change: (lists: Map<string, string[]>, name: string) => void): void {
+    for (const host of this.hostsOf(parsed)) change(this.#hosts, host)
+    for (const { name, service } of backendsOf(parsed)) {
       const byService = this.#backends.get(name) ?? new Map<string, string[]>()
       change(byService, service)
       if (byService.size === 0) this.#backends.delete(name)
       else this.#backends.set(name, byService)
     }
   }
+}
+
+function addKey(lists: Map<string, string[]>, name: string, key: string): void {
+  const keys = lists.get(name)
+  if (keys === undefined) lists.set(name, [key])
+  else keys.push(key)
 }
 
 function removeKey(lists: Map<string, string[]>, name: string, key: string): void {
@@ -163,20 +173,14 @@ function removeKey(lists: Map<string, string[]>, name: string, key: string): voi
 /**
  * Returns the backends that an Ingress uses, including that of its `default-backend` annotation, each with its Service.
  */
-function backendsOf({
-  backendRefs: mentions,
-  namespace,
-  features,
-}: ReadIngress): readonly (readonly [name: string, service: string])[] {
+function backendsOf({ backendRefs, namespace, features }: ReadIngress): readonly { name: string; service: string }[] {
+  const backends = backendRefs.flatMap(({ name, backend }) =>
+    name === undefined ? [] : { name, service: `${namespace}/${backend.service?.name}` },
+  )
   const { service } = featureOf(features, errorHandling)
-  return [
-    ...mentions.flatMap(({ name, backend }) =>
-      name === undefined ? [] : [[name, `${namespace}/${backend.service?.name}`] as const],
-    ),
-    ...(service === undefined
-      ? []
-      : [[`${substitutePrefix}${namespace}-${service}`, `${namespace}/${service}`] as const]),
-  ]
+  if (service !== undefined)
+    backends.push({ name: `${substitutePrefix}${namespace}-${service}`, service: `${namespace}/${service}` })
+  return backends
 }
 
 function changesItsBackends({ features }: ReadIngress): boolean {

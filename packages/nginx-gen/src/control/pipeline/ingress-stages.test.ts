@@ -19,8 +19,8 @@ function started(objects, flags = {}, more = {}) {
 
 /** Reports whether a change causes nginx.conf to be rendered again. */
 function rendersFor(cluster, ...objects) {
-  const { frame } = cluster.updated()
-  return cluster.put(...objects).updated().frame !== frame
+  const { baseConfig } = cluster.updated()
+  return cluster.put(...objects).updated().baseConfig !== baseConfig
 }
 
 /** Returns the hosts in the routing table, and those that nginx.conf names. */
@@ -41,7 +41,7 @@ it('puts a host into the routing table, and lists it in nginx.conf only if a wil
   expect(rendersFor(cluster, moved('a.test', '/new'), named('c.example'), backend('shop/tea', '10.9.9.1')[1])).toBe(
     false,
   )
-  expect(cluster.pipeline.frame.model.servers.map(({ host }) => host)).toEqual(['*.test', '_', 'own.test'])
+  expect(cluster.pipeline.baseConfig.model.servers.map(({ host }) => host)).toEqual(['*.test', '_', 'own.test'])
 })
 
 it('replaces the built-in default server with an Ingress that has no host', () => {
@@ -76,7 +76,7 @@ it('puts www redirects into nginx.conf if the ConfigMap has a server-snippet, an
     streaming('s.test', 2),
     streaming('t.test', 1),
   ])
-  const { wwwRedirects, streamSnippets } = cluster.pipeline.frame.model
+  const { wwwRedirects, streamSnippets } = cluster.pipeline.baseConfig.model
   expect([wwwRedirects.map(({ from }) => from), streamSnippets.join().match(/\d/g)]).toEqual([
     ['www.b.test', 'www.c.test'],
     ['1', '2'],

@@ -29,8 +29,8 @@ import type { StageParts } from './stage-parts.ts'
 
 /** The cluster-wide properties that decide whether a host can be served from the routing table. */
 export interface HostLayout {
-  /** Whether there is no routing table, so that every host gets a server block. */
-  readonly isWhole: boolean
+  /** Whether there is a routing table. Without one, every host gets a server block. */
+  readonly usesRoutingTable: boolean
   /** The wildcard and regex names of server blocks. They could capture requests for hosts in the routing table. */
   readonly patterns: readonly NamePattern[]
   /** Whether a wildcard host uses SSL passthrough. Every group then goes into the base configuration. */
@@ -60,10 +60,10 @@ export interface IngressStages {
   readonly layoutStage: PipelineStage
   readonly groups: IngressGroups
   readonly layout: PipelineTable<HostLayout>
-  /** Merges the hosts of all groups or, with `frame`, of only those in the base configuration. */
-  hosts(which: 'all' | 'frame'): TranslatedHosts
+  /** Merges the hosts of all groups, or of only those in the base configuration. */
+  hosts(which: 'all' | 'base-config'): TranslatedHosts
   /** Returns the hosts of the group that contains an Ingress (`namespace/name`). */
-  hostsAround(ingress: string): TranslatedHosts | undefined
+  hostsOfGroup(ingress: string): TranslatedHosts | undefined
 }
 
 /**
@@ -71,11 +71,17 @@ export interface IngressStages {
  * group.
  */
 const placeholderBackend: Backend = {
-  ...{ name: defaultBackendName, service: undefined, port: '', endpoints: [], alternatives: [] },
-  ...{ balancing: { kind: 'round-robin' }, affinity: undefined, canary: undefined },
+  name: defaultBackendName,
+  service: undefined,
+  port: '',
+  endpoints: [],
+  alternatives: [],
+  balancing: { kind: 'round-robin' },
+  affinity: undefined,
+  canary: undefined,
 }
 
-/** Adds the stages `regroup`, `groups`, `layout` and `placement` to the graph. */
+/** Adds the stages `regroupStage`, `groups`, `layout` and `placement` to the graph. */
 export function addIngressStages(parts: StageParts): IngressStages {
   const { graph, outputs, settings } = parts
   const groups = new IngressGroups(() => settings().context.options.annotationsPrefix)
@@ -87,22 +93,19 @@ export function addIngressStages(parts: StageParts): IngressStages {
   const layout = graph.table<HostLayout>({ isEqual: deepEqual })
   const inBaseConfig = graph.table<Group>()
 
-  outputs.onTranslated = (key, now) => {
-    changed.set(key, now?.reading)
-    regroup.dirty.add('')
+  outputs.onTranslated = (key, chosen) => {
+    changed.set(key, chosen?.parsed)
+    regroupStage.dirty.add('')
   }
-  const regroup = graph.stage('regroup', () => {
-    for (const group of groups.update(changed)) translate.dirty.add(group)
+  const regroupStage = graph.stage('regroup', () => {
+    for (const group of groups.update(changed)) groupStage.dirty.add(group)
     changed.clear()
   })
-  const translate = graph.stage('groups', (key) => {
+  const groupStage = graph.stage('groups', (key) => {
     const members = groups.members(key)
     if (members.length === 0) return
-    const group = translateGroup(
-      members,
-      members.some((one) => groups.hostsOf(one).includes(catchAllHost)),
-      parts,
-    )
+    const hasCatchAll = members.some((member) => groups.hostsOf(member).includes(catchAllHost))
+    const group = translateGroup(members, hasCatchAll, parts)
     translated.put(key, group)
     if (group.blocks.length > 0 || hasWildcardPassthrough(group)) layoutGroups.put(key, group)
   })
@@ -114,29 +117,29 @@ export function addIngressStages(parts: StageParts): IngressStages {
       ...layoutGroups.values().flatMap((group) => group.blocks),
     ]
     layout.put('', {
-      isWhole: !hasRoutingTable(form) || whyNoRouter(model) !== undefined,
+      usesRoutingTable: hasRoutingTable(form) && whyNoRouter(model) === undefined,
       patterns: blockPatterns(blocks).toSorted((a, b) => compareText(a.name, b.name)),
       hasWildcardPassthrough: layoutGroups.values().some(hasWildcardPassthrough),
     })
   })
   const placementStage = graph.stage('placement', (key) => {
     const [group] = translated.peek(key)
-    const current = group && layout.get('')
-    if (group === undefined || current === undefined) return
-    if (current.isWhole || current.hasWildcardPassthrough || group.routes === undefined)
-      return inBaseConfig.put(key, group)
+    const currentLayout = group && layout.get('')
+    if (group === undefined || currentLayout === undefined) return
+    const isEveryGroupInBaseConfig = !currentLayout.usesRoutingTable || currentLayout.hasWildcardPassthrough
+    if (isEveryGroupInBaseConfig || group.routes === undefined) return inBaseConfig.put(key, group)
     outputs.putRoutes(group.routes.table, group.routes.used.values())
     const names = namesOfHosts(
       group.servers.map(({ server }) => server),
       group.redirects.map(({ redirect }) => redirect),
     )
-    outputs.putTableNames(names, needsListingTestOf(current))
+    outputs.putTableNames(names, needsListingTestOf(currentLayout))
   })
 
   // Translating no Ingresses yields only the built-in catch-all server.
   const builtInHosts = (): TranslatedHosts =>
     translateHosts([], settings(), { fallback: placeholderBackend, slicesOf: () => [] }, [])
-  const hosts = (which: 'all' | 'frame'): TranslatedHosts => {
+  const hosts = (which: 'all' | 'base-config'): TranslatedHosts => {
     const all = (which === 'all' ? translated : inBaseConfig).values()
     const servers = all.flatMap((group) => group.servers)
     if (!servers.some(({ server }) => server.host === catchAllHost)) servers.push(...builtInHosts().servers)
@@ -146,9 +149,9 @@ export function addIngressStages(parts: StageParts): IngressStages {
       redirects: all.flatMap((group) => group.redirects).sort((a, b) => compareText(a.redirect.to, b.redirect.to)),
     }
   }
-  const hostsAround = (ingress: string): TranslatedHosts | undefined =>
+  const hostsOfGroup = (ingress: string): TranslatedHosts | undefined =>
     translated.peek(groups.groupOf(ingress) ?? '')[0]
-  return { layoutStage, groups, layout, hosts, hostsAround }
+  return { layoutStage, groups, layout, hosts, hostsOfGroup }
 }
 
 function byAge(a: ReadIngress, b: ReadIngress): number {
@@ -187,7 +190,7 @@ function translateGroup(
   const servers = all.servers.filter(({ server }) => hasCatchAll || server.host !== catchAllHost)
   const model = modelOf(base, { ingresses, servers, redirects })
   outputs.putProblems(problems)
-  for (const one of ingresses) outputs.putDiagnostics(diagnosePorts(one, base.context))
+  for (const member of ingresses) outputs.putDiagnostics(diagnosePorts(member, base.context))
   outputs.putResources(model)
   for (const [name, draft] of backends) {
     const origin = draft.origin && {
@@ -208,11 +211,9 @@ function translateGroup(
   const routing = base.routingOf(model)
   // `reason` says why a server cannot be served from the routing table.
   const blocks = model.servers.filter((server) => routing.inspectServer(server).reason !== undefined)
-  const isInBaseConfig =
-    hasCatchAll ||
-    (areRedirectsServers(model) && redirects.length > 0) ||
-    blocks.length + model.streamSnippets.length > 0 ||
-    model.servers.some(({ passthrough }) => passthrough)
+  const needsServerBlock = hasCatchAll || blocks.length > 0 || (areRedirectsServers(model) && redirects.length > 0)
+  const needsStreamBlock = model.streamSnippets.length > 0 || model.servers.some(({ passthrough }) => passthrough)
+  const isInBaseConfig = needsServerBlock || needsStreamBlock
   return {
     ingresses,
     servers,

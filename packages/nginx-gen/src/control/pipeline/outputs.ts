@@ -57,7 +57,7 @@ export interface ServedIngress {
 export interface ChosenIngress {
   readonly wanted: Ingress
   readonly version: IngressVersion
-  readonly reading: ReadIngress
+  readonly parsed: ReadIngress
 }
 
 /** The shared tables. */
@@ -87,7 +87,7 @@ export class Outputs {
    */
   readonly translated: PipelineTable<ChosenIngress>
   /** Called when an entry of `translated` has changed. */
-  onTranslated: (key: string, now: ChosenIngress | undefined) => void = () => {}
+  onTranslated: (key: string, chosen: ChosenIngress | undefined) => void = () => {}
   /** The routes and listeners that claim host names on the address of the Ingresses. */
   readonly gatewayClaimants: PipelineTable<Claimant>
   /** The listeners whose hostname belongs to another object, by `listenerId`. */
@@ -141,7 +141,7 @@ export class Outputs {
     this.externalNames = journaled()
     this.patterns = journaled()
     this.served = journaled()
-    this.translated = graph.table({ onChange: (key, _, now) => this.onTranslated(key, now) })
+    this.translated = graph.table({ onChange: (key, _, chosen) => this.onTranslated(key, chosen) })
     this.gatewayClaimants = graph.table<Claimant>({ isEqual: deepEqual })
     this.takenListeners = graph.table<TakenListener>({ isEqual: deepEqual })
     this.foreignHosts = graph.table<readonly string[]>({ isEqual: deepEqual })
@@ -170,8 +170,8 @@ export class Outputs {
 
   /** Adds entries to the routing table, together with the settings classes that they use. */
   putRoutes(entries: Iterable<readonly [string, string]> | RouteTable, classes: Iterable<SettingsClass>): void {
-    for (const [key, text] of Symbol.iterator in entries ? entries : Object.entries(entries))
-      this.data.routes.put(key, text)
+    const pairs = Symbol.iterator in entries ? entries : Object.entries(entries)
+    for (const [key, text] of pairs) this.data.routes.put(key, text)
     for (const one of classes) this.classes.put(one.name, one)
   }
 

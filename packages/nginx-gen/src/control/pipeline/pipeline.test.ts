@@ -388,9 +388,9 @@ it('stops serving an Ingress when its IngressClass moves to another controller',
 it('ignores a quarantined setting until the data of the ConfigMap changes, and reports an invalid value', () => {
   const world = new SimulatedCluster([settings({ 'keep-alive': '70', hsts: 'false' })])
   world.updated().quarantine.add({ kind: 'setting', key: 'keep-alive', value: '70', reason: 'no' })
-  const { frame } = world.updated()
+  const { baseConfig } = world.updated()
   expect(world.pipeline.settings.texts).toEqual({ hsts: 'false' })
-  expect(world.put(settings({ 'keep-alive': '70', hsts: 'false' })).updated().frame).toBe(frame)
+  expect(world.put(settings({ 'keep-alive': '70', hsts: 'false' })).updated().baseConfig).toBe(baseConfig)
   expect(problemsOf(world.put(settings({ 'keep-alive': '70', hsts: 'maybe' })))).toEqual(['NGX_SETTING_VALUE settings'])
   expect(world.pipeline.settings.texts).toMatchObject({ 'keep-alive': '70' })
 })

@@ -8,7 +8,7 @@
 //
 // - data for shared memory: routes, endpoints and certificates, which need no reload;
 // - *settings classes*: named locations, each shared by all paths with equal settings;
-// - the *base configuration* (`frame`): the rest of nginx.conf.
+// - the *base configuration*: the rest of nginx.conf.
 
 import { deepEqual, type Ingress, keyOf, type Problem } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
@@ -68,13 +68,12 @@ export class Pipeline {
   readonly #settingStage: PipelineStage
   readonly #versions: VersionStages
   readonly #ingress: IngressStages
-  readonly #baseConfig: BaseConfigStages
+  readonly #baseConfigStages: BaseConfigStages
   #settings: PipelineSettings | undefined
   /**
-   * The values that the settings were computed from. While they are deeply equal, the settings are kept and no cell is
-   * marked.
+   * The values that `#settings` was computed from. As long as they stay equal, it is kept and no cell is marked.
    */
-  #signature: unknown
+  #settingsInputs: unknown
   #sharedDicts: DictionarySizes = {}
   #model: Model | undefined
   #sessionRules: SessionRules | undefined
@@ -95,21 +94,21 @@ export class Pipeline {
     this.#ingress = addIngressStages(parts)
     this.gateway = addGatewayStages(parts, this.#ingress.layout)
     const stages = { ingress: this.#ingress, gateway: this.gateway }
-    this.#baseConfig = addBaseConfigStages(parts, stages, { ...options, sharedDicts: () => this.#sharedDicts })
+    this.#baseConfigStages = addBaseConfigStages(parts, stages, { ...options, sharedDicts: () => this.#sharedDicts })
     this.configure()
   }
 
-  /** The current settings. Like `frame`, they exist only after the first `update`. */
+  /** The current settings. Like `baseConfig`, they exist only after the first `update`. */
   get settings(): PipelineSettings {
     return this.#settings as PipelineSettings
   }
 
-  get frame(): WantedBaseConfig {
-    return this.#baseConfig.frames.get('') as WantedBaseConfig
+  get baseConfig(): WantedBaseConfig {
+    return this.#baseConfigStages.baseConfigs.get('') as WantedBaseConfig
   }
 
   get streams(): WantedStreams | undefined {
-    return this.#baseConfig.wantedStreams.get('')
+    return this.#baseConfigStages.wantedStreams.get('')
   }
 
   /** Marks the cells that a change affects. Returns false if there are none, so that no sync is needed. */
@@ -126,16 +125,17 @@ export class Pipeline {
     const routeKind = routeKinds.find((one) => gatewayKinds[one] === kind)
     if (kind === 'ingresses') this.#versions.ingresses.dirty.add(key)
     if (routeKind !== undefined) this.gateway.routeStage.dirty.add(`${routeKind} ${key}`)
-    // Invalidate the readers of this object and those of its whole kind. The array makes sure that both calls run.
-    const isRead = [this.#graph.invalidate(inputName(change)), this.#graph.invalidate(kind)].includes(true)
-    return isRead || kind === 'kinds' || kind === 'ingresses' || routeKind !== undefined
+    const isObjectRead = this.#graph.invalidate(inputName(change))
+    const isKindRead = this.#graph.invalidate(kind)
+    const hasOwnCell = kind === 'ingresses' || routeKind !== undefined
+    return isObjectRead || isKindRead || hasOwnCell || kind === 'kinds'
   }
 
   /** Changes controller options or the extension. The next `update` then recomputes every cell. */
   configure(options: Partial<ControllerOptions> = {}, { extension }: Pick<Pipeline, 'extension'> = this): void {
     this.options = { ...this.options, options: { ...this.options.options, ...options } }
     this.extension = extension
-    this.#signature = undefined
+    this.#settingsInputs = undefined
     this.#settingStage.dirty.add('')
   }
 
@@ -144,17 +144,22 @@ export class Pipeline {
     this.#model = undefined
     // The session rules depend on these tables. The quarantine can change them without a call to `note`, so compare
     // their versions before and after the run.
-    const tables = [this.outputs.translated, this.gateway.routes, this.gateway.gateways, this.#baseConfig.frames]
+    const tables = [
+      this.outputs.translated,
+      this.gateway.routes,
+      this.gateway.gateways,
+      this.#baseConfigStages.baseConfigs,
+    ]
     const versions = tables.map(({ version }) => version)
     this.#graph.run()
-    if (this.#hasNewObjects || tables.some(({ version }, at) => version !== versions[at]))
-      this.#sessionRules = undefined
+    const hasTableChanged = tables.some(({ version }, index) => version !== versions[index])
+    if (this.#hasNewObjects || hasTableChanged) this.#sessionRules = undefined
     this.#hasNewObjects = false
     // If the data has outgrown nginx's shared dictionaries, render nginx.conf again with larger ones.
     const sizes = grownDictionaries((kind) => this.outputs.bytes[kind], this.settings.model.settings, this.#sharedDicts)
     if (!deepEqual(sizes, this.#sharedDicts)) {
       this.#sharedDicts = sizes
-      this.#baseConfig.frameStage.dirty.add('')
+      this.#baseConfigStages.baseConfigStage.dirty.add('')
       this.#graph.run()
     }
     this.quarantine.forgetUnused()
@@ -176,40 +181,41 @@ export class Pipeline {
    * Returns a function that builds the quarantine entry for an Ingress that nginx has rejected. The function uses the
    * versions that are translated at the time of this call, even if the pipeline is updated later.
    */
-  quarantiner(): (key: string, reason: string) => readonly Quarantined[] {
-    const { quarantine } = this
+  quarantineEntryBuilder(): (key: string, reason: string) => readonly Quarantined[] {
     const translated = new Map(this.outputs.translated.entries())
     return (key, reason) => {
       const chosen = translated.get(key)
       if (chosen === undefined) return []
-      const { wanted, version, reading } = chosen
-      const before = quarantine
+      const { quarantine } = this
+      const { reader, context } = this.settings
+      const { wanted, version, parsed } = chosen
+      const earlierEntry = quarantine
         .list('ingress')
         .find((entry) => entry.key === key && isSameIngress(entry.ingress, wanted))
-      const rejected = [...(before?.rejected ?? []), { version, reading }]
-      const lastGoodVersion = version === 'wanted' ? quarantine.lastGoodOf(wanted, this.settings.context) : undefined
-      const isSame = lastGoodVersion !== undefined && isSameIngress(lastGoodVersion, wanted)
-      // nginx accepted this very version before, so a change elsewhere has broken it. The last good version would fail
-      // too.
-      if (isSame) rejected.push({ version: 'last-good', reading })
+      const rejected = [...(earlierEntry?.rejected ?? []), { version, parsed }]
+      const lastGood = version === 'wanted' ? quarantine.lastGoodOf(wanted, context) : undefined
+      let servesLastGood = false
+      if (lastGood !== undefined) {
+        // If nginx accepted this same version before, a change elsewhere has broken it, and the last good version fails too.
+        if (isSameIngress(lastGood, wanted)) rejected.push({ version: 'last-good', parsed })
+        else servesLastGood = !gainsProtection(reader(lastGood, true), parsed, context)
+      }
       const neighbours = this.#ingress.groups
-        .neighboursOf(reading)
+        .neighboursOf(parsed)
         .flatMap((other) => translated.get(other)?.wanted ?? [])
-      const { reader, context } = this.settings
-      const servesLastGood =
-        lastGoodVersion !== undefined && !isSame && !gainsProtection(reader(lastGoodVersion, true), reading, context)
+      // A denial is a replacement Ingress whose paths answer 503. `prefix-denial` is the last one to try, so if nginx has
+      // rejected that too, nothing answers 503.
+      const isDenied = version !== 'prefix-denial' && denialOf(wanted, context) !== undefined
       return [
         {
           kind: 'ingress',
           key,
-          reason: before?.reason ?? reason,
+          reason: earlierEntry?.reason ?? reason,
           ingress: wanted,
           rejected,
           neighbours,
           servesLastGood,
-          // `prefix-denial` is the last fallback: a replacement Ingress that returns 503, with each regex shortened to
-          // its literal prefix. If nginx rejects that too, nothing is left to answer 503.
-          isDenied: version !== 'prefix-denial' && denialOf(wanted, this.settings.context) !== undefined,
+          isDenied,
         },
       ]
     }
@@ -225,7 +231,7 @@ export class Pipeline {
    * call this for every change.
    */
   model(): Model {
-    this.#model ??= this.#baseConfig.model()
+    this.#model ??= this.#baseConfigStages.model()
     return this.#model
   }
 
@@ -234,9 +240,12 @@ export class Pipeline {
    * object is returned as long as only endpoints change.
    */
   sessionRules(): SessionRules {
-    const { model } = this.frame
+    const { model } = this.baseConfig
     const stages = { ingress: this.#ingress, gateway: this.gateway }
-    this.#sessionRules ??= createSessionRules(this, stages, { frame: model, streams: this.streams?.model ?? model })
+    this.#sessionRules ??= createSessionRules(this, stages, {
+      baseModel: model,
+      streamModel: this.streams?.model ?? model,
+    })
     return this.#sessionRules
   }
 
@@ -256,13 +265,13 @@ export class Pipeline {
   }
 
   hasNewBaseConfig(): boolean {
-    return this.frame.id !== this.#baseConfig.frames.committed('')?.id
+    return this.baseConfig.id !== this.#baseConfigStages.baseConfigs.committed('')?.id
   }
 
   /** Returns the tables whose committed values `acceptedState` reads. */
   statusTables(): readonly PipelineTable<unknown>[] {
     return [
-      this.#baseConfig.frames,
+      this.#baseConfigStages.baseConfigs,
       this.gateway.gateways,
       this.gateway.routes,
       this.gateway.policies,
@@ -275,19 +284,23 @@ export class Pipeline {
    */
   acceptedState(routeKeys?: Iterable<string>): Pick<NginxState, 'model' | 'classes' | 'routed'> | undefined {
     const { gateways, routes, complete } = this.gateway
-    const [frame, gateway] = [this.#baseConfig.frames.committed(''), gateways.committed('')]
+    const baseConfig = this.#baseConfigStages.baseConfigs.committed('')
+    const gateway = gateways.committed('')
+    if (baseConfig === undefined || gateway === undefined) return undefined
     const hasStreamNginx = this.options.streamNginx !== undefined
     const streamModel = this.acceptedStreams?.model
-    if (frame === undefined || gateway === undefined || (hasStreamNginx && streamModel === undefined)) return undefined
-    const listed = [...(routeKeys ?? routes.entries().map(([key]) => key))].flatMap(
-      (key) => routes.committed(key) ?? [],
-    )
-    const stream = [...frame.model.stream, ...(streamModel?.stream ?? [])]
-    const streams = [frame.model, streamModel].flatMap((model) => model?.gateway?.streams ?? [])
-    const passthrough = frame.model.gateway?.passthrough ?? []
+    if (hasStreamNginx && streamModel === undefined) return undefined
+    const keys = routeKeys ?? routes.entries().map(([key]) => key)
+    const acceptedRoutes = [...keys].flatMap((key) => routes.committed(key) ?? [])
+    // Merge the TCP and UDP ports of the HTTP nginx and of the TCP/UDP nginx.
+    const { model, classes, routingTableHosts } = baseConfig
+    const stream = [...model.stream, ...(streamModel?.stream ?? [])]
+    const streams = [...(model.gateway?.streams ?? []), ...(streamModel?.gateway?.streams ?? [])]
+    const passthrough = model.gateway?.passthrough ?? []
     return {
-      ...frame,
-      model: { ...frame.model, stream, gateway: { ...complete(gateway, listed, false), streams, passthrough } },
+      model: { ...model, stream, gateway: { ...complete(gateway, acceptedRoutes, false), streams, passthrough } },
+      classes,
+      routed: routingTableHosts,
     }
   }
 
@@ -308,26 +321,29 @@ export class Pipeline {
     const configMapKey = options.configMap as Parameters<typeof mainConfigMap>[1]
     quarantine.noteSettings(mainConfigMap(inputs.snapshot, configMapKey)?.data)
     const rejected = new Map(quarantine.list('setting').map(({ key, value }) => [key, value]))
-    const lastGoodVersion = quarantine.lastGood.settings
+    const lastGoodSettings = quarantine.lastGood.settings
     // Remove the values that nginx has rejected, and replace unparsable access restrictions with their last good
     // values.
     const usable = withLastGoodSettings(
-      withoutLeftOut(inputs.snapshot, configMapKey, rejected, lastGoodVersion),
+      withoutLeftOut(inputs.snapshot, configMapKey, rejected, lastGoodSettings),
       configMapKey,
-      lastGoodVersion,
+      lastGoodSettings,
     )
     const settingTexts = mainConfigMap(usable.value, configMapKey)?.data ?? {}
     const base = translateBase(inputs.snapshot, options, settingTexts)
     const { model } = base
-    const classes = [...inputs.snapshot.ingressClasses].map((one) => [keyOf(one), (one as { spec?: unknown }).spec])
+    const ingressClasses = [...inputs.snapshot.ingressClasses].map((ingressClass) => [
+      keyOf(ingressClass),
+      (ingressClass as { spec?: unknown }).spec,
+    ])
     this.outputs.putProblems([...usable.problems, ...base.settingProblems, ...base.referenceProblems])
-    const signature = [settingTexts, model.global, model.tls, classes]
-    if (deepEqual(signature, this.#signature)) return
+    const settingsInputs = [settingTexts, model.global, model.tls, ingressClasses]
+    if (deepEqual(settingsInputs, this.#settingsInputs)) return
     const { filesDir } = this.options
     const defaultCertificate = `${filesDir}/${defaultCertificateFile(model, '').name}`
     const paths = { ...defaultConfigPaths, ...this.options.paths, filesDir, defaultCertificate }
     let routing: Routing | undefined
-    this.#signature = signature
+    this.#settingsInputs = settingsInputs
     this.#settings = {
       ...base,
       ...inputs,
@@ -342,8 +358,8 @@ export class Pipeline {
       // An extension that transforms the whole tree expects a server block for each host, so it disables the routing
       // table.
       form: chooseForm(options, extension?.transform === undefined ? this.options.routes : 'static'),
-      routingOf: (one) => {
-        routing = routingOf(one, paths, routing)
+      routingOf: (groupModel) => {
+        routing = routingOf(groupModel, paths, routing)
         return routing
       },
     }
@@ -353,15 +369,15 @@ export class Pipeline {
   #markEverything(): void {
     const snapshot = this.view.snapshot()
     this.#graph.invalidateAll()
-    for (const { dirty } of [
+    const clusterWideStages = [
       this.#versions.ownership,
       this.#ingress.layoutStage,
-      ...this.gateway.singles,
-      ...this.#baseConfig.singles,
-    ])
-      dirty.add('')
-    for (const one of snapshot.ingresses) this.note({ kind: 'ingresses', key: keyOf(one) })
+      ...this.gateway.clusterWideStages,
+      ...this.#baseConfigStages.clusterWideStages,
+    ]
+    for (const { dirty } of clusterWideStages) dirty.add('')
+    for (const ingress of snapshot.ingresses) this.note({ kind: 'ingresses', key: keyOf(ingress) })
     for (const kind of routeKinds)
-      for (const one of snapshot[gatewayKinds[kind]] ?? []) this.note({ kind: gatewayKinds[kind], key: keyOf(one) })
+      for (const route of snapshot[gatewayKinds[kind]] ?? []) this.note({ kind: gatewayKinds[kind], key: keyOf(route) })
   }
 }

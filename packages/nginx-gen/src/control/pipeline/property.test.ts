@@ -221,13 +221,13 @@ it('nginx ends in the same state as after a fresh start, after random changes, r
     for (const [key, { ingress }] of fresh.pipeline.outputs.served.entries())
       if (!isFaulty(ingress)) expect(served.get(key)?.ingress, key).toBe(ingress)
     const lastGood = world.objects().flatMap((one) => {
-      if (one.kind === 'Ingress') return outputs.translated.get(keyOf(one))?.reading.ingress ?? []
+      if (one.kind === 'Ingress') return outputs.translated.get(keyOf(one))?.parsed.ingress ?? []
       return keyOf(one) === 'shop/settings' ? settings(used.texts) : one
     })
     const wanted = await new SyncSimulation(lastGood).settled()
     expect(world.nginx.data).toEqual(wholeData(outputs))
     expect(world.nginx.data).toEqual(wanted.nginx.data)
-    expect(world.synchronizer.state.loaded.frame).toBe(wanted.pipeline.frame.id)
+    expect(world.synchronizer.state.loaded.baseConfigId).toBe(wanted.pipeline.baseConfig.id)
     const statuses = (one) => [
       ...planGatewayStatuses(one.pipeline.acceptedState(), one.snapshot(), [{ ip: '192.0.2.1' }], 'now'),
     ]

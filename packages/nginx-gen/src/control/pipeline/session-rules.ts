@@ -25,13 +25,13 @@ import type { StageParts } from './stage-parts.ts'
 
 /**
  * Creates the rules for the pipeline's latest `update`. They become invalid after an `update` that changes more than
- * endpoints. In the last argument, `frame` is the model of the base configuration (the part of nginx.conf that is not
- * routing data), and `streams` is the model of the TCP/UDP nginx.
+ * endpoints. `baseModel` is the model of nginx.conf, without the hosts that Lua routes from shared memory. `streamModel` is
+ * that of the TCP/UDP nginx.
  */
 export function createSessionRules(
   { outputs, view }: Pick<StageParts, 'outputs' | 'view'>,
   { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
-  { frame: baseModel, streams }: { readonly frame: Model; readonly streams: Model },
+  { baseModel, streamModel }: { readonly baseModel: Model; readonly streamModel: Model },
 ): SessionRules {
   const { httpPort, httpsPort, passthroughProxyPort } = baseModel.options
   return {
@@ -39,7 +39,7 @@ export function createSessionRules(
     settings: () => baseModel.settings,
     isShared: (port) => [httpPort, httpsPort, passthroughProxyPort].includes(Number(port)),
     serverNamed: (name) => {
-      const group = ingress.hostsAround(ingress.groups.firstOnHost(name) ?? '')
+      const group = ingress.hostsOfGroup(ingress.groups.firstOnHost(name) ?? '')
       const server = (group && serversOfGroup(group).get(name)) ?? serversOfBaseConfig(baseModel).get(name)
       return server && toSessionServer(server)
     },
@@ -52,7 +52,8 @@ export function createSessionRules(
       }),
     canaryOf: (backend) => {
       // `alternatives` names the canaries of a backend, of which only the first is used.
-      const [canary] = outputs.backends.peek(outputs.backends.peek(backend)[0]?.alternatives[0] ?? '')
+      const [main] = outputs.backends.peek(backend)
+      const [canary] = outputs.backends.peek(main?.alternatives[0] ?? '')
       return canary && { name: canary.name, service: canary.service }
     },
     port: (listener) => portsByListener(baseModel).get(listener),
@@ -66,8 +67,8 @@ export function createSessionRules(
     },
     hasService: (origin) =>
       parseOrigin(origin).services.some(({ name, namespace }) => view.snapshot().services.get(name, namespace)),
-    isListed: (key) => streams.stream.some(({ protocol, port }) => `${protocol} ${port}` === key),
-    streamHost: (key) => streamHosts(streams).get(key),
+    isListed: (key) => streamModel.stream.some(({ protocol, port }) => `${protocol} ${port}` === key),
+    streamHost: (key) => streamHosts(streamModel).get(key),
   }
 }
 
@@ -137,8 +138,9 @@ const streamHosts = oncePerObject((model: Model): ReadonlyMap<string, StreamHost
       byKey.set(`${protocol === 'UDP' ? 'UDP' : 'TCP'} ${port} ${hostname}`, { gateway, route, services, ranges })
     }
   }
-  for (const one of model.gateway?.streams ?? []) add(one, one.localPort)
-  for (const one of model.gateway?.passthrough ?? []) add(one, one.own?.localPort ?? model.options.httpsPort)
+  for (const listener of model.gateway?.streams ?? []) add(listener, listener.localPort)
+  for (const listener of model.gateway?.passthrough ?? [])
+    add(listener, listener.own?.localPort ?? model.options.httpsPort)
   return byKey
 })
 
@@ -147,6 +149,6 @@ const streamHosts = oncePerObject((model: Model): ReadonlyMap<string, StreamHost
  * proportion to the cluster's size.
  */
 export function asRouteTable(routes: PipelineTable<string>): RouteTable {
-  const read = (key: string | symbol): string | undefined => routes.peek(String(key))[0]
-  return new Proxy({}, { get: (_, key) => read(key), has: (_, key) => read(key) !== undefined })
+  const entryOf = (key: string | symbol): string | undefined => routes.peek(String(key))[0]
+  return new Proxy({}, { get: (_, key) => entryOf(key), has: (_, key) => entryOf(key) !== undefined })
 }

@@ -20,7 +20,7 @@ function start(objects, hasNjs = true) {
   const { pipeline } = world
   const stateOf = (one) => {
     one.update()
-    return { http: one.frame.textWith([]), text: one.streams?.text, tables: one.streams?.tables }
+    return { http: one.baseConfig.textWith([]), text: one.streams?.text, tables: one.streams?.tables }
   }
   return { world, pipeline, now: () => stateOf(pipeline), fresh: () => stateOf(world.newPipeline()) }
 }

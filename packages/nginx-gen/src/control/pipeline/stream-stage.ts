@@ -58,10 +58,10 @@ export function addStreamStage(
     const streams = model.gateway?.streams ?? []
     // Keep the old text if the only changes are removed listeners or backends. A reload would end every UDP session,
     // and a port without a stream table closes its connections anyway.
+    const canKeepText = hasStreams && script !== undefined
+    if (!canKeepText) lastRendered = undefined
     if (
       lastRendered === undefined ||
-      !hasStreams ||
-      script === undefined ||
       textOf(withRemovedStreamsRestored(model, lastRendered.streams)) !== lastRendered.text
     )
       lastRendered = { text: textOf(streams), streams }
@@ -89,15 +89,18 @@ function withGatewayStreams(model: Model, streams: readonly GatewayStream[]): Mo
  * Returns the Gateways' streams as if no listener had been removed since `before`, and none had lost its last backend.
  */
 function withRemovedStreamsRestored({ gateway }: Model, before: readonly GatewayStream[]): readonly GatewayStream[] {
-  const all = new Map(before.map((one) => [one.localPort, one]))
+  const byLocalPort = new Map(before.map((stream) => [stream.localPort, stream]))
   // Drop an old stream if the HTTP nginx now uses its local port.
   for (const port of [...(gateway?.ports ?? []), ...(gateway?.passthrough ?? []).map(({ own }) => own)])
-    all.delete(port?.localPort ?? 0)
-  for (const one of gateway?.streams ?? []) {
-    const hasBackend = one.hosts.some(({ targets }) => targets.some(({ backend }) => backend))
-    all.set(one.localPort, hasBackend ? one : { ...one, hosts: all.get(one.localPort)?.hosts ?? [] })
+    byLocalPort.delete(port?.localPort ?? 0)
+  for (const stream of gateway?.streams ?? []) {
+    const hasBackend = stream.hosts.some(({ targets }) => targets.some(({ backend }) => backend))
+    byLocalPort.set(
+      stream.localPort,
+      hasBackend ? stream : { ...stream, hosts: byLocalPort.get(stream.localPort)?.hosts ?? [] },
+    )
   }
-  return [...all.values()]
+  return [...byLocalPort.values()]
 }
 
 function withoutBusyPorts(model: Model, isBusy: (port: string) => boolean): WithProblems<Model> {
@@ -105,7 +108,8 @@ function withoutBusyPorts(model: Model, isBusy: (port: string) => boolean): With
   const isFree = (protocol: string, number: number, object: ObjectRef): boolean => {
     const port = `${protocol === 'UDP' ? 'UDP' : 'TCP'} ${number}`
     if (!isBusy(port)) return true
-    const [message, fallback] = [`nginx cannot open the port ${port}`, 'it is skipped until it is free']
+    const message = `nginx cannot open the port ${port}`
+    const fallback = 'it is skipped until it is free'
     problems.push({ code: 'NGX_STREAM', severity: 'error', object, path: '', message, fallback })
     return false
   }

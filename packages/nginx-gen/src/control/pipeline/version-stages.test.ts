@@ -28,7 +28,7 @@ function running(objects, flags = {}) {
 
 /** Quarantines the version of an Ingress that is currently translated, and returns the entry. */
 function reject(cluster, reason = 'no', key = 'shop/a') {
-  const [entry] = cluster.updated().quarantiner()(key, reason)
+  const [entry] = cluster.updated().quarantineEntryBuilder()(key, reason)
   if (entry !== undefined) cluster.pipeline.quarantine.add(entry)
   return entry
 }

@@ -41,7 +41,7 @@ export function addVersionStages(parts: StageParts): VersionStages {
   const claimants = graph.table<Claimant>({ isEqual: deepEqual })
   // The Ingresses that need a server block, by namespace. Each namespace may have only a limited number of server
   // blocks.
-  const wantingBlocks = graph.table<ReadIngress>({ onChange: (namespace) => budgetStage.dirty.add(namespace) })
+  const needingServerBlocks = graph.table<ReadIngress>({ onChange: (namespace) => budgetStage.dirty.add(namespace) })
   const overBudget: PipelineTable<true> = graph.table()
   const allClaimants = (): readonly Claimant[] => [...claimants.values(), ...outputs.gatewayClaimants.values()]
 
@@ -49,14 +49,14 @@ export function addVersionStages(parts: StageParts): VersionStages {
     const { wanted, chosen } = chooseVersion(key, parts)
     if (wanted === undefined) return
     const { annotationsPrefix, hostOwnership } = settings().context.options
-    const served = chosen?.version === 'last-good' ? chosen.reading.ingress : wanted
+    const served = chosen?.version === 'last-good' ? chosen.parsed.ingress : wanted
     const claimant = ingressClaimant(wanted, annotationsPrefix, served)
     // Without `--host-ownership`, an Ingress competes for host names only through exact `server-alias` names.
     if (hostOwnership || claimant.claims.some(competesWithAliases)) claimants.put(key, claimant)
     if (chosen === undefined) return
     versions.put(key, chosen)
-    if (needsServerBlocks(chosen.reading, annotationsPrefix))
-      wantingBlocks.put(chosen.reading.namespace, chosen.reading)
+    if (needsServerBlocks(chosen.parsed, annotationsPrefix))
+      needingServerBlocks.put(chosen.parsed.namespace, chosen.parsed)
   })
   const ownership = graph.stage('ownership', () => {
     const { snapshot, options } = settings().context
@@ -71,7 +71,10 @@ export function addVersionStages(parts: StageParts): VersionStages {
     if (write !== undefined) outputs.ownerRecord.put('', write)
   })
   const budgetStage = graph.stage('block-budget', (namespace) => {
-    for (const { ingress } of overBlockBudget(wantingBlocks.peek(namespace), blockLimit(settings().context.options)))
+    for (const { ingress } of overBlockBudget(
+      needingServerBlocks.peek(namespace),
+      blockLimit(settings().context.options),
+    ))
       overBudget.put(keyOf(ingress), true)
   })
   const allowedStage = graph.stage('allowed-ingresses', (key) => {
@@ -81,13 +84,13 @@ export function addVersionStages(parts: StageParts): VersionStages {
     const rejected = outputs.rejectedClaims.get(printRef(refOf(wanted, 'Ingress'))) ?? []
     const isOverBudget = overBudget.get(key) !== undefined
     const problems: Problem[] = []
-    const reading = allowedPart(chosen.reading, { rejected, isOverBudget }, settings(), problems)
+    const parsed = allowedPart(chosen.parsed, { rejected, isOverBudget }, settings(), problems)
     outputs.putProblems(problems)
-    if (reading === undefined) return
-    outputs.translated.put(key, { wanted, version, reading })
+    if (parsed === undefined) return
+    outputs.translated.put(key, { wanted, version, parsed })
     // Only a version that is really served may later become the last good one, so denials are not recorded.
-    if ((version === 'wanted' || version === 'last-good') && !isOverBudget)
-      outputs.served.put(key, { ingress: chosen.reading.ingress, wanted })
+    const isDenial = version === 'denial' || version === 'prefix-denial'
+    if (!isDenial && !isOverBudget) outputs.served.put(key, { ingress: chosen.parsed.ingress, wanted })
   })
   return { ingresses, ownership, claimants: allClaimants }
 }
@@ -104,33 +107,33 @@ function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chos
   const quarantined = quarantine.ofIngress(key, wanted, (entry) => hasSameInputs(entry, settings))
   const problems: Problem[] = []
   if (wanted === undefined) return {}
-  const currentReading = isSelected(wanted, problems) ? reader(wanted) : undefined
+  const current = isSelected(wanted, problems) ? reader(wanted) : undefined
   // An Ingress that is not selected and has no problem belongs to another class.
-  if (currentReading === undefined && problems.length === 0) {
+  if (current === undefined && problems.length === 0) {
     outputs.putDiagnostics(diagnoseClass(wanted, context))
     return {}
   }
-  outputs.putProblems([...problems, ...(currentReading?.problems ?? [])])
-  const isWaitingForSecret = currentReading?.isRefused === false && awaitsCertificate(wanted, parts)
-  const read = (ingress: Ingress | undefined): ReadIngress | undefined => ingress && reader(ingress, true)
-  const readings: { readonly [V in IngressVersion]: () => ReadIngress | undefined } = {
-    wanted: () => (isWaitingForSecret ? undefined : currentReading),
+  outputs.putProblems([...problems, ...(current?.problems ?? [])])
+  const isWaitingForSecret = current?.isRefused === false && awaitsCertificate(wanted, parts)
+  const parse = (ingress: Ingress | undefined): ReadIngress | undefined => ingress && reader(ingress, true)
+  const parseVersion: { readonly [V in IngressVersion]: () => ReadIngress | undefined } = {
+    wanted: () => (isWaitingForSecret ? undefined : current),
     'last-good': () => {
       const lastGood = problems.every(keepsLastGood) ? quarantine.lastGoodOf(wanted, context) : undefined
-      const reading = lastGood && isSelected(lastGood, []) ? read(lastGood) : undefined
+      const parsed = lastGood && isSelected(lastGood, []) ? parse(lastGood) : undefined
       // Do not fall back to a version that lacks an access check which the quarantined version adds.
-      const lacksProtection =
-        quarantined && reading && currentReading && gainsProtection(reading, currentReading, context)
-      return lacksProtection ? undefined : reading
+      if (quarantined === undefined || parsed === undefined || current === undefined) return parsed
+      return gainsProtection(parsed, current, context) ? undefined : parsed
     },
-    denial: () => (isWaitingForSecret ? undefined : read(denialOf(wanted, context))),
+    denial: () => (isWaitingForSecret ? undefined : parse(denialOf(wanted, context))),
     // The last resort: a denial in which each regex is shortened to its literal prefix, in case nginx cannot compile
     // it.
-    'prefix-denial': () => (isWaitingForSecret ? undefined : read(denialOf(wanted, context, 'prefixes'))),
+    'prefix-denial': () => (isWaitingForSecret ? undefined : parse(denialOf(wanted, context, 'prefixes'))),
   }
   for (const version of ['wanted', 'last-good', 'denial', 'prefix-denial'] as const) {
-    const reading = quarantined?.rejected.some((one) => one.version === version) ? undefined : readings[version]()
-    if (reading?.isRefused === false) return { wanted, chosen: { wanted, version, reading } }
+    if (quarantined?.rejected.some((rejected) => rejected.version === version)) continue
+    const parsed = parseVersion[version]()
+    if (parsed?.isRefused === false) return { wanted, chosen: { wanted, version, parsed } }
   }
   return { wanted }
 }
@@ -151,7 +154,7 @@ function awaitsCertificate({ metadata, spec }: Ingress, { view, settings }: Stag
  */
 function hasSameInputs({ rejected, neighbours }: QuarantinedIngress, { reader, snapshot }: PipelineSettings): boolean {
   return (
-    rejected.every(({ reading }) => deepEqual(reader(reading.ingress, true).features, reading.features)) &&
-    neighbours.every((one) => isSameIngress(one, objectOf(snapshot.ingresses, keyOf(one)) ?? {}))
+    rejected.every(({ parsed }) => deepEqual(reader(parsed.ingress, true).features, parsed.features)) &&
+    neighbours.every((neighbour) => isSameIngress(neighbour, objectOf(snapshot.ingresses, keyOf(neighbour)) ?? {}))
   )
 }

@@ -38,10 +38,11 @@ export async function confirmSuspects<S extends Suspect>(
   let remaining = newSuspects.length > 0 ? newSuspects : suspects
   const controls = new Set(remaining.map(({ without }) => without))
   if (newSuspects.length === 0 && running !== undefined) controls.add(running)
+  const rounds = newSuspects.length > 0 ? 1 : 2
   // Alternate control tests and suspect tests, beginning and ending with the controls.
-  for (let rounds = newSuspects.length > 0 ? 1 : 2; remaining.length > 0; rounds--) {
+  for (let finishedRounds = 0; remaining.length > 0; finishedRounds++) {
     for (const control of controls) if ((await control()) !== undefined) return []
-    if (rounds === 0) break
+    if (finishedRounds === rounds) break
     remaining = await rejectedOf(remaining, parallel)
   }
   return remaining

@@ -32,43 +32,38 @@ export async function isolateInvalid<R extends Rejection>(
   const invalid = new Map<Ingress, R>()
   let validCount = 0
   let failedCount = 0
-  const withSnippets = suspects.filter((one) => snippetsOf(one).length > 0)
+  const withSnippets = suspects.filter((ingress) => snippetsOf(ingress).length > 0)
   // Ingresses without snippets rarely fail, so they all go into one batch.
-  const batches = [suspects.filter((one) => snippetsOf(one).length === 0)]
+  const batches: (readonly Ingress[])[] = [suspects.filter((ingress) => snippetsOf(ingress).length === 0)]
   for (let at = 0; at < withSnippets.length; at += batchSize) batches.push(withSnippets.slice(at, at + batchSize))
   const examine = async (next: readonly Ingress[]): Promise<void> => {
-    const batch = next.filter((one) => !invalid.has(one))
+    const batch = next.filter((ingress) => !invalid.has(ingress))
     const rejection = batch.length === 0 ? undefined : await test(batch)
     if (rejection === undefined) {
       validCount += batch.length
       return
     }
-    const mentioned = batch.length === 1 ? batch : batch.filter((one) => errorRefersTo(one, rejection))
-    const certainlyInvalid = withSnippets.filter((one) => hasSameError(one, rejection))
-    // The culprit is known if it was tested alone, or if it is the only Ingress that the error refers to and has the
-    // rejected line. The latter does not hold for a duplicate: nginx reports the second occurrence, which may belong to
-    // a valid Ingress.
-    if (
-      batch.length === 1 ||
-      (mentioned.length === 1 &&
-        containsStatement(mentioned[0] ?? {}, rejection) &&
-        !/duplicate|already/.test(rejection.message))
-    )
-      certainlyInvalid.push(...mentioned)
-    for (const one of certainlyInvalid) invalid.set(one, rejection)
-    // If failed tests outnumber the valid Ingresses found so far by more than two, most Ingresses are probably invalid.
-    // Testing each one alone is then cheaper than bisecting.
-    if (++failedCount > 2 + validCount && batch.length > 1 && batch.length <= batchSize)
-      batches.push(...batch.map((one) => [one]))
-    // Otherwise, in order of preference: retest the batch without the known invalid Ingresses; separate those that the
-    // error refers to, and test each alone; bisect.
-    else if (batch.some((one) => invalid.has(one))) batches.push(batch)
-    else if (mentioned.length > 0)
-      batches.push(
-        batch.filter((one) => !mentioned.includes(one)),
-        ...mentioned.map((one) => [one]),
-      )
-    else batches.push(batch.slice(0, batch.length >> 1), batch.slice(batch.length >> 1))
+    const mentioned = batch.length === 1 ? batch : batch.filter((ingress) => errorRefersTo(ingress, rejection))
+    const certainlyInvalid = withSnippets.filter((ingress) => hasSameError(ingress, rejection))
+    if (batch.length === 1 || identifiesOneIngress(rejection, mentioned)) certainlyInvalid.push(...mentioned)
+    for (const ingress of certainlyInvalid) invalid.set(ingress, rejection)
+    failedCount++
+    batches.push(...nextBatches(batch, mentioned))
+  }
+  // Returns the batches to test after `batch` has failed. `mentioned` has the Ingresses that the error refers to.
+  const nextBatches = (batch: readonly Ingress[], mentioned: readonly Ingress[]): readonly (readonly Ingress[])[] => {
+    // If most Ingresses are invalid, testing each one alone is cheaper than bisecting.
+    const areMostInvalid = failedCount > validCount + 2
+    const isSmallBatch = batch.length > 1 && batch.length <= batchSize
+    if (areMostInvalid && isSmallBatch) return batch.map((ingress) => [ingress])
+    // `examine` will test the batch again without the Ingresses that are now known to be invalid.
+    if (batch.some((ingress) => invalid.has(ingress))) return [batch]
+    if (mentioned.length > 0) {
+      const others = batch.filter((ingress) => !mentioned.includes(ingress))
+      return [others, ...mentioned.map((ingress) => [ingress])]
+    }
+    const middle = Math.floor(batch.length / 2)
+    return [batch.slice(0, middle), batch.slice(middle)]
   }
   const running = new Set<Promise<void>>()
   while (batches.length + running.size > 0) {
@@ -82,6 +77,14 @@ export async function isolateInvalid<R extends Rejection>(
   return invalid
 }
 
+/** Reports whether the error refers to exactly one Ingress, and proves that this one is invalid. */
+function identifiesOneIngress(rejection: Rejection, mentioned: readonly Ingress[]): boolean {
+  const [ingress] = mentioned
+  if (ingress === undefined || mentioned.length > 1) return false
+  // For a duplicate, nginx reports the second occurrence, which may belong to a valid Ingress.
+  return containsStatement(ingress, rejection) && !/duplicate|already/.test(rejection.message)
+}
+
 /**
  * Wraps a test so that, if it fails on an unknown variable, it is repeated with an Ingress from `all` that defines the
  * variable. Variables are global in nginx, so one Ingress's snippet may rely on another's.
@@ -90,11 +93,15 @@ export function withVariablesOf<R extends Rejection>(all: readonly Ingress[], te
   return async (ingresses) => {
     const rejection = await test(ingresses)
     const name = rejection && unknownVariableOf(rejection)
-    const providers =
-      name === undefined ? [] : all.filter((one) => !ingresses.includes(one) && snippetVariables(one).has(name))
-    const others = providers.length === 0 ? all : all.filter((one) => !providers.includes(one))
-    for (const provider of providers)
-      if ((await withVariablesOf(others, test)([...ingresses, provider])) === undefined) return undefined
+    if (name === undefined) return rejection
+    const definers = all.filter((other) => !ingresses.includes(other) && snippetVariables(other).has(name))
+    if (definers.length === 0) return rejection
+    // The repeated test may in turn fail on another variable.
+    const retest = withVariablesOf(
+      all.filter((other) => !definers.includes(other)),
+      test,
+    )
+    for (const definer of definers) if ((await retest([...ingresses, definer])) === undefined) return undefined
     return rejection
   }
 }
@@ -131,11 +138,8 @@ export function errorRefersTo(ingress: Ingress, rejection: Rejection): boolean {
     return snippetsOf(ingress).some((text) => new RegExp(`\\$\\{?${variable}\\b`, 'i').test(text))
   // For an error that shows no complete directive, look for the last value that the message quotes.
   const quoted = [...rejection.message.matchAll(/"([^"]+)"/g)].at(-1)?.[1]
-  return (
-    !rejection.statement?.includes(';') &&
-    quoted !== undefined &&
-    Object.values(ingress.metadata?.annotations ?? {}).some((text) => text.includes(quoted))
-  )
+  if (rejection.statement?.includes(';') || quoted === undefined) return false
+  return Object.values(ingress.metadata?.annotations ?? {}).some((text) => text.includes(quoted))
 }
 
 /**

@@ -25,7 +25,8 @@ export function withLastGoodPairs(
     oncePerObject(({ data }: Secret): Secret => ({ ...secret, data: { ...secret.data, ...pairOf(data) } })),
   )
   const get: ObjectCollection<Secret>['get'] = (name, namespace) => {
-    const [secret, key] = [secrets.get(name, namespace), objectKey(namespace, name)]
+    const secret = secrets.get(name, namespace)
+    const key = objectKey(namespace, name)
     if (secret === undefined || pairOf(secret.data) === undefined) {
       lastGood.delete(key)
       return secret

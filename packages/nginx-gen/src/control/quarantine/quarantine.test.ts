@@ -350,7 +350,7 @@ it('noteSettings() releases a quarantined Ingress only if the data of the Config
 
 describe('a quarantined Gateway API resource', () => {
   /** Builds a graph with a stage that calls `reasonOf` for each key in `used`. */
-  function reading(...keys) {
+  function parsed(...keys) {
     const graph = new Graph()
     const quarantine = new Quarantine(graph, () => {})
     const used = new Set(keys)
@@ -370,7 +370,7 @@ describe('a quarantined Gateway API resource', () => {
   }
 
   it('is omitted from usedContents(), and stays quarantined when the ConfigMap changes', () => {
-    const { quarantine, update } = reading('a', 'b')
+    const { quarantine, update } = parsed('a', 'b')
     quarantine.add({ kind: 'setting', key: 'b', value: '', reason: 'no' })
     expect([quarantine.list('content').length, quarantine.list('setting').length]).toEqual([1, 1])
     quarantine.noteSettings({ hsts: 'false' })
@@ -380,7 +380,7 @@ describe('a quarantined Gateway API resource', () => {
   })
 
   it('is dropped when no cell reads it any more', () => {
-    const { quarantine, used, update } = reading('a', 'b')
+    const { quarantine, used, update } = parsed('a', 'b')
     used.clear()
     update('a', 'b')
     expect([quarantine.list('content'), quarantine.usedContents()]).toEqual([[], []])

@@ -22,7 +22,7 @@ export interface QuarantinedIngress {
   readonly kind: 'ingress'
   readonly ingress: Ingress
   /** The rejected versions, in the order in which they were rejected. */
-  readonly rejected: readonly { readonly version: IngressVersion; readonly reading: ReadIngress }[]
+  readonly rejected: readonly { readonly version: IngressVersion; readonly parsed: ReadIngress }[]
   readonly servesLastGood: boolean
   /** Whether its paths answer 503 if no last good version is served. */
   readonly isDenied?: boolean
@@ -99,8 +99,9 @@ export class Quarantine {
     hasSameInputs: (entry: QuarantinedIngress) => boolean,
   ): OfKind<'ingress'> | undefined {
     const entry = this.#entries.get(`ingress ${key}`) as OfKind<'ingress'> | undefined
-    if (entry === undefined || (current !== undefined && isSameIngress(entry.ingress, current) && hasSameInputs(entry)))
-      return entry
+    if (entry === undefined) return undefined
+    const isUnchanged = current !== undefined && isSameIngress(entry.ingress, current)
+    if (isUnchanged && hasSameInputs(entry)) return entry
     this.#entries.delete(`ingress ${key}`)
     return undefined
   }
@@ -158,18 +159,19 @@ export class Quarantine {
     const lastGoodVersion = this.lastGood.ingresses.get(keyOf(current))
     if (lastGoodVersion === undefined || lastGoodVersion.metadata?.uid !== current.metadata?.uid) return undefined
     const annotations = Object.entries(lastGoodVersion.metadata?.annotations ?? {})
-    const forbidden = annotations.filter(
-      ([name, text]) =>
-        name.startsWith(`${options.annotationsPrefix}/`) &&
-        name.endsWith('-snippet') &&
-        // Snippet annotations have the risk level Critical, so any lower limit forbids them.
-        (settings['annotations-risk-level'] !== 'Critical' ||
-          settings['annotation-value-word-blocklist'].some((word) => text.includes(word))),
-    )
+    const isSnippet = (name: string): boolean =>
+      name.startsWith(`${options.annotationsPrefix}/`) && name.endsWith('-snippet')
+    // Snippet annotations have the risk level Critical, so any lower limit forbids them.
+    const isForbidden = (snippet: string): boolean =>
+      settings['annotations-risk-level'] !== 'Critical' ||
+      settings['annotation-value-word-blocklist'].some((word) => snippet.includes(word))
+    const forbidden = annotations.filter(([name, text]) => isSnippet(name) && isForbidden(text))
     if (forbidden.length === 0) return lastGoodVersion
-    if (forbidden.some(([name, text]) => /\/(?:auth|modsecurity)-snippet$/.test(name) || restrictsAccess.test(text)))
-      return undefined
-    const kept = Object.fromEntries(annotations.filter((one) => !forbidden.includes(one)))
+    const mayRestrictAccess = forbidden.some(
+      ([name, text]) => /\/(?:auth|modsecurity)-snippet$/.test(name) || restrictsAccess.test(text),
+    )
+    if (mayRestrictAccess) return undefined
+    const kept = Object.fromEntries(annotations.filter((annotation) => !forbidden.includes(annotation)))
     return { ...lastGoodVersion, metadata: { ...lastGoodVersion.metadata, annotations: kept } }
   }
 

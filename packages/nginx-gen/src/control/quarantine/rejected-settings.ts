@@ -44,9 +44,12 @@ export function withoutLeftOut(
   return mapSettings(snapshot, reference, (key, value) => {
     if (leftOut.get(key) !== value) return value
     if (!settingOf(key)?.protective) return undefined
-    if (good[key] && good[key] !== value && good[key] !== rejectedValue) return good[key]
+    const lastGood = good[key]
+    const isUsable = lastGood !== value && lastGood !== rejectedValue
+    if (lastGood && isUsable) return lastGood
     // A snippet without access directives can simply be dropped. Any other key gets the marker that denies requests.
-    return /^(?:http|server|location)-snippet$/.test(key) && !restrictsAccess.test(value) ? undefined : rejectedValue
+    const isHarmlessSnippet = /^(?:http|server|location)-snippet$/.test(key) && !restrictsAccess.test(value)
+    return isHarmlessSnippet ? undefined : rejectedValue
   })
 }
 
@@ -62,19 +65,14 @@ export function withLastGoodSettings(
   const problems: Problem[] = []
   const value = mapSettings(snapshot, reference, (key, text) => {
     const setting = settingOf(key)
-    const last = good[key]
-    if (!setting?.protective || !last || text === rejectedValue) return text
-    if (parseSetting(setting, text) !== undefined || parseSetting(setting, last) === undefined) return text
-    const existing = parseSettings(
-      { [key]: text },
-      refOf(mainConfigMap(snapshot, reference) ?? {}, 'ConfigMap'),
-    ).problems
-    problems.push(
-      ...existing.map(
-        (problem): Problem => ({ ...problem, severity: 'error', fallback: 'the last good value is used' }),
-      ),
-    )
-    return last
+    const lastGood = good[key]
+    if (!setting?.protective || text === rejectedValue) return text
+    if (!lastGood || parseSetting(setting, text) !== undefined) return text
+    if (parseSetting(setting, lastGood) === undefined) return text
+    const configMap = refOf(mainConfigMap(snapshot, reference) ?? {}, 'ConfigMap')
+    for (const problem of parseSettings({ [key]: text }, configMap).problems)
+      problems.push({ ...problem, severity: 'error', fallback: 'the last good value is used' })
+    return lastGood
   })
   return { value, problems }
 }
@@ -124,8 +122,10 @@ export function keysByDependency(data: SettingTexts): readonly string[] {
     'location-snippet',
     'global-auth-url',
   ]
-  const rank = (key: string): number =>
-    data[key] === 'true' ? -1 : definers.includes(key) ? definers.indexOf(key) : definers.length
+  const rank = (key: string): number => {
+    if (data[key] === 'true') return -1
+    return definers.includes(key) ? definers.indexOf(key) : definers.length
+  }
   return Object.keys(data).sort((a, b) => rank(a) - rank(b) || compareText(a, b))
 }
 

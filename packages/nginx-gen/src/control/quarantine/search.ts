@@ -62,7 +62,7 @@ async function lastOfFailingPrefix<T, R>(
   let failingLength = items.length
   let lastError = refusal
   while (failingLength - passingLength > 1) {
-    const middle = (passingLength + failingLength) >> 1
+    const middle = Math.floor((passingLength + failingLength) / 2)
     const error = await refusalOf(items.slice(0, middle))
     if (error === undefined) passingLength = middle
     else {

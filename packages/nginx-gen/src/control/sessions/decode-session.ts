@@ -16,13 +16,13 @@ export function fieldsOf(value: unknown): Fields {
 export function decodeSession(value: unknown): Session | undefined {
   // `newOwner` is the Ingress or route that has taken over the session, if any. The other fields are what the worker
   // learned after it wrote `text`.
-  const { text, heir: newOwner, ...notes } = fieldsOf(value)
+  const { text, heir: newOwner, ...laterValues } = fieldsOf(value)
   if (typeof text !== 'string') return undefined
   const fields = text.split('\t')
   // A request begins with `@`, except in the format of release 0.3.0.
   const session = text.startsWith('@')
-    ? decodeRequest(fields, notes)
-    : (decodeStream(fields) ?? decodeLegacyRequest(fields, notes))
+    ? decodeRequest(fields, laterValues)
+    : (decodeStream(fields) ?? decodeLegacyRequest(fields, laterValues))
   return session && typeof newOwner === 'string' ? { ...session, owner: parseOrigin(newOwner).owner } : session
 }
 
@@ -35,9 +35,17 @@ function decodeRequest(
   fields: readonly string[],
   { client, login: passedAuth, backend, headers }: Fields,
 ): Session | undefined {
-  const [appliedField = '', earlyClient = '', subject, socket = '', protocol, host = '', method = '', ...laterFields] =
-    fields
-  const [verified, filterAuthMethod = '', namespace = '', name = '', service = '', ruleBackend = '', ...paths] =
+  const [
+    appliedField = '',
+    initialClient = '',
+    subject,
+    socket = '',
+    protocol,
+    host = '',
+    method = '',
+    ...laterFields
+  ] = fields
+  const [sslClientVerify, filterAuthMethod = '', namespace = '', name = '', service = '', ruleBackend = '', ...paths] =
     laterFields
   // The rule's path, the query and the URI may contain tabs themselves, so split them at the `?` before the query.
   const [, rulePath = '', args = '', uri] = /^(.*?)\t\?(.*?)\t(.*)$/s.exec(paths.join('\t')) ?? []
@@ -46,16 +54,24 @@ function decodeRequest(
   const applied = appliedField.slice(1).split(' ')
   const required = [...applied, filterAuthMethod].filter((token) => token === 'basic' || token === 'external')
   // With `satisfy any`, the client may have passed only one kind of authentication, which the worker then names.
-  const authKinds =
-    applied.includes('any') && typeof passedAuth === 'string' ? required.filter((one) => one === passedAuth) : required
+  const passedOnlyOne = applied.includes('any') && typeof passedAuth === 'string'
+  const authKinds = passedOnlyOne ? required.filter((kind) => kind === passedAuth) : required
   return {
-    ...{ protocol, host, method, uri, args, rulePath, applied, subject },
+    protocol,
+    host,
+    method,
+    uri,
+    args,
+    rulePath,
+    applied,
+    subject,
     ...originOf(namespace, name, ruleBackend, service),
     port: portOf(socket),
-    client: typeof client === 'string' ? client : earlyClient,
+    // The client's address and the backend can change after the fields were written. The later values take precedence.
+    client: typeof client === 'string' ? client : initialClient,
     backend: typeof backend === 'string' ? backend : ruleBackend,
     logins: applied.includes('certificate') ? [...authKinds, 'certificate'] : authKinds,
-    hasVerifiedCertificate: verified === 'SUCCESS',
+    hasVerifiedCertificate: sslClientVerify === 'SUCCESS',
     headers: headers === undefined ? undefined : decodeHeaders(headers),
   }
 }
@@ -63,17 +79,23 @@ function decodeRequest(
 /** Decodes a request in the format of release 0.3.0, whose workers may still be running after an upgrade. */
 function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Session | undefined {
   const [socket = '', protocol, client = '', host = '', method = '', namespace = '', name = '', ...laterFields] = fields
-  const [backend = '', authKinds = '', verified, target, ...path] = laterFields
+  const [backend = '', authKinds = '', sslClientVerify, target, ...path] = laterFields
   if ((protocol !== 'http' && protocol !== 'https') || target === undefined) return undefined
   const { uri = '', args = '' } = normalizeTarget(target) ?? {}
   return {
-    ...{ protocol, client, host, method, uri, args, backend },
+    protocol,
+    client,
+    host,
+    method,
+    uri,
+    args,
+    backend,
     ...originOf(namespace, name, backend, ''),
     port: portOf(socket),
     rulePath: path.join('\t'),
     applied: undefined,
     logins: authKinds.split(' '),
-    hasVerifiedCertificate: verified === 'SUCCESS',
+    hasVerifiedCertificate: sslClientVerify === 'SUCCESS',
     subject: undefined,
     headers: decodeHeaders(headers),
   }
@@ -89,8 +111,8 @@ function originOf(
   backend: string,
   service: string,
 ): Pick<Session, 'owner' | 'services'> {
-  const ofRoute = parseGatewayBackendName(backend)
-  if (ofRoute !== undefined) return { owner: { kind: 'route', namespace, name }, services: [ofRoute] }
+  const routeService = parseGatewayBackendName(backend)
+  if (routeService !== undefined) return { owner: { kind: 'route', namespace, name }, services: [routeService] }
   return {
     owner: name === '' ? undefined : { kind: 'Ingress', namespace, name },
     services: service === '' ? [] : [{ kind: 'Service', namespace, name: service }],
@@ -100,7 +122,7 @@ function originOf(
 /** Decodes the recorded request headers. A value that is not a string was not recorded, and becomes `undefined`. */
 function decodeHeaders(value: unknown): RequestSession['headers'] {
   return new Map(
-    Object.entries(fieldsOf(value)).map(([name, one]) => [name, typeof one === 'string' ? one : undefined]),
+    Object.entries(fieldsOf(value)).map(([name, text]) => [name, typeof text === 'string' ? text : undefined]),
   )
 }
 

@@ -17,7 +17,7 @@ export function graceMs(settings: Settings): number {
   return msOf(settings['worker-shutdown-timeout']) || defaultTimeoutMs
 }
 
-// As in nginx, a month (`M`) has 30 days and a year has 365.
+// As in nginx, a month (`M`) has 30 days and a year has 365. Any other unit, or none, means seconds.
 const unitSeconds: Readonly<Record<string, number>> = {
   ms: 0.001,
   m: 60,
@@ -30,8 +30,8 @@ const unitSeconds: Readonly<Record<string, number>> = {
 
 /** Converts an nginx time value to milliseconds: `"1m30s"` gives 90000. */
 export function msOf(time: string): number {
-  return [...time.matchAll(/(\d+)([a-zM]*)/g)].reduce(
-    (ms, [, count, unit = '']) => ms + 1000 * Number(count) * (unitSeconds[unit] ?? 1),
-    0,
-  )
+  let ms = 0
+  for (const [, count, unit = ''] of time.matchAll(/(\d+)([a-zM]*)/g))
+    ms += 1000 * Number(count) * (unitSeconds[unit] ?? 1)
+  return ms
 }

@@ -35,7 +35,7 @@ export function findIngressRules(
   const names = [host, host.replace(/^[\w-]+\./, '*.')].filter((name) => name !== catchAllHost)
   const aliased = rules.serversAliasing(host).map(({ server, isCertain }) => {
     const matched = rulesOfServer(server)
-    return isCertain ? matched : matched.map((one) => ({ ...one, isCertain }))
+    return isCertain ? matched : matched.map((rule) => ({ ...rule, isCertain }))
   })
   const catchAll = rules.serverNamed(catchAllHost)
   return {
@@ -58,10 +58,10 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
     hasSameService: leadsToService(location.route, session, rules),
     check: () => checkLocation(location, server, session, rules.settings()),
   })
-  // A worker of release 0.3.0, recognized by the missing `applied`, reports the path that the client sent. After an
-  // internal redirect, that path no longer matches the rule.
-  const mayBeRedirected =
-    session.applied === undefined && !withSameRulePath.some(({ route }) => matchesPath(route, session))
+  // A worker of release 0.3.0 reports the path that the client sent. After an internal redirect, that path no longer
+  // matches the rule.
+  const isLegacyWorker = session.applied === undefined
+  const mayBeRedirected = isLegacyWorker && !withSameRulePath.some(({ route }) => matchesPath(route, session))
   if (mayBeRedirected && withSameRulePath.length > 0)
     return withSameRulePath.map((location) => candidateOf(location, true))
   const matched: MatchingRule[] = []
@@ -81,7 +81,8 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
  * nginx chose for this request is known to match.
  */
 function matchesPath(route: Route, { uri, rulePath }: RequestSession): boolean | undefined {
-  if (route.match !== 'regex') return route.match === 'exact' ? uri === route.path : uri.startsWith(route.path)
+  if (route.match === 'exact') return uri === route.path
+  if (route.match === 'prefix') return uri.startsWith(route.path)
   return route.rulePath === rulePath || pathTestOf(route)(uri)
 }
 
@@ -90,7 +91,8 @@ function matchesPath(route: Route, { uri, rulePath }: RequestSession): boolean |
  * rules out most paths.
  */
 const pathTestOf = oncePerObject(({ path }: Route) => {
-  const [start, test] = [literalStart(path), compileTest(`^${path}`, true)]
+  const start = literalStart(path)
+  const test = compileTest(`^${path}`, true)
   return (uri: string) => uri.slice(0, start.length).toLowerCase() === start && test(uri)
 })
 
@@ -126,7 +128,8 @@ function lacksCertificate(
   settings: Settings,
 ): boolean {
   const isRequired = server.clientAuth?.kind === 'verify' && server.clientAuth.verifyClient === 'on'
-  if (!isRequired || session.hasVerifiedCertificate || session.logins.includes('certificate')) return false
+  if (!isRequired) return false
+  if (session.hasVerifiedCertificate || session.logins.includes('certificate')) return false
   if (session.protocol === 'https') return true
   // A plain HTTP request needs no certificate, unless it would now be redirected to HTTPS.
   const mode = redirectMode(featureOf(location.features, sslRedirect), location.route.path, settings)
@@ -135,7 +138,8 @@ function lacksCertificate(
 
 function hasWrongSubject({ clientAuth }: SessionServer, { subject, applied }: RequestSession): boolean {
   const pattern = clientAuth?.kind === 'verify' ? clientAuth.matchCn : undefined
-  // If the worker applied this same pattern, nginx has already accepted the subject.
-  if (pattern === undefined || subject === undefined || applied?.includes(subjectToken(pattern))) return false
+  if (pattern === undefined || subject === undefined) return false
+  // `applied` lists the checks that the request passed when it began.
+  if (applied?.includes(subjectToken(pattern))) return false
   return compileTest(pattern, false)(subject) === false
 }

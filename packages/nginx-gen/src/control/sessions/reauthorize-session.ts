@@ -34,21 +34,27 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
   const chosenAt = matching.findIndex(({ isCertain }) => isCertain)
   const chosen = matching[chosenAt] ?? deadEnd
   const possible = chosenAt < 0 ? matching : matching.slice(0, chosenAt + 1)
-  const ownRule = matching.find((one) => isOwner(session, one.owner))
+  const ownRule = matching.find((rule) => isOwner(session, rule.owner))
 
   const sameServiceRules = possible.filter(({ hasSameService }) => hasSameService)
-  const admitting = sameServiceRules.find((one) => one.check() === undefined)
-  // If the session's own object no longer matches, the object of the admitting rule takes the session over.
-  if (admitting !== undefined) return ownRule === undefined && admitting.isCertain ? { heir: admitting.owner } : {}
-  // If the session's own object now certainly leads to another Service, a denial by an uncertain rule does not count.
+  const admitting = sameServiceRules.find((rule) => rule.check() === undefined)
+  if (admitting !== undefined) {
+    // If the session's own object no longer matches, the object of the admitting rule takes the session over.
+    const changesOwner = ownRule === undefined && admitting.isCertain
+    return changesOwner ? { heir: admitting.owner } : {}
+  }
+  // Any rules that lead to the same Service deny the client. That ends the session, unless nginx would now choose a rule
+  // of the session's own object that leads to another Service.
   const ownerChangedService = !chosen.hasSameService && isOwner(session, chosen.owner)
   if (sameServiceRules.length > 0 && !ownerChangedService) return { refusal: sameServiceRules.at(-1)?.check() }
 
   // No rule that leads to the same Service decides, so the session depends on its own Ingress or route.
   if (ownRule === undefined) return { refusal: { cause: 'gone', object: owner } }
-  if (owner.kind !== 'Ingress' && services.length > 0 && !rules.permits(printOrigin(ownRule.owner ?? owner, services)))
+  const mayNeedGrant = owner.kind !== 'Ingress' && services.length > 0
+  if (mayNeedGrant && !rules.permits(printOrigin(ownRule.owner ?? owner, services)))
     return { refusal: { cause: 'grant', object: services[0] } }
-  return { refusal: (chosen === deadEnd ? ownRule : chosen).check() }
+  const decidingRule = chosen === deadEnd ? ownRule : chosen
+  return { refusal: decidingRule.check() }
 }
 
 /** Lists the matching rules in the order of lua/kubewire/route.lua and of nginx's server name matching. */

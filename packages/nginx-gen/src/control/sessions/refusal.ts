@@ -43,15 +43,18 @@ function checkChangedRanges(
   requirements: AccessRequirements,
   { client, logins, applied = [] }: RequestSession,
 ): ReturnType<typeof checkAddress> {
-  // `applied` contains `any` if nginx admitted the client under `satisfy any`. Credentials may then have admitted it
-  // without passing the lists.
+  // `applied` lists the checks that nginx applied when the session began. Under `satisfy any`, credentials may have
+  // admitted a client that does not pass the lists.
   const hasAuthenticated = logins.some((authMethod) => authMethod !== 'certificate')
-  const hasPassedLists = !applied.includes('any') || (requirements.satisfiesAny && !hasAuthenticated)
-  const rangesIfChanged = (list: RangeList): readonly string[] =>
-    // `applied` also has a token for each list that nginx applied. An unknown client address is not checked at all.
-    client === '' || (hasPassedLists && applied.includes(rangesToken(list, requirements[list])))
-      ? []
-      : requirements[list]
+  const wasSatisfyAny = applied.includes('any')
+  const hasPassedLists = wasSatisfyAny ? requirements.satisfiesAny && !hasAuthenticated : true
+  const rangesIfChanged = (list: RangeList): readonly string[] => {
+    // An unknown client address is not checked at all.
+    if (client === '') return []
+    // `applied` also has a token for each list that nginx applied.
+    const isAlreadyPassed = hasPassedLists && applied.includes(rangesToken(list, requirements[list]))
+    return isAlreadyPassed ? [] : requirements[list]
+  }
   const addressResult = checkAddress(
     { allowed: rangesIfChanged('allowed'), denied: rangesIfChanged('denied'), blocked: rangesIfChanged('blocked') },
     client,

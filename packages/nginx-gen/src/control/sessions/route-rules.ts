@@ -32,15 +32,18 @@ export function findRouteRules(
 ): { readonly candidates: readonly MatchingRule[]; readonly isNamed: boolean } {
   const { headers } = session
   // The worker records only some header values. A condition on another header makes a match uncertain.
-  const isUnrecorded = (name: string): boolean => !headers || (headers.has(name) && headers.get(name) === undefined)
+  const isUnrecorded = (name: string): boolean => {
+    if (headers === undefined) return true
+    return headers.has(name) && headers.get(name) === undefined
+  }
   const found = matchEntries(rules, socket, session, isUnrecorded)
   const port = found && rules.port(listenerKey(socket, found.listener))
   if (found === undefined || port === undefined) return { candidates: [], isNamed: false }
   const uncertain = findUncertainMatches(found, session)
   const candidates = [...uncertain, ...found.matches].flatMap((match) => {
     const route = routeOf(match)
-    // `source` is the route's kind, namespace and name, followed by the rule's index.
-    const rule = rules.rulesOf(printRef(route)).find(({ index }) => index === match.source[3])
+    const [_kind, _namespace, _name, ruleIndex] = match.source
+    const rule = rules.rulesOf(printRef(route)).find(({ index }) => index === ruleIndex)
     if (rule === undefined) return []
     const path = match.exact ?? match.prefix ?? match.pattern ?? ''
     const isCertain = !uncertain.includes(match) && !match.headers?.some(({ name }) => isUnrecorded(name))
@@ -61,10 +64,12 @@ function findUncertainMatches(
   const hasPath = ({ targets }: MatchEntry): boolean => targets[0]?.set.at(-1) === session.rulePath
   const isOwn = (match: MatchEntry): boolean => isOwner(session, routeOf(match))
   const hasRegex = ({ pattern, headers = [], query = [] }: MatchEntry): boolean =>
-    [{ pattern }, ...headers, ...query].some((one) => one.pattern !== undefined)
-  // Only a worker of release 0.3.0 does not report `applied`.
-  if (session.applied === undefined && !matches.some(isOwn)) return all().filter((one) => isOwn(one) && hasPath(one))
-  return isUncertain ? all().filter((one) => hasPath(one) && hasRegex(one) && !matches.includes(one)) : []
+    pattern !== undefined || [...headers, ...query].some((condition) => condition.pattern !== undefined)
+  const isLegacyWorker = session.applied === undefined
+  if (isLegacyWorker && !matches.some(isOwn)) return all().filter((match) => isOwn(match) && hasPath(match))
+  if (!isUncertain) return []
+  const unmatched = all().filter((match) => !matches.includes(match))
+  return unmatched.filter((match) => hasPath(match) && hasRegex(match))
 }
 
 function routeOf({ source: [kind, namespace, name] }: MatchEntry): ObjectRef {
@@ -112,8 +117,9 @@ function checkTarget(
     return { cause: 'certificate', object: port.gateway }
   const settings = rules.settings()
   const key = extensionKey(route.namespace, target.filters.extensions)
-  // The parsed settings of a rule without ExtensionRef filters (the empty key), and those of this target.
-  const [defaultFeatures, ruleFeatures] = [rules.features(''), rules.features(key)]
+  // The empty key has the parsed settings of a rule without ExtensionRef filters.
+  const defaultFeatures = rules.features('')
+  const ruleFeatures = rules.features(key)
   if (defaultFeatures === undefined || ruleFeatures === undefined || rules.deniesRoutes())
     return { cause: 'denied', object: route }
   const context = { features: { '': defaultFeatures, [key]: ruleFeatures }, policy: port.policy, settings }

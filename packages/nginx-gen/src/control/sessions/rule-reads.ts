@@ -5,8 +5,9 @@
 import { deepEqual } from '@kubewire/kube-model'
 import type { SessionRules } from './session-rules.ts'
 
-interface Read<Reader> {
-  readonly lookup: keyof SessionRules
+/** One call of a `SessionRules` method, its result, and the readers that made it. */
+interface CachedLookup<Reader> {
+  readonly method: keyof SessionRules
   readonly key: string
   value: unknown
   readonly readers: Set<Reader>
@@ -17,8 +18,8 @@ interface Read<Reader> {
  * of one nginx worker.
  */
 export class RuleReads<Reader> {
-  readonly #reads = new Map<string, Read<Reader>>()
-  readonly #byReader = new Map<Reader, Set<Read<Reader>>>()
+  readonly #reads = new Map<string, CachedLookup<Reader>>()
+  readonly #byReader = new Map<Reader, Set<CachedLookup<Reader>>>()
   #rules: SessionRules | undefined
 
   get size(): number {
@@ -32,10 +33,10 @@ export class RuleReads<Reader> {
   follow(rules: SessionRules): ReadonlySet<Reader> {
     const affected = new Set<Reader>()
     if (rules === this.#rules) return affected
-    for (const read of this.#reads.values()) {
-      const value = rules[read.lookup](read.key)
-      if (deepEqual(value, read.value)) read.value = value
-      else for (const reader of read.readers) affected.add(reader)
+    for (const cached of this.#reads.values()) {
+      const value = rules[cached.method](cached.key)
+      if (deepEqual(value, cached.value)) cached.value = value
+      else for (const reader of cached.readers) affected.add(reader)
     }
     for (const reader of affected) this.forget(reader)
     this.#rules = rules
@@ -47,23 +48,23 @@ export class RuleReads<Reader> {
     const readsOfReader = this.#byReader.get(reader) ?? new Set()
     this.#byReader.set(reader, readsOfReader)
     const recordingLookup =
-      (rules: SessionRules, lookup: keyof SessionRules) =>
+      (rules: SessionRules, method: keyof SessionRules) =>
       (key = ''): unknown => {
-        const name = `${lookup} ${key}`
-        const read = this.#reads.get(name) ?? { lookup, key, value: rules[lookup](key), readers: new Set() }
-        this.#reads.set(name, read)
-        read.readers.add(reader)
-        readsOfReader.add(read)
-        return read.value
+        const name = `${method} ${key}`
+        const cached = this.#reads.get(name) ?? { method, key, value: rules[method](key), readers: new Set() }
+        this.#reads.set(name, cached)
+        cached.readers.add(reader)
+        readsOfReader.add(cached)
+        return cached.value
       }
     // Reading a property of the proxy returns the recording version of the lookup with that name.
     return new Proxy(this.#rules as SessionRules, { get: recordingLookup })
   }
 
   forget(reader: Reader): void {
-    for (const { lookup, key, readers } of this.#byReader.get(reader) ?? []) {
+    for (const { method, key, readers } of this.#byReader.get(reader) ?? []) {
       readers.delete(reader)
-      if (readers.size === 0) this.#reads.delete(`${lookup} ${key}`)
+      if (readers.size === 0) this.#reads.delete(`${method} ${key}`)
     }
     this.#byReader.delete(reader)
   }

@@ -16,8 +16,8 @@ export function findStreamRules(session: StreamSession, rules: SessionRules): re
   const { protocol, port, host } = session
   const hasIngresses = protocol === 'TCP' && rules.isShared(String(port))
   return coveringHostnames(host).flatMap((name) => {
-    const ofRoute = rules.streamHost(`${protocol} ${port} ${name}`)
-    if (ofRoute !== undefined) return routeCandidate(ofRoute, session, rules)
+    const streamHost = rules.streamHost(`${protocol} ${port} ${name}`)
+    if (streamHost !== undefined) return routeCandidate(streamHost, session, rules)
     const server = hasIngresses ? rules.serverNamed(name) : undefined
     return server === undefined ? [] : ingressCandidate(server, session)
   })
@@ -48,5 +48,10 @@ function routeCandidate(
     const isUngranted = targets.length > 0 && targets.every(({ lacksGrant }) => lacksGrant)
     return isUngranted ? { cause: 'gone', object: route } : undefined
   }
-  return { owner: route, isCertain: true, hasSameService: services.some((one) => hasService(session, one)), check }
+  return {
+    owner: route,
+    isCertain: true,
+    hasSameService: services.some((service) => hasService(session, service)),
+    check,
+  }
 }

@@ -21,8 +21,8 @@ function start(...objects) {
   const ask = (sessions = [], more = {}, hasTime = true) => {
     const question = decodeWorkerQuery({ pid: 7, sequence: ++sequence, sessions, ...more })
     const orders = { stop: false, endsShared: false }
-    const { answer, begun } = answers.answer(question, orders, cluster.updated().sessionRules(), () => hasTime)
-    return { ...answer, begun }
+    const { answer, newDenials } = answers.answer(question, orders, cluster.updated().sessionRules(), () => hasTime)
+    return { ...answer, newDenials }
   }
   return { cluster, answers, ask }
 }
@@ -52,7 +52,7 @@ it('decides on only one session when out of time, except for a worker of 0.3.0',
 it('reports the start of a grace period once, also for a request that was redirected to a denying rule', () => {
   const { ask } = start(site('web', others), site('open'))
   const redirected = { ...request('open.example.org', 'open'), redirected: web }
-  expect([web, { ...web, wasRefused: true }, redirected].map((one) => ask([one]).begun.length)).toEqual([1, 0, 1])
+  expect([web, { ...web, wasRefused: true }, redirected].map((one) => ask([one]).newDenials.length)).toEqual([1, 0, 1])
 })
 
 it('keeps a session whose Ingress is renamed and later gets another Service', () => {

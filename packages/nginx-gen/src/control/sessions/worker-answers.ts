@@ -48,7 +48,7 @@ export interface WorkerAnswer extends WorkerInstructions {
 export interface AnsweredQuery {
   readonly answer: WorkerAnswer
   /** The denial of each session whose grace period begins now. */
-  readonly begun: readonly Refusal[]
+  readonly newDenials: readonly Refusal[]
   /**
    * The reasons of the denied sessions that cannot be ended, because their HTTP/2 connection carries other requests.
    */
@@ -112,7 +112,7 @@ export class WorkerAnswers {
       endsShared: instructions.endsShared || timeoutMs > 0,
       ...(timeoutMs > 0 && { timeoutSeconds: timeoutMs / 1000 }),
     }
-    return { answer, begun: newDenials, stuck: query.stuck.flatMap((one) => whyStuck(one, rules) ?? []) }
+    return { answer, newDenials, stuck: query.stuck.flatMap((entry) => whyStuck(entry, rules) ?? []) }
   }
 
   /** Drops the state that is kept for a worker. */
@@ -122,15 +122,15 @@ export class WorkerAnswers {
   }
 
   // Updates a worker's state for a new query, and works out which changed sites the response must list.
-  #catchUp({ pid, sequence, left: closedSites }: WorkerQuery, rules: SessionRules): Worker {
+  #catchUp({ pid, sequence, closedSites }: WorkerQuery, rules: SessionRules): Worker {
     for (const { name, worker } of this.#reads.follow(rules)) {
       worker.sites.delete(name)
       worker.changed.push(name)
     }
-    // How far the sequence number has advanced, normally 1. It is below 1 for an unknown worker, or for a new process
-    // with the same pid. The worker's state then starts empty, and the response has `changed: undefined`, meaning all
-    // sites.
-    const sequenceStep = (sequence ?? 0) - (this.#workers.get(pid)?.sequence ?? Number.POSITIVE_INFINITY)
+    // The sequence number has not advanced if the worker is unknown, or is a new process with the same pid. Its state then
+    // starts empty, and the response has `changed: undefined`, meaning all sites.
+    const lastSequence = this.#workers.get(pid)?.sequence
+    const sequenceStep = lastSequence === undefined ? 0 : (sequence ?? 0) - lastSequence
     if (sequenceStep < 1) this.forget(pid)
     const worker: Worker = this.#workers.get(pid) ?? { sequence: undefined, sites: new Map(), changed: [] }
     this.#workers.set(pid, worker)
@@ -153,11 +153,9 @@ export class WorkerAnswers {
     const site = worker.sites.get(name) ?? { name, worker }
     worker.sites.set(name, site)
     const rules = this.#reads.rulesFor(site)
+    const { heir, refusal: originalRefusal } = reauthorizeSession(session, rules)
     // After an internal redirect, both the original request and the redirected one must still be admitted.
-    const { heir, refusal = redirected && reauthorizeSession(redirected, rules).refusal } = reauthorizeSession(
-      session,
-      rules,
-    )
+    const refusal = originalRefusal ?? (redirected && reauthorizeSession(redirected, rules).refusal)
     return {
       site: name,
       refusal,

@@ -22,7 +22,7 @@ export interface WorkerQuery {
   readonly sequence: number | undefined
   readonly sessions: readonly SubmittedSession[]
   /** The sites (protocol, port and host) on which the worker no longer has a session. */
-  readonly left: readonly string[]
+  readonly closedSites: readonly string[]
   /**
    * The denied sessions that are overdue to be closed, but share an HTTP/2 connection with permitted requests. Each is
    * given as the reason for its denial, or as the session itself.
@@ -42,13 +42,15 @@ export function decodeWorkerQuery(value: unknown): WorkerQuery | undefined {
     pid,
     sequence: typeof sequence === 'number' ? sequence : undefined,
     sessions: listOf(sessions).map(decodeSubmitted),
-    left: listOf(left).map(String),
-    stuck: listOf(stuck).flatMap((one): string | Session | [] =>
-      typeof one === 'string' ? one : (decodeSession(one) ?? []),
-    ),
+    closedSites: listOf(left).map(String),
+    stuck: listOf(stuck).flatMap((entry) => decodeStuck(entry) ?? []),
     refusedCount: countOf(refusedCount),
     ended: refusalCauses.map((cause) => [cause, countOf(fieldsOf(ended)[cause])]),
   }
+}
+
+function decodeStuck(value: unknown): string | Session | undefined {
+  return typeof value === 'string' ? value : decodeSession(value)
 }
 
 function decodeSubmitted(value: unknown): SubmittedSession {

@@ -26,7 +26,7 @@ import { catchAllHost } from '../../read/model/server.ts'
 import { listenersBySocket } from '../../read/translate/gateway-ports.ts'
 import { exposedPorts, gatewayServiceName, isGatewayService } from '../gateway/services.ts'
 
-const sharedNotice: Condition = {
+const sharedAddressCondition: Condition = {
   type: 'kubewire/SharedAddress',
   status: 'True',
   reason: 'NoServiceType',
@@ -65,12 +65,11 @@ export function planGatewayStatuses(
     if (addressesOrError === undefined) return undefined
     if (typeof addressesOrError === 'string')
       return { addresses: [], fault: { reason: 'AddressNotAssigned', message: addressesOrError } }
-    const addresses = addressesOrError.flatMap(({ ip, hostname }) =>
-      ip ? { type: 'IPAddress', value: ip } : hostname ? { type: 'Hostname', value: hostname } : [],
-    )
+    const addresses = addressesOrError.flatMap(toGatewayAddress)
     // Gateways need the Lua routing table. A configuration that has no settings classes (the named locations that
     // routes share) has no routing table either.
-    if (running.classes.length === 0 && gateway.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
+    const hasRoutingTable = running.classes.length > 0
+    if (!hasRoutingTable && gateway.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
       return {
         addresses,
         fault: { reason: 'Invalid', message: `no Gateway is served: ${whyNotServed}` },
@@ -79,7 +78,7 @@ export function planGatewayStatuses(
       addresses,
       fault:
         denialError ?? addressError(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
-      notices: isShared && !options.shared?.length ? [sharedNotice] : lastGoodNotice(resolved, gateway),
+      notices: isShared && !options.shared?.length ? [sharedAddressCondition] : lastGoodNotice(resolved, gateway),
     }
   }
   // `routed` has the hosts that Lua routes; the others have server blocks. If an Ingress without a host has a server
@@ -94,6 +93,11 @@ export function planGatewayStatuses(
     supportedFeatures: supportedGatewayFeatures(model),
     progressOf,
   })
+}
+
+function toGatewayAddress({ ip, hostname }: LoadBalancerIngress): GatewayProgress['addresses'] {
+  if (ip) return [{ type: 'IPAddress', value: ip }]
+  return hostname ? [{ type: 'Hostname', value: hostname }] : []
 }
 
 /**
@@ -152,22 +156,17 @@ function pendingPorts(
   const hasEndpoints = ['ipv4', 'ipv6'].some(
     (family) => snapshot.endpointSlices.get(`${name}-${family}`, resolved.ref.namespace)?.endpoints?.length,
   )
-  const noEndpoints = {
-    reason: 'Pending',
-    message: `Service ${name} has no endpoints; see --gateway-endpoints-service`,
-  }
   // One Service port covers two sockets: the TLS passthrough port and the HTTPS port behind it.
   const passthroughPorts = (model.passthrough ?? []).filter(({ own }) =>
     openPorts.some(({ localPort }) => localPort === own?.localPort),
   )
-  return openPorts.length + passthroughPorts.length === listenersBySocket(resolved).size
-    ? hasEndpoints
-      ? undefined
-      : noEndpoints
-    : {
-        reason: 'Pending',
-        message: `a new port is being opened, unless the namespace already has ${budgets.gatewayPortsPerNamespace}`,
-      }
+  const areAllPortsOpen = openPorts.length + passthroughPorts.length === listenersBySocket(resolved).size
+  if (!areAllPortsOpen) {
+    const message = `a new port is being opened, unless the namespace already has ${budgets.gatewayPortsPerNamespace}`
+    return { reason: 'Pending', message }
+  }
+  if (hasEndpoints) return undefined
+  return { reason: 'Pending', message: `Service ${name} has no endpoints; see --gateway-endpoints-service` }
 }
 
 /** Lists the Gateway API conformance features that the controller supports with these options and settings. */

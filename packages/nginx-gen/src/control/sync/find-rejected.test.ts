@@ -102,9 +102,9 @@ it.each(['during', 'after'])(
     }
     expect(await search(cluster, conflict)).toEqual(['content shop/ca@'])
     expect(cluster.updated().quarantine.list('content').length).toBe(when === 'after' ? 1 : 0)
-    const { quarantine, frame, outputs } = undo()
+    const { quarantine, baseConfig, outputs } = undo()
     expect(quarantine.list('content')).toEqual([])
-    expect(frame.textWith(outputs.classes.values())).toContain('proxy_ssl_verify on')
+    expect(baseConfig.textWith(outputs.classes.values())).toContain('proxy_ssl_verify on')
   },
 )
 

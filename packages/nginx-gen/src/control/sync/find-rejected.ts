@@ -63,13 +63,13 @@ export function findRejected(
  */
 export async function findExtensionFailure(pipeline: Pipeline, test: ConfigTest): Promise<ConfigCheck | undefined> {
   const renderer = new SubsetRenderer(pipeline)
-  const all = pipeline.outputs.translated.values().map(({ reading }) => reading.ingress)
+  const all = pipeline.outputs.translated.values().map(({ parsed }) => parsed.ingress)
   const sample = all.slice(0, 1).map(minimalIngress)
   // An Ingress or a setting may be invalid too, so also try with a minimal Ingress, and then with default settings.
-  for (const part of [{ ingresses: all }, { ingresses: sample }, { ingresses: sample, settings: {} }]) {
-    const without = retestOf(test, renderer.render({ ...part, hasGoodExtension: true }))
+  for (const subset of [{ ingresses: all }, { ingresses: sample }, { ingresses: sample, settings: {} }]) {
+    const without = retestOf(test, renderer.render({ ...subset, usesLastGoodExtension: true }))
     const [confirmed] = await confirmSuspects([
-      { without, including: retestOf(test, renderer.render(part)), isServed: false },
+      { without, including: retestOf(test, renderer.render(subset)), isServed: false },
     ])
     if (confirmed !== undefined) return confirmed.including
   }
@@ -85,7 +85,7 @@ class Search {
   readonly #parallel: number
   readonly #running: ServedConfig | undefined
   readonly #renderer: SubsetRenderer
-  readonly #entryOf: ReturnType<Pipeline['quarantiner']>
+  readonly #entryOf: ReturnType<Pipeline['quarantineEntryBuilder']>
   readonly #all: readonly Ingress[]
   readonly #served: ReadonlySet<Ingress>
   /**
@@ -94,10 +94,9 @@ class Search {
    */
   readonly #sample: readonly Ingress[]
   /**
-   * The main ConfigMap's data: as the pipeline applies it (`used`), as it is in the cluster (`written`), and as nginx
-   * last accepted it (`good`).
+   * The main ConfigMap's data: as the pipeline applies it, as it is in the cluster, and as nginx last accepted it.
    */
-  readonly #settings: { readonly [K in 'used' | 'written' | 'good']: SettingTexts }
+  readonly #settings: Readonly<Record<'applied' | 'inCluster' | 'lastGood', SettingTexts>>
 
   constructor(pipeline: Pipeline, test: ConfigTest, parallel: number, running: ServedConfig | undefined) {
     const { lastGood } = pipeline.quarantine
@@ -110,11 +109,11 @@ class Search {
     this.#parallel = parallel
     this.#running = running
     this.#renderer = new SubsetRenderer(pipeline)
-    this.#entryOf = pipeline.quarantiner()
-    this.#all = pipeline.outputs.translated.values().map(({ reading }) => reading.ingress)
+    this.#entryOf = pipeline.quarantineEntryBuilder()
+    this.#all = pipeline.outputs.translated.values().map(({ parsed }) => parsed.ingress)
     this.#served = new Set(this.#all.filter((one) => isSameIngress(lastGood.ingresses.get(keyOf(one)) ?? {}, one)))
     this.#sample = this.#all.slice(0, 1).map(minimalIngress)
-    this.#settings = { used: pipeline.settings.texts, written: configMap?.data ?? {}, good: lastGood.settings }
+    this.#settings = { applied: pipeline.settings.texts, inCluster: configMap?.data ?? {}, lastGood: lastGood.settings }
   }
 
   async run(): Promise<readonly RetestableEntry[]> {
@@ -130,7 +129,7 @@ class Search {
     const [only] = newIngresses.length === 1 ? newIngresses : []
     const invalid = await (only === undefined ? this.#findInvalid(newIngresses) : this.#testAlone(only))
     if (invalid.length > 0) return invalid
-    // No new Ingress is invalid by itself. If the running configuration now fails too, the machine may be at fault, so
+    // No new Ingress is invalid by itself. If the running configuration now fails too, the cause may be a full disk or the like, so
     // nothing is quarantined until `isOverdue`.
     const runningError = await this.#running?.test()
     if (runningError !== undefined) {
@@ -148,11 +147,11 @@ class Search {
     return invalidServed.length > 0 ? invalidServed : this.#findConflicts([...this.#served, ...newIngresses])
   }
 
-  #test(part: ClusterSubset): Promise<Rejection | undefined> {
+  #test(subset: ClusterSubset): Promise<Rejection | undefined> {
     const test = withVariablesOf(this.#all, (ingresses) =>
-      this.#testConfig(this.#renderer.render({ ...part, ingresses })),
+      this.#testConfig(this.#renderer.render({ ...subset, ingresses })),
     )
-    return test(part.ingresses)
+    return test(subset.ingresses)
   }
 
   /**
@@ -166,10 +165,12 @@ class Search {
   ) {
     const test = (kept: readonly T[]): Promise<Rejection | undefined> => this.#test(subsetOf(kept))
     const rejection = items.length === 0 ? undefined : await test(items)
-    const { guilty: culprits = [] } = rejection === undefined ? {} : await findGuilty(items, rejection, test)
+    const culprits = rejection === undefined ? [] : (await findGuilty(items, rejection, test)).guilty
+    const culpritItems = new Set(culprits.map(({ item }) => item))
     const suspects = culprits.map(({ item, refusal: { message } }) => {
-      const before = items.slice(0, items.indexOf(item)).filter((one) => !culprits.some((other) => other.item === one))
-      const [without, including] = [() => test(before), () => test([...before, item])]
+      const before = items.slice(0, items.indexOf(item)).filter((other) => !culpritItems.has(other))
+      const without: ConfigCheck = () => test(before)
+      const including: ConfigCheck = () => test([...before, item])
       return { item, message, before, without, including, isServed: isServed(item) }
     })
     return confirmSuspects(suspects, this.#running?.test)
@@ -178,61 +179,62 @@ class Search {
   async #findContents(all: readonly string[]): Promise<readonly RetestableEntry[]> {
     const subsetOf = (kept: readonly string[]): ClusterSubset => ({
       ingresses: [],
-      without: all.filter((key) => !kept.includes(key)),
+      excludedContents: all.filter((key) => !kept.includes(key)),
     })
     const found = await this.#findAmong(all, subsetOf, (key) => this.#running?.contents.includes(key) === true)
     return found.map(({ item, message, before }) => ({
       kind: 'content',
       key: item,
-      settings: this.#settings.used,
+      settings: this.#settings.applied,
       reason: `nginx rejects it: ${message}`,
       retest: retestOf(this.#testConfig, this.#renderer.render(subsetOf([...before, item]))),
     }))
   }
 
   async #findSetting(contents: readonly string[], rejection: Rejection): Promise<readonly RetestableEntry[]> {
-    const { used, written, good: lastGoodTexts } = this.#settings
+    const { applied, inCluster, lastGood } = this.#settings
     const { quarantine } = this.#pipeline
     const subsetOf = (settings: SettingTexts): ClusterSubset => ({
       ingresses: this.#sample,
-      without: contents,
+      excludedContents: contents,
       settings,
     })
     const test = (settings: SettingTexts): Promise<Rejection | undefined> => this.#test(subsetOf(settings))
-    const all = keysByDependency(used)
+    const all = keysByDependency(applied)
     // First search all keys, starting from the defaults. If the key found is skipped or not confirmed below, search
     // only the changed keys, starting from the last good settings.
-    for (const [base, keys] of [
-      [{}, all],
-      [lastGoodTexts, all.filter((key) => used[key] !== lastGoodTexts[key])],
-    ] as const) {
+    const searches = [
+      { base: {}, keys: all },
+      { base: lastGood, keys: all.filter((key) => applied[key] !== lastGood[key]) },
+    ]
+    for (const { base, keys } of searches) {
       const withKeys = (kept: readonly string[]): SettingTexts => ({
         ...base,
-        ...Object.fromEntries(kept.map((key) => [key, used[key] ?? ''])),
+        ...Object.fromEntries(kept.map((key) => [key, applied[key] ?? ''])),
       })
       const [found] = (await findGuilty(keys, rejection, (kept) => test(withKeys(kept)), 1)).guilty
       if (found === undefined) break
       const key = found.item
       const isAlreadyQuarantined = quarantine.list('setting').some((entry) => entry.key === key)
-      // A quarantined key falls back to its last good value. Skip it if it has none left to discard. Also skip an
-      // unchanged key that configures a listener or a protection (`isVitalSetting`).
-      if (isAlreadyQuarantined ? !lastGoodTexts[key] : written[key] === lastGoodTexts[key] && isVitalSetting(key))
-        continue
+      // A quarantined key falls back to its last good value. Without one, there is nothing left to discard.
+      if (isAlreadyQuarantined && !lastGood[key]) continue
+      // Never drop an unedited key that configures a listener or a protection.
+      const isUneditedVitalSetting = inCluster[key] === lastGood[key] && isVitalSetting(key)
+      if (!isAlreadyQuarantined && isUneditedVitalSetting) continue
       const before = withKeys(keys.slice(0, keys.indexOf(key)))
       const withValue = (value = ''): SettingTexts => ({ ...before, [key]: value })
       // If the value is unchanged, or the last good value fails too, no edit caused the failure. `isServed` then asks
       // for a stricter confirmation.
       const isServed =
-        used[key] === lastGoodTexts[key] ||
-        (key in lastGoodTexts && (await test(withValue(lastGoodTexts[key]))) !== undefined)
-      const suspect = { without: () => test(before), including: () => test(withValue(used[key])), isServed }
+        applied[key] === lastGood[key] || (key in lastGood && (await test(withValue(lastGood[key]))) !== undefined)
+      const suspect = { without: () => test(before), including: () => test(withValue(applied[key])), isServed }
       // After a long outage, a key that is safe to drop is confirmed even though the running configuration fails too.
       const control = this.#running?.isOverdue() && isExpendableSetting(key) ? undefined : this.#running?.test
       if ((await confirmSuspects([suspect], control)).length === 0) continue
       // The key was already quarantined, so nginx has now rejected its last good value. Discard that value.
-      if (isAlreadyQuarantined) quarantine.lastGood.settings = { ...lastGoodTexts, [key]: '' }
-      const retest = retestOf(this.#testConfig, this.#renderer.render(subsetOf(withValue(used[key]))))
-      return [{ kind: 'setting', key, value: written[key] ?? '', reason: found.refusal.message, retest }]
+      if (isAlreadyQuarantined) quarantine.lastGood.settings = { ...lastGood, [key]: '' }
+      const retest = retestOf(this.#testConfig, this.#renderer.render(subsetOf(withValue(applied[key]))))
+      return [{ kind: 'setting', key, value: inCluster[key] ?? '', reason: found.refusal.message, retest }]
     }
     throw new Error(`nginx rejects the configuration: ${rejection.message}`)
   }
@@ -250,11 +252,11 @@ class Search {
     // The new Ingresses that already failed alone with an error about their own text. Confirming them needs no second
     // failing test.
     const failedAlone = new Map<Ingress, Rejection>()
-    const test = async (part: readonly Ingress[]): Promise<Rejection | undefined> => {
-      const rejection = await this.#test({ ingresses: [...this.#sample, ...part] })
-      const [only] = part.length === 1 ? part : []
-      if (only && rejection && !this.#served.has(only) && errorRefersTo(only, rejection))
-        failedAlone.set(only, rejection)
+    const test = async (subset: readonly Ingress[]): Promise<Rejection | undefined> => {
+      const rejection = await this.#test({ ingresses: [...this.#sample, ...subset] })
+      const [only] = subset.length === 1 ? subset : []
+      if (only === undefined || rejection === undefined) return rejection
+      if (!this.#served.has(only) && errorRefersTo(only, rejection)) failedAlone.set(only, rejection)
       return rejection
     }
     const found = await isolateInvalid(ingresses, test, this.#parallel)
@@ -263,13 +265,15 @@ class Search {
       const withSameError = entries.map(([ingress]) => ingress)
       const isServed = withSameError.some((one) => this.#served.has(one))
       const confirmsOnlyOne = !isServed && withSameError.length > maxConfirmationsPerError
-      return (confirmsOnlyOne ? withSameError.slice(0, 1) : withSameError).map((ingress) => {
+      const toConfirm = confirmsOnlyOne ? withSameError.slice(0, 1) : withSameError
+      return toConfirm.map((ingress) => {
         const including: ConfigCheck = async () => failedAlone.get(ingress) ?? test([ingress])
-        return { ingress, blamed: confirmsOnlyOne ? withSameError : [ingress], message, without, including, isServed }
+        const invalidIngresses = confirmsOnlyOne ? withSameError : [ingress]
+        return { ingress, invalidIngresses, message, without, including, isServed }
       })
     })
     const confirmed = await confirmSuspects(suspects, running, this.#parallel)
-    return confirmed.flatMap(({ ingress, blamed: invalidIngresses, message }) =>
+    return confirmed.flatMap(({ ingress, invalidIngresses, message }) =>
       this.#entriesFor(invalidIngresses, message, ingress, []),
     )
   }
@@ -292,7 +296,7 @@ class Search {
     conflicting: readonly Ingress[],
   ): readonly RetestableEntry[] {
     const candidate = this.#renderer.render({ ingresses: [...conflicting, ingress] })
-    const retest = retestOfIngress(this.#pipeline, this.#testConfig, { ingress, rivals: conflicting, candidate })
+    const retest = retestOfIngress(this.#pipeline, this.#testConfig, { ingress, conflicting, candidate })
     return invalidIngresses.flatMap((one) => this.#entryOf(keyOf(one), message)).map((entry) => ({ ...entry, retest }))
   }
 }

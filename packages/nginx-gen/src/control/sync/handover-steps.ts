@@ -31,16 +31,14 @@ export function handoverSteps(
   running: { readonly text: string; readonly isForeign: boolean } | undefined,
 ): readonly HandoverStep[] {
   if (running === undefined) return ['remove-sockets', 'write-files', 'start', 'take-over']
-  const isResized = dictionariesOf(running.text) !== dictionariesOf(text)
-  return [
-    running.isForeign ? 'push-data' : 'check-owner',
-    'write-files',
-    ...(isResized ? (['seed'] as const) : []),
-    'reload',
-    // Wait for the old workers. They would store newly pushed data in their old dictionaries, or handle it with another
-    // release's code.
-    ...(isResized || running.isForeign ? (['await-old-workers', 'take-over'] as const) : []),
-  ]
+  const resizesDictionaries = dictionariesOf(running.text) !== dictionariesOf(text)
+  const steps: HandoverStep[] = [running.isForeign ? 'push-data' : 'check-owner', 'write-files']
+  if (resizesDictionaries) steps.push('seed')
+  steps.push('reload')
+  // Wait for the old workers. They would store newly pushed data in their old dictionaries, or handle it with another
+  // release's code.
+  if (resizesDictionaries || running.isForeign) steps.push('await-old-workers', 'take-over')
+  return steps
 }
 
 function dictionariesOf(text: string): string | undefined {

@@ -65,7 +65,12 @@ it('keeps serving through three random outages, reports failed reloads, and catc
         ).toMatch(/failed|rejected/)
     }
     world.failing.clear()
-    const stateOf = (one) => [one.nginx.data, one.synchronizer.state.loaded.frame, one.quarantined(), one.violations]
+    const stateOf = (one) => [
+      one.nginx.data,
+      one.synchronizer.state.loaded.baseConfigId,
+      one.quarantined(),
+      one.violations,
+    ]
     expect(stateOf(await world.pass(60))).toEqual(stateOf(await new FailingMachine(world.objects()).pass(15)))
   })
   await fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 1, endOnFailure: true })

@@ -38,9 +38,9 @@ it.each([
 
 it('keeps at most 64 unused settings classes', () => {
   const pipeline = new SimulatedCluster(tea).updated()
-  const { settings, frame, used } = new NextConfig(pipeline, undefined)
+  const { settings, baseConfig, used } = new NextConfig(pipeline, undefined)
   const unused = Array.from({ length: 65 }, (_, at) => ({ ...used[0], name: `@class-${at}` }))
-  expect(new NextConfig(pipeline, { settings, frame, classes: unused }).classes).toHaveLength(used.length + 64)
+  expect(new NextConfig(pipeline, { settings, baseConfig, classes: unused }).classes).toHaveLength(used.length + 64)
 })
 
 it('amend() adds the data and files that are pushed during the reload', () => {

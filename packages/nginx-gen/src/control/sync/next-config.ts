@@ -14,10 +14,10 @@ import { type AccessUpdate, pendingAccess } from './pending-access.ts'
 
 /**
  * What an nginx.conf was rendered from: its settings classes (the named locations that routes share), and its base
- * configuration (`frame`), which is the rest of the file.
+ * configuration, which is the rest of the file.
  */
 export interface RenderedConfig {
-  readonly frame: WantedBaseConfig
+  readonly baseConfig: WantedBaseConfig
   readonly classes: readonly SettingsClass[]
   readonly settings: PipelineSettings
   /** The keys of the Secrets, ConfigMaps and regexes that Gateways and routes use. */
@@ -32,7 +32,7 @@ const maxUnusedClasses = 64
 
 /** A configuration that is about to be loaded, with its data. */
 export class NextConfig implements RenderedConfig {
-  readonly frame: WantedBaseConfig
+  readonly baseConfig: WantedBaseConfig
   readonly settings: PipelineSettings
   readonly classes: readonly SettingsClass[]
   /** The members of `classes` that some route uses. */
@@ -47,13 +47,16 @@ export class NextConfig implements RenderedConfig {
   readonly access: AccessUpdate[]
 
   constructor(pipeline: Pipeline, running: RenderedConfig | undefined) {
-    const { frame: baseConfig, outputs, settings, options } = pipeline
+    const { baseConfig, outputs, settings, options } = pipeline
     // Keep unused classes only if they are still valid: the settings are unchanged, and the class names no file, which
     // may be removed.
-    const unused = (running?.settings === settings ? running.classes : [])
-      .filter((one) => outputs.classes.get(one.name) === undefined && !JSON.stringify(one).includes(options.filesDir))
+    const earlierClasses = running?.settings === settings ? running.classes : []
+    const namesFile = (settingsClass: SettingsClass): boolean =>
+      JSON.stringify(settingsClass).includes(options.filesDir)
+    const unused = earlierClasses
+      .filter((settingsClass) => outputs.classes.get(settingsClass.name) === undefined && !namesFile(settingsClass))
       .slice(0, maxUnusedClasses)
-    this.frame = baseConfig
+    this.baseConfig = baseConfig
     this.settings = settings
     this.contents = pipeline.quarantine.usedContents()
     this.used = outputs.classes.values()

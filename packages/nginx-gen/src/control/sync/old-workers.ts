@@ -26,6 +26,9 @@ export interface MemoryUse {
 /** The maximum number of old workers. nginx supports 1,024 processes in total (NGX_MAX_PROCESSES). */
 const maxOldWorkers = 512
 
+/** How long after `worker-shutdown-timeout` a worker may take to exit by itself. */
+const exitMarginMs = 10_000
+
 /**
  * Returns the bytes that old workers may use. With a memory limit, that is 80% of the limit, minus the controller's
  * memory and twice nginx's, because a reload needs a second copy of nginx. The other 20% is for sockets and growth.
@@ -44,15 +47,15 @@ export function oldWorkerBudget({ limitBytes, machineBytes, controllerBytes, ngi
 export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, timeout: string): readonly OldWorker[] {
   const byAge = workers.toSorted((a, b) => b.ageMs - a.ageMs)
   const timeoutMs = msOf(timeout)
-  // Workers normally exit by themselves at the timeout, so stop only those that are more than 10 s overdue. A worker
-  // without Lua is overdue if it started before the timeout was set.
-  if (timeoutMs > 0) return byAge.filter(({ ageMs }) => ageMs > timeoutMs + 10_000)
+  // Workers normally exit by themselves at the timeout. One without Lua does not if it started before the timeout was set.
+  if (timeoutMs > 0) return byAge.filter(({ ageMs }) => ageMs > timeoutMs + exitMarginMs)
   let excessBytes = workers.reduce((sum, { bytes }) => sum + bytes, 0) - oldWorkerBudget(memory)
   return byAge.filter(({ bytes, ageMs, isLatest }, at) => {
     // For its first 240 s, a worker is exempt from the budget if the last reload replaced it, or if there is no memory
     // limit to exceed.
     const isSpared = ageMs < defaultTimeoutMs && (isLatest || memory.limitBytes === undefined)
-    const mustStop = workers.length - at > maxOldWorkers || (excessBytes > 0 && !isSpared)
+    const exceedsCount = workers.length - at > maxOldWorkers
+    const mustStop = exceedsCount || (excessBytes > 0 && !isSpared)
     if (mustStop) excessBytes -= bytes
     return mustStop
   })

@@ -48,10 +48,11 @@ export function pushedAccess({ servers, attachments, data }: Outputs, running: W
   // A large routing table entry is stored in parts, whose keys start with `P<n> `. An entry counts as unpushed while
   // any of its parts is.
   const unpushed = new Set(data.routes.changes().map(([key]) => key.replace(/^P\d+ /, '')))
-  // A host is routed if nginx serves it from the routing table instead of a server block. `peek` reads the host's
-  // entry.
-  const isRouted = (host: string, current: Server | undefined): boolean =>
-    !hostsWithBlocks(running).has(host) && (current === undefined || data.routes.peek(host).length > 0)
+  const isServedFromRoutingTable = (host: string, current: Server | undefined): boolean => {
+    if (hostsWithBlocks(running).has(host)) return false
+    const isRemoved = current === undefined
+    return isRemoved || data.routes.peek(host).length > 0
+  }
   // Client certificate validation is part of nginx.conf, so a change to it needs a reload.
   const hasSameValidation = ({ socket, clientValidation }: RouteAttachment): boolean =>
     deepEqual(
@@ -59,7 +60,9 @@ export function pushedAccess({ servers, attachments, data }: Outputs, running: W
       clientValidation,
     )
   return {
-    servers: servers.changes().filter(([host, current]) => !unpushed.has(host) && isRouted(host, current)),
+    servers: servers
+      .changes()
+      .filter(([host, current]) => !unpushed.has(host) && isServedFromRoutingTable(host, current)),
     attachments: attachments.changes().filter(([key, current]) => {
       const { entryKey = '' } = current ?? attachments.committed(key) ?? {}
       return !unpushed.has(entryKey) && (current === undefined || hasSameValidation(current))
@@ -69,8 +72,8 @@ export function pushedAccess({ servers, attachments, data }: Outputs, running: W
 
 /** Returns the lower-case hosts that have their own server block, and so change only with a reload. */
 const hostsWithBlocks = oncePerObject(
-  ({ model, routed }: WantedBaseConfig): ReadonlySet<string> =>
-    new Set(model.servers.flatMap(({ host }) => (routed.has(host) ? [] : host.toLowerCase()))),
+  ({ model, routingTableHosts }: WantedBaseConfig): ReadonlySet<string> =>
+    new Set(model.servers.flatMap(({ host }) => (routingTableHosts.has(host) ? [] : host.toLowerCase()))),
 )
 
 /** Records that nginx now applies these values. */
@@ -89,23 +92,24 @@ export function findPendingAccess(
 ): { readonly objects: readonly PendingObject[]; readonly denied: DeniedPaths | undefined } {
   const settings = { running: running.model.settings, wanted: pipeline.settings.model.settings }
   const objects = new Map<string, PendingObject>()
-  const recordChange: NoteChange = (object, change) => {
+  const recordChange: RecordChange = (object, change) => {
     if (object === undefined || change === undefined) return
     const key = printRef(object)
     objects.set(key, { object, hasGained: isGain(change) || objects.get(key)?.hasGained === true })
   }
-  const [hosts, rules] = [deniedHosts(pipeline, settings, recordChange), deniedRules(pipeline, settings, recordChange)]
+  const hosts = deniedHosts(pipeline, settings, recordChange)
+  const rules = deniedRules(pipeline, settings, recordChange)
   const denied = { hosts: Object.fromEntries(hosts), rules: Object.fromEntries(rules) }
   return { objects: [...objects.values()], denied: hosts.length + rules.length > 0 ? denied : undefined }
 }
 
-type NoteChange = (object: ObjectRef | undefined, change: AccessChange | undefined) => void
+type RecordChange = (object: ObjectRef | undefined, change: AccessChange | undefined) => void
 type Indexes = readonly (readonly [string, DenialIndex])[]
 
 function deniedHosts(
   { outputs, settings: { context } }: Pipeline,
   settings: SettingsPair,
-  recordChange: NoteChange,
+  recordChange: RecordChange,
 ): Indexes {
   const annotationsOfIngress = (ref: ObjectRef | undefined): HasAnnotation => {
     const ingress = ref && outputs.translated.get(objectKey(ref.namespace, ref.name))?.wanted
@@ -125,17 +129,17 @@ function deniedHosts(
   })
 }
 
-function deniedRules({ outputs }: Pipeline, settings: SettingsPair, recordChange: NoteChange): Indexes {
+function deniedRules({ outputs }: Pipeline, settings: SettingsPair, recordChange: RecordChange): Indexes {
   const gains = outputs.attachments.changes().flatMap(([key, current]) => {
     if (current === undefined) return []
     const changes = routeChanges(outputs.attachments.committed(key), current, settings)
     for (const { change } of changes) recordChange(current.route.ref, change)
-    return changes.flatMap((one) =>
-      isGain(one.change) ? { ...one, route: current.route, entryKey: current.entryKey } : [],
+    return changes.flatMap((matchChange) =>
+      isGain(matchChange.change) ? { ...matchChange, route: current.route, entryKey: current.entryKey } : [],
     )
   })
   const table = asRouteTable(outputs.data.routes)
   return [...groupBy(gains, ({ entryKey }) => entryKey)]
     .filter(([key]) => key in table)
-    .map(([key, ofEntry]) => [key, ruleDenials(parseRulesEntry(key, table), ofEntry)] as const)
+    .map(([key, entryGains]) => [key, ruleDenials(parseRulesEntry(key, table), entryGains)] as const)
 }

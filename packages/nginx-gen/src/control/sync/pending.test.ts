@@ -17,8 +17,8 @@ const secure = site('t', {}, { host: 'tea.example', tls: 'cert' })
 function running(objects, flags = {}) {
   const cluster = new SimulatedCluster(withBasics(objects), flags)
   accept(cluster)
-  const { frame, outputs } = cluster.pipeline
-  return { cluster, frame, classes: new Set(outputs.classes.values().map(({ name }) => name)) }
+  const { baseConfig, outputs } = cluster.pipeline
+  return { cluster, baseConfig, classes: new Set(outputs.classes.values().map(({ name }) => name)) }
 }
 
 describe('the push before a reload', () => {
@@ -117,9 +117,11 @@ describe('the reasons for a reload', () => {
     ['at most ten hosts', many, many.slice(0, 10).map(({ spec }) => isNew(spec.rules[0].host))],
     ['no host if none has changed', [], [expect.not.stringContaining('host')]],
   ])('name %s', (_, objects, reasons) => {
-    const { cluster, frame, classes } = running([site('a'), ...(objects.includes(own) ? gatewayBasics : [])])
+    const { cluster, baseConfig, classes } = running([site('a'), ...(objects.includes(own) ? gatewayBasics : [])])
     expect(
-      reasonsToReload(cluster.put(...objects).updated(), { frame: frame.id, classes }, frame).map(({ text }) => text),
+      reasonsToReload(cluster.put(...objects).updated(), { baseConfigId: baseConfig.id, classes }, baseConfig).map(
+        ({ text }) => text,
+      ),
     ).toEqual(reasons)
   })
 })

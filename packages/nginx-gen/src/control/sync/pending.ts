@@ -10,6 +10,7 @@
 // - `S` and a hash: a value that several routes share.
 // - Another capital first: other Gateway API data, such as the listener `Lhttp *.example`.
 
+import type { Ingress } from '@kubewire/kube-model'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
 import { classesIn, type DataChange, type ReloadCause, reloadCauses } from '../../generate/shared-memory/changes.ts'
 import { backendLabel } from '../../read/model/backend.ts'
@@ -22,6 +23,15 @@ import { isSameIngress } from '../quarantine/same-ingress.ts'
 import type { LoadedConfig } from './sync-machine.ts'
 import type { Accepted } from './sync-port.ts'
 
+const isGatewayRulesKey = (key: string): boolean => key.startsWith('R')
+const isNamedIngressHostKey = (key: string): boolean => !/^[A-Z_]/.test(key)
+const isSharedValueOrPartKey = (key: string): boolean => /^[SP]/.test(key)
+/** Returns the hostname in a key, which is its last word. */
+const hostnameOf = (key: string): string => key.slice(key.lastIndexOf(' ') + 1)
+
+/** The maximum number of hosts that are logged as reasons for one reload. */
+const maxLoggedHosts = 10
+
 /**
  * Applies a function to each of the four tables of shared-memory data, and returns its entries as one object for each
  * table.
@@ -30,13 +40,12 @@ function byKind<T>(
   { data }: Outputs,
   entriesOf: (table: PipelineTable<string>) => Iterable<readonly [string, T]>,
 ): { [K in keyof DynamicData]: Record<string, T> } {
-  const [backends = {}, servers = {}, certificates = {}, routes = {}] = [
-    data.backends,
-    data.servers,
-    data.certificates,
-    data.routes,
-  ].map((table) => Object.fromEntries(entriesOf(table)))
-  return { backends, servers, certificates, routes }
+  return {
+    backends: Object.fromEntries(entriesOf(data.backends)),
+    servers: Object.fromEntries(entriesOf(data.servers)),
+    certificates: Object.fromEntries(entriesOf(data.certificates)),
+    routes: Object.fromEntries(entriesOf(data.routes)),
+  }
 }
 
 /** Returns all data for nginx's shared memory, whether or not it has changed. */
@@ -59,17 +68,17 @@ export function pendingChange(outputs: Outputs): DataChange {
  * As a side effect, `reassignedBackends` commits the new entries of `outputs.backends`.
  */
 export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet<string>): DataChange {
+  // An entry is JSON text, so it refers to a backend or a file if it contains that name.
   const reassigned = reassignedBackends(outputs).map((name) => JSON.stringify(backendLabel(name)))
   const unavailableNames = [...reassigned, ...added(outputs.files).map(([name]) => name)]
   const isReady = (text: string): boolean =>
     classesIn(text).every((name) => classes.has(name)) && !unavailableNames.some((name) => text.includes(name))
   // Remove a route entry early only if its host is really gone. An entry also disappears when its host moves to a
   // server block, or when a large entry is split into different parts. Those removals must wait for the reload.
-  const isGone = (key: string): boolean =>
-    // Only Gateway API rules (`R…`) and Ingress hosts other than the catch-all host (`_`) are ever removed early.
-    key.startsWith('R')
-      ? gateway.hostnames.get(key.slice(key.lastIndexOf(' ') + 1)) === undefined
-      : !/^[A-Z_]/.test(key) && outputs.hosts.get(key) === undefined
+  const isGone = (key: string): boolean => {
+    if (isGatewayRulesKey(key)) return gateway.hostnames.get(hostnameOf(key)) === undefined
+    return isNamedIngressHostKey(key) && outputs.hosts.get(key) === undefined
+  }
   return byKind(outputs, (table) =>
     table.changes().flatMap(([key, text]): readonly (readonly [string, string | null])[] => {
       if (text !== undefined) return isReady(text) ? [[key, text]] : []
@@ -85,9 +94,11 @@ export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet
 function reassignedBackends({ backends }: Outputs): readonly string[] {
   // nginx may have the new backends from this push on, so later calls must compare with their current Services.
   backends.commitValues(added(backends))
-  return backends.changes().flatMap(([name, now]) => {
+  return backends.changes().flatMap(([name, backend]) => {
     const before = backends.committed(name)?.service
-    return before !== undefined && now?.service !== undefined && now.service.namespace !== before.namespace ? name : []
+    const after = backend?.service
+    if (before === undefined || after === undefined) return []
+    return after.namespace === before.namespace ? [] : name
   })
 }
 
@@ -100,25 +111,26 @@ export function added<V>(table: PipelineTable<V>): readonly (readonly [string, V
 
 /** Returns the reasons for a reload, for the log. */
 export function reasonsToReload(
-  { outputs, frame: baseConfig }: Pipeline,
+  { outputs, baseConfig }: Pipeline,
   loaded: LoadedConfig,
   before: WantedBaseConfig,
 ): readonly ReloadCause[] {
   const hosts = outputs.data.routes
     .changes()
-    // Skip the keys that name no host (`S`, values that routes share) or repeat one (`P`, a part of a large entry).
-    .filter(([key, text = '']) => !/^[SP]/.test(key) && classesIn(text).some((name) => !loaded.classes.has(name)))
-    .map(([key]): ReloadCause => ({ kind: 'host', text: `host ${key.split(' ').at(-1)} has settings that are new` }))
-    .slice(0, 10)
+    .filter(([key]) => !isSharedValueOrPartKey(key))
+    .filter(([, text = '']) => classesIn(text).some((name) => !loaded.classes.has(name)))
+    .map(([key]): ReloadCause => ({ kind: 'host', text: `host ${hostnameOf(key)} has settings that are new` }))
+    .slice(0, maxLoggedHosts)
   if (baseConfig.id === before.id)
     return hosts.length > 0 ? hosts : [{ kind: 'other', text: 'settings of routes are new' }]
-  // `routed` has the hosts that Lua serves from the routing table. They have no server block, so leave them out.
-  const withOnlyServerBlocks = ({ model, routed }: WantedBaseConfig): typeof model => ({
+
+  const withOnlyServerBlocks = ({ model, routingTableHosts }: WantedBaseConfig): typeof model => ({
     ...model,
-    servers: model.servers.filter(({ host }) => !routed.has(host)),
+    servers: model.servers.filter(({ host }) => !routingTableHosts.has(host)),
   })
-  // Log at most 11 causes. `hosts` has at most 10, so it cannot crowd out the first cause from `reloadCauses`.
-  return [...hosts, ...reloadCauses(withOnlyServerBlocks(before), withOnlyServerBlocks(baseConfig))].slice(0, 11)
+  const baseConfigCauses = reloadCauses(withOnlyServerBlocks(before), withOnlyServerBlocks(baseConfig))
+  // Leave room for at least one cause in the base configuration.
+  return [...hosts, ...baseConfigCauses].slice(0, maxLoggedHosts + 1)
 }
 
 /** Returns the hosts whose certificate changes with the pending data, each with its new certificate. */
@@ -126,7 +138,7 @@ export function newCertificates({ outputs, settings }: Pipeline): Accepted['cert
   return outputs.data.servers.changes().flatMap(([key, id = '']) => {
     const certificate =
       id === defaultCertificateId ? settings.model.tls.defaultCertificate : outputs.certificates.get(id)
-    return certificate === undefined ? [] : [[key.split(' ').at(-1) ?? '', certificate]]
+    return certificate === undefined ? [] : [[hostnameOf(key), certificate]]
   })
 }
 
@@ -157,14 +169,18 @@ export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificat
       gateway.gateways.changes().length + gateway.policies.changes().length > 0 || pipeline.hasNewBaseConfig(),
   }
   return () => {
-    const ingresses = served.flatMap(([key, now]) => {
+    const ingresses: Ingress[] = []
+    for (const [key, entry] of served) {
+      if (entry === undefined) {
+        lastGood.ingresses.delete(key)
+        continue
+      }
+      const { ingress } = entry
       const before = lastGood.ingresses.get(key)
-      if (now === undefined) lastGood.ingresses.delete(key)
-      else lastGood.ingresses.set(key, now.ingress)
-      const isSame =
-        now && before?.metadata?.uid === now.ingress.metadata?.uid && isSameIngress(before ?? {}, now.ingress)
-      return now === undefined || isSame ? [] : [now.ingress]
-    })
+      lastGood.ingresses.set(key, ingress)
+      const isUnchanged = before?.metadata?.uid === ingress.metadata?.uid && isSameIngress(before ?? {}, ingress)
+      if (!isUnchanged) ingresses.push(ingress)
+    }
     lastGood.settings = settings.texts
     lastGood.extension = settings.extension
     for (const [at, table] of tables.entries()) table.commitValues(changes[at] ?? [])

@@ -16,10 +16,10 @@ export type RetestableEntry = Quarantined & { readonly retest: ConfigCheck }
 
 /**
  * Something that is kept out of nginx.conf: a quarantined object, or a rejected version of the `--extension` module.
- * `isInForce` reports whether it is still excluded, and `end` restores it.
+ * `isActive` reports whether it is still excluded, and `end` restores it.
  */
 interface Exclusion {
-  isInForce(): boolean
+  isActive(): boolean
   end(): void
 }
 
@@ -42,11 +42,11 @@ export class Retries {
    */
   readonly #replaced = new WeakMap<Quarantined, Quarantined | undefined>()
   readonly #nowMs: () => number
-  #freeTests: number
+  #freeTestSlots: number
 
   constructor(nowMs: () => number, parallelTests: number) {
     this.#nowMs = nowMs
-    this.#freeTests = parallelTests
+    this.#freeTestSlots = parallelTests
   }
 
   add(retest: ConfigCheck, exclusion: Exclusion): void {
@@ -60,12 +60,15 @@ export class Retries {
   enforce(quarantine: Quarantine, entry: Quarantined, retest: ConfigCheck): void {
     const replaced = quarantine.current(entry)
     const lastGoodVersion = entry.kind === 'ingress' ? quarantine.lastGood.ingresses.get(entry.key) : undefined
-    const isOrReplacesEntry = (one: Quarantined | undefined): boolean =>
-      one !== undefined && (one === entry || isOrReplacesEntry(this.#replaced.get(one)))
+    // Reports whether `other` is `entry`, or has replaced it directly or through further entries.
+    const isOrReplacesEntry = (other: Quarantined | undefined): boolean => {
+      if (other === undefined) return false
+      return other === entry || isOrReplacesEntry(this.#replaced.get(other))
+    }
     this.#replaced.set(entry, replaced)
     quarantine.add(entry)
     this.add(retest, {
-      isInForce: () => isOrReplacesEntry(quarantine.current(entry)),
+      isActive: () => isOrReplacesEntry(quarantine.current(entry)),
       end: () => {
         if (replaced === undefined) return quarantine.release(entry)
         // Restoring the earlier entry also restores the last good version that the Ingress had with it.
@@ -75,12 +78,12 @@ export class Retries {
     })
   }
 
-  /** Starts the tests that are due, most overdue first. `onEnded` is called after each test that passes. */
-  runDue(onEnded: () => void): void {
+  /** Starts the tests that are due, most overdue first. `onReleased` is called after each test that passes. */
+  runDue(onReleased: () => void): void {
     for (const [retest, retry] of [...this.#retries].sort(([, a], [, b]) => a.dueMs - b.dueMs)) {
-      retry.exclusions = retry.exclusions.filter((one) => one.isInForce())
+      retry.exclusions = retry.exclusions.filter((exclusion) => exclusion.isActive())
       if (retry.exclusions.length === 0) this.#retries.delete(retest)
-      else if (this.#freeTests > 0 && retry.dueMs <= this.#nowMs()) void this.#run(retest, retry, onEnded)
+      else if (this.#freeTestSlots > 0 && retry.dueMs <= this.#nowMs()) void this.#run(retest, retry, onReleased)
     }
   }
 
@@ -88,22 +91,22 @@ export class Retries {
     this.#retries.clear()
   }
 
-  async #run(retest: ConfigCheck, retry: Retry, onEnded: () => void): Promise<void> {
+  async #run(retest: ConfigCheck, retry: Retry, onReleased: () => void): Promise<void> {
     retry.dueMs = Number.POSITIVE_INFINITY
-    this.#freeTests--
+    this.#freeTestSlots--
     const isAccepted = await retest().then(
       (rejection) => rejection === undefined,
       () => false,
     )
-    this.#freeTests++
+    this.#freeTestSlots++
     retry.delayMs = Math.min(2 * retry.delayMs, maxDelayMs)
     retry.dueMs = this.#nowMs() + retry.delayMs
     if (isAccepted) {
       this.#retries.delete(retest)
-      for (const one of retry.exclusions) if (one.isInForce()) one.end()
-      onEnded()
+      for (const exclusion of retry.exclusions) if (exclusion.isActive()) exclusion.end()
+      onReleased()
     }
-    this.runDue(onEnded)
+    this.runDue(onReleased)
   }
 }
 
@@ -116,25 +119,30 @@ export function retestOf(test: ConfigTest, candidate: CandidateConfig): ConfigCh
 }
 
 /**
- * Returns a repeatable test of an Ingress together with its `rivals`, the Ingresses that it conflicted with. The
- * configuration is rendered again if a rival changes. If the test fails on an unknown nginx variable, it is repeated
+ * Returns a repeatable test of an Ingress together with the Ingresses that it conflicted with. The
+ * configuration is rendered again if one of those changes. If the test fails on an unknown nginx variable, it is repeated
  * with an Ingress that defines the variable.
  */
 export function retestOfIngress(
   pipeline: Pipeline,
   test: ConfigTest,
-  confirmed: { readonly ingress: Ingress; readonly rivals: readonly Ingress[]; readonly candidate: CandidateConfig },
+  confirmed: {
+    readonly ingress: Ingress
+    readonly conflicting: readonly Ingress[]
+    readonly candidate: CandidateConfig
+  },
 ): ConfigCheck {
   const { translated } = pipeline.outputs
   const { ingress } = confirmed
-  let { rivals: conflicting, candidate } = confirmed
+  let { conflicting, candidate } = confirmed
   const render = (ingresses: readonly Ingress[]): CandidateConfig => new SubsetRenderer(pipeline).render({ ingresses })
   return async () => {
-    const currentConflicting = conflicting.flatMap((one) => translated.get(keyOf(one))?.reading.ingress ?? [])
-    const part = [...currentConflicting, ingress]
-    if (!conflicting.every((one, at) => isSameIngress(one, currentConflicting[at] ?? {}))) candidate = render(part)
+    const currentConflicting = conflicting.flatMap((other) => translated.get(keyOf(other))?.parsed.ingress ?? [])
+    const subset = [...currentConflicting, ingress]
+    const isUnchanged = conflicting.every((other, index) => isSameIngress(other, currentConflicting[index] ?? {}))
+    if (!isUnchanged) candidate = render(subset)
     conflicting = currentConflicting
-    const others = translated.entries().flatMap(([key, { reading }]) => (key === keyOf(ingress) ? [] : reading.ingress))
-    return withVariablesOf(others, (ingresses) => test(ingresses === part ? candidate : render(ingresses)))(part)
+    const others = translated.entries().flatMap(([key, { parsed }]) => (key === keyOf(ingress) ? [] : parsed.ingress))
+    return withVariablesOf(others, (ingresses) => test(ingresses === subset ? candidate : render(ingresses)))(subset)
   }
 }

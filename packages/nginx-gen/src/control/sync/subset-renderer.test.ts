@@ -45,8 +45,8 @@ it('leaves out the contents that a part names, and those that are quarantined', 
   const pipeline = new SimulatedCluster(
     withBasics([httpRoute('r'), tlsPolicy(), configMap('shop/ca', { 'ca.crt': pem.certificate })]),
   ).updated()
-  const verifies = (trial, without) =>
-    trial.render({ ingresses: [], without }).text.includes('proxy_ssl_trusted_certificate /files/')
+  const verifies = (trial, excludedContents) =>
+    trial.render({ ingresses: [], excludedContents }).text.includes('proxy_ssl_trusted_certificate /files/')
   const trial = new SubsetRenderer(pipeline)
   expect([verifies(trial, ['shop/ca@']), verifies(trial), trial.contents()]).toEqual([false, true, ['shop/ca@']])
   pipeline.quarantine.add({ kind: 'content', key: 'shop/ca@', reason: 'no' })

@@ -15,19 +15,20 @@ export interface ClusterSubset {
   /** The data of the main ConfigMap. Default: the settings in use. */
   readonly settings?: SettingTexts
   /** The keys of the Gateway API Secrets, ConfigMaps and regexes to treat as rejected. */
-  readonly without?: readonly string[]
+  readonly excludedContents?: readonly string[]
   /** Whether to use the last good extension instead of the current one. */
-  readonly hasGoodExtension?: boolean
+  readonly usesLastGoodExtension?: boolean
 }
 
 /** Renders subsets of the cluster as it was when this object was created. */
 export class SubsetRenderer {
   readonly #pipeline: Pipeline
-  readonly #inUse: SettingTexts
-  readonly #extensions: { readonly [K in 'inUse' | 'good']: Pipeline['extension'] }
+  readonly #currentSettings: SettingTexts
+  readonly #extensions: Readonly<Record<'current' | 'lastGood', Pipeline['extension']>>
+  // The subset that the scratch pipeline sees. `render` replaces it.
   #ingresses: ObjectCollection<Ingress> = collectionOf([])
   #settings: SettingTexts
-  #without: readonly string[] = []
+  #excludedContents: readonly string[] = []
 
   constructor(source: Pipeline) {
     const frozen = frozenSnapshot(source.view.snapshot())
@@ -45,15 +46,15 @@ export class SubsetRenderer {
         [Symbol.iterator]: () => this.#ingresses[Symbol.iterator](),
       },
     }
-    this.#inUse = source.settings.texts
-    this.#settings = this.#inUse
+    this.#currentSettings = source.settings.texts
+    this.#settings = this.#currentSettings
     this.#pipeline = new Pipeline(
       { snapshot: () => snapshot, slicesOf: source.view.slicesOf, unreadSecrets: () => new Set(), resolve: () => [] },
       // Skip host ownership: the Ingresses passed to `render` have already lost the host names that they may not use.
       { ...source.options, options: { ...options, hostOwnership: false } },
     )
     const { quarantine } = this.#pipeline
-    this.#extensions = { inUse: source.extension, good: source.quarantine.lastGood.extension }
+    this.#extensions = { current: source.extension, lastGood: source.quarantine.lastGood.extension }
     // Copy the quarantined Secrets, ConfigMaps and regexes. An entry is released when the settings differ from those
     // that it records, so omit its `settings` to keep it quarantined in every test.
     for (const { kind, key, reason } of source.quarantine.list('content')) quarantine.add({ kind, key, reason })
@@ -67,28 +68,28 @@ export class SubsetRenderer {
 
   render({
     ingresses,
-    settings = this.#inUse,
-    without: excludedContents = [],
-    hasGoodExtension,
+    settings = this.#currentSettings,
+    excludedContents = [],
+    usesLastGoodExtension,
   }: ClusterSubset): CandidateConfig {
     const pipeline = this.#pipeline
     const { quarantine, outputs } = pipeline
     const before = this.#ingresses
     this.#ingresses = collectionOf(ingresses)
-    for (const one of new Set([...before, ...ingresses])) {
-      const [name = '', namespace] = [one.metadata?.name, one.metadata?.namespace]
+    for (const ingress of new Set([...before, ...ingresses])) {
+      const { name = '', namespace } = ingress.metadata ?? {}
       if (before.get(name, namespace) !== this.#ingresses.get(name, namespace))
-        pipeline.note({ kind: 'ingresses', key: keyOf(one) })
+        pipeline.note({ kind: 'ingresses', key: keyOf(ingress) })
       // Register the Ingress as its own last good version, which may use annotations that the ConfigMap now forbids.
-      quarantine.lastGood.ingresses.set(keyOf(one), one)
+      quarantine.lastGood.ingresses.set(keyOf(ingress), ingress)
     }
-    const extension = hasGoodExtension ? this.#extensions.good : this.#extensions.inUse
+    const extension = usesLastGoodExtension ? this.#extensions.lastGood : this.#extensions.current
     if (settings !== this.#settings || extension !== pipeline.extension) pipeline.configure({}, { extension })
     this.#settings = settings
-    for (const key of this.#without) quarantine.releaseContent(key)
+    for (const key of this.#excludedContents) quarantine.releaseContent(key)
     for (const key of excludedContents) quarantine.add({ kind: 'content', key, reason: 'under test' })
-    this.#without = excludedContents
+    this.#excludedContents = excludedContents
     pipeline.update()
-    return { text: pipeline.frame.textWith(outputs.classes.values()), files: outputs.files.values() }
+    return { text: pipeline.baseConfig.textWith(outputs.classes.values()), files: outputs.files.values() }
   }
 }

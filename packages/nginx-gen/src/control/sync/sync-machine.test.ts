@@ -3,10 +3,17 @@ import { initialSyncState, syncStep } from './sync-machine.ts'
 
 const wants = (more = {}) => ({
   kind: 'rendered',
-  wanted: { frame: 'a', classes: ['x'], hasNewPatterns: false, unreadSecrets: 0, mustDelayReload: false, ...more },
+  wanted: {
+    baseConfigId: 'a',
+    classes: ['x'],
+    hasNewPatterns: false,
+    unreadSecrets: 0,
+    mustDelayReload: false,
+    ...more,
+  },
 })
-const loaded = (frame = 'a', classes = ['x']) => ({ frame, classes: new Set(classes) })
-const reloaded = (frame?) => ({ kind: 'reloaded', loaded: loaded(frame) })
+const loaded = (baseConfigId = 'a', classes = ['x']) => ({ baseConfigId, classes: new Set(classes) })
+const reloaded = (baseConfigId?) => ({ kind: 'reloaded', loaded: loaded(baseConfigId) })
 const print = ({ kind, scope, atMs, failures }) => [kind, scope ?? atMs ?? failures].filter(Boolean).join(' ')
 
 /**
@@ -34,7 +41,13 @@ const start = [
   [reloaded(), 'push all-but-routes'],
   ['pushed', 'accept'],
 ]
-const untilTest = [...start, 5000, ['changed', 'render'], [wants({ frame: 'b' }), 'push-early'], ['pushed', 'test']]
+const untilTest = [
+  ...start,
+  5000,
+  ['changed', 'render'],
+  [wants({ baseConfigId: 'b' }), 'push-early'],
+  ['pushed', 'test'],
+]
 
 describe('the first sync', () => {
   it('tests the configuration, starts nginx, pushes the data and accepts', () => {
@@ -62,8 +75,8 @@ describe('the first sync', () => {
     const rows = [
       [wants({ hasNewPatterns: true }), 'test'],
       ['tested', 'reload'],
-      [reloaded(), 'audit'],
-      ['audited', 'push all-but-routes'],
+      [reloaded(), 'check-regexes'],
+      ['regexes-checked', 'push all-but-routes'],
     ]
     play([['changed', 'render'], ...rows])
   })
@@ -121,25 +134,31 @@ describe('a change', () => {
   it('that needs a reload waits for the rate limit', () => {
     const rows = [
       ['changed', 'render'],
-      [wants({ frame: 'b' }), 'push-early'],
+      [wants({ baseConfigId: 'b' }), 'push-early'],
     ]
     const again = [
       ['elapsed', 'render'],
-      [wants({ frame: 'b' }), 'push-early'],
+      [wants({ baseConfigId: 'b' }), 'push-early'],
       ['pushed', 'test'],
     ]
     play([...start, 100, ...rows, ['pushed', 'wake 2000'], 2000, ...again])
   })
 
   it('is rendered at once while an earlier change waits for the reload rate limit', () => {
-    const rows = [['changed', 'render'], [wants({ frame: 'b' }), 'push-early'], 200, ['changed'], ['pushed', 'render']]
+    const rows = [
+      ['changed', 'render'],
+      [wants({ baseConfigId: 'b' }), 'push-early'],
+      200,
+      ['changed'],
+      ['pushed', 'render'],
+    ]
     play([...start, 100, ...rows])
   })
 
   it('that needs a reload waits for old workers with enable-serial-reloads', () => {
     const rows = [
       ['changed', 'render'],
-      [wants({ frame: 'b', mustDelayReload: true }), 'push-early'],
+      [wants({ baseConfigId: 'b', mustDelayReload: true }), 'push-early'],
       ['pushed', 'wake 6000'],
     ]
     play([...start, 5000, ...rows])
@@ -148,17 +167,12 @@ describe('a change', () => {
 
 describe('during a test or reload', () => {
   it('each change starts a side push, one at a time', () => {
-    const rows = [
-      ['changed', 'push-meanwhile'],
-      ['changed'],
-      ['pushed-meanwhile', 'push-meanwhile'],
-      ['pushed-meanwhile'],
-    ]
-    play([...untilTest, ...rows, ['tested', 'reload'], ['changed', 'push-meanwhile']])
+    const rows = [['changed', 'side-push'], ['changed'], ['side-pushed', 'side-push'], ['side-pushed']]
+    play([...untilTest, ...rows, ['tested', 'reload'], ['changed', 'side-push']])
   })
 
   it('a change starts a side push during the search for a rejected object too', () => {
-    play([...untilTest, [{ kind: 'rejected', message: 'no' }, 'isolate'], ['changed', 'push-meanwhile']])
+    play([...untilTest, [{ kind: 'rejected', message: 'no' }, 'isolate'], ['changed', 'side-push']])
   })
 
   it.each([
@@ -168,19 +182,24 @@ describe('during a test or reload', () => {
     [{ kind: 'quarantined' }, ['render']],
     [reloaded('b'), ['push all-but-routes']],
   ])('the event %o is held until the side push has finished', (event, commands) => {
-    play([...untilTest, ['changed', 'push-meanwhile'], [event], ['pushed-meanwhile', ...commands]])
+    play([...untilTest, ['changed', 'side-push'], [event], ['side-pushed', ...commands]])
   })
 })
 
 describe('a failure', () => {
   it('of nginx -t does not count against the reload rate limit', () => {
     const rows = [[{ kind: 'rejected', message: 'no' }, 'isolate'], 5100, ['quarantined', 'render']]
-    play([...untilTest, ...rows, [wants({ frame: 'c' }), 'push-early'], ['pushed', 'test']])
+    play([...untilTest, ...rows, [wants({ baseConfigId: 'c' }), 'push-early'], ['pushed', 'test']])
   })
 
   it('of a regex does not reset the reload rate limit', () => {
-    const rows = [['changed', 'render'], [wants({ hasNewPatterns: true }), 'audit'], 200, ['quarantined', 'render']]
-    play([...start, 100, ...rows, [wants({ frame: 'b' }), 'push-early'], ['pushed', 'wake 2000']])
+    const rows = [
+      ['changed', 'render'],
+      [wants({ hasNewPatterns: true }), 'check-regexes'],
+      200,
+      ['quarantined', 'render'],
+    ]
+    play([...start, 100, ...rows, [wants({ baseConfigId: 'b' }), 'push-early'], ['pushed', 'wake 2000']])
   })
 
   it('is retried with all data, after a delay that doubles up to 30 s', () => {
@@ -214,7 +233,7 @@ describe('when nginx exits', () => {
     ['a test', [], 'tested'],
     ['a reload', [['tested', 'reload']], reloaded('b')],
   ])('during %s, nothing is accepted and the sync starts again', (_, before, end) => {
-    play([...untilTest, ...before, ['exited'], 6000, [end, 'render'], [wants({ frame: 'b' }), 'test']])
+    play([...untilTest, ...before, ['exited'], 6000, [end, 'render'], [wants({ baseConfigId: 'b' }), 'test']])
   })
 
   it('while it compiles regexes, the sync starts again', () => {
@@ -222,10 +241,10 @@ describe('when nginx exits', () => {
       ...start,
       100,
       ['changed', 'render'],
-      [wants({ hasNewPatterns: true }), 'audit'],
+      [wants({ hasNewPatterns: true }), 'check-regexes'],
       ['exited'],
       200,
-      ['audited', 'render'],
+      ['regexes-checked', 'render'],
     ])
   })
 

@@ -5,10 +5,10 @@
 // A push is enough if nginx already has the wanted *base configuration* (nginx.conf without its settings classes) and
 // every wanted *settings class* (a named location that paths with equal settings share).
 //
-// - Without a reload: idle → rendering → adopting → auditing → pushing → idle. Phases that are not needed are skipped.
-// - With a reload: rendering → auditing → pushing-early → testing → reloading → pushing → idle.
-// - If nginx rejects the configuration (testing → isolating) or a regex (auditing), the cause is quarantined, and
-//   rendering starts again.
+// - Without a reload: idle → rendering → adopting → checking-regexes → pushing → idle. Unneeded phases are skipped.
+// - With a reload: rendering → checking-regexes → pushing-early → testing → reloading → pushing → idle.
+// - If nginx rejects the configuration (testing → isolating) or a regex, the cause is quarantined, and rendering starts
+//   again.
 // - After a failure, or at a rate limit: waiting → rendering.
 //
 // Testing, isolating and reloading can be slow in a large cluster, so changes that need no reload are pushed alongside
@@ -18,7 +18,7 @@
  * What the machine is doing. The less obvious phases are:
  *
  * - `adopting`: taking over an nginx that another controller process started, without a reload;
- * - `auditing`: having the running nginx compile new regexes;
+ * - `checking-regexes`: having the running nginx compile new regexes;
  * - `pushing-early`: pushing what the running configuration can already serve, before a reload;
  * - `isolating`: searching for the object that makes `nginx -t` fail.
  */
@@ -27,7 +27,7 @@ export type SyncPhase =
   | 'waiting'
   | 'rendering'
   | 'adopting'
-  | 'auditing'
+  | 'checking-regexes'
   | 'pushing'
   | 'pushing-early'
   | 'testing'
@@ -35,18 +35,17 @@ export type SyncPhase =
   | 'reloading'
 
 /**
- * The configuration that nginx's workers have loaded: the ID of its base configuration (`frame`), and the names of its
+ * The configuration that nginx's workers have loaded: the ID of its base configuration, and the names of its
  * settings classes.
  */
 export interface LoadedConfig {
-  readonly frame: string
+  readonly baseConfigId: string
   readonly classes: ReadonlySet<string>
 }
 
 /** A summary of the configuration that was last rendered. */
 export interface WantedConfig {
-  /** The ID of the base configuration. */
-  readonly frame: string
+  readonly baseConfigId: string
   readonly classes: readonly string[]
   /** Whether there are regexes that nginx has not yet checked. */
   readonly hasNewPatterns: boolean
@@ -84,9 +83,9 @@ export interface NginxSyncState {
   /** Whether anything has changed since the last rendering or side push. */
   readonly hasUnpushed: boolean
   /**
-   * Set during a side push. If the slow phase finishes first, its event is held in `waiting` until the push is done.
+   * Set during a side push. If the slow phase finishes first, its event is deferred until the push is done.
    */
-  readonly sidePush: { readonly waiting?: NginxSyncEvent } | undefined
+  readonly sidePush: { readonly deferredEvent?: NginxSyncEvent } | undefined
 }
 
 /**
@@ -97,20 +96,19 @@ export interface NginxSyncState {
 export type NginxSyncEvent =
   | { readonly kind: 'changed' | 'elapsed' | 'exited' | 'data-lost' | 'overdue' }
   | { readonly kind: 'rendered'; readonly wanted: WantedConfig }
-  | { readonly kind: 'adopted' | 'audited' | 'pushed' | 'tested' | 'quarantined' | 'pushed-meanwhile' }
+  | { readonly kind: 'adopted' | 'regexes-checked' | 'pushed' | 'tested' | 'quarantined' | 'side-pushed' }
   | { readonly kind: 'rejected'; readonly message: string }
   | { readonly kind: 'reloaded'; readonly loaded: LoadedConfig }
   /** `hasUnpushed` means that part of the change can still be pushed despite the failure. */
   | { readonly kind: 'failed'; readonly error: unknown; readonly hasUnpushed?: boolean }
 
 /**
- * An action for the synchronizer. `push-meanwhile` is the side push. `accept` records the last good versions and
- * reports the change, which causes statuses to be written.
+ * An action for the synchronizer. `accept` records the last good versions and reports the change, which causes statuses to be written.
  */
 export type NginxSyncCommand =
-  | { readonly kind: 'render' | 'adopt' | 'audit' | 'test' | 'reload' | 'accept' | 'report-unread' }
+  | { readonly kind: 'render' | 'adopt' | 'check-regexes' | 'test' | 'reload' | 'accept' | 'report-unread' }
   | { readonly kind: 'push'; readonly scope: PushScope }
-  | { readonly kind: 'push-early' | 'push-meanwhile'; readonly loaded: LoadedConfig }
+  | { readonly kind: 'push-early' | 'side-push'; readonly loaded: LoadedConfig }
   | { readonly kind: 'isolate'; readonly message: string }
   | { readonly kind: 'report-failure'; readonly error: unknown; readonly failures: number }
   | { readonly kind: 'wake'; readonly atMs: number }
@@ -130,41 +128,49 @@ export interface SyncContext {
 /** The minimum time between renderings, so that a burst of changes becomes one push. */
 const renderIntervalMs = 50
 const serialReloadPollMs = 1000
+const maxRestartDelayMs = 1000
+const firstBackoffMs = 1000
 const maxBackoffMs = 30_000
 /**
  * The maximum backoff after a failed test or reload. It is shorter than `maxBackoffMs`, because an attempt just before
  * an outage ends may itself take 30 s to fail.
  */
-const reloadBackoffMs = 10_000
+const maxReloadBackoffMs = 10_000
 const slowPhases: ReadonlySet<SyncPhase> = new Set(['testing', 'isolating', 'reloading'])
 const endsOfSlowPhases: ReadonlySet<string> = new Set(['tested', 'rejected', 'quarantined', 'reloaded', 'failed'])
 
 /** Returns the state before the first change. Pass `runningNginx` if an nginx is already running. */
 export function initialSyncState(runningNginx?: { readonly loaded: LoadedConfig | undefined }): NginxSyncState {
   return {
-    ...{
-      phase: 'idle',
-      isDirty: false,
-      wanted: undefined,
-      loaded: runningNginx?.loaded,
-      isForeign: runningNginx !== undefined,
-    },
-    ...{ hasStarted: false, nextPush: 'all', nextRenderMs: 0, nextReloadMs: 0, failures: 0 },
-    ...{ hasUnpushed: false, sidePush: undefined },
+    phase: 'idle',
+    isDirty: false,
+    wanted: undefined,
+    loaded: runningNginx?.loaded,
+    isForeign: runningNginx !== undefined,
+    hasStarted: false,
+    nextPush: 'all',
+    nextRenderMs: 0,
+    nextReloadMs: 0,
+    failures: 0,
+    hasUnpushed: false,
+    sidePush: undefined,
   }
 }
 
 /** Applies one event, and starts a side push if changes are waiting behind a slow phase. */
 export function syncStep(state: NginxSyncState, event: NginxSyncEvent, context: SyncContext): SyncStep {
   if (state.sidePush !== undefined && endsOfSlowPhases.has(event.kind))
-    return { state: { ...state, sidePush: { waiting: event } }, commands: [] }
+    return { state: { ...state, sidePush: { deferredEvent: event } }, commands: [] }
   const step = applyEvent(state, event, context)
   const { phase, hasUnpushed, sidePush, loaded, isForeign, failures } = step.state
   const isBlocked = slowPhases.has(phase) || (phase === 'waiting' && failures > 0)
-  if (!isBlocked || !hasUnpushed || sidePush || loaded === undefined || isForeign) return step
+  const needsSidePush = isBlocked && hasUnpushed
+  if (!needsSidePush || sidePush !== undefined) return step
+  // Pushing only the changes requires an nginx whose configuration and data are known.
+  if (loaded === undefined || isForeign) return step
   return {
     state: { ...step.state, hasUnpushed: false, sidePush: {} },
-    commands: [...step.commands, { kind: 'push-meanwhile', loaded }],
+    commands: [...step.commands, { kind: 'side-push', loaded }],
   }
 }
 
@@ -176,16 +182,17 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
     case 'overdue':
       // This makes `syncStep` start a side push, which also pushes the paths to deny.
       return { state: { ...state, hasUnpushed: true }, commands: [] }
-    case 'pushed-meanwhile': {
-      const [next, waiting] = [{ ...state, sidePush: undefined }, state.sidePush?.waiting]
-      return waiting === undefined ? resume(next, nowMs) : applyEvent(next, waiting, context)
+    case 'side-pushed': {
+      const deferredEvent = state.sidePush?.deferredEvent
+      const next = { ...state, sidePush: undefined }
+      return deferredEvent === undefined ? resume(next, nowMs) : applyEvent(next, deferredEvent, context)
     }
     case 'elapsed':
       return state.phase === 'waiting' ? resume({ ...state, isDirty: true }, nowMs) : { state, commands: [] }
     case 'exited': {
-      // If nginx was serving, restart it within a second instead of waiting for the backoff of a failed reload.
-      const nextRenderMs =
-        state.loaded && state.hasStarted ? Math.min(state.nextRenderMs, nowMs + 1000) : state.nextRenderMs
+      // If nginx was serving, restart it soon instead of waiting for the backoff of a failed reload.
+      const wasServing = state.loaded !== undefined && state.hasStarted
+      const nextRenderMs = wasServing ? Math.min(state.nextRenderMs, nowMs + maxRestartDelayMs) : state.nextRenderMs
       return resume(
         { ...state, isDirty: true, wanted: undefined, loaded: undefined, isForeign: false, nextRenderMs },
         nowMs,
@@ -197,7 +204,7 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
       return proceed({ ...state, wanted: event.wanted }, context)
     case 'adopted':
       return proceed({ ...state, isForeign: false }, context)
-    case 'audited':
+    case 'regexes-checked':
       return proceed({ ...state, wanted: state.wanted && { ...state.wanted, hasNewPatterns: false } }, context)
     case 'pushed':
       if (state.phase === 'pushing-early') return reloadWhenAllowed(state, context)
@@ -215,9 +222,8 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
       return proceed({ ...state, loaded: event.loaded, isForeign: false, nextPush: 'all-but-routes' }, context)
     case 'failed': {
       const failures = state.failures + 1
-      const nextRenderMs =
-        // Back off exponentially, starting at one second.
-        nowMs + Math.min(500 * 2 ** failures, slowPhases.has(state.phase) ? reloadBackoffMs : maxBackoffMs)
+      const limitMs = slowPhases.has(state.phase) ? maxReloadBackoffMs : maxBackoffMs
+      const nextRenderMs = nowMs + Math.min(firstBackoffMs * 2 ** (failures - 1), limitMs)
       const loaded = state.phase === 'reloading' ? configAfterFailedReload(state) : state.loaded
       const hasUnpushed = state.hasUnpushed || event.hasUnpushed === true
       const next = { ...state, isDirty: true, nextPush: 'all', nextRenderMs, failures, loaded, hasUnpushed } as const
@@ -231,7 +237,7 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
  * only the settings classes in both configurations are safe to use.
  */
 function configAfterFailedReload({ loaded, wanted }: NginxSyncState): LoadedConfig | undefined {
-  return loaded && { frame: '', classes: new Set(wanted?.classes.filter((name) => loaded.classes.has(name))) }
+  return loaded && { baseConfigId: '', classes: new Set(wanted?.classes.filter((name) => loaded.classes.has(name))) }
 }
 
 function enter(state: NginxSyncState, phase: SyncPhase, command: NginxSyncCommand): SyncStep {
@@ -245,8 +251,9 @@ function render(state: NginxSyncState, nowMs: number): SyncStep {
 
 /** Starts or schedules a rendering if something has changed and no command is running. */
 function resume(state: NginxSyncState, nowMs: number): SyncStep {
-  if (!state.isDirty || state.sidePush || (state.phase !== 'idle' && state.phase !== 'waiting'))
-    return { state, commands: [] }
+  const isIdleOrWaiting = state.phase === 'idle' || state.phase === 'waiting'
+  const isCommandRunning = !isIdleOrWaiting || state.sidePush !== undefined
+  if (!state.isDirty || isCommandRunning) return { state, commands: [] }
   return nowMs >= state.nextRenderMs
     ? render(state, nowMs)
     : enter(state, 'waiting', { kind: 'wake', atMs: state.nextRenderMs })
@@ -264,19 +271,19 @@ function proceed(state: NginxSyncState, context: SyncContext): SyncStep {
   if (wanted === undefined) return finishSync(state, context.nowMs)
   if (!state.hasStarted && wanted.unreadSecrets > 0) return finishSync(state, context.nowMs, { kind: 'report-unread' })
   if (loaded === undefined) return reloadWhenAllowed(state, context)
-  const needsNoReload = loaded.frame === wanted.frame && wanted.classes.every((name) => loaded.classes.has(name))
-  if (isForeign) return needsNoReload ? enter(state, 'adopting', { kind: 'adopt' }) : reloadWhenAllowed(state, context)
-  if (wanted.hasNewPatterns) return enter(state, 'auditing', { kind: 'audit' })
-  if (!needsNoReload) return enter(state, 'pushing-early', { kind: 'push-early', loaded })
+  const needsReload =
+    loaded.baseConfigId !== wanted.baseConfigId || wanted.classes.some((name) => !loaded.classes.has(name))
+  if (isForeign) return needsReload ? reloadWhenAllowed(state, context) : enter(state, 'adopting', { kind: 'adopt' })
+  if (wanted.hasNewPatterns) return enter(state, 'checking-regexes', { kind: 'check-regexes' })
+  if (needsReload) return enter(state, 'pushing-early', { kind: 'push-early', loaded })
   return enter({ ...state, nextPush: 'changes' }, 'pushing', { kind: 'push', scope: state.nextPush })
 }
 
 function reloadWhenAllowed(state: NginxSyncState, { nowMs, reloadsPerSecond }: SyncContext): SyncStep {
-  const isDelayed = state.wanted?.mustDelayReload === true
+  const nextPollMs = state.wanted?.mustDelayReload ? nowMs + serialReloadPollMs : 0
   // There is no delay if nginx is not running, or runs an unknown configuration. Any other reload waits for the rate
   // limit and, with serial reloads, for the old workers.
-  const atMs =
-    state.loaded === undefined ? nowMs : Math.max(state.nextReloadMs, isDelayed ? nowMs + serialReloadPollMs : 0)
+  const atMs = state.loaded === undefined ? nowMs : Math.max(state.nextReloadMs, nextPollMs)
   if (atMs <= nowMs)
     return enter({ ...state, nextReloadMs: nowMs + 1000 / reloadsPerSecond }, 'testing', { kind: 'test' })
   return state.isDirty ? finishSync(state, nowMs) : enter(state, 'waiting', { kind: 'wake', atMs })

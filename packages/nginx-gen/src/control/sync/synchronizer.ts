@@ -1,33 +1,24 @@
 // Keeps nginx in sync with the cluster. ingress-ts creates one `Synchronizer` and dispatches an event for each change.
 //
 // The state machine in sync-machine.ts decides what to do next, and its header explains the phases. This file executes
-// its commands. It updates the pipeline, which computes the configuration incrementally. Through a `SyncPort`, it
-// pushes data to shared memory, and tests and reloads nginx. It quarantines (leaves out) the objects that nginx
-// rejects.
+// its commands: it updates the pipeline, which computes the configuration incrementally; pushes data to shared memory;
+// tests and reloads nginx; and quarantines (leaves out) the objects that nginx rejects.
 //
-// A *settings class* is a named location that paths with equal settings share. The *base configuration* (`frame`) is
-// nginx.conf without its settings classes. To `commit` a pipeline output is to record that its changes are handled.
+// A *settings class* is a named location that paths with equal settings share. The *base configuration* is nginx.conf
+// without its settings classes. To `commit` a pipeline output is to record that its changes are handled.
 
 import { readFrame } from '../../generate/routing/render-routed.ts'
-import type { DynamicData } from '../../generate/shared-memory/backends.ts'
-import { type DataChange, isEmptyChange, type ReloadCause } from '../../generate/shared-memory/changes.ts'
+import type { ReloadCause } from '../../generate/shared-memory/changes.ts'
 import type { NamedFile } from '../../read/model/tls.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
-import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
-import type { Quarantined } from '../quarantine/quarantine.ts'
 import { AccessGuard } from './access-guard.ts'
+import { DataPusher } from './data-pusher.ts'
 import { findExtensionFailure, findRejected, type ServedConfig } from './find-rejected.ts'
+import { entriesOfInvalidRegexes } from './invalid-regexes.ts'
 import { NextConfig, type RenderedConfig } from './next-config.ts'
-import {
-  added,
-  checkpoint,
-  earlyChange,
-  newCertificates,
-  pendingChange,
-  reasonsToReload,
-  wholeData,
-} from './pending.ts'
+import { added, checkpoint, earlyChange, pendingChange, reasonsToReload } from './pending.ts'
 import { commitAccess, pendingAccess, pushedAccess } from './pending-access.ts'
+import { PipelineUpdater } from './pipeline-updater.ts'
 import { type RetestableEntry, Retries } from './retries.ts'
 import {
   initialSyncState,
@@ -38,7 +29,7 @@ import {
   type PushScope,
   syncStep,
 } from './sync-machine.ts'
-import type { Accepted, SyncPort } from './sync-port.ts'
+import type { SyncPort } from './sync-port.ts'
 
 /** The limits on reloads and on concurrent runs of `nginx -t`. */
 export interface SynchronizerOptions {
@@ -66,16 +57,14 @@ export class Synchronizer {
   #running: RenderedConfig | undefined
   /** The configuration that is being loaded. It is set from its test until the next rendering. */
   #next: NextConfig | undefined
-  #reasons: readonly ReloadCause[] = []
+  #reloadCauses: readonly ReloadCause[] = []
   /** Records the last rendered state as accepted. It is called once nginx serves that state. */
   #accept: ReturnType<typeof checkpoint> | undefined
-  /** The certificates that were pushed since the last `accepted` report. */
-  #certificates: Accepted['certificates'] = []
-  /** The commands that are still running. */
-  readonly #work = new Set<Promise<void>>()
+  readonly #runningCommands = new Set<Promise<void>>()
   readonly #retries: Retries
   readonly #guard: AccessGuard
-  #rejectedExtension: Pipeline['extension']
+  readonly #updater: PipelineUpdater
+  readonly #pusher: DataPusher
   #testedAtMs = 0
   /** The time since which the running configuration has failed `nginx -t` and blocked a reload. */
   #outageSinceMs: number | undefined
@@ -83,20 +72,15 @@ export class Synchronizer {
 
   constructor(pipeline: Pipeline, port: SyncPort, options: SynchronizerOptions) {
     const text = options.found?.config
-    // Read the ID of the base configuration and the settings classes from the running nginx.conf. Without a routing
-    // table, the whole text is the ID.
-    const { frame: baseConfig, classes } = readFrame(text ?? '') ?? { frame: text, classes: [] }
     this.text = text ?? ''
-    this.#state = initialSyncState(
-      options.found && {
-        loaded: baseConfig === undefined ? undefined : { frame: baseConfig, classes: new Set(classes) },
-      },
-    )
+    this.#state = initialSyncState(options.found && { loaded: text === undefined ? undefined : loadedConfigOf(text) })
     this.#pipeline = pipeline
     this.#port = port
     this.#options = options
     this.#retries = new Retries(() => port.nowMs(), options.parallelTests)
     this.#guard = new AccessGuard(pipeline, port)
+    this.#updater = new PipelineUpdater(pipeline, port, this.#retries, () => this.#state.hasStarted)
+    this.#pusher = new DataPusher(pipeline, port)
   }
 
   get state(): NginxSyncState {
@@ -109,13 +93,15 @@ export class Synchronizer {
     const { state, commands } = syncStep(this.#state, event, { ...this.#options, nowMs: this.#port.nowMs() })
     this.#state = state
     for (const command of commands) {
-      const work: Promise<void> | undefined = this.#execute(command)
-        ?.catch((error): NginxSyncEvent => ({ kind: 'failed', error, hasUnpushed: this.#hasUnwrittenFiles() }))
-        .then((next) => {
-          if (work !== undefined) this.#work.delete(work)
-          this.dispatch(next)
+      const result = this.#execute(command)
+      if (result === undefined) continue
+      const done: Promise<void> = result
+        .catch((error): NginxSyncEvent => ({ kind: 'failed', error, hasUnpushed: this.#pusher.hasUnwrittenFiles() }))
+        .then((resultEvent) => {
+          this.#runningCommands.delete(done)
+          this.dispatch(resultEvent)
         })
-      if (work !== undefined) this.#work.add(work)
+      this.#runningCommands.add(done)
     }
   }
 
@@ -133,9 +119,10 @@ export class Synchronizer {
   async close(): Promise<void> {
     this.#isClosed = true
     this.#retries.close()
-    await Promise.all(this.#work)
+    await Promise.all(this.#runningCommands)
   }
 
+  /** Starts a command. Returns the event that reports its result, or `undefined` if the command has none. */
   #execute(command: NginxSyncCommand): Promise<NginxSyncEvent> | undefined {
     const port = this.#port
     switch (command.kind) {
@@ -143,14 +130,14 @@ export class Synchronizer {
         return this.#render()
       case 'adopt':
         return this.#adopt()
-      case 'audit':
-        return this.#audit()
+      case 'check-regexes':
+        return this.#checkRegexes()
       case 'push':
         return this.#push(command.scope)
       case 'push-early':
-        return this.#writeNewFiles().then((files) => this.#pushEarly(command.loaded.classes, files))
-      case 'push-meanwhile':
-        return this.#pushMeanwhile(command.loaded)
+        return this.#pusher.writeNewFiles().then((files) => this.#pushEarly(command.loaded.classes, files))
+      case 'side-push':
+        return this.#sidePush(command.loaded)
       case 'test':
         return this.#test()
       case 'isolate':
@@ -158,8 +145,9 @@ export class Synchronizer {
       case 'reload':
         return this.#reload()
       case 'accept':
-        if (this.#accept) port.report({ kind: 'accepted', ...this.#accept(), certificates: this.#certificates })
-        this.#certificates = []
+        if (this.#accept)
+          port.report({ kind: 'accepted', ...this.#accept(), certificates: this.#pusher.pushedCertificates })
+        this.#pusher.pushedCertificates = []
         this.#outageSinceMs = undefined
         break
       case 'report-unread':
@@ -177,10 +165,10 @@ export class Synchronizer {
   async #render(): Promise<NginxSyncEvent> {
     const pipeline = this.#pipeline
     this.#next = undefined
-    const hasNewPatterns = await this.#refresh(() => this.#port.beforeUpdate())
+    const hasNewPatterns = await this.#updater.update(() => this.#port.beforeUpdate())
     this.#accept = checkpoint(pipeline)
     const wanted = {
-      frame: pipeline.frame.id,
+      baseConfigId: pipeline.baseConfig.id,
       classes: pipeline.outputs.classes.entries().map(([name]) => name),
       hasNewPatterns,
       unreadSecrets: pipeline.view.unreadSecrets().size,
@@ -189,59 +177,11 @@ export class Synchronizer {
     return { kind: 'rendered', wanted }
   }
 
-  /** Updates the pipeline. Resolves to true if there are regexes that nginx has not compiled yet. */
-  async #refresh(beforeUpdate?: () => void): Promise<boolean> {
-    const { externalNames, patterns } = this.#pipeline.outputs
-    // Yield first, so that changes which are dispatched together become one update.
-    await undefined
-    // `settle` fetches the Secrets that the update looked up. Their content may refer to another Secret, so the update
-    // is repeated up to three times.
-    for (let rounds = 0, needsUpdate = true; needsUpdate; rounds++) {
-      beforeUpdate?.()
-      this.#update()
-      const names = externalNames.changes().length > 0 ? externalNames.entries().map(([name]) => name) : undefined
-      externalNames.commit()
-      needsUpdate = (await this.#port.settle(names, this.#state.hasStarted)) && rounds < 3
-    }
-    if (added(patterns).length > 0) return true
-    patterns.commit()
-    return false
-  }
-
-  #update(): void {
-    try {
-      this.#pipeline.update()
-    } catch (error) {
-      if (!this.#giveUpExtension(error instanceof Error ? error.message : String(error))) throw error
-      this.#pipeline.update()
-    }
-  }
-
-  /** Returns the extension if nginx has not accepted it yet. */
-  #newExtension(): Pipeline['extension'] {
-    const { extension, quarantine } = this.#pipeline
-    return extension === quarantine.lastGood.extension ? undefined : extension
-  }
-
-  // Reverts to the last `--extension` module that nginx accepted, until `retest` passes. Returns false if that one is
-  // already in use.
-  #giveUpExtension(message: string, retest?: ConfigCheck): boolean {
-    const [pipeline, extension] = [this.#pipeline, this.#newExtension()]
-    if (extension === undefined) return false
-    const lastGoodExtension = pipeline.quarantine.lastGood.extension
-    pipeline.configure({}, { extension: lastGoodExtension })
-    this.#rejectedExtension = extension
-    const isInForce = (): boolean => pipeline.extension === lastGoodExtension && this.#rejectedExtension === extension
-    if (retest) this.#retries.add(retest, { isInForce, end: () => pipeline.configure({}, { extension }) })
-    this.#port.report({ kind: 'extension-rejected', file: extension.file, message })
-    return true
-  }
-
   async #adopt(): Promise<NginxSyncEvent> {
-    const { frame: baseConfig, outputs, settings, quarantine } = this.#pipeline
+    const { baseConfig, outputs, settings, quarantine } = this.#pipeline
     await this.#port.takeOver()
     this.#running = {
-      frame: baseConfig,
+      baseConfig,
       classes: outputs.classes.values(),
       settings,
       contents: quarantine.usedContents(),
@@ -254,128 +194,78 @@ export class Synchronizer {
    * Has the running nginx compile each new regex, and quarantines the objects whose regex fails. `nginx -t` cannot do
    * this, because it never sees the routing table.
    */
-  async #audit(): Promise<NginxSyncEvent> {
-    const pipeline = this.#pipeline
-    const { patterns } = pipeline.outputs
-    const invalidPatterns = await this.#port.refusedPatterns(added(patterns).map(([pattern]) => pattern))
-    patterns.commit(patterns.changes().flatMap(([pattern]) => (invalidPatterns.has(pattern) ? [] : pattern)))
-    if (invalidPatterns.size === 0) return { kind: 'audited' }
-    const entryOf = pipeline.quarantiner()
-    const entries = [...invalidPatterns].flatMap(([pattern, message]) =>
-      patterns
-        .all(pattern)
-        .flatMap(({ ingress }): readonly Quarantined[] =>
-          ingress === undefined
-            ? [{ kind: 'content', key: pattern, reason: `nginx rejects the regular expression: ${message}` }]
-            : entryOf(ingress.key, `${ingress.field}: the path is not a valid regex: ${message}`),
-        )
-        .map((entry) => ({ ...entry, retest: this.#retestOfPattern(pattern) })),
-    )
-    return this.#quarantine(entries) ?? { kind: 'audited' }
+  async #checkRegexes(): Promise<NginxSyncEvent> {
+    const { patterns } = this.#pipeline.outputs
+    const errors = await this.#port.refusedPatterns(added(patterns).map(([pattern]) => pattern))
+    const changedPatterns = patterns.changes().map(([pattern]) => pattern)
+    patterns.commit(changedPatterns.filter((pattern) => !errors.has(pattern)))
+    if (errors.size === 0) return { kind: 'regexes-checked' }
+    const entries = entriesOfInvalidRegexes(this.#pipeline, this.#port, errors)
+    this.#quarantine(entries)
+    return { kind: entries.length > 0 ? 'quarantined' : 'regexes-checked' }
   }
 
-  #retestOfPattern(pattern: string): ConfigCheck {
-    return async () => {
-      const message = (await this.#port.refusedPatterns([pattern])).get(pattern)
-      return message === undefined ? undefined : { message }
-    }
-  }
-
-  #quarantine(entries: readonly RetestableEntry[]): NginxSyncEvent | undefined {
-    for (const { retest, ...entry } of new Map(entries.map((one) => [`${one.kind} ${one.key}`, one])).values()) {
+  #quarantine(entries: readonly RetestableEntry[]): void {
+    const uniqueEntries = new Map(entries.map((entry) => [`${entry.kind} ${entry.key}`, entry]))
+    for (const { retest, ...entry } of uniqueEntries.values()) {
       this.#retries.enforce(this.#pipeline.quarantine, entry, retest)
       this.#port.report({ kind: 'quarantined', entry })
     }
-    return entries.length > 0 ? { kind: 'quarantined' } : undefined
   }
 
   async #push(scope: PushScope): Promise<NginxSyncEvent> {
     const { outputs } = this.#pipeline
-    const files = await this.#writeNewFiles()
-    await (scope === 'changes' ? this.#pushChange(pendingChange(outputs), files) : this.#pushAll(scope))
-    // Record that nginx applies the current access rules. Not after a reload (`#next` is set), because the pipeline may
-    // have changed since that configuration was rendered.
-    if (this.#next === undefined) commitAccess(outputs, pendingAccess(outputs))
+    const files = await this.#pusher.writeNewFiles()
+    if (scope === 'changes') await this.#pusher.pushChange(pendingChange(outputs), files, this.#next)
+    else await this.#pusher.pushAll(scope, this.#next)
+    // After a reload, the pipeline may already differ from what nginx loaded, so `#reload` commits the access rules instead.
+    const followsReload = this.#next !== undefined
+    if (!followsReload) commitAccess(outputs, pendingAccess(outputs))
     await this.#guard.release()
     return { kind: 'pushed' }
-  }
-
-  async #pushAll(scope: PushScope): Promise<void> {
-    const { outputs } = this.#pipeline
-    const next = this.#next
-    const certificates = newCertificates(this.#pipeline)
-    const data = next?.data ?? wholeData(outputs)
-    const { routes: _, ...withoutRoutes } = data
-    await this.#port.pushAll(scope === 'all' ? data : withoutRoutes)
-    // Push the routes that the reload did not load, because they changed after its configuration was rendered.
-    const routes = scope === 'all' ? {} : (next?.laterRoutes ?? pendingChange(outputs).routes)
-    if (Object.keys(routes).length > 0)
-      await this.#port.pushChange({ backends: {}, servers: {}, certificates: {}, routes })
-    for (const [kind, table] of Object.entries(outputs.data)) table.commitAll(data[kind as keyof DynamicData])
-    this.#certificates = [...this.#certificates, ...certificates]
   }
 
   /** Pushes the changes that the running nginx can serve with only the settings classes in `classes`. */
   async #pushEarly(classes: ReadonlySet<string>, files: readonly NamedFile[]): Promise<NginxSyncEvent> {
     const { outputs } = this.#pipeline
-    await this.#pushChange(earlyChange(this.#pipeline, classes), files)
+    await this.#pusher.pushChange(earlyChange(this.#pipeline, classes), files, this.#next)
     if (this.#running !== undefined) {
-      const access = pushedAccess(outputs, this.#running.frame)
+      const access = pushedAccess(outputs, this.#running.baseConfig)
       commitAccess(outputs, access)
       this.#next?.access.push(access)
-      await this.#guard.update(this.#running.frame)
+      await this.#guard.update(this.#running.baseConfig)
     }
     return { kind: 'pushed' }
-  }
-
-  async #pushChange(change: DataChange, files: readonly NamedFile[]): Promise<void> {
-    const certificates = newCertificates(this.#pipeline)
-    this.#next?.amend(change, files)
-    this.#port.amendReload(change.routes, files)
-    if (!isEmptyChange(change)) await this.#port.pushChange(change)
-    for (const [kind, table] of Object.entries(this.#pipeline.outputs.data))
-      table.commit(Object.keys(change[kind as keyof DynamicData]))
-    this.#certificates = [...this.#certificates, ...certificates]
-  }
-
-  #hasUnwrittenFiles(): boolean {
-    return added(this.#pipeline.outputs.files).length > 0
-  }
-
-  /** Writes the files that are new, such as a password file that a pushed route refers to. */
-  async #writeNewFiles(): Promise<readonly NamedFile[]> {
-    const { files } = this.#pipeline.outputs
-    const newFiles = added(files).map(([, file]) => file)
-    await this.#port.writeFiles(newFiles)
-    files.commit()
-    return newFiles
   }
 
   /**
    * Pushes the changes that both the running and the next configuration can serve, while a slow step such as a test or
    * reload is in progress.
    */
-  async #pushMeanwhile(loaded: LoadedConfig): Promise<NginxSyncEvent> {
+  async #sidePush(loaded: LoadedConfig): Promise<NginxSyncEvent> {
     try {
       // Repeat the update until no new regex has to be quarantined.
-      while ((await this.#refresh()) && (await this.#audit()).kind === 'quarantined');
+      while (await this.#updater.update()) {
+        const result = await this.#checkRegexes()
+        if (result.kind !== 'quarantined') break
+      }
       const classes = this.#next?.classes.flatMap(({ name }) => (loaded.classes.has(name) ? name : []))
       // If a file cannot be written, only the routes that refer to it are held back. The next sync reports the error.
-      const files = await this.#writeNewFiles().catch(() => [])
+      const files = await this.#pusher.writeNewFiles().catch(() => [])
       await this.#pushEarly(new Set(classes ?? loaded.classes), files)
     } catch {
       // nginx's data is now unknown, so the next sync sends everything and reports any error.
       this.dispatch({ kind: 'data-lost' })
     }
-    return { kind: 'pushed-meanwhile' }
+    return { kind: 'side-pushed' }
   }
 
   async #test(): Promise<NginxSyncEvent> {
     const { loaded } = this.#state
     this.#next = new NextConfig(this.#pipeline, this.#running)
-    this.#reasons =
+    this.#reloadCauses =
       loaded && this.#running
-        ? reasonsToReload(this.#pipeline, loaded, this.#running.frame)
+        ? reasonsToReload(this.#pipeline, loaded, this.#running.baseConfig)
         : [{ kind: 'start', text: 'start' }]
     this.#testedAtMs = this.#port.nowMs()
     const rejection = await this.#port.test(this.#next)
@@ -383,27 +273,32 @@ export class Synchronizer {
   }
 
   async #isolate(message: string): Promise<NginxSyncEvent> {
-    const { frame: baseConfig, used, classes, files } = this.#next as NextConfig
-    const extension = this.#newExtension()
+    const { baseConfig, used, classes, files } = this.#next as NextConfig
+    const extension = this.#updater.newExtension()
     const failingTest = extension && (await findExtensionFailure(this.#pipeline, this.#port.test))
     if (failingTest !== undefined) {
-      if (this.#pipeline.extension === extension) this.#giveUpExtension(message, failingTest)
+      if (this.#pipeline.extension === extension) this.#updater.revertExtension(message, failingTest)
       return { kind: 'quarantined' }
     }
     // Try without the unused settings classes, which may read a variable that no snippet defines any more.
-    if (
-      classes.length > used.length &&
-      (await this.#port.test({ text: baseConfig.textWith(used), files })) === undefined
-    ) {
-      this.#running &&= { ...this.#running, classes: [] }
-      return { kind: 'quarantined' }
+    if (classes.length > used.length) {
+      const rejection = await this.#port.test({ text: baseConfig.textWith(used), files })
+      if (rejection === undefined) {
+        // The next configuration takes its unused classes from this list, and so will have none.
+        this.#running &&= { ...this.#running, classes: [] }
+        return { kind: 'quarantined' }
+      }
     }
     this.#port.report({ kind: 'rejected', message })
-    const found = this.#quarantine(
-      await findRejected(this.#pipeline, this.#port.test, this.#options.parallelTests, this.#runningConfig()),
+    const entries = await findRejected(
+      this.#pipeline,
+      this.#port.test,
+      this.#options.parallelTests,
+      this.#runningConfig(),
     )
+    this.#quarantine(entries)
     // The search uses the current cluster, so finding nothing is an error only if nothing has changed since the test.
-    if (found === undefined && !this.#state.isDirty) throw new Error(`nginx rejects the configuration: ${message}`)
+    if (entries.length === 0 && !this.#state.isDirty) throw new Error(`nginx rejects the configuration: ${message}`)
     return { kind: 'quarantined' }
   }
 
@@ -415,28 +310,39 @@ export class Synchronizer {
     if (this.#state.loaded === undefined || this.#running === undefined) return undefined
     return {
       contents: this.#running.contents,
-      isOverdue: () => this.#port.nowMs() - (this.#outageSinceMs ?? Number.POSITIVE_INFINITY) >= outageLimitMs,
+      isOverdue: () => this.#outageSinceMs !== undefined && this.#port.nowMs() - this.#outageSinceMs >= outageLimitMs,
       test: async () => {
         const rejection = await this.#port.test({ text: this.text, files: [] })
-        this.#outageSinceMs = rejection && (this.#outageSinceMs ?? this.#testedAtMs)
+        if (rejection === undefined) this.#outageSinceMs = undefined
+        else this.#outageSinceMs ??= this.#testedAtMs
         return rejection
       },
     }
   }
 
   async #reload(): Promise<NginxSyncEvent> {
-    const { text, frame: baseConfig, classes, settings, contents, files, data, access } = this.#next as NextConfig
+    const { text, baseConfig, classes, settings, contents, files, data, access } = this.#next as NextConfig
     await this.#port.reload({ text, files, data, isForeign: this.#state.isForeign })
     this.#pipeline.outputs.data.routes.commitAll(data.routes)
     for (const update of access) commitAccess(this.#pipeline.outputs, update)
     this.text = text
-    this.#running = { frame: baseConfig, classes, settings, contents }
+    this.#running = { baseConfig, classes, settings, contents }
     this.#port.report({
       kind: 'reloaded',
-      reasons: this.#reasons.map((one) => one.text),
-      causes: this.#reasons.map(({ kind }) => kind),
+      reasons: this.#reloadCauses.map((reason) => reason.text),
+      causes: this.#reloadCauses.map(({ kind }) => kind),
       text,
     })
-    return { kind: 'reloaded', loaded: { frame: baseConfig.id, classes: new Set(classes.map(({ name }) => name)) } }
+    return {
+      kind: 'reloaded',
+      loaded: { baseConfigId: baseConfig.id, classes: new Set(classes.map(({ name }) => name)) },
+    }
   }
+}
+
+/** Reads the ID of the base configuration and the names of the settings classes from an nginx.conf. */
+function loadedConfigOf(text: string): LoadedConfig {
+  const recorded = readFrame(text)
+  // An nginx.conf without a routing table records no ID. Its whole text serves as one.
+  return { baseConfigId: recorded?.frame ?? text, classes: new Set(recorded?.classes) }
 }

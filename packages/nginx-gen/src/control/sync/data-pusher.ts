@@ -1,0 +1,71 @@
+// Sends routes, endpoints and certificates to nginx's shared memory for the synchronizer, and writes the files that
+// they refer to. The pipeline keeps this data in tables. After a push, the pushed values are *committed* there, so that
+// each table's remaining changes are what nginx has not received yet.
+
+import type { DynamicData } from '../../generate/shared-memory/backends.ts'
+import { type DataChange, isEmptyChange } from '../../generate/shared-memory/changes.ts'
+import type { NamedFile } from '../../read/model/tls.ts'
+import type { Pipeline } from '../pipeline/pipeline.ts'
+import type { NextConfig } from './next-config.ts'
+import { added, newCertificates, pendingChange, wholeData } from './pending.ts'
+import type { Accepted, SyncPort } from './sync-port.ts'
+
+/** Pushes the pipeline's data to nginx. */
+export class DataPusher {
+  /** The certificates that were pushed. The synchronizer reports them and then clears the list. */
+  pushedCertificates: Accepted['certificates'] = []
+  readonly #pipeline: Pipeline
+  readonly #port: SyncPort
+
+  constructor(pipeline: Pipeline, port: SyncPort) {
+    this.#pipeline = pipeline
+    this.#port = port
+  }
+
+  /**
+   * Replaces nginx's data. A reload loads the routes itself, so the scope `all-but-routes` follows one.
+   *
+   * @param reloaded - the configuration that nginx has just loaded, if any. Its data is pushed instead of the
+   * pipeline's, which may have changed since.
+   */
+  async pushAll(scope: 'all' | 'all-but-routes', reloaded: NextConfig | undefined): Promise<void> {
+    const { outputs } = this.#pipeline
+    const certificates = newCertificates(this.#pipeline)
+    const data = reloaded?.data ?? wholeData(outputs)
+    if (scope === 'all') await this.#port.pushAll(data)
+    else {
+      const { routes: _, ...withoutRoutes } = data
+      await this.#port.pushAll(withoutRoutes)
+      // Push the routes that the reload did not load, because they changed after its configuration was rendered.
+      const routes = reloaded?.laterRoutes ?? pendingChange(outputs).routes
+      if (Object.keys(routes).length > 0)
+        await this.#port.pushChange({ backends: {}, servers: {}, certificates: {}, routes })
+    }
+    for (const [kind, table] of Object.entries(outputs.data)) table.commitAll(data[kind as keyof DynamicData])
+    this.pushedCertificates = [...this.pushedCertificates, ...certificates]
+  }
+
+  /** Pushes a change to the running workers. It is also added to `next`, the configuration that is being loaded. */
+  async pushChange(change: DataChange, files: readonly NamedFile[], next: NextConfig | undefined): Promise<void> {
+    const certificates = newCertificates(this.#pipeline)
+    next?.amend(change, files)
+    this.#port.amendReload(change.routes, files)
+    if (!isEmptyChange(change)) await this.#port.pushChange(change)
+    for (const [kind, table] of Object.entries(this.#pipeline.outputs.data))
+      table.commit(Object.keys(change[kind as keyof DynamicData]))
+    this.pushedCertificates = [...this.pushedCertificates, ...certificates]
+  }
+
+  hasUnwrittenFiles(): boolean {
+    return added(this.#pipeline.outputs.files).length > 0
+  }
+
+  /** Writes the files that are new, such as a password file that a pushed route refers to. */
+  async writeNewFiles(): Promise<readonly NamedFile[]> {
+    const { files } = this.#pipeline.outputs
+    const newFiles = added(files).map(([, file]) => file)
+    await this.#port.writeFiles(newFiles)
+    files.commit()
+    return newFiles
+  }
+}

@@ -1,0 +1,38 @@
+// Decides what the synchronizer quarantines (leaves out of the configuration) when the running nginx cannot compile a
+// regex. For an Ingress path, that is the whole Ingress. For a Gateway API route, it is only the regex.
+
+import type { Pipeline } from '../pipeline/pipeline.ts'
+import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
+import type { Quarantined } from '../quarantine/quarantine.ts'
+import type { PatternCompiler } from '../quarantine/state-options.ts'
+import type { RetestableEntry } from './retries.ts'
+
+/**
+ * Returns a quarantine entry for each use of an invalid regex. An entry is released once its regex compiles.
+ *
+ * @param errors - nginx's error message for each invalid regex
+ */
+export function entriesOfInvalidRegexes(
+  pipeline: Pipeline,
+  compiler: PatternCompiler,
+  errors: ReadonlyMap<string, string>,
+): readonly RetestableEntry[] {
+  const entriesOfIngress = pipeline.quarantineEntryBuilder()
+  return [...errors].flatMap(([pattern, message]) => {
+    const uses = pipeline.outputs.patterns.all(pattern)
+    const entries = uses.flatMap(({ ingress }): readonly Quarantined[] => {
+      if (ingress === undefined)
+        return [{ kind: 'content', key: pattern, reason: `nginx rejects the regular expression: ${message}` }]
+      return entriesOfIngress(ingress.key, `${ingress.field}: the path is not a valid regex: ${message}`)
+    })
+    return entries.map((entry) => ({ ...entry, retest: retestOfRegex(compiler, pattern) }))
+  })
+}
+
+function retestOfRegex(compiler: PatternCompiler, pattern: string): ConfigCheck {
+  return async () => {
+    const errors = await compiler.refusedPatterns([pattern])
+    const message = errors.get(pattern)
+    return message === undefined ? undefined : { message }
+  }
+}

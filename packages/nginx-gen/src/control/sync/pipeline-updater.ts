@@ -1,0 +1,81 @@
+// Brings the pipeline, which computes nginx's configuration incrementally, up to date for the synchronizer. If the
+// user's `--extension` module throws or makes `nginx -t` fail, this reverts to the last one that nginx accepted.
+
+import type { Pipeline } from '../pipeline/pipeline.ts'
+import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
+import { added } from './pending.ts'
+import type { Retries } from './retries.ts'
+import type { SyncPort } from './sync-port.ts'
+
+/** An update can find Secrets to fetch, whose content may refer to further Secrets. Each step needs another update. */
+const maxRepeatedUpdates = 3
+
+/** Updates the pipeline until it has the Secrets and DNS results that it needs. */
+export class PipelineUpdater {
+  readonly #pipeline: Pipeline
+  readonly #port: SyncPort
+  readonly #retries: Retries
+  readonly #hasStarted: () => boolean
+  #rejectedExtension: Pipeline['extension']
+
+  /** `hasStarted` reports whether the first sync has completed. */
+  constructor(pipeline: Pipeline, port: SyncPort, retries: Retries, hasStarted: () => boolean) {
+    this.#pipeline = pipeline
+    this.#port = port
+    this.#retries = retries
+    this.#hasStarted = hasStarted
+  }
+
+  /** Updates the pipeline. Resolves to true if there are regexes that nginx has not compiled yet. */
+  async update(beforeUpdate?: () => void): Promise<boolean> {
+    // These tables list the keys that have changed since their last `commit`.
+    const { externalNames, patterns } = this.#pipeline.outputs
+    // Yield first, so that changes which are dispatched together become one update.
+    await undefined
+    for (let round = 0; round <= maxRepeatedUpdates; round++) {
+      beforeUpdate?.()
+      this.#updateOnce()
+      const names = externalNames.changes().length > 0 ? externalNames.entries().map(([name]) => name) : undefined
+      externalNames.commit()
+      // `settle` waits for the Secrets that the update looked up, and starts resolving the DNS names.
+      const needsUpdate = await this.#port.settle(names, this.#hasStarted())
+      if (!needsUpdate) break
+    }
+    if (added(patterns).length > 0) return true
+    patterns.commit()
+    return false
+  }
+
+  /** Returns the extension if nginx has not accepted it yet. */
+  newExtension(): Pipeline['extension'] {
+    const { extension, quarantine } = this.#pipeline
+    return extension === quarantine.lastGood.extension ? undefined : extension
+  }
+
+  /**
+   * Reverts to the last extension that nginx accepted, until `retest` passes. Returns false if that one is already in
+   * use.
+   */
+  revertExtension(message: string, retest?: ConfigCheck): boolean {
+    const pipeline = this.#pipeline
+    const extension = this.newExtension()
+    if (extension === undefined) return false
+    const lastGoodExtension = pipeline.quarantine.lastGood.extension
+    pipeline.configure({}, { extension: lastGoodExtension })
+    this.#rejectedExtension = extension
+    const isActive = (): boolean => pipeline.extension === lastGoodExtension && this.#rejectedExtension === extension
+    if (retest) this.#retries.add(retest, { isActive, end: () => pipeline.configure({}, { extension }) })
+    this.#port.report({ kind: 'extension-rejected', file: extension.file, message })
+    return true
+  }
+
+  #updateOnce(): void {
+    try {
+      this.#pipeline.update()
+    } catch (error) {
+      const isReverted = this.revertExtension(error instanceof Error ? error.message : String(error))
+      if (!isReverted) throw error
+      this.#pipeline.update()
+    }
+  }
+}
