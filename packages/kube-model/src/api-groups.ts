@@ -22,17 +22,23 @@ const knownVersions = new Map([...builtInVersions, ['ServiceImport', 'multiclust
  * Kubernetes API group does not count as a custom group.
  */
 export function isOtherGroup({ apiVersion, kind = '' }: KubeObject): boolean {
-  const current = knownVersions.get(kind)
-  if (current === undefined || apiVersion === current || typeof apiVersion !== 'string') return false
-  const [group, expectedGroup] = [groupOf(apiVersion), groupOf(current)]
+  const currentVersion = knownVersions.get(kind)
+  if (currentVersion === undefined) return false
+  if (typeof apiVersion !== 'string' || apiVersion === currentVersion) return false
+  const group = groupOf(apiVersion)
+  const expectedGroup = groupOf(currentVersion)
   if (group.endsWith('.x-k8s.io')) return group !== expectedGroup
-  // A custom resource's group is a domain name, and k8s.io and kubernetes.io are reserved.
-  if (!/^[a-z0-9-]+(?:\.[a-z0-9-]+)+$/.test(group) || /(?:^|\.)(?:k8s|kubernetes)\.io$/.test(group)) return false
-  // A group that resembles the expected one, or consists only of some of its labels, is taken to be a typo.
-  return (
-    nearestWord(group, [expectedGroup]) === undefined &&
-    !group.split('.').every((label) => expectedGroup.split('.').includes(label))
-  )
+  // A custom resource's group must be a domain name that Kubernetes has not reserved.
+  const isDomainName = /^[a-z0-9-]+(?:\.[a-z0-9-]+)+$/.test(group)
+  const isReserved = /(?:^|\.)(?:k8s|kubernetes)\.io$/.test(group)
+  return isDomainName && !isReserved && !isTypoOf(group, expectedGroup)
+}
+
+/** Reports whether a group resembles the expected one or omits some of its labels, as `networking.io` does. */
+function isTypoOf(group: string, expectedGroup: string): boolean {
+  if (nearestWord(group, [expectedGroup]) !== undefined) return true
+  const expectedLabels = expectedGroup.split('.')
+  return group.split('.').every((label) => expectedLabels.includes(label))
 }
 
 /**

@@ -34,7 +34,8 @@ function ownValue(record: Plain, key: string): unknown {
 
 /** Compares two strings by UTF-16 code units, independent of the locale. */
 export function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0
+  if (a < b) return -1
+  return a > b ? 1 : 0
 }
 
 /** Returns the entries of a record sorted by key, so that output does not depend on insertion order. */

@@ -6,9 +6,13 @@
  */
 export function escapeLine(text: string): string {
   return text
-    .replaceAll(/[\u0000-\u0008\u000a-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufffe\uffff]/g, (letter) =>
-      letter === '\n' ? '\\n' : `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`,
-    )
-    .replace(/^(\s*)::(?=.*::)/, '$1\\::')
-    .replaceAll('##[', '##\\[')
+    .replaceAll(unsafeCharacters, escapeCharacter)
+    .replace(/^(\s*)::(?=.*::)/, '$1\\::') // A workflow command: `::error::text`.
+    .replaceAll('##[', '##\\[') // Its older form: `##[error]text`.
+}
+
+const unsafeCharacters = /[\u0000-\u0008\u000a-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufffe\uffff]/g
+
+function escapeCharacter(character: string): string {
+  return character === '\n' ? '\\n' : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
 }

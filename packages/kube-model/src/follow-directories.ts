@@ -29,14 +29,14 @@ export function followDirectories<T>(options: FollowDirectoriesOptions<T>): {
 } {
   const { pollMs, settleMs } = options
   const watchers = new Map<string, Watcher>()
-  let cancel: (() => void) | undefined
+  let cancelTimer: (() => void) | undefined
   let isReading = false
   let hasChanged = false
   let isClosed = false
 
   function readAfter(delayMs: number): void {
-    cancel?.()
-    if (!isClosed) cancel = options.schedule(() => void read(), delayMs)
+    cancelTimer?.()
+    if (!isClosed) cancelTimer = options.schedule(() => void read(), delayMs)
   }
 
   // Further changes do not postpone a scheduled read. Otherwise a directory that changes constantly would never be
@@ -81,7 +81,7 @@ export function followDirectories<T>(options: FollowDirectoriesOptions<T>): {
     started: read(),
     close() {
       isClosed = true
-      cancel?.()
+      cancelTimer?.()
       watchOnly([])
     },
   }

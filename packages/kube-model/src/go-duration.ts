@@ -18,19 +18,17 @@ const unitMs: { readonly [unit: string]: number } = {
  * `undefined` if it is invalid.
  */
 export function parseGoDuration(text: string): number | undefined {
-  const match = /^([+-]?)(.*)$/s.exec(text)
-  const body = match?.[2] ?? ''
+  const [, sign, body = ''] = /^([+-]?)(.*)$/s.exec(text) ?? []
   if (body === '0') return 0
-  // The two regexes write the micro signs as escapes, because esbuild escapes non-ASCII characters in strings and keys,
-  // but not in regexes. One character outside Latin-1 would make V8 store the whole bundle with two bytes per
-  // character.
+  // The micro signs are escaped in these regexes, because a literal Greek mu in the bundle would make V8 store all of
+  // its source with two bytes per character.
   if (!/^(?:(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(body)) return undefined
   let ms = 0
   for (const [, digits, unit] of body.matchAll(/([0-9]*\.?[0-9]*)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)) {
     ms += Number(digits) * (unitMs[unit ?? ''] ?? Number.NaN)
   }
   // The test for 0 avoids returning a negative zero for `-0s`.
-  return match?.[1] === '-' && ms !== 0 ? -ms : ms
+  return sign === '-' && ms !== 0 ? -ms : ms
 }
 
 /** Prints milliseconds as Go's `Duration.String` does, such as `1h30m0s`, `1.5s`, `250ms` or `0s`. */

@@ -79,9 +79,9 @@ export function parseCidrSloppy(text: string): Cidr | undefined {
 
 /** Returns the CIDR with prefix length `bits` that contains `address`. */
 export function cidrOf(address: Ip, bits: number): Cidr {
-  const host = BigInt(familyBits(address.family) - bits)
-  const first = (address.value >> host) << host
-  const last = first | ((1n << host) - 1n)
+  const hostBits = BigInt(familyBits(address.family) - bits)
+  const first = (address.value >> hostBits) << hostBits
+  const last = first | ((1n << hostBits) - 1n)
   return { family: address.family, text: `${ipOf(address.family, first).text}/${bits}`, bits, address, first, last }
 }
 
@@ -99,7 +99,8 @@ export function contains(cidr: Cidr, ip: Ip): boolean {
 /** Compares addresses for sorting: IPv4 first, then numerically. */
 export function compareIp(a: Ip, b: Ip): number {
   if (a.family !== b.family) return a.family - b.family
-  return a.value < b.value ? -1 : a.value > b.value ? 1 : 0
+  if (a.value === b.value) return 0
+  return a.value < b.value ? -1 : 1
 }
 
 /** Returns 6 if the text contains a colon, and otherwise 4. It does not validate the address. */
@@ -112,29 +113,35 @@ export function joinHostPort(address: string, port: number | string): string {
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`
 }
 
+const dotCode = 0x2e
+const zeroCode = 0x30
+const nineCode = 0x39
+
 // A single-pass parser, because kube-proxy-ts parses up to a hundred thousand addresses at startup.
 function parseIp4(text: string): Ip | undefined {
   let value = 0
-  let part = 0
+  let octet = 0
   let digits = 0
   let dots = 0
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i)
-    // 46 is the code of `.`, and 48 to 57 are those of the digits.
-    if (code === 46) {
-      if (digits === 0 || part > 255 || ++dots > 3) return undefined
-      value = value * 256 + part
-      part = 0
+    if (code === dotCode) {
+      dots += 1
+      if (digits === 0 || octet > 255 || dots > 3) return undefined
+      value = value * 256 + octet
+      octet = 0
       digits = 0
       continue
     }
+    if (code < zeroCode || code > nineCode) return undefined
     // Leading zeros are rejected, because some parsers treat them as octal.
-    if (code < 48 || code > 57 || digits === 3 || (digits > 0 && part === 0)) return undefined
-    part = part * 10 + code - 48
+    const hasLeadingZero = digits > 0 && octet === 0
+    if (hasLeadingZero || digits === 3) return undefined
+    octet = octet * 10 + code - zeroCode
     digits += 1
   }
-  if (dots !== 3 || digits === 0 || part > 255) return undefined
-  return { family: 4, text, value: BigInt(value * 256 + part) }
+  if (dots !== 3 || digits === 0 || octet > 255) return undefined
+  return { family: 4, text, value: BigInt(value * 256 + octet) }
 }
 
 function parseIp6(text: string): Ip | undefined {

@@ -48,7 +48,7 @@ export function parseSelector(text: string): Selector | undefined {
   const requirements: Requirement[] = []
   for (const part of splitTopLevel(text)) {
     const requirement = parseRequirement(part.trim())
-    if (!requirement || !isLabelKey(requirement.key) || !requirement.values.every(isLabelValue)) return undefined
+    if (!requirement || !isValidRequirement(requirement)) return undefined
     requirements.push(requirement)
   }
   return requirements
@@ -63,12 +63,17 @@ export function selectorOf(selector: LabelSelector): Selector | undefined {
     values: [value],
   }))
   for (const { key, operator, values = [] } of selector.matchExpressions ?? []) {
-    const known = operators[operator as keyof typeof operators]
-    const needsValues = known === 'in' || known === 'notin'
-    if (known === undefined || needsValues !== values.length > 0) return undefined
-    requirements.push({ key, operator: known, values })
+    const parsedOperator = operators[operator as keyof typeof operators]
+    const needsValues = parsedOperator === 'in' || parsedOperator === 'notin'
+    const hasValues = values.length > 0
+    if (parsedOperator === undefined || needsValues !== hasValues) return undefined
+    requirements.push({ key, operator: parsedOperator, values })
   }
-  return requirements.every((r) => isLabelKey(r.key) && r.values.every(isLabelValue)) ? requirements : undefined
+  return requirements.every(isValidRequirement) ? requirements : undefined
+}
+
+function isValidRequirement({ key, values }: Requirement): boolean {
+  return isLabelKey(key) && values.every(isLabelValue)
 }
 
 /** Prints a selector in the form `parseSelector` reads. */
@@ -98,11 +103,8 @@ function meetsRequirement({ operator, values }: Requirement, value: string | und
       return value === undefined
     case 'gt':
     case 'lt':
-      return (
-        value !== undefined &&
-        /^-?[0-9]+$/.test(value) &&
-        (operator === 'gt' ? Number(value) > Number(values[0]) : Number(value) < Number(values[0]))
-      )
+      if (value === undefined || !/^-?[0-9]+$/.test(value)) return false
+      return operator === 'gt' ? Number(value) > Number(values[0]) : Number(value) < Number(values[0])
   }
 }
 
@@ -117,8 +119,10 @@ function parseRequirement(text: string): Requirement | undefined {
   const compared = /^([^\s=!<>()]+)\s*(==|=|!=|>|<)\s*([^\s=!<>()]*)$/.exec(text)
   if (compared) {
     const [, key = '', sign = '', value = ''] = compared
-    if (sign === '>' || sign === '<')
-      return /^-?[0-9]+$/.test(value) ? { key, operator: sign === '>' ? 'gt' : 'lt', values: [value] } : undefined
+    if (sign === '>' || sign === '<') {
+      if (!/^-?[0-9]+$/.test(value)) return undefined
+      return { key, operator: sign === '>' ? 'gt' : 'lt', values: [value] }
+    }
     return { key, operator: sign === '!=' ? 'notin' : 'in', values: [value] }
   }
   const absent = /^!\s*([^\s=!<>()]+)$/.exec(text)

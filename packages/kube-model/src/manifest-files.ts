@@ -30,12 +30,12 @@ export function firstDeclarations<T>(
 } {
   const byKey = new Map<string, T>()
   const repeated: { again: T; first: T }[] = []
-  for (const declared of files) {
-    for (const one of declared) {
-      const key = keyOf(one)
+  for (const file of files) {
+    for (const declaration of file) {
+      const key = keyOf(declaration)
       const first = byKey.get(key)
-      if (first === undefined) byKey.set(key, one)
-      else repeated.push({ again: one, first })
+      if (first === undefined) byKey.set(key, declaration)
+      else repeated.push({ again: declaration, first })
     }
   }
   return { byKey, repeated }

@@ -56,7 +56,7 @@ export function parseManifests(text: string, fileName: string): Manifests {
     const { offsetOf } = document
     const items = flattenLists(document.value, [])
     const repeated = groupByItem(document.repeatedKeys?.() ?? [], items)
-    for (const { item, way: listPath } of items) {
+    for (const { item, listPath } of items) {
       const duplicateKeys = repeated.get(listPath.join())?.map(({ path, offset, earlierOffset }) => ({
         path,
         position: positionAt(offset),
@@ -78,17 +78,22 @@ export function parseManifests(text: string, fileName: string): Manifests {
  */
 function positionFinder(text: string, file: string): (offset: number) => Position {
   // The offsets at which lines start. Infinity marks the end of the text.
-  const starts = [0]
+  const lineStarts = [0]
   return (offset) => {
-    for (let last = starts.at(-1) ?? 0; last <= offset; starts.push(last))
-      last = text.indexOf('\n', last) + 1 || Number.POSITIVE_INFINITY
-    let [low, high] = [0, starts.length - 1]
+    let lastStart = lineStarts.at(-1) ?? 0
+    while (lastStart <= offset) {
+      const newline = text.indexOf('\n', lastStart)
+      lastStart = newline < 0 ? Number.POSITIVE_INFINITY : newline + 1
+      lineStarts.push(lastStart)
+    }
+    // Binary search for the last line that starts at or before the offset.
+    let [low, high] = [0, lineStarts.length - 1]
     while (high - low > 1) {
       const middle = (low + high) >> 1
-      if ((starts[middle] ?? 0) <= offset) low = middle
+      if ((lineStarts[middle] ?? 0) <= offset) low = middle
       else high = middle
     }
-    return { file, line: low + 1, column: offset - (starts[low] ?? 0) + 1 }
+    return { file, line: low + 1, column: offset - (lineStarts[low] ?? 0) + 1 }
   }
 }
 
@@ -102,20 +107,20 @@ function isKubeObject(value: unknown): value is KubeObject {
   )
 }
 
-/** Expands `List` objects recursively. Each item comes with `way`, its path within the document, such as `items[2]`. */
+/** Expands `List` objects recursively. Each item comes with its path within the document, such as `items[2]`. */
 function flattenLists(
   value: unknown,
   listPath: FieldPath,
-): readonly { readonly item: unknown; readonly way: FieldPath }[] {
+): readonly { readonly item: unknown; readonly listPath: FieldPath }[] {
   const { apiVersion, kind, items } = (value ?? {}) as { readonly [key: string]: unknown }
-  if (typeof kind !== 'string' || !kind.endsWith('List')) return [{ item: value, way: listPath }]
-  if (!Array.isArray(items)) return items === null ? [] : [{ item: value, way: listPath }]
+  if (typeof kind !== 'string' || !kind.endsWith('List')) return [{ item: value, listPath }]
+  if (!Array.isArray(items)) return items === null ? [] : [{ item: value, listPath }]
   // In a typed list from the API, such as a ServiceList, the items have no `kind` or `apiVersion`.
-  const typed = (item: unknown): unknown =>
-    kind !== 'List' && typeof item === 'object' && item !== null && !('kind' in item)
-      ? { apiVersion, kind: kind.slice(0, -'List'.length), ...item }
-      : item
-  return items.flatMap((item, at) => flattenLists(typed(item), [...listPath, 'items', at]))
+  const withListType = (item: unknown): unknown => {
+    const lacksKind = typeof item === 'object' && item !== null && !('kind' in item)
+    return lacksKind && kind !== 'List' ? { apiVersion, kind: kind.slice(0, -'List'.length), ...item } : item
+  }
+  return items.flatMap((item, at) => flattenLists(withListType(item), [...listPath, 'items', at]))
 }
 
 /**
@@ -124,15 +129,16 @@ function flattenLists(
  */
 function groupByItem(
   keys: readonly RepeatedKey[],
-  items: readonly { readonly way: FieldPath }[],
+  items: readonly { readonly listPath: FieldPath }[],
 ): ReadonlyMap<string, readonly RepeatedKey[]> {
   const groups = new Map<string, RepeatedKey[]>()
-  const itemPaths = new Set(keys.length === 0 ? [] : items.map(({ way: listPath }) => listPath.join()))
+  const itemPaths = new Set(keys.length === 0 ? [] : items.map(({ listPath }) => listPath.join()))
   for (const key of keys) {
-    const depth = key.path.findIndex((_, at) => itemPaths.has(key.path.slice(0, at).join()))
-    const itemPath = (depth < 0 ? (items[0]?.way ?? []) : key.path.slice(0, depth)).join()
+    const prefixLength = key.path.findIndex((_, length) => itemPaths.has(key.path.slice(0, length).join()))
+    const isInItem = prefixLength >= 0
+    const itemPath = isInItem ? key.path.slice(0, prefixLength).join() : (items[0]?.listPath.join() ?? '')
     const group = groups.get(itemPath) ?? []
-    group.push({ ...key, path: key.path.slice(Math.max(depth, 0)) })
+    group.push({ ...key, path: isInItem ? key.path.slice(prefixLength) : key.path })
     groups.set(itemPath, group)
   }
   return groups

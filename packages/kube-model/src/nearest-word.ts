@@ -26,20 +26,22 @@ export function isOneEditAway(one: string, other: string): boolean {
 
 /** Computes the Levenshtein distance, counting a swap of adjacent letters as one edit. */
 function editDistance(a: string, b: string): number {
-  // The distance matrix has a row for each prefix of `a`. While `next` is computed, `row` is the previous row and
-  // `above` the one before that.
-  let above: readonly number[] = []
-  let row = Array.from({ length: b.length + 1 }, (_, i) => i)
+  // Row i of the matrix has the distances from the first i letters of `a` to each prefix of `b`.
+  let twoRowsBack: readonly number[] = []
+  let previousRow = Array.from({ length: b.length + 1 }, (_, i) => i)
   for (let i = 1; i <= a.length; i++) {
-    const next = [i]
+    const row = [i]
     for (let j = 1; j <= b.length; j++) {
       const cost = a[i - 1] === b[j - 1] ? 0 : 1
       const isSwap = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]
-      const swapped = isSwap ? (above[j - 2] ?? 0) + 1 : Number.POSITIVE_INFINITY
-      next.push(Math.min(swapped, (next[j - 1] ?? 0) + 1, (row[j] ?? 0) + 1, (row[j - 1] ?? 0) + cost))
+      const swapped = isSwap ? (twoRowsBack[j - 2] ?? 0) + 1 : Number.POSITIVE_INFINITY
+      const inserted = (row[j - 1] ?? 0) + 1
+      const deleted = (previousRow[j] ?? 0) + 1
+      const replaced = (previousRow[j - 1] ?? 0) + cost
+      row.push(Math.min(swapped, inserted, deleted, replaced))
     }
-    above = row
-    row = next
+    twoRowsBack = previousRow
+    previousRow = row
   }
-  return row[b.length] ?? 0
+  return previousRow[b.length] ?? 0
 }

@@ -33,7 +33,8 @@ export function misspeltOptions(options: object, known: readonly string[], code:
     if (known.includes(name)) return []
     const given = foldName(name)
     // Also recognize a known option with `Name` appended, such as `ingressClassName` for `ingressClass`.
-    const nearest = nearestWord(given, folded, name.length > 5 ? 2 : 1) ?? folded.find((one) => given === `${one}name`)
+    const withoutSuffix = folded.find((option) => given === `${option}name`)
+    const nearest = nearestWord(given, folded, name.length > 5 ? 2 : 1) ?? withoutSuffix
     if (nearest === undefined) return []
     const message = `unknown option, did you mean ${known[folded.indexOf(nearest)]}?`
     return {

@@ -59,9 +59,8 @@ export function withProblems<T>(value: T, problems: readonly Problem[] = []): Wi
 /** Prints a problem as one line for a log or terminal: `FILE:LINE: SEVERITY: OBJECT PATH: MESSAGE; FALLBACK (CODE)`. */
 export function printProblem(problem: Problem): string {
   const { position, object, path, message, fallback, code, severity } = problem
-  const prefix = position
-    ? `${position.file}:${position.line}${position.column === undefined ? '' : `:${position.column}`}: `
-    : ''
+  const column = position?.column === undefined ? '' : `:${position.column}`
+  const prefix = position ? `${position.file}:${position.line}${column}: ` : ''
   const where = path === '' ? printRef(object) : `${printRef(object)} ${path}`
   return escapeLine(`${prefix}${severity}: ${where}: ${message}${fallback === '' ? '' : `; ${fallback}`} (${code})`)
 }

@@ -27,29 +27,32 @@ export function withoutNulls<T>(value: T, depth = 0): T {
     const field = value[key]
     if (typeof field !== 'object') continue
     const clean = withoutNulls(field, depth + 1)
-    if (field === null || clean !== field) changed = (changed ?? new Map()).set(key, clean)
+    if (field !== null && clean === field) continue
+    changed ??= new Map()
+    changed.set(key, clean)
   }
   if (changed === undefined) return value
   const fields = Object.entries(value).map(([key, field]) => [key, changed.has(key) ? changed.get(key) : field])
   return Object.fromEntries(fields.filter(([, field]) => field !== null)) as T
 }
 
-const [maxDepth, maxValues] = [10_000, 20_000_000]
+const maxDepth = 10_000
+const maxValues = 20_000_000
 
 /** Returns an error message if a value is circular, too deep or too large to traverse safely. */
 export function whyTooLarge(root: object): string | undefined {
-  const open: { readonly value: object; readonly depth: number }[] = [{ value: root, depth: 0 }]
-  const parents: object[] = []
+  const stack: { readonly value: object; readonly depth: number }[] = [{ value: root, depth: 0 }]
+  const ancestors: object[] = []
   let count = 0
-  for (let next = open.pop(); next !== undefined; next = open.pop()) {
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
     const { value, depth } = next
-    parents[depth] = value
+    ancestors[depth] = value
     // Cycle detection: on a circular path, some value eventually equals the one at half its depth.
-    if (depth > maxDepth || (depth > 0 && parents[depth >> 1] === value))
-      return `it contains itself, or is nested more than ${maxDepth} levels deep`
+    const isCircular = depth > 0 && ancestors[Math.floor(depth / 2)] === value
+    if (isCircular || depth > maxDepth) return `it contains itself, or is nested more than ${maxDepth} levels deep`
     for (const part of Object.values(value)) {
       if (++count > maxValues) return `it has more than ${maxValues} values`
-      if (typeof part === 'object' && part !== null) open.push({ value: part, depth: depth + 1 })
+      if (typeof part === 'object' && part !== null) stack.push({ value: part, depth: depth + 1 })
     }
   }
   return undefined
@@ -75,19 +78,19 @@ export function kindOf(object: AnyObject): string | undefined {
 export function receivedObject(object: AnyObject): KubeObject {
   const kind = kindOf(object)
   const typed = kind === undefined || kind === object.kind ? object : { ...object, kind }
-  const paths = [...metadataMaps, ...(textMaps.get(kind) ?? [])]
+  const paths = [...commonStringMaps, ...(stringMapsByKind.get(kind) ?? [])]
   const clean = withoutNulls(paths.reduce<unknown>(normalizeStringMap, typed) as KubeObject)
-  return kind === 'NetworkPolicy' ? withPlainFrom(clean) : clean
+  return kind === 'NetworkPolicy' ? withRenamedFrom(clean) : clean
 }
 
-/** The paths of the string maps that an object of any kind may have. `textMaps` adds those of specific kinds. */
-const metadataMaps = [
+/** The paths of the string maps that an object of any kind may have. `stringMapsByKind` adds those of specific kinds. */
+const commonStringMaps = [
   ['metadata', 'labels'],
   ['metadata', 'annotations'],
   ['spec', 'template', 'metadata', 'labels'],
   ['spec', 'selector', 'matchLabels'],
 ]
-const textMaps = new Map<string | undefined, string[][]>([
+const stringMapsByKind = new Map<string | undefined, string[][]>([
   ['ConfigMap', [['data']]],
   ['Secret', [['data'], ['stringData']]],
   ['Service', [['spec', 'selector']]],
@@ -111,7 +114,7 @@ function normalizeStringMap(value: unknown, path: readonly string[]): unknown {
 }
 
 /** Renames `_from`, which is client-node's name for `from` in a NetworkPolicy ingress rule. */
-function withPlainFrom(policy: KubeObject): KubeObject {
+function withRenamedFrom(policy: KubeObject): KubeObject {
   const { spec } = policy as { readonly spec?: { readonly ingress?: readonly { readonly _from?: unknown }[] } }
   if (!Array.isArray(spec?.ingress) || spec.ingress.every((rule) => rule?._from === undefined)) return policy
   const ingress = spec.ingress.map((given) => {
@@ -137,7 +140,8 @@ export function receivedObjects(
   const problems: Problem[] = []
   for (const item of given) {
     const object = typeof item === 'object' && item !== null ? item : {}
-    const [kind, sizeError] = [kindOf(object), whyTooLarge(object)]
+    const kind = kindOf(object)
+    const sizeError = whyTooLarge(object)
     if (kind !== undefined && sizeError === undefined) objects.push(receivedObject(object))
     else {
       const { name, namespace } = object.metadata ?? {}

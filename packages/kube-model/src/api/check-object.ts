@@ -25,40 +25,43 @@ export interface ObjectFault {
  * must have passed `checkShape`.
  */
 export function checkObject(object: KubeObject): readonly ObjectFault[] {
-  return causesOf(object as unknown as ApiObject).map(({ field, message }) => ({ field, message }))
+  return validateByKind(object as unknown as ApiObject).map(({ field, message }) => ({ field, message }))
 }
 
-function causesOf(object: ApiObject): readonly FieldError[] {
+function validateByKind(object: ApiObject): readonly FieldError[] {
   switch (object.kind) {
     case 'EndpointSlice': {
       const ports = objectsAt(object, 'ports').map((port) => ({ protocol: 'TCP', ...port }))
       return validateSlice({ ...object, ports }, undefined)
     }
-    case 'Ingress':
-      // An Ingress with a UID came from a cluster and may have been updated there, so it gets the laxer validation of
-      // an update.
-      return validateIngress(object, undefined, object.metadata?.uid === undefined ? undefined : object)
+    case 'Ingress': {
+      // An Ingress with a UID came from a cluster and may have been updated there. Passing it as its own stored version
+      // selects the laxer validation of an update.
+      const stored = object.metadata?.uid === undefined ? undefined : object
+      return validateIngress(object, undefined, stored)
+    }
     case 'NetworkPolicy':
       return validatePolicyPorts(object)
     case 'Service':
-      return serviceCauses(object)
+      return serviceErrors(object)
     default:
       return []
   }
 }
 
 /** Validates a copy of the Service, after applying the API server's defaults to it. */
-function serviceCauses(given: ApiObject): readonly FieldError[] {
+function serviceErrors(given: ApiObject): readonly FieldError[] {
   // `Object.assign` is used because Node 20 is slow to add fields to the result of a spread.
   const spec = Object.assign({}, objectAt(given, 'spec'))
   spec['ports'] = objectsAt(spec, 'ports').map((port) => Object.assign({}, port))
   const service = { ...given, spec }
   setServiceDefaults(service)
   // A manifest may give only one of `clusterIP` and `clusterIPs`, so derive the other.
-  const first = textAt(spec, 'clusterIP')
-  if (spec['clusterIPs'] === undefined && first !== '') spec['clusterIPs'] = [first]
-  else if (first === '' && textsAt(spec, 'clusterIPs').length > 0) spec['clusterIP'] = textsAt(spec, 'clusterIPs')[0]
-  return [...validateService(service, undefined), ...nodePortCauses(service)]
+  const clusterIp = textAt(spec, 'clusterIP')
+  const clusterIps = textsAt(spec, 'clusterIPs')
+  if (spec['clusterIPs'] === undefined && clusterIp !== '') spec['clusterIPs'] = [clusterIp]
+  else if (clusterIp === '' && clusterIps.length > 0) spec['clusterIP'] = clusterIps[0]
+  return [...validateService(service, undefined), ...nodePortErrors(service)]
 }
 
 /**
@@ -70,13 +73,13 @@ export function checkMetadata({ apiVersion = '', kind, metadata = {} }: KubeObje
   const validateName = kind === 'Service' || kind === 'Namespace' ? dnsLabelProblem : subdomainProblem
   // The API server would generate a name, so use a valid placeholder.
   const named = { metadata: !name && generateName ? { ...metadata, name: 'generated' } : metadata } as ApiObject
-  const causes = validateMeta(named, { rules: { validateName }, isCustom: apiVersion.startsWith('gateway.') })
+  const errors = validateMeta(named, { rules: { validateName }, isCustom: apiVersion.startsWith('gateway.') })
   const problem = namespace === '' ? undefined : dnsLabelProblem(namespace)
-  if (problem !== undefined) causes.push(invalidValue('metadata.namespace', namespace, problem))
-  return causes.map(({ field, message }) => ({ field, message }))
+  if (problem !== undefined) errors.push(invalidValue('metadata.namespace', namespace, problem))
+  return errors.map(({ field, message }) => ({ field, message }))
 }
 
-function nodePortCauses(service: ApiObject): FieldError[] {
+function nodePortErrors(service: ApiObject): FieldError[] {
   const spec = objectAt(service, 'spec')
   const isExposed = ['LoadBalancer', 'NodePort'].includes(textAt(spec, 'type'))
   return objectsAt(spec, 'ports').flatMap((port, i) => {

@@ -32,6 +32,7 @@ export interface UnknownField {
 export interface CheckedShape {
   /** A copy of the object without its null fields, which the API treats as absent. Unknown fields are kept. */
   readonly object: JsonObject
+  /** The values of the wrong JSON type. */
   readonly misfits: readonly Misfit[]
   readonly unknown: readonly UnknownField[]
 }
@@ -42,24 +43,24 @@ export interface CheckedShape {
  * @param typeName - the type's name in the field tables, such as `core.Service`
  */
 export function checkShape(value: JsonObject, typeName: string): CheckedShape {
-  return shapeOf(decodeFields(value, typeName, { messageOf, isAsStored: false }))
+  return toCheckedShape(decodeFields(value, typeName, { messageOf, toStoredForm: false }))
 }
 
 /**
- * Like `checkShape`, but the networking kinds that the generators read (`networkTypes`) are also normalized to the form
- * in which an API server would store them.
+ * Like `checkShape`, but Services, Ingresses and the other kinds in `networkTypes` are also normalized to the form in
+ * which an API server would store them.
  */
 export function checkStoredShape(value: JsonObject, typeName: string): CheckedShape {
   const decoded = decodeNetworkObject(value)
-  return decoded === undefined ? checkShape(value, typeName) : shapeOf(decoded)
+  return decoded === undefined ? checkShape(value, typeName) : toCheckedShape(decoded)
 }
 
-function shapeOf({ object, misfits, unknown }: DecodedFields): CheckedShape {
+function toCheckedShape({ object, misfits, unknown }: DecodedFields): CheckedShape {
   return {
     object,
     misfits: misfits.map(({ steps, key, type, value }) => ({
       path: printFieldPath(steps) + (key === undefined ? '' : `[${JSON.stringify(key)}]`),
-      expected: expectedOf(type),
+      expected: describeType(type),
       found: value,
     })),
     unknown: unknown
@@ -71,7 +72,7 @@ function shapeOf({ object, misfits, unknown }: DecodedFields): CheckedShape {
   }
 }
 
-function expectedOf(type: FieldType): string {
+function describeType(type: FieldType): string {
   switch (type.kind) {
     case 'list':
       return 'a list'

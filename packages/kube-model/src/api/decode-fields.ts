@@ -1,6 +1,6 @@
 // Decodes a JSON object against the field table of its API type, as the API server's Go decoder would. It returns a
 // copy of the object, the values of the wrong type and the unknown fields, and never throws. Used by `checkShape` and
-// by the generators' input handling.
+// by the code that reads objects for the DNS, proxy and ingress controllers.
 
 import type { FieldPath } from '../decode/document.ts'
 import { isObject, type Json, type JsonObject, setKey } from './json.ts'
@@ -22,7 +22,7 @@ export interface WrongValue {
 }
 
 /** An unknown field. `steps` is the path of its parent, and `known` lists the fields that the parent's type has. */
-export interface StrayField {
+export interface UndeclaredField {
   readonly steps: FieldPath
   readonly name: string
   readonly value: Json
@@ -36,7 +36,7 @@ export interface StrayField {
 export interface DecodedFields {
   readonly object: JsonObject
   readonly misfits: WrongValue[]
-  readonly unknown: StrayField[]
+  readonly unknown: UndeclaredField[]
 }
 
 interface DecodeOptions {
@@ -46,15 +46,15 @@ interface DecodeOptions {
    * Normalizes the copy to the stored form: an empty optional field is dropped, and a null list item becomes an empty
    * item.
    */
-  readonly isAsStored: boolean
+  readonly toStoredForm: boolean
 }
 
 /** The state of one run. `steps` is the path to the current value, and is pushed and popped during the descent. */
-interface Decoding extends DecodeOptions, Omit<DecodedFields, 'object'> {
+interface DecodeState extends DecodeOptions, Omit<DecodedFields, 'object'> {
   readonly steps: (string | number)[]
 }
 
-/** The API type name of each kind that the generators decode. */
+/** The API type name of each kind that the DNS, proxy and ingress controllers decode. */
 export const networkTypes: ReadonlyMap<string, string> = new Map([
   ['ConfigMap', 'core.ConfigMap'],
   ['Secret', 'core.Secret'],
@@ -71,7 +71,7 @@ const networkOptions: DecodeOptions = {
     meta: metaTypes,
     networking: networkingTypes,
   }),
-  isAsStored: true,
+  toStoredForm: true,
 }
 
 /** Decodes an object to its stored form. Returns `undefined` for a kind that is not in `networkTypes`. */
@@ -88,15 +88,15 @@ export function decodeNetworkObject(value: JsonObject, kind: unknown = value['ki
 export function decodeFields(
   value: JsonObject,
   typeName: string,
-  { messageOf, isAsStored }: DecodeOptions,
+  { messageOf, toStoredForm }: DecodeOptions,
 ): DecodedFields {
-  const decoding: Decoding = { messageOf, isAsStored, steps: [], misfits: [], unknown: [] }
-  return { object: decodeMessage(value, typeName, decoding), misfits: decoding.misfits, unknown: decoding.unknown }
+  const state: DecodeState = { messageOf, toStoredForm, steps: [], misfits: [], unknown: [] }
+  return { object: decodeMessage(value, typeName, state), misfits: state.misfits, unknown: state.unknown }
 }
 
-function decodeMessage(given: JsonObject, typeName: string, decoding: Decoding): JsonObject {
-  const { steps } = decoding
-  const known = decoding.messageOf(typeName).byName
+function decodeMessage(given: JsonObject, typeName: string, state: DecodeState): JsonObject {
+  const { steps } = state
+  const known = state.messageOf(typeName).byName
   // `apiVersion` and `kind` are allowed at the top level, and in the PersistentVolumeClaim templates of a StatefulSet.
   const allowsTypeMeta = steps.length === 0 || typeName === 'core.PersistentVolumeClaim'
   const result: JsonObject = {}
@@ -106,46 +106,69 @@ function decodeMessage(given: JsonObject, typeName: string, decoding: Decoding):
     if (value === undefined) continue
     if (field === undefined) {
       if (value !== null) setKey(result, name, value)
-      if (!allowsTypeMeta || (name !== 'apiVersion' && name !== 'kind'))
-        decoding.unknown.push({ steps: [...steps], name, value, known })
+      const isTypeMeta = allowsTypeMeta && (name === 'apiVersion' || name === 'kind')
+      if (!isTypeMeta) state.unknown.push({ steps: [...steps], name, value, known })
     } else if (value !== null) {
       steps.push(name)
-      const decoded = decodeValue(value, field.type, decoding)
+      const decoded = decodeValue(value, field.type, state)
       steps.pop()
-      if (!decoding.isAsStored || !isOmitted(decoded, field)) result[name] = decoded
+      if (state.toStoredForm && isOmitted(decoded, field)) continue
+      result[name] = decoded
     }
   }
   return result
 }
 
-function decodeValue(value: Json, type: FieldType, decoding: Decoding, key?: string): Json {
-  const { steps, isAsStored } = decoding
+/** @param key - the value's key, if it is an entry of a map */
+function decodeValue(value: Json, type: FieldType, state: DecodeState, key?: string): Json {
   // COMPAT: Go also accepts a list of numbers for a byte slice.
-  if (type.kind === 'bytes' && Array.isArray(value) && value.every((one) => (one ?? 0) === (Number(one) & 255)))
-    return btoa(value.map((one) => String.fromCharCode(Number(one))).join(''))
-  if (!fits(value, type)) {
-    decoding.misfits.push({ steps: [...steps], key, type, value })
-    // A scalar of the wrong type, such as a number for a string, is kept. In the stored form, any other mismatch
-    // becomes an empty value, so that readers of the copy can rely on its structure.
-    const isScalar = typeof value !== 'object' && typeof zeroOf(type) !== 'object'
-    return isAsStored && !isScalar ? (zeroOf(type) ?? 0) : value
+  if (type.kind === 'bytes' && Array.isArray(value) && value.every(isByte))
+    return btoa(value.map((byte) => String.fromCharCode(Number(byte))).join(''))
+  if (!matchesType(value, type)) {
+    state.misfits.push({ steps: [...state.steps], key, type, value })
+    return state.toStoredForm ? replaceWrongValue(value, type) : value
   }
-  if (type.kind === 'message') return decodeMessage(value as JsonObject, type.name, decoding)
-  if (type.kind === 'list') {
-    const items: Json[] = []
-    for (const item of value as Json[]) {
-      steps.push(items.length)
-      items.push(decodeValue(isAsStored ? (item ?? zeroOf(type.of) ?? null) : item, type.of, decoding))
-      steps.pop()
-    }
-    return items
+  if (type.kind === 'message') return decodeMessage(value as JsonObject, type.name, state)
+  if (type.kind === 'list') return decodeList(value as Json[], type.of, state)
+  if (type.kind === 'map') return decodeMap(value as JsonObject, type.of, state)
+  return value
+}
+
+/** Reports whether a value is an integer from 0 to 255, or null, which Go reads as 0. */
+function isByte(value: Json): boolean {
+  return (value ?? 0) === (Number(value) & 0xff)
+}
+
+/**
+ * Replaces a value of the wrong type with an empty one, so that readers of the copy can rely on its structure. A scalar
+ * in place of another scalar, such as a number for a string, is kept.
+ */
+function replaceWrongValue(value: Json, type: FieldType): Json {
+  const empty = zeroOf(type) ?? 0
+  const areBothScalars = typeof value !== 'object' && typeof empty !== 'object'
+  return areBothScalars ? value : empty
+}
+
+function decodeList(list: readonly Json[], itemType: FieldType, state: DecodeState): Json[] {
+  const items: Json[] = []
+  for (const item of list) {
+    state.steps.push(items.length)
+    items.push(decodeValue(state.toStoredForm ? nullToZero(item, itemType) : item, itemType, state))
+    state.steps.pop()
   }
-  if (type.kind !== 'map') return value
+  return items
+}
+
+function decodeMap(map: JsonObject, valueType: FieldType, state: DecodeState): JsonObject {
   const result: JsonObject = {}
-  // COMPAT: Go decodes a null value in a string map as an empty string.
-  for (const [name, item] of Object.entries(value as JsonObject))
-    if (item !== undefined) setKey(result, name, decodeValue(item ?? zeroOf(type.of) ?? null, type.of, decoding, name))
+  for (const [key, value] of Object.entries(map))
+    if (value !== undefined) setKey(result, key, decodeValue(nullToZero(value, valueType), valueType, state, key))
   return result
+}
+
+// COMPAT: Go decodes null as the type's empty value, such as `''` in a map of strings.
+function nullToZero(value: Json, type: FieldType): Json {
+  return value ?? zeroOf(type) ?? null
 }
 
 /** Returns the empty value of a string, list or object type, and `undefined` for the other types. */
@@ -161,7 +184,7 @@ function isOmitted(value: Json, { type, isPointer, isAlwaysWritten }: FieldSchem
   return type.kind === 'list' || type.kind === 'map' ? Object.keys(value ?? {}).length === 0 : !value
 }
 
-function fits(value: Json, type: FieldType): boolean {
+function matchesType(value: Json, type: FieldType): boolean {
   switch (type.kind) {
     case 'list':
       return Array.isArray(value)

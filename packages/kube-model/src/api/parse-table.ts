@@ -75,14 +75,14 @@ export type MessageOf = (name: string) => MessageSchema
 export function messagesIn(tables: { readonly [group: string]: { readonly [type: string]: string } }): MessageOf {
   const parsed = new Map<string, MessageSchema>()
   return function messageOf(name: string): MessageSchema {
-    const known = parsed.get(name)
-    if (known) return known
+    const cached = parsed.get(name)
+    if (cached) return cached
     const dot = name.indexOf('.')
     const row = tables[name.slice(0, dot)]?.[name.slice(dot + 1)]
     if (row === undefined) throw new Error(`no field table for type ${name}`)
     const fields = parseRow(row, name.slice(0, dot)).flatMap((entry) =>
-      'spread' in entry
-        ? messageOf(entry.spread).fields.map((field) => ({ ...field, inlineNumber: entry.number }))
+      'inlined' in entry
+        ? messageOf(entry.inlined).fields.map((field) => ({ ...field, inlineNumber: entry.number }))
         : [entry],
     )
     const message: MessageSchema = { name, fields, byName: new Map(fields.map((field) => [field.name, field])) }
@@ -92,7 +92,7 @@ export function messagesIn(tables: { readonly [group: string]: { readonly [type:
 }
 
 /** A field, or the name of a type whose fields are inlined at this position. */
-export type TableEntry = FieldSchema | { readonly spread: string; readonly number: number }
+export type TableEntry = FieldSchema | { readonly inlined: string; readonly number: number }
 
 /**
  * Parses the fields of one type.
@@ -103,19 +103,38 @@ export type TableEntry = FieldSchema | { readonly spread: string; readonly numbe
 export function parseRow(row: string, group: string): TableEntry[] {
   if (row === '') return []
   return row.split('; ').map((text) => {
-    const spread = /^<([\w.]+)(?::(\d+))?$/.exec(text)
-    if (spread) return { spread: qualify(spread[1] ?? '', group), number: Number(spread[2] ?? 0) }
+    const inlined = /^<([\w.]+)(?::(\d+))?$/.exec(text)
+    if (inlined) return { inlined: qualify(inlined[1] ?? '', group), number: Number(inlined[2] ?? 0) }
     return parseField(text, group)
   })
 }
 
-const fieldPattern = /^([\w$-]+)(?::(\d+))? (\*?)((?:\[\]|\{\})*)([\w.]+)(!?)(?:~(\w*))?(#?)(?:@([\w|]*))?(%?)$/
+const fieldPattern = new RegExp(
+  [
+    /^(?<name>[\w$-]+)(?::(?<number>\d+))? /,
+    /(?<pointer>\*?)(?<prefixes>(?:\[\]|\{\})*)(?<base>[\w.]+)(?<always>!?)/,
+    /(?:~(?<mergeKey>\w*))?(?<retain>#?)/,
+    /(?:@(?<listKeys>[\w|]*))?(?<atomic>%?)$/,
+  ]
+    .map((part) => part.source)
+    .join(''),
+)
 
 function parseField(text: string, group: string): FieldSchema {
-  const match = fieldPattern.exec(text)
-  if (!match) throw new Error(`field table: cannot read ${JSON.stringify(text)}`)
-  const [, name = '', number = '0', pointer, prefixes = '', base = '', always, mergeKey, retain, listKeys, atomic] =
-    match
+  const parts = fieldPattern.exec(text)?.groups
+  if (!parts) throw new Error(`field table: cannot read ${JSON.stringify(text)}`)
+  const {
+    name = '',
+    number = '0',
+    pointer,
+    prefixes = '',
+    base = '',
+    always,
+    mergeKey,
+    retain,
+    listKeys,
+    atomic,
+  } = parts
   let type = baseType(base, group)
   // Each `[]` or `{}` prefix has two characters. Apply them from the innermost, which is the last.
   for (let i = prefixes.length - 2; i >= 0; i -= 2) {

@@ -9,28 +9,32 @@ import { type JsonObject, objectAt, textAt } from './json.ts'
 /** The size limit for the data of a ConfigMap or Secret. */
 const maxDataBytes: number = 1024 * 1024
 
-/** Returns an error for each data key that is not a valid file name. */
-function dataKeyCauses(data: object, field: string): FieldError[] {
-  return Object.keys(data).flatMap((key) =>
-    /^[-._a-zA-Z0-9]{1,253}$/.test(key) && key !== '.' && !key.startsWith('..')
-      ? []
-      : [
-          invalidValue(
-            `${field}[${key}]`,
-            key,
-            "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')",
-          ),
-        ],
-  )
+const dataKeyRule =
+  "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')"
+
+function dataKeyErrors(data: object, field: string): FieldError[] {
+  return Object.keys(data)
+    .filter((key) => !isValidFileName(key))
+    .map((key) => invalidValue(`${field}[${key}]`, key, dataKeyRule))
+}
+
+function isValidFileName(key: string): boolean {
+  if (key === '.' || key.startsWith('..')) return false
+  return /^[-._a-zA-Z0-9]{1,253}$/.test(key)
+}
+
+/** Returns the total size in bytes of base64 values, in which four characters encode three bytes. */
+function decodedSize(data: JsonObject): number {
+  return Object.values(data).reduce<number>((sum, value) => sum + (String(value).length * 3) / 4, 0)
 }
 
 /** Returns an error for each forbidden change to an object that has `immutable: true`. */
-function immutableCauses(object: ApiObject, old: ApiObject, fields: readonly string[]): FieldError[] {
+function immutableErrors(object: ApiObject, old: ApiObject, fields: readonly string[]): FieldError[] {
   if (old['immutable'] !== true) return []
-  const why = 'field is immutable when `immutable` is set'
-  const causes: FieldError[] = object['immutable'] === true ? [] : [forbiddenField('immutable', why)]
-  for (const field of fields) if (!deepEqual(object[field], old[field])) causes.push(forbiddenField(field, why))
-  return causes
+  const detail = 'field is immutable when `immutable` is set'
+  const errors: FieldError[] = object['immutable'] === true ? [] : [forbiddenField('immutable', detail)]
+  for (const field of fields) if (!deepEqual(object[field], old[field])) errors.push(forbiddenField(field, detail))
+  return errors
 }
 
 /**
@@ -40,18 +44,16 @@ function immutableCauses(object: ApiObject, old: ApiObject, fields: readonly str
 export function validateConfigMap(object: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const data = objectAt(object, 'data')
   const binary = objectAt(object, 'binaryData')
-  const causes = [...dataKeyCauses(data, 'data'), ...dataKeyCauses(binary, 'binaryData')]
+  const errors = [...dataKeyErrors(data, 'data'), ...dataKeyErrors(binary, 'binaryData')]
   for (const key of Object.keys(binary)) {
-    if (key in data) causes.push(invalidValue(`data[${key}]`, key, 'duplicate of key present in binaryData'))
+    if (key in data) errors.push(invalidValue(`data[${key}]`, key, 'duplicate of key present in binaryData'))
   }
   const textBytes = Object.values(data).reduce<number>(
     (sum, value) => sum + new TextEncoder().encode(String(value)).length,
     0,
   )
-  // Binary values are in base64, where four characters encode three bytes.
-  const bytes = Object.values(binary).reduce<number>((sum, value) => sum + (String(value).length * 3) / 4, textBytes)
-  if (bytes > maxDataBytes) causes.push(tooLong('', maxDataBytes))
-  return old ? [...causes, ...immutableCauses(object, old, ['data', 'binaryData'])] : causes
+  if (textBytes + decodedSize(binary) > maxDataBytes) errors.push(tooLong('', maxDataBytes))
+  return old ? [...errors, ...immutableErrors(object, old, ['data', 'binaryData'])] : errors
 }
 
 const requiredKeys: { readonly [type: string]: readonly string[] } = {
@@ -65,26 +67,24 @@ const requiredKeys: { readonly [type: string]: readonly string[] } = {
 export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const data = objectAt(secret, 'data')
   const type = textAt(secret, 'type')
-  const causes = dataKeyCauses(data, 'data')
-  // The values are in base64, where four characters encode three bytes.
-  const bytes = Object.values(data).reduce<number>((sum, value) => sum + (String(value).length * 3) / 4, 0)
-  if (bytes > maxDataBytes) causes.push(tooLong('data', maxDataBytes))
-  for (const key of requiredKeys[type] ?? []) if (data[key] === undefined) causes.push(required(`data[${key}]`))
+  const errors = dataKeyErrors(data, 'data')
+  if (decodedSize(data) > maxDataBytes) errors.push(tooLong('data', maxDataBytes))
+  for (const key of requiredKeys[type] ?? []) if (data[key] === undefined) errors.push(required(`data[${key}]`))
   if (type === 'kubernetes.io/basic-auth' && data['username'] === undefined && data['password'] === undefined) {
-    causes.push(required('data[username]'), required('data[password]'))
+    errors.push(required('data[username]'), required('data[password]'))
   }
-  causes.push(...dockerCauses(data))
+  errors.push(...dockerConfigErrors(data))
   if (type === 'kubernetes.io/service-account-token') {
     const account = objectAt(secret.metadata, 'annotations')['kubernetes.io/service-account.name']
-    if (account === undefined) causes.push(required('metadata.annotations[kubernetes.io/service-account.name]'))
+    if (account === undefined) errors.push(required('metadata.annotations[kubernetes.io/service-account.name]'))
   }
-  if (!old) return causes
-  if (type !== textAt(old, 'type')) causes.push(invalidValue('type', type, 'field is immutable'))
-  return [...causes, ...immutableCauses(secret, old, ['data'])]
+  if (!old) return errors
+  if (type !== textAt(old, 'type')) errors.push(invalidValue('type', type, 'field is immutable'))
+  return [...errors, ...immutableErrors(secret, old, ['data'])]
 }
 
 // Checks that a Docker configuration is valid JSON. The error redacts the value.
-function dockerCauses(data: JsonObject): FieldError[] {
+function dockerConfigErrors(data: JsonObject): FieldError[] {
   return ['.dockerconfigjson', '.dockercfg'].flatMap((key) => {
     const value = data[key]
     if (typeof value !== 'string') return []
@@ -95,11 +95,11 @@ function dockerCauses(data: JsonObject): FieldError[] {
       return []
     } catch {
       // Approximate the messages of Go's JSON decoder.
-      const why =
+      const detail =
         text === ''
           ? 'unexpected end of JSON input'
           : `invalid character '${text.slice(0, 1)}' looking for beginning of value`
-      return [invalidValue(`data[${key}]`, '<secret contents redacted>', why)]
+      return [invalidValue(`data[${key}]`, '<secret contents redacted>', detail)]
     }
   })
 }

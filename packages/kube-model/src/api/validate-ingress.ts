@@ -1,7 +1,6 @@
 // Validates Ingresses and IngressClasses as kube-apiserver 1.37 does (`pkg/apis/networking/validation`), for
 // mini-apiserver and the manifest checks.
 
-import { deepEqual } from '../deep-equal.ts'
 import { parseIp } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
 import { type FieldError, invalidValue, notSupported, required } from './field-error.ts'
@@ -19,12 +18,13 @@ const pathTypes = ['Exact', 'ImplementationSpecific', 'Prefix']
  */
 export function validateIngress(ingress: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(ingress, 'spec')
-  const causes: FieldError[] = []
+  const errors: FieldError[] = []
   const className = spec['ingressClassName']
   const annotation = ingress.metadata.annotations?.[classAnnotation]
+  const hasBothClasses = annotation !== undefined && className !== undefined
   // The API server checks this only on creation.
-  if (!old && annotation !== undefined && className !== undefined && annotation !== className) {
-    causes.push(
+  if (!old && hasBothClasses && annotation !== className) {
+    errors.push(
       invalidValue(
         `annotations.${classAnnotation}`,
         annotation,
@@ -34,28 +34,28 @@ export function validateIngress(ingress: ApiObject, _context: unknown, old?: Api
   }
   const rules = objectsAt(spec, 'rules')
   if (rules.length === 0 && spec['defaultBackend'] === undefined) {
-    causes.push(invalidValue('spec', spec, 'either `defaultBackend` or `rules` must be specified'))
+    errors.push(invalidValue('spec', spec, 'either `defaultBackend` or `rules` must be specified'))
   }
   if (spec['defaultBackend'] !== undefined) {
-    causes.push(...backendCauses(objectAt(spec, 'defaultBackend'), 'spec.defaultBackend'))
+    errors.push(...backendErrors(objectAt(spec, 'defaultBackend'), 'spec.defaultBackend'))
   }
   objectsAt(spec, 'tls').forEach((tls, i) => {
     textsAt(tls, 'hosts').forEach((host, j) => {
       const problem = hostProblem(host)
-      if (problem !== undefined) causes.push(invalidValue(`spec.tls[${i}].hosts[${j}]`, host, problem))
+      if (problem !== undefined) errors.push(invalidValue(`spec.tls[${i}].hosts[${j}]`, host, problem))
     })
     const secretName = textAt(tls, 'secretName')
     const problem = secretName === '' ? undefined : subdomainProblem(secretName)
-    if (problem !== undefined) causes.push(invalidValue(`spec.tls[${i}].secretName`, secretName, problem))
+    if (problem !== undefined) errors.push(invalidValue(`spec.tls[${i}].secretName`, secretName, problem))
   })
   rules.forEach((rule, i) => {
-    causes.push(...ruleCauses(rule, `spec.rules[${i}]`))
+    errors.push(...ruleErrors(rule, `spec.rules[${i}]`))
   })
   if (typeof className === 'string') {
     const problem = subdomainProblem(className)
-    if (problem !== undefined) causes.push(invalidValue('spec.ingressClassName', className, problem))
+    if (problem !== undefined) errors.push(invalidValue('spec.ingressClassName', className, problem))
   }
-  return causes
+  return errors
 }
 
 function hostProblem(host: string): string | undefined {
@@ -66,52 +66,47 @@ function hostProblem(host: string): string | undefined {
     : "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, which must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character (e.g. '*.example.com', regex used for validation is '\\*\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
 }
 
-function ruleCauses(rule: JsonObject, path: string): FieldError[] {
+function ruleErrors(rule: JsonObject, path: string): FieldError[] {
   const host = textAt(rule, 'host')
-  const causes: FieldError[] = []
+  const errors: FieldError[] = []
   if (host !== '') {
-    if (parseIp(host)) causes.push(invalidValue(`${path}.host`, host, 'must be a DNS name, not an IP address'))
+    if (parseIp(host)) errors.push(invalidValue(`${path}.host`, host, 'must be a DNS name, not an IP address'))
     else {
       const problem = hostProblem(host)
-      if (problem !== undefined) causes.push(invalidValue(`${path}.host`, host, problem))
+      if (problem !== undefined) errors.push(invalidValue(`${path}.host`, host, problem))
     }
   }
-  if (rule['http'] === undefined) return causes
+  if (rule['http'] === undefined) return errors
   const paths = objectsAt(objectAt(rule, 'http'), 'paths')
-  if (paths.length === 0) causes.push(required(`${path}.http.paths`))
-  paths.forEach((each, i) => {
-    causes.push(...pathCauses(each, `${path}.http.paths[${i}]`))
+  if (paths.length === 0) errors.push(required(`${path}.http.paths`))
+  paths.forEach((httpPath, i) => {
+    errors.push(...pathErrors(httpPath, `${path}.http.paths[${i}]`))
   })
-  return causes
+  return errors
 }
 
 const badSequences = ['//', '/./', '/../', '%2f', '%2F']
 const badSuffixes = ['/..', '/.']
 
-function pathCauses(entry: JsonObject, path: string): FieldError[] {
-  const text = textAt(entry, 'path')
+function pathErrors(entry: JsonObject, field: string): FieldError[] {
+  const urlPath = textAt(entry, 'path')
   const type = entry['pathType']
-  const causes: FieldError[] = []
-  if (type === undefined || type === null) causes.push(required(`${path}.pathType`, 'pathType must be specified'))
+  const errors: FieldError[] = []
+  const rejectPath = (detail: string): void => {
+    errors.push(invalidValue(`${field}.path`, urlPath, detail))
+  }
+  if (type === undefined || type === null) errors.push(required(`${field}.pathType`, 'pathType must be specified'))
   else if (type === 'Exact' || type === 'Prefix') {
-    if (!text.startsWith('/')) causes.push(invalidValue(`${path}.path`, text, 'must be an absolute path'))
-    if (text !== '') {
-      for (const bad of badSequences) {
-        if (text.includes(bad)) causes.push(invalidValue(`${path}.path`, text, `must not contain '${bad}'`))
-      }
-      for (const bad of badSuffixes) {
-        if (text.endsWith(bad)) causes.push(invalidValue(`${path}.path`, text, `cannot end with '${bad}'`))
-      }
-    }
+    if (!urlPath.startsWith('/')) rejectPath('must be an absolute path')
+    for (const sequence of badSequences) if (urlPath.includes(sequence)) rejectPath(`must not contain '${sequence}'`)
+    for (const suffix of badSuffixes) if (urlPath.endsWith(suffix)) rejectPath(`cannot end with '${suffix}'`)
   } else if (type === 'ImplementationSpecific') {
-    if (text !== '' && !text.startsWith('/')) {
-      causes.push(invalidValue(`${path}.path`, text, 'must be an absolute path'))
-    }
-  } else causes.push(notSupported(`${path}.pathType`, type, pathTypes))
-  return [...causes, ...backendCauses(objectAt(entry, 'backend'), `${path}.backend`)]
+    if (urlPath !== '' && !urlPath.startsWith('/')) rejectPath('must be an absolute path')
+  } else errors.push(notSupported(`${field}.pathType`, type, pathTypes))
+  return [...errors, ...backendErrors(objectAt(entry, 'backend'), `${field}.backend`)]
 }
 
-function backendCauses(backend: JsonObject, path: string): FieldError[] {
+function backendErrors(backend: JsonObject, path: string): FieldError[] {
   const hasResource = backend['resource'] !== undefined
   const hasService = backend['service'] !== undefined
   if (hasResource && hasService) {
@@ -126,50 +121,46 @@ function backendCauses(backend: JsonObject, path: string): FieldError[] {
   if (!hasService) return [invalidValue(path, '', 'resource or service backend is required')]
   const service = objectAt(backend, 'service')
   const name = textAt(service, 'name')
-  const causes: FieldError[] = []
-  if (name === '') causes.push(required(`${path}.service.name`))
+  const errors: FieldError[] = []
+  if (name === '') errors.push(required(`${path}.service.name`))
   else {
     const problem = dnsLabelProblem(name)
-    if (problem !== undefined) causes.push(invalidValue(`${path}.service.name`, name, problem))
+    if (problem !== undefined) errors.push(invalidValue(`${path}.service.name`, name, problem))
   }
   const port = objectAt(service, 'port')
   const number = numberAt(port, 'number')
   const portName = textAt(port, 'name')
-  if (number && portName !== '') causes.push(invalidValue(path, '', 'cannot set both port name & port number'))
+  if (number && portName !== '') errors.push(invalidValue(path, '', 'cannot set both port name & port number'))
   else if (portName !== '') {
     for (const problem of portNameProblems(portName))
-      causes.push(invalidValue(`${path}.service.port.name`, portName, problem))
+      errors.push(invalidValue(`${path}.service.port.name`, portName, problem))
   } else if (number) {
     if (number < 1 || number > 65535) {
-      causes.push(invalidValue(`${path}.service.port.number`, number, 'must be between 1 and 65535, inclusive'))
+      errors.push(invalidValue(`${path}.service.port.number`, number, 'must be between 1 and 65535, inclusive'))
     }
-  } else causes.push(required(path, 'port name or number is required'))
-  return causes
+  } else errors.push(required(path, 'port name or number is required'))
+  return errors
 }
 
 /** Validates an IngressClass. For an update, it checks only that `spec.controller` equals that of `old`. */
 export function validateIngressClass(object: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(object, 'spec')
   const controller = textAt(spec, 'controller')
-  const causes: FieldError[] = []
+  const errors: FieldError[] = []
   if (old) {
     const before = objectAt(old, 'spec')
     if (controller !== textAt(before, 'controller')) {
       return [invalidValue('spec.controller', controller, 'field is immutable')]
     }
-    return causes
+    return errors
   }
-  if (controller === '') causes.push(required('spec.controller'))
+  if (controller === '') errors.push(required('spec.controller'))
   else if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[^\s]+$/.test(controller)) {
-    causes.push(invalidValue('spec.controller', controller, 'must be a domain-prefixed path (such as "acme.io/foo")'))
+    errors.push(invalidValue('spec.controller', controller, 'must be a domain-prefixed path (such as "acme.io/foo")'))
   }
-  const parameters = spec['parameters']
-  if (
-    parameters !== undefined &&
-    deepEqual(objectAt(spec, 'parameters')['scope'], 'Namespace') &&
-    textAt(objectAt(spec, 'parameters'), 'namespace') === ''
-  ) {
-    causes.push(required('spec.parameters.namespace', "`parameters.scope` is set to 'Namespace'"))
+  const parameters = objectAt(spec, 'parameters')
+  if (parameters['scope'] === 'Namespace' && textAt(parameters, 'namespace') === '') {
+    errors.push(required('spec.parameters.namespace', "`parameters.scope` is set to 'Namespace'"))
   }
-  return causes
+  return errors
 }

@@ -4,7 +4,7 @@
 import { isLabelKey, isLabelValue } from '../labels.ts'
 import type { ApiObject } from './api-object.ts'
 import type { FieldError } from './field-error.ts'
-import { forbiddenField, invalidValue, required } from './field-error.ts'
+import { forbiddenField, invalidValue, required, tooLong } from './field-error.ts'
 import { textAt } from './json.ts'
 
 /** The properties of a kind that affect validation: its rule for names, and whether it is a custom resource. */
@@ -52,50 +52,51 @@ export function pathSegmentProblem(text: string): string | undefined {
 /** Validates the metadata of a new object. */
 export function validateMeta(object: ApiObject, kind: NamedKind): FieldError[] {
   const { name = '', generateName = '', labels = {}, annotations = {}, finalizers = [] } = object.metadata
-  const causes: FieldError[] = []
-  if (name === '') causes.push(required('metadata.name', 'name or generateName is required'))
+  const errors: FieldError[] = []
+  if (name === '') errors.push(required('metadata.name', 'name or generateName is required'))
   else {
     const problem = (kind.rules.validateName ?? subdomainProblem)(name)
     if (problem !== undefined) {
-      if (generateName !== '') causes.push(invalidValue('metadata.generateName', generateName, problem))
-      causes.push(invalidValue('metadata.name', name, problem))
+      if (generateName !== '') errors.push(invalidValue('metadata.generateName', generateName, problem))
+      errors.push(invalidValue('metadata.name', name, problem))
     }
   }
-  causes.push(...labelCauses(labels, 'metadata.labels'))
+  errors.push(...labelErrors(labels, 'metadata.labels'))
   for (const key of Object.keys(annotations)) {
     // Annotation keys follow the rule for label keys, except that their prefix may contain upper-case letters.
-    if (!isLabelKey(key.toLowerCase())) causes.push(invalidValue('metadata.annotations', key, keyRule))
+    if (!isLabelKey(key.toLowerCase())) errors.push(invalidValue('metadata.annotations', key, keyRule))
   }
   const annotationBytes = Object.entries(annotations).reduce((sum, [key, value]) => sum + key.length + value.length, 0)
-  if (annotationBytes > 256 * 1024) {
-    causes.push({
-      reason: 'FieldValueTooLong',
-      field: 'metadata.annotations',
-      message: 'Too long: may not be more than 262144 bytes',
-    })
-  }
+  if (annotationBytes > maxAnnotationBytes) errors.push(tooLong('metadata.annotations', maxAnnotationBytes))
   finalizers.forEach((finalizer, i) => {
-    if (!isLabelKey(finalizer)) causes.push(invalidValue(`metadata.finalizers[${i}]`, finalizer, keyRule))
-    else if (!kind.isCustom && !finalizer.includes('/') && !standardFinalizers.has(finalizer)) {
+    if (!isLabelKey(finalizer)) errors.push(invalidValue(`metadata.finalizers[${i}]`, finalizer, keyRule))
+    else if (!kind.isCustom && !isStandardOrQualified(finalizer)) {
       const detail = 'name is neither a standard finalizer name nor is it fully qualified'
-      causes.push(invalidValue(`metadata.finalizers[${i}]`, finalizer, detail))
+      errors.push(invalidValue(`metadata.finalizers[${i}]`, finalizer, detail))
     }
   })
-  return [...causes, ...ownerCauses(object)]
+  return [...errors, ...ownerErrors(object)]
 }
 
+const maxAnnotationBytes = 256 * 1024
 const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion'])
 
-/** Validates label keys and values. `path` is the field to report. */
-export function labelCauses(labels: { readonly [key: string]: string }, path: string): FieldError[] {
-  return Object.entries(labels).flatMap(([key, value]) => [
-    ...(isLabelKey(key) ? [] : [invalidValue(path, key, keyRule)]),
-    ...(value.length > 63 ? [invalidValue(path, value, 'must be no more than 63 bytes')] : []),
-    ...(isLabelValue(value) || value.length > 63 ? [] : [invalidValue(path, value, valueRule)]),
-  ])
+function isStandardOrQualified(finalizer: string): boolean {
+  return standardFinalizers.has(finalizer) || finalizer.includes('/')
 }
 
-function ownerCauses({ metadata }: ApiObject): FieldError[] {
+/** Validates label keys and values. `path` is the field to report. */
+export function labelErrors(labels: { readonly [key: string]: string }, path: string): FieldError[] {
+  const errors: FieldError[] = []
+  for (const [key, value] of Object.entries(labels)) {
+    if (!isLabelKey(key)) errors.push(invalidValue(path, key, keyRule))
+    if (value.length > 63) errors.push(invalidValue(path, value, 'must be no more than 63 bytes'))
+    else if (!isLabelValue(value)) errors.push(invalidValue(path, value, valueRule))
+  }
+  return errors
+}
+
+function ownerErrors({ metadata }: ApiObject): FieldError[] {
   return (metadata.ownerReferences ?? []).flatMap((owner, i) => {
     const path = `metadata.ownerReferences[${i}]`
     return ['apiVersion', 'kind', 'name', 'uid']
@@ -109,13 +110,13 @@ function ownerCauses({ metadata }: ApiObject): FieldError[] {
  * deletion.
  */
 export function validateMetaUpdate(object: ApiObject, old: ApiObject, kind: NamedKind): FieldError[] {
-  const causes: FieldError[] = []
+  const errors: FieldError[] = []
   const before = old.metadata.finalizers ?? []
   const added = (object.metadata.finalizers ?? []).filter((finalizer) => !before.includes(finalizer))
   if (old.metadata.deletionTimestamp !== undefined && added.length > 0) {
     const list = added.map((finalizer) => JSON.stringify(finalizer)).join(', ')
     const detail = `no new finalizers can be added if the object is being deleted, found new finalizers []string{${list}}`
-    causes.push(forbiddenField('metadata.finalizers', detail))
+    errors.push(forbiddenField('metadata.finalizers', detail))
   }
-  return [...causes, ...validateMeta(object, kind)]
+  return [...errors, ...validateMeta(object, kind)]
 }

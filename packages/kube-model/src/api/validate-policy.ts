@@ -8,14 +8,19 @@ import { isPort, portRule } from './validate-service.ts'
 
 /** Validates `port` and `endPort` in all ingress and egress rules. */
 export function validatePolicyPorts(policy: ApiObject): FieldError[] {
-  return ['ingress', 'egress'].flatMap((direction) =>
-    objectsAt(objectAt(policy, 'spec'), direction).flatMap((rule, i) =>
-      objectsAt(rule, 'ports').flatMap((port, j) => portCause(port, `spec.${direction}[${i}].ports[${j}]`) ?? []),
-    ),
-  )
+  const errors: FieldError[] = []
+  for (const direction of ['ingress', 'egress']) {
+    for (const [i, rule] of objectsAt(objectAt(policy, 'spec'), direction).entries()) {
+      for (const [j, port] of objectsAt(rule, 'ports').entries()) {
+        const error = portError(port, `spec.${direction}[${i}].ports[${j}]`)
+        if (error) errors.push(error)
+      }
+    }
+  }
+  return errors
 }
 
-function portCause({ port, endPort }: JsonObject, path: string): FieldError | undefined {
+function portError({ port, endPort }: JsonObject, path: string): FieldError | undefined {
   if (typeof port === 'number' && !isPort(port)) return invalidValue(`${path}.port`, port, portRule)
   if (typeof endPort !== 'number') return undefined
   const invalid = (detail: string): FieldError => invalidValue(`${path}.endPort`, endPort, detail)

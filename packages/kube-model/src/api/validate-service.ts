@@ -7,11 +7,12 @@ import type { ApiObject } from './api-object.ts'
 import type { FieldError } from './field-error.ts'
 import { duplicate, forbiddenField, invalidValue, notSupported, required } from './field-error.ts'
 import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
-import { dnsLabelProblem, labelCauses, qualifiedNameProblem, subdomainProblem } from './validate-meta.ts'
+import { dnsLabelProblem, labelErrors, qualifiedNameProblem, subdomainProblem } from './validate-meta.ts'
 import { specialAddressProblem } from './validate-slice.ts'
 
 const protocols = ['SCTP', 'TCP', 'UDP']
-const types = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']
+const serviceTypes = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']
+const defaultAffinitySeconds = 3 * 60 * 60
 const ipRule = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'
 /** The error message for an invalid port number. */
 export const portRule = 'must be between 1 and 65535, inclusive'
@@ -25,7 +26,7 @@ export function setServiceDefaults(service: ApiObject): void {
   if (spec['sessionAffinity'] === 'None') delete spec['sessionAffinityConfig']
   if (spec['sessionAffinity'] === 'ClientIP') {
     const timeout = numberAt(objectAt(objectAt(spec, 'sessionAffinityConfig'), 'clientIP'), 'timeoutSeconds')
-    spec['sessionAffinityConfig'] = { clientIP: { timeoutSeconds: timeout ?? 10800 } }
+    spec['sessionAffinityConfig'] = { clientIP: { timeoutSeconds: timeout ?? defaultAffinitySeconds } }
   }
   for (const port of objectsAt(spec, 'ports')) {
     port['protocol'] ||= 'TCP'
@@ -49,80 +50,80 @@ export function validateService(service: ApiObject, _context: unknown, old?: Api
   const type = textAt(spec, 'type')
   const isHeadless = spec['clusterIP'] === 'None'
   const ports = objectsAt(spec, 'ports')
-  const causes: FieldError[] = []
-  if (ports.length === 0 && !isHeadless && type !== 'ExternalName') causes.push(required('spec.ports'))
+  const errors: FieldError[] = []
+  if (ports.length === 0 && !isHeadless && type !== 'ExternalName') errors.push(required('spec.ports'))
   if (isHeadless && (type === 'LoadBalancer' || type === 'NodePort')) {
-    causes.push(invalidValue('spec.clusterIPs[0]', 'None', `may not be set to 'None' for ${type} services`))
+    errors.push(invalidValue('spec.clusterIPs[0]', 'None', `may not be set to 'None' for ${type} services`))
   }
-  if (type === 'ExternalName') causes.push(...externalNameCauses(spec))
-  causes.push(...portsCauses(ports))
-  causes.push(...labelCauses(objectAt(spec, 'selector') as { [key: string]: string }, 'spec.selector'))
-  causes.push(...affinityCauses(spec))
-  causes.push(...externalIpCauses(spec))
-  if (!types.includes(type)) causes.push(notSupported('spec.type', type, types))
-  if (type !== 'ExternalName') causes.push(...clusterIpCauses(spec))
-  causes.push(...balancerCauses(spec, type), ...policyCauses(spec, type))
-  if (old) causes.push(...changedAddressCauses(spec, objectAt(old, 'spec')))
-  return causes
+  if (type === 'ExternalName') errors.push(...externalNameErrors(spec))
+  errors.push(...portListErrors(ports))
+  errors.push(...labelErrors(objectAt(spec, 'selector') as { [key: string]: string }, 'spec.selector'))
+  errors.push(...affinityErrors(spec))
+  errors.push(...externalIpErrors(spec))
+  if (!serviceTypes.includes(type)) errors.push(notSupported('spec.type', type, serviceTypes))
+  if (type !== 'ExternalName') errors.push(...clusterIpErrors(spec))
+  errors.push(...loadBalancerErrors(spec, type), ...trafficPolicyErrors(spec, type))
+  if (old) errors.push(...changedClusterIpErrors(spec, objectAt(old, 'spec')))
+  return errors
 }
 
-function externalNameCauses(spec: JsonObject): FieldError[] {
+function externalNameErrors(spec: JsonObject): FieldError[] {
   const name = textAt(spec, 'externalName').replace(/\.$/, '')
-  const causes: FieldError[] = []
+  const errors: FieldError[] = []
   if (textsAt(spec, 'clusterIPs').length > 0) {
-    causes.push(forbiddenField('spec.clusterIPs', 'may not be set for ExternalName services'))
+    errors.push(forbiddenField('spec.clusterIPs', 'may not be set for ExternalName services'))
   }
   if (textsAt(spec, 'ipFamilies').length > 0) {
-    causes.push(forbiddenField('spec.ipFamilies', 'may not be set for ExternalName services'))
+    errors.push(forbiddenField('spec.ipFamilies', 'may not be set for ExternalName services'))
   }
   if (spec['ipFamilyPolicy'] !== undefined) {
-    causes.push(forbiddenField('spec.ipFamilyPolicy', 'may not be set for ExternalName services'))
+    errors.push(forbiddenField('spec.ipFamilyPolicy', 'may not be set for ExternalName services'))
   }
-  if (name === '') causes.push(required('spec.externalName'))
+  if (name === '') errors.push(required('spec.externalName'))
   else {
     const problem = subdomainProblem(name)
-    if (problem !== undefined) causes.push(invalidValue('spec.externalName', textAt(spec, 'externalName'), problem))
+    if (problem !== undefined) errors.push(invalidValue('spec.externalName', textAt(spec, 'externalName'), problem))
   }
-  return causes
+  return errors
 }
 
-function portsCauses(ports: readonly JsonObject[]): FieldError[] {
-  const names = new Set<string>()
-  const causes = ports.flatMap((port, i) => portCauses(port, `spec.ports[${i}]`, ports.length > 1, names))
-  const pairs = new Set<string>()
+function portListErrors(ports: readonly JsonObject[]): FieldError[] {
+  const seenNames = new Set<string>()
+  const errors = ports.flatMap((port, i) => portErrors(port, `spec.ports[${i}]`, ports.length > 1, seenNames))
+  const seenPortKeys = new Set<string>()
   for (const [i, { port = 0, protocol = '' }] of ports.entries()) {
-    const pair = `${port}/${protocol}`
+    const portKey = `${port}/${protocol}`
     // COMPAT: the message shows the Go struct that the API server uses to compare ports.
-    const shown = { Name: '', Protocol: protocol, AppProtocol: null, Port: port, TargetPort: 0, NodePort: 0 }
-    if (pairs.has(pair)) causes.push(duplicate(`spec.ports[${i}]`, shown))
-    pairs.add(pair)
+    const goStruct = { Name: '', Protocol: protocol, AppProtocol: null, Port: port, TargetPort: 0, NodePort: 0 }
+    if (seenPortKeys.has(portKey)) errors.push(duplicate(`spec.ports[${i}]`, goStruct))
+    seenPortKeys.add(portKey)
   }
-  return causes
+  return errors
 }
 
-function portCauses(port: JsonObject, path: string, needsName: boolean, names: Set<string>): FieldError[] {
+function portErrors(port: JsonObject, path: string, needsName: boolean, seenNames: Set<string>): FieldError[] {
   const name = textAt(port, 'name')
-  const causes: FieldError[] = []
-  if (needsName && name === '') causes.push(required(`${path}.name`))
+  const errors: FieldError[] = []
+  if (needsName && name === '') errors.push(required(`${path}.name`))
   if (name !== '') {
     const problem = name.includes('.') ? 'must not contain dots' : dnsLabelProblem(name)
-    if (problem !== undefined) causes.push(invalidValue(`${path}.name`, name, problem))
-    else if (names.has(name)) causes.push(duplicate(`${path}.name`, name))
-    names.add(name)
+    if (problem !== undefined) errors.push(invalidValue(`${path}.name`, name, problem))
+    else if (seenNames.has(name)) errors.push(duplicate(`${path}.name`, name))
+    seenNames.add(name)
   }
   const number = numberAt(port, 'port') ?? 0
-  if (!isPort(number)) causes.push(invalidValue(`${path}.port`, number, portRule))
+  if (!isPort(number)) errors.push(invalidValue(`${path}.port`, number, portRule))
   const protocol = textAt(port, 'protocol')
-  if (!protocols.includes(protocol)) causes.push(notSupported(`${path}.protocol`, protocol, protocols))
+  if (!protocols.includes(protocol)) errors.push(notSupported(`${path}.protocol`, protocol, protocols))
   const target = port['targetPort']
-  if (typeof target === 'number' && !isPort(target)) causes.push(invalidValue(`${path}.targetPort`, target, portRule))
+  if (typeof target === 'number' && !isPort(target)) errors.push(invalidValue(`${path}.targetPort`, target, portRule))
   if (typeof target === 'string') {
-    for (const problem of portNameProblems(target)) causes.push(invalidValue(`${path}.targetPort`, target, problem))
+    for (const problem of portNameProblems(target)) errors.push(invalidValue(`${path}.targetPort`, target, problem))
   }
   const appProtocol = textAt(port, 'appProtocol')
   const appProblem = port['appProtocol'] == null ? undefined : qualifiedNameProblem(appProtocol)
-  if (appProblem !== undefined) causes.push(invalidValue(`${path}.appProtocol`, appProtocol, appProblem))
-  return causes
+  if (appProblem !== undefined) errors.push(invalidValue(`${path}.appProtocol`, appProtocol, appProblem))
+  return errors
 }
 
 /** Reports whether a number is a valid port, from 1 to 65535. */
@@ -143,7 +144,7 @@ export function portNameProblems(name: string): string[] {
   return problems
 }
 
-function affinityCauses(spec: JsonObject): FieldError[] {
+function affinityErrors(spec: JsonObject): FieldError[] {
   const affinity = textAt(spec, 'sessionAffinity')
   if (affinity !== 'None' && affinity !== 'ClientIP') {
     return [notSupported('spec.sessionAffinity', affinity, ['ClientIP', 'None'])]
@@ -160,111 +161,111 @@ function addressProblem(address: string): string | undefined {
   return parseIpSloppy(address) && !address.includes(':') ? 'must not have leading 0s' : ipRule
 }
 
-function externalIpCauses(spec: JsonObject): FieldError[] {
+function externalIpErrors(spec: JsonObject): FieldError[] {
   return textsAt(spec, 'externalIPs').flatMap((address, i) => {
     const problem = addressProblem(address) ?? specialAddressProblem(address)
     return problem === undefined ? [] : [invalidValue(`spec.externalIPs[${i}]`, address, problem)]
   })
 }
 
-const policies = ['PreferDualStack', 'RequireDualStack', 'SingleStack']
+const ipFamilyPolicies = ['PreferDualStack', 'RequireDualStack', 'SingleStack']
 
-function clusterIpCauses(spec: JsonObject): FieldError[] {
+function clusterIpErrors(spec: JsonObject): FieldError[] {
   const addresses = textsAt(spec, 'clusterIPs')
   const families = textsAt(spec, 'ipFamilies')
   const policy = spec['ipFamilyPolicy']
-  const first = textAt(spec, 'clusterIP')
-  const causes: FieldError[] = []
+  const clusterIp = textAt(spec, 'clusterIP')
+  const errors: FieldError[] = []
   families.forEach((family, i) => {
     if (family !== 'IPv4' && family !== 'IPv6') {
-      causes.push(notSupported(`spec.ipFamilies[${i}]`, family, ['IPv4', 'IPv6']))
-    } else if (families.indexOf(family) < i) causes.push(duplicate(`spec.ipFamilies[${i}]`, family))
+      errors.push(notSupported(`spec.ipFamilies[${i}]`, family, ['IPv4', 'IPv6']))
+    } else if (families.indexOf(family) < i) errors.push(duplicate(`spec.ipFamilies[${i}]`, family))
   })
-  if (policy !== undefined && !policies.includes(String(policy))) {
-    causes.push(notSupported('spec.ipFamilyPolicy', policy, policies))
+  if (policy !== undefined && !ipFamilyPolicies.includes(String(policy))) {
+    errors.push(notSupported('spec.ipFamilyPolicy', policy, ipFamilyPolicies))
   }
   if (addresses.length > 2) {
-    causes.push({
+    errors.push({
       reason: 'FieldValueTooMany',
       field: 'spec.clusterIPs',
       message: `Too many: ${addresses.length}: must have at most 2 items`,
     })
   }
-  if (first === '' && addresses.length > 0) {
-    causes.push(invalidValue('spec.clusterIPs', addresses, 'must be empty when `clusterIP` is not specified'))
-  } else if (addresses.length > 0 && addresses[0] !== first) {
-    causes.push(invalidValue('spec.clusterIPs', addresses, 'first value must match `clusterIP`'))
+  if (clusterIp === '' && addresses.length > 0) {
+    errors.push(invalidValue('spec.clusterIPs', addresses, 'must be empty when `clusterIP` is not specified'))
+  } else if (addresses.length > 0 && addresses[0] !== clusterIp) {
+    errors.push(invalidValue('spec.clusterIPs', addresses, 'first value must match `clusterIP`'))
   }
   addresses.forEach((address, i) => {
     if (address === 'None') {
       if (addresses.length > 1)
-        causes.push(invalidValue(`spec.clusterIPs[${i}]`, address, "'None' must be the first and only value"))
+        errors.push(invalidValue(`spec.clusterIPs[${i}]`, address, "'None' must be the first and only value"))
       return
     }
     const problem = address === '' ? undefined : addressProblem(address)
-    if (problem !== undefined) causes.push(invalidValue(`spec.clusterIPs[${i}]`, address, problem))
+    if (problem !== undefined) errors.push(invalidValue(`spec.clusterIPs[${i}]`, address, problem))
   })
-  return causes
+  return errors
 }
 
-function balancerCauses(spec: JsonObject, type: string): FieldError[] {
-  const isBalancer = type === 'LoadBalancer'
+function loadBalancerErrors(spec: JsonObject, type: string): FieldError[] {
+  const isLoadBalancer = type === 'LoadBalancer'
   const onlyForLoadBalancer = "may only be used when `type` is 'LoadBalancer'"
-  const causes: FieldError[] = []
+  const errors: FieldError[] = []
   const ranges = textsAt(spec, 'loadBalancerSourceRanges')
   // The API server spells this field path with a capital L.
-  if (ranges.length > 0 && !isBalancer)
-    causes.push(forbiddenField('spec.LoadBalancerSourceRanges', onlyForLoadBalancer))
+  if (ranges.length > 0 && !isLoadBalancer)
+    errors.push(forbiddenField('spec.LoadBalancerSourceRanges', onlyForLoadBalancer))
   else {
     ranges.forEach((range, i) => {
       if (parseCidr(range.trim())) return
       const rule = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'
-      causes.push(invalidValue(`spec.LoadBalancerSourceRanges[${i}]`, range, rule))
+      errors.push(invalidValue(`spec.LoadBalancerSourceRanges[${i}]`, range, rule))
     })
   }
-  if (!isBalancer && spec['allocateLoadBalancerNodePorts'] !== undefined) {
-    causes.push(forbiddenField('spec.allocateLoadBalancerNodePorts', onlyForLoadBalancer))
+  if (!isLoadBalancer && spec['allocateLoadBalancerNodePorts'] !== undefined) {
+    errors.push(forbiddenField('spec.allocateLoadBalancerNodePorts', onlyForLoadBalancer))
   }
   const className = spec['loadBalancerClass']
   if (typeof className === 'string') {
     const problem = qualifiedNameProblem(className)
-    if (!isBalancer) causes.push(forbiddenField('spec.loadBalancerClass', onlyForLoadBalancer))
-    else if (problem !== undefined) causes.push(invalidValue('spec.loadBalancerClass', className, problem))
+    if (!isLoadBalancer) errors.push(forbiddenField('spec.loadBalancerClass', onlyForLoadBalancer))
+    else if (problem !== undefined) errors.push(invalidValue('spec.loadBalancerClass', className, problem))
   }
-  return causes
+  return errors
 }
 
 const distributions = ['PreferClose', 'PreferSameZone', 'PreferSameNode']
 
-function policyCauses(spec: JsonObject, type: string): FieldError[] {
-  const causes: FieldError[] = []
+function trafficPolicyErrors(spec: JsonObject, type: string): FieldError[] {
+  const errors: FieldError[] = []
   const internal = spec['internalTrafficPolicy']
   if (internal !== undefined && internal !== 'Cluster' && internal !== 'Local') {
-    causes.push(notSupported('spec.internalTrafficPolicy', internal, ['Cluster', 'Local']))
+    errors.push(notSupported('spec.internalTrafficPolicy', internal, ['Cluster', 'Local']))
   }
   const external = spec['externalTrafficPolicy']
   const isExternal = type === 'NodePort' || type === 'LoadBalancer' || textsAt(spec, 'externalIPs').length > 0
   if (external !== undefined && !isExternal) {
     const detail = 'may only be set for externally-accessible services'
-    causes.push(invalidValue('spec.externalTrafficPolicy', external, detail))
+    errors.push(invalidValue('spec.externalTrafficPolicy', external, detail))
   } else if (external !== undefined && external !== 'Cluster' && external !== 'Local') {
-    causes.push(notSupported('spec.externalTrafficPolicy', external, ['Cluster', 'Local']))
+    errors.push(notSupported('spec.externalTrafficPolicy', external, ['Cluster', 'Local']))
   }
   const healthPort = numberAt(spec, 'healthCheckNodePort') ?? 0
   if (healthPort !== 0 && !(type === 'LoadBalancer' && external === 'Local')) {
     const detail = "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'"
-    causes.push(invalidValue('spec.healthCheckNodePort', healthPort, detail))
+    errors.push(invalidValue('spec.healthCheckNodePort', healthPort, detail))
   }
   const distribution = spec['trafficDistribution']
   if (typeof distribution === 'string' && !distributions.includes(distribution)) {
     const list = distributions.map((choice) => JSON.stringify(choice)).join(', ')
     const message = `Unsupported value: ${JSON.stringify(distribution)}: supported values: ${list}`
-    causes.push({ reason: 'FieldValueNotSupported', message, field: 'spec.trafficDistribution' })
+    errors.push({ reason: 'FieldValueNotSupported', message, field: 'spec.trafficDistribution' })
   }
-  return causes
+  return errors
 }
 
-function changedAddressCauses(spec: JsonObject, old: JsonObject): FieldError[] {
+function changedClusterIpErrors(spec: JsonObject, old: JsonObject): FieldError[] {
   if (textAt(old, 'type') === 'ExternalName' || textAt(spec, 'type') === 'ExternalName') return []
   const before = textsAt(old, 'clusterIPs')
   const after = textsAt(spec, 'clusterIPs')
@@ -284,26 +285,26 @@ export function validateServiceStatus(service: ApiObject): FieldError[] {
   if (textAt(objectAt(service, 'spec'), 'type') !== 'LoadBalancer') {
     return [forbiddenField(path, 'may only be used when `spec.type` is "LoadBalancer"')]
   }
-  return ingress.flatMap((entry, i) => ingressCauses(entry, `${path}[${i}]`))
+  return ingress.flatMap((entry, i) => loadBalancerIngressErrors(entry, `${path}[${i}]`))
 }
 
-function ingressCauses(entry: JsonObject, path: string): FieldError[] {
+function loadBalancerIngressErrors(entry: JsonObject, path: string): FieldError[] {
   const [ip, hostname, mode] = [textAt(entry, 'ip'), textAt(entry, 'hostname'), entry['ipMode']]
-  const causes: FieldError[] = []
+  const errors: FieldError[] = []
   const problem = ip === '' ? undefined : addressProblem(ip)
-  if (problem !== undefined) causes.push(invalidValue(`${path}.ip`, ip, problem))
-  if (ip !== '' && mode === undefined) causes.push(required(`${path}.ipMode`, 'must be specified when `ip` is set'))
+  if (problem !== undefined) errors.push(invalidValue(`${path}.ip`, ip, problem))
+  if (ip !== '' && mode === undefined) errors.push(required(`${path}.ipMode`, 'must be specified when `ip` is set'))
   if (ip === '' && mode !== undefined)
-    causes.push(forbiddenField(`${path}.ipMode`, 'may not be specified when `ip` is not set'))
+    errors.push(forbiddenField(`${path}.ipMode`, 'may not be specified when `ip` is not set'))
   if (mode !== undefined && mode !== 'VIP' && mode !== 'Proxy') {
-    causes.push(notSupported(`${path}.ipMode`, mode, ['Proxy', 'VIP']))
+    errors.push(notSupported(`${path}.ipMode`, mode, ['Proxy', 'VIP']))
   }
-  if (hostname === '') return causes
+  if (hostname === '') return errors
   if (parseIp(hostname))
-    causes.push(invalidValue(`${path}.hostname`, hostname, 'must be a DNS name, not an IP address'))
+    errors.push(invalidValue(`${path}.hostname`, hostname, 'must be a DNS name, not an IP address'))
   const hostProblem = subdomainProblem(hostname)
-  if (hostProblem !== undefined) causes.push(invalidValue(`${path}.hostname`, hostname, hostProblem))
-  return causes
+  if (hostProblem !== undefined) errors.push(invalidValue(`${path}.hostname`, hostname, hostProblem))
+  return errors
 }
 
 /** Returns the messages that the API server sends in `Warning` headers for a Service. */

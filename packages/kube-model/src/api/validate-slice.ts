@@ -38,77 +38,74 @@ function reorderPortKeys(slice: ApiObject): void {
  */
 export function validateSlice(slice: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const type = textAt(slice, 'addressType')
-  const causes: FieldError[] = []
-  if (type === '') causes.push(required('addressType'))
-  else if (!addressTypes.includes(type)) causes.push(notSupported('addressType', type, addressTypes))
+  const errors: FieldError[] = []
+  if (type === '') errors.push(required('addressType'))
+  else if (!addressTypes.includes(type)) errors.push(notSupported('addressType', type, addressTypes))
   if (old && textAt(old, 'addressType') !== type) {
-    causes.push(invalidValue('addressType', type, 'field is immutable'))
+    errors.push(invalidValue('addressType', type, 'field is immutable'))
   }
-  causes.push(...portCauses(objectsAt(slice, 'ports')))
+  errors.push(...portErrors(objectsAt(slice, 'ports')))
   const endpoints = objectsAt(slice, 'endpoints')
   if (endpoints.length > 1000) {
-    causes.push({
+    errors.push({
       reason: 'FieldValueTooMany',
       field: 'endpoints',
       message: `Too many: ${endpoints.length}: must have at most 1000 items`,
     })
   }
   endpoints.forEach((endpoint, i) => {
-    causes.push(...endpointCauses(endpoint, `endpoints[${i}]`, type))
+    errors.push(...endpointErrors(endpoint, `endpoints[${i}]`, type))
   })
-  return causes
+  return errors
 }
 
-function portCauses(ports: readonly JsonObject[]): FieldError[] {
+function portErrors(ports: readonly JsonObject[]): FieldError[] {
   const names = new Set<string>()
   return ports.flatMap((port, i) => {
     const path = `ports[${i}]`
     const name = textAt(port, 'name')
-    const causes: FieldError[] = []
+    const errors: FieldError[] = []
     if (name !== '') {
       const problem = dnsLabelProblem(name)
-      if (problem !== undefined) causes.push(invalidValue(`${path}.name`, name, problem))
+      if (problem !== undefined) errors.push(invalidValue(`${path}.name`, name, problem))
     }
-    if (names.has(name)) causes.push(duplicate(`${path}.name`, name))
+    if (names.has(name)) errors.push(duplicate(`${path}.name`, name))
     names.add(name)
     const protocol = textAt(port, 'protocol')
     if (!['SCTP', 'TCP', 'UDP'].includes(protocol)) {
-      causes.push(notSupported(`${path}.protocol`, protocol, ['SCTP', 'TCP', 'UDP']))
+      errors.push(notSupported(`${path}.protocol`, protocol, ['SCTP', 'TCP', 'UDP']))
     }
     // COMPAT: the API server does not validate the port number.
     const appProtocol = textAt(port, 'appProtocol')
     const problem = port['appProtocol'] == null ? undefined : qualifiedNameProblem(appProtocol)
-    if (problem !== undefined) causes.push(invalidValue(`${path}.appProtocol`, appProtocol, problem))
-    return causes
+    if (problem !== undefined) errors.push(invalidValue(`${path}.appProtocol`, appProtocol, problem))
+    return errors
   })
 }
 
-function endpointCauses(endpoint: JsonObject, path: string, type: string): FieldError[] {
+function endpointErrors(endpoint: JsonObject, path: string, type: string): FieldError[] {
   const addresses = textsAt(endpoint, 'addresses')
   const field = `${path}.addresses`
   if (addresses.length === 0) return [required(field)]
   return [
-    ...addresses.flatMap((address, i) => addressCauses(address, field, `${field}[${i}]`, type)),
-    ...hostnameCauses(endpoint, path),
-    ...topologyCauses(endpoint, path),
+    ...addresses.flatMap((address, i) => addressErrors(address, field, `${field}[${i}]`, type)),
+    ...hostnameErrors(endpoint, path),
+    ...nodeAndHintErrors(endpoint, path),
   ]
 }
 
-/**
- * Validates one address. A wrong IP family is reported at `field`, the path of the list, and any other error at
- * `element`, the path of the address.
- */
-function addressCauses(address: string, field: string, element: string, type: string): FieldError[] {
+/** Validates one address. As in the API server, a wrong IP family is reported for the whole list. */
+function addressErrors(address: string, listPath: string, addressPath: string, type: string): FieldError[] {
   if (type === 'FQDN') {
     const problem = subdomainProblem(address)
-    return problem === undefined ? [] : [invalidValue(element, address, problem)]
+    return problem === undefined ? [] : [invalidValue(addressPath, address, problem)]
   }
   const ip = parseIp(address)
-  if (!ip) return [invalidValue(element, address, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)')]
-  if (type === 'IPv4' && ip.family !== 4) return [invalidValue(field, address, 'must be an IPv4 address')]
-  if (type === 'IPv6' && ip.family !== 6) return [invalidValue(field, address, 'must be an IPv6 address')]
+  if (!ip) return [invalidValue(addressPath, address, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)')]
+  if (type === 'IPv4' && ip.family !== 4) return [invalidValue(listPath, address, 'must be an IPv4 address')]
+  if (type === 'IPv6' && ip.family !== 6) return [invalidValue(listPath, address, 'must be an IPv6 address')]
   const problem = specialAddressProblem(ip.text)
-  return problem === undefined ? [] : [invalidValue(element, address, problem)]
+  return problem === undefined ? [] : [invalidValue(addressPath, address, problem)]
 }
 
 /**
@@ -129,24 +126,24 @@ export function specialAddressProblem(address: string): string | undefined {
   return undefined
 }
 
-function hostnameCauses(endpoint: JsonObject, path: string): FieldError[] {
+function hostnameErrors(endpoint: JsonObject, path: string): FieldError[] {
   const hostname = textAt(endpoint, 'hostname')
   const problem = endpoint['hostname'] == null ? undefined : dnsLabelProblem(hostname)
   return problem === undefined ? [] : [invalidValue(`${path}.hostname`, hostname, problem)]
 }
 
 /** Validates an endpoint's `nodeName` and topology hints. */
-function topologyCauses(endpoint: JsonObject, path: string): FieldError[] {
+function nodeAndHintErrors(endpoint: JsonObject, path: string): FieldError[] {
   const nodeName = textAt(endpoint, 'nodeName')
   const problem = endpoint['nodeName'] == null ? undefined : subdomainProblem(nodeName)
-  const causes = problem === undefined ? [] : [invalidValue(`${path}.nodeName`, nodeName, problem)]
+  const errors = problem === undefined ? [] : [invalidValue(`${path}.nodeName`, nodeName, problem)]
   const hints = endpoint['hints'] as JsonObject | undefined
   for (const list of ['forZones', 'forNodes']) {
     const names = objectsAt(hints, list).map((entry) => textAt(entry, 'name'))
     names.forEach((name, i) => {
-      if (name === '') causes.push(required(`${path}.hints.${list}[${i}].name`))
-      else if (names.indexOf(name) < i) causes.push(duplicate(`${path}.hints.${list}[${i}].name`, name))
+      if (name === '') errors.push(required(`${path}.hints.${list}[${i}].name`))
+      else if (names.indexOf(name) < i) errors.push(duplicate(`${path}.hints.${list}[${i}].name`, name))
     })
   }
-  return causes
+  return errors
 }

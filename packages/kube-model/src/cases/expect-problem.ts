@@ -1,9 +1,9 @@
-// Guards the scenario runners against an `expect` that would silently check nothing. They need this because they can be
-// given scenarios that no schema has validated.
+// Checks the `expect` block of a test scenario file, so that a malformed one fails instead of silently asserting
+// nothing. The code that runs scenarios calls this, because its input may not have passed schema validation.
 
 /**
  * Returns an error message if `expect` is not a mapping or has only unknown keys. An absent or empty `expect` is
- * allowed.
+ * allowed. `known` is an object whose keys are the allowed ones.
  */
 export function expectProblem(expect: unknown, known: object): string | undefined {
   if (expect === undefined) return undefined

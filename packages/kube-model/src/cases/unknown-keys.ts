@@ -18,10 +18,11 @@ export function anyOf(names: string): { readonly [key: string]: CaseKeys } {
 /** Returns the paths of all keys that `known` does not allow, in file order. */
 export function unknownKeys(value: unknown, known: CaseKeys): readonly CasePath[] {
   if (known === 'any' || typeof value !== 'object' || value === null) return []
-  if (Array.isArray(value)) return value.flatMap((item, at) => below(at, unknownKeys(item, known)))
-  return Object.entries(value).flatMap(([key, inner]) => {
-    const next = Object.hasOwn(known, key) ? known[key] : undefined
-    return next === undefined ? [[key]] : below(key, unknownKeys(inner, next))
+  if (Array.isArray(value)) return value.flatMap((item, index) => prefixPaths(index, unknownKeys(item, known)))
+  return Object.entries(value).flatMap(([key, child]) => {
+    const knownBelow = Object.hasOwn(known, key) ? known[key] : undefined
+    if (knownBelow === undefined) return [[key]]
+    return prefixPaths(key, unknownKeys(child, knownBelow))
   })
 }
 
@@ -31,6 +32,6 @@ export function printCasePath(path: CasePath): string {
   return text.startsWith('.') ? text.slice(1) : text
 }
 
-function below(step: string | number, paths: readonly CasePath[]): CasePath[] {
+function prefixPaths(step: string | number, paths: readonly CasePath[]): CasePath[] {
   return paths.map((path) => [step, ...path])
 }

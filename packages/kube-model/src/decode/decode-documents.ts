@@ -11,15 +11,15 @@ import { decodeYamlStream } from './yaml-stream.ts'
 export function decodeDocuments(text: string): readonly DecodedDocument[] {
   if (text.length > manifestLimits.maxBytes)
     return [{ error: `larger than ${manifestLimits.maxBytes / 2 ** 20} MiB`, offset: 0 }]
-  return decodeEither(text.startsWith('\ufeff') ? text.slice(1) : text).filter(
-    (document) => 'error' in document || document.value !== null,
-  )
+  const withoutBom = text.startsWith('\ufeff') ? text.slice(1) : text
+  return decodeJsonOrYaml(withoutBom).filter((document) => 'error' in document || document.value !== null)
 }
 
-function decodeEither(text: string): readonly DecodedDocument[] {
+function decodeJsonOrYaml(text: string): readonly DecodedDocument[] {
   if (!/^\s*\{/.test(text)) return decodeYamlStream(text)
-  const json = decodeJsonStream(text)
-  // Fall back to YAML after a JSON error, unless two JSON objects have already been read, which YAML does not allow.
-  // The error is the last entry of `json`, so in that case there are more than two entries.
-  return json.length > 2 || json.every((document) => 'value' in document) ? json : decodeYamlStream(text)
+  const documents = decodeJsonStream(text)
+  const validCount = documents.filter((document) => 'value' in document).length
+  if (validCount === documents.length) return documents
+  // After a JSON error, try YAML, unless the text starts with several JSON objects, which YAML does not allow.
+  return validCount >= 2 ? documents : decodeYamlStream(text)
 }

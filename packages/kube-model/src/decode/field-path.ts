@@ -8,6 +8,7 @@ import type { FieldPath } from './document.ts'
  * recognizes.
  */
 export function parseFieldPath(text: string): FieldPath {
+  // A step is a JSON string in brackets, an index in brackets, or a plain field name.
   const steps = text.matchAll(/\["((?:[^"\\\p{Cc}]|\\["\\/bfnrt]|\\u[\da-f]{4})*)"\]|\[(\d+)\]|[^.[\]]+/gu)
   return [...steps].map(([step, quoted, index]) => {
     if (index !== undefined) return Number(index)
@@ -17,5 +18,10 @@ export function parseFieldPath(text: string): FieldPath {
 
 /** Prints a path of field names and indexes. It does not quote map keys. */
 export function printFieldPath(steps: FieldPath): string {
-  return steps.map((step, at) => (typeof step === 'number' ? `[${step}]` : at === 0 ? step : `.${step}`)).join('')
+  return steps
+    .map((step, index) => {
+      if (typeof step === 'number') return `[${step}]`
+      return index === 0 ? step : `.${step}`
+    })
+    .join('')
 }

@@ -21,9 +21,10 @@ let mergeCount = 0
 export const goYamlSchema: Schema = FAILSAFE_SCHEMA.extend({
   implicit: [
     scalar('null', (text) => (/^(?:~|null|Null|NULL|)$/.test(text) ? null : undefined)),
-    scalar('bool', (text) => (truePattern.test(text) ? true : falsePattern.test(text) ? false : undefined)),
+    scalar('bool', parseBoolean),
     scalar('int', parseInteger),
     scalar('float', parseFloating),
+    // The tag is `!merge`, because js-yaml would apply the standard merge tag by its own rules.
     scalar('merge', (text) => (text === '<<' ? `${mergeKeyPrefix}${mergeCount++}` : undefined), '!'),
   ],
   explicit: [
@@ -33,13 +34,18 @@ export const goYamlSchema: Schema = FAILSAFE_SCHEMA.extend({
   ],
 })
 
-/** Defines a scalar type for js-yaml. `read` returns `undefined` for text that is not of this type. */
-function scalar(name: string, read: (text: string) => unknown, prefix = 'tag:yaml.org,2002:'): Type {
-  return new Type(prefix + name, {
+/** Defines a scalar type for js-yaml. `parse` returns `undefined` for text that is not of this type. */
+function scalar(name: string, parse: (text: string) => unknown, tagPrefix = 'tag:yaml.org,2002:'): Type {
+  return new Type(tagPrefix + name, {
     kind: 'scalar',
-    resolve: (text: string | null) => read(text ?? '') !== undefined,
-    construct: (text: string | null) => read(text ?? ''),
+    resolve: (text: string | null) => parse(text ?? '') !== undefined,
+    construct: (text: string | null) => parse(text ?? ''),
   })
+}
+
+function parseBoolean(text: string): boolean | undefined {
+  if (truePattern.test(text)) return true
+  return falsePattern.test(text) ? false : undefined
 }
 
 function parseInteger(text: string): number | undefined {

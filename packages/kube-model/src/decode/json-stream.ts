@@ -8,7 +8,7 @@ import { repeatedYamlKeys } from './yaml-stream.ts'
 export function decodeJsonStream(text: string): readonly DecodedDocument[] {
   const documents: DecodedDocument[] = []
   const members = new Map<number, Members>()
-  for (let at = skipBlanks(text, 0); at < text.length; ) {
+  for (let at = skipWhitespace(text, 0); at < text.length; ) {
     const offset = at
     try {
       const end = endOfValue(text, offset)
@@ -19,7 +19,7 @@ export function decodeJsonStream(text: string): readonly DecodedDocument[] {
         offsetOf: (path) => offsetOf(text, offset, path, members),
         repeatedKeys: () => repeatedKeys(text.slice(offset, end), offset, value),
       })
-      at = skipBlanks(text, end)
+      at = skipWhitespace(text, end)
     } catch (error) {
       return [...documents, { error: (error as Error).message, offset }]
     }
@@ -27,18 +27,24 @@ export function decodeJsonStream(text: string): readonly DecodedDocument[] {
   return documents
 }
 
-/** The offsets of each member of an object or array: `start` for its key, and `value` for its value. */
-type Members = ReadonlyMap<string | number, { readonly start: number; readonly value: number }>
+/** The offsets of an object's member or an array's item. For an item, which has no key, the two are equal. */
+interface Member {
+  readonly start: number
+  readonly valueStart: number
+}
+
+/** The members of an object by key, or the items of an array by index. */
+type Members = ReadonlyMap<string | number, Member>
 
 /**
- * Returns the offset of a field, or of its nearest existing ancestor. `known` caches the members of each object or
+ * Returns the offset of a field, or of its nearest existing ancestor. `cache` holds the members of each object or
  * array by the offset of its opening bracket.
  */
-function offsetOf(text: string, root: number, path: FieldPath, known: Map<number, Members>): number {
-  let found = { start: root, value: root }
+function offsetOf(text: string, root: number, path: FieldPath, cache: Map<number, Members>): number {
+  let found: Member = { start: root, valueStart: root }
   for (const step of path) {
-    const members = known.get(found.value) ?? membersAt(text, found.value)
-    known.set(found.value, members)
+    const members = cache.get(found.valueStart) ?? membersAt(text, found.valueStart)
+    cache.set(found.valueStart, members)
     const member = members.get(step)
     if (member === undefined) break
     found = member
@@ -46,16 +52,21 @@ function offsetOf(text: string, root: number, path: FieldPath, known: Map<number
   return found.start
 }
 
-function membersAt(text: string, open: number): Members {
-  const members = new Map<string | number, { start: number; value: number }>()
-  const isObject = text[open] === '{'
-  if (!isObject && text[open] !== '[') return members
-  for (let start = skipBlanks(text, open + 1); text[start] !== '}' && text[start] !== ']'; ) {
-    const keyEnd = isObject ? endOfString(text, start) : start
-    const value = isObject ? skipBlanks(text, skipBlanks(text, keyEnd) + 1) : start
-    members.set(isObject ? (JSON.parse(text.slice(start, keyEnd)) as string) : members.size, { start, value })
-    start = skipBlanks(text, endOfValue(text, value))
-    if (text[start] === ',') start = skipBlanks(text, start + 1)
+function membersAt(text: string, openOffset: number): Members {
+  const members = new Map<string | number, Member>()
+  const isObject = text[openOffset] === '{'
+  if (!isObject && text[openOffset] !== '[') return members
+  let start = skipWhitespace(text, openOffset + 1)
+  while (text[start] !== '}' && text[start] !== ']') {
+    let valueStart = start
+    if (isObject) {
+      const keyEnd = endOfString(text, start)
+      const colon = skipWhitespace(text, keyEnd)
+      valueStart = skipWhitespace(text, colon + 1)
+      members.set(JSON.parse(text.slice(start, keyEnd)) as string, { start, valueStart })
+    } else members.set(members.size, { start, valueStart })
+    start = skipWhitespace(text, endOfValue(text, valueStart))
+    if (text[start] === ',') start = skipWhitespace(text, start + 1)
   }
   return members
 }
@@ -84,8 +95,8 @@ function endOfValue(text: string, start: number): number {
   return text.length
 }
 
-function endOfString(text: string, open: number): number {
-  for (let at = text.indexOf('"', open + 1); at >= 0; at = text.indexOf('"', at + 1)) {
+function endOfString(text: string, openOffset: number): number {
+  for (let at = text.indexOf('"', openOffset + 1); at >= 0; at = text.indexOf('"', at + 1)) {
     let backslashes = 0
     while (text[at - backslashes - 1] === '\\') backslashes++
     if (backslashes % 2 === 0) return at + 1
@@ -93,9 +104,11 @@ function endOfString(text: string, open: number): number {
   return text.length
 }
 
-function skipBlanks(text: string, start: number): number {
+const spaceCode = 0x20
+
+function skipWhitespace(text: string, start: number): number {
   let at = start
-  while (text.charCodeAt(at) <= 32) at++
+  while (text.charCodeAt(at) <= spaceCode) at++
   return at
 }
 
@@ -121,5 +134,6 @@ function repeatedKeys(text: string, start: number, value: unknown): readonly Rep
 function countKeys(value: unknown): number {
   if (typeof value !== 'object' || value === null) return 0
   const items = Object.values(value)
-  return items.reduce((sum: number, item) => sum + countKeys(item), Array.isArray(value) ? 0 : items.length)
+  const ownKeys = Array.isArray(value) ? 0 : items.length
+  return items.reduce((sum: number, item) => sum + countKeys(item), ownKeys)
 }

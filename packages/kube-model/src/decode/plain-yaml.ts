@@ -42,13 +42,18 @@ function offsetOf(document: Document.Parsed, path: FieldPath): number {
   let node: unknown = document.contents
   let offset = document.contents?.range[0] ?? 0
   for (const step of path) {
-    const key = isMap(node) ? node.items.find((pair) => isScalar(pair.key) && pair.key.value === step)?.key : undefined
+    const key = keyNodeOf(node, step)
     node = isCollection(node) ? node.get(step, true) : undefined
     const found = isScalar(key) ? key : node
     if (!isNode(found)) return offset
     offset = found.range?.[0] ?? offset
   }
   return offset
+}
+
+function keyNodeOf(node: unknown, key: string | number): unknown {
+  if (!isMap(node)) return undefined
+  return node.items.find((pair) => isScalar(pair.key) && pair.key.value === key)?.key
 }
 
 /** Prints a value as YAML with sorted keys, as Kubernetes tools do. */

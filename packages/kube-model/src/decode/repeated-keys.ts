@@ -49,8 +49,10 @@ function entriesByKey(children: readonly YamlNode[], text: string): ReadonlyMap<
   const byKey = new Map<string, Entry[]>()
   for (let at = 0; at < children.length; at++) {
     const key = children[at] as YamlNode
-    const value = text[skipComments(text, key.end)] === ':' ? children[++at] : undefined
+    const hasValue = text[skipComments(text, key.end)] === ':'
+    const value = hasValue ? children[++at] : undefined
     const entries = byKey.get(String(key.value)) ?? []
+    // A key without a value gets a null node at its own position.
     entries.push({ key, value: value ?? { ...key, children: [], value: null } })
     byKey.set(String(key.value), entries)
   }

@@ -23,44 +23,63 @@ export function yamlOffsets(text: string, options: LoadOptions): (path: FieldPat
     let node = root
     let start = 0
     for (const step of path) {
-      const { children, value } = unwrap(node)
-      const inner = (value as Readonly<Record<string | number, unknown>> | null)?.[step]
-      // A mapping's children are its keys, each followed by its value. Of duplicate keys, take the one whose value is
-      // in effect.
-      const at =
-        typeof step === 'number'
-          ? step
-          : children.findLastIndex((key, i) => String(key.value) === step && children[i + 1]?.value === inner)
-      const child = children[typeof step === 'number' ? at : at + 1]
-      if (at < 0 || child === undefined) break
-      start = children[at]?.start ?? start
-      node = child
+      const entry = entryAt(unwrap(node), step)
+      if (entry === undefined) break
+      start = entry.start
+      node = entry.valueNode
     }
     return skipComments(text, start)
   }
 }
 
+/** Finds an item of a list or an entry of a mapping. For an entry, `start` is the offset of its key. */
+function entryAt(
+  { children, value }: YamlNode,
+  step: string | number,
+): { start: number; valueNode: YamlNode } | undefined {
+  if (typeof step === 'number') {
+    const item = children[step]
+    return item && { start: item.start, valueNode: item }
+  }
+  // A mapping's children are its keys, each followed by its value. Of duplicate keys, take the one whose value is in
+  // effect.
+  const effectiveValue = (value as Readonly<Record<string, unknown>> | null)?.[step]
+  const keyIndex = children.findLastIndex(
+    (key, i) => String(key.value) === step && children[i + 1]?.value === effectiveValue,
+  )
+  const keyNode = children[keyIndex]
+  const valueNode = children[keyIndex + 1]
+  return keyNode && valueNode && { start: keyNode.start, valueNode }
+}
+
+const spaceCode = 0x20
+
 /** Returns the first offset at or after `start` that is not whitespace or part of a comment. */
 export function skipComments(text: string, start: number): number {
   let at = start
-  while (text.charCodeAt(at) <= 32 || text[at] === '#')
-    at = text[at] === '#' ? text.indexOf('\n', at) + 1 || text.length : at + 1
+  while (text.charCodeAt(at) <= spaceCode || text[at] === '#')
+    at = text[at] === '#' ? startOfNextLine(text, at) : at + 1
   return at
+}
+
+function startOfNextLine(text: string, offset: number): number {
+  const newline = text.indexOf('\n', offset)
+  return newline < 0 ? text.length : newline + 1
 }
 
 /** Parses a document into a tree of nodes with offsets. The text must be valid YAML. */
 export function parseTree(text: string, options: LoadOptions): YamlNode {
   const root: YamlNode = { start: 0, end: text.length, children: [] }
-  const open = [root]
+  const openNodes = [root]
   root.value = load(text, {
     ...options,
     listener: (event, { position, result }) => {
-      if (event === 'open') open.push({ start: position, end: position, children: [] })
+      if (event === 'open') openNodes.push({ start: position, end: position, children: [] })
       else {
-        const node = open.pop() as YamlNode
+        const node = openNodes.pop() as YamlNode
         node.value = result
         node.end = position
-        open.at(-1)?.children.push(node)
+        openNodes.at(-1)?.children.push(node)
       }
     },
   })

@@ -14,11 +14,12 @@ const options = { schema: goYamlSchema, json: true, maxDepth: manifestLimits.max
 /** Returns the documents of a text. An error in one document does not affect the others. */
 export function decodeYamlStream(text: string): readonly DecodedDocument[] {
   const documents: DecodedDocument[] = []
-  // Limits alias expansion. A text without aliases has fewer values than characters, so only aliases can use up more
-  // than `text.length`.
+  // Without aliases, a text has at most `text.length` values. Aliases may add `maxAliasNodes` more.
   const budget = { nodes: text.length + manifestLimits.maxAliasNodes }
   let start = 0
-  for (const { 0: line, index } of text.matchAll(/^---.*/gm)) {
+  for (const separator of text.matchAll(/^---.*/gm)) {
+    const [line] = separator
+    const { index } = separator
     documents.push(decodeDocument(text.slice(start, index), start, budget))
     if (!/^---\s*(?:#|$)/.test(line))
       documents.push({ error: 'only a comment may follow the separator ---', offset: index })

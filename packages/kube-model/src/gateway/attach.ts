@@ -21,15 +21,15 @@ export function attachRoute<L extends ParentListener>(
 ): readonly L[] | Fault {
   const { sectionName, port } = parentRef
   const error = (reason: string, why: string): Fault => ({ reason, message: `${parentKey(route, parentRef)} ${why}` })
-  const named = listeners.filter(
-    ({ object }) => (sectionName ?? object.name) === object.name && (port ?? object.port) === object.port,
+  const referenced = listeners.filter(
+    ({ object: listener }) => isUnsetOrEqual(sectionName, listener.name) && isUnsetOrEqual(port, listener.port),
   )
-  if (named.length === 0)
-    return error(
-      'NoMatchingParent',
-      `has no listener${sectionName === undefined ? '' : ` named ${sectionName}`}${port === undefined ? '' : ` on port ${port}`}`,
-    )
-  const ofKind = named.filter(({ supportedKinds }) => supportedKinds.includes(route.kind))
+  if (referenced.length === 0) {
+    const nameText = sectionName === undefined ? '' : ` named ${sectionName}`
+    const portText = port === undefined ? '' : ` on port ${port}`
+    return error('NoMatchingParent', `has no listener${nameText}${portText}`)
+  }
+  const ofKind = referenced.filter(({ supportedKinds }) => supportedKinds.includes(route.kind))
   if (ofKind.length === 0)
     return error('NotAllowedByListeners', `has no matching listener that admits the kind ${route.kind}`)
   const allowed = ofKind.filter(({ ref, object }) =>
@@ -47,8 +47,13 @@ export function attachRoute<L extends ParentListener>(
     }
   const matching = allowed.filter(({ hostname }) => hostnames.some((name) => hostnamesIntersect(hostname, name)))
   if (matching.length > 0) return matching
+  const listenerHostnames = [...new Set(allowed.map(({ hostname }) => hostname))]
   return error(
     'NoMatchingListenerHostname',
-    `admits the route for ${[...new Set(allowed.map(({ hostname }) => hostname))].join(', ')}, not for ${hostnames.join(', ')}`,
+    `admits the route for ${listenerHostnames.join(', ')}, not for ${hostnames.join(', ')}`,
   )
+}
+
+function isUnsetOrEqual<T>(wanted: T | undefined, actual: T): boolean {
+  return wanted == null || wanted === actual
 }

@@ -41,18 +41,20 @@ export function resolveTlsPolicies(scope: ReferenceContext): TlsPolicies {
   const all = wellFormed('BackendTLSPolicy', scope.snapshot.backendTlsPolicies).map((object): TlsPolicy => {
     const ref = refOf(object, 'BackendTLSPolicy')
     const { targetRefs = [], validation } = object.spec ?? {}
-    const targets = targetRefs.filter((one) => isCoreKind(one, 'Service'))
-    // `fault` is the error of a CA reference that cannot be resolved. `rejection` also keeps the policy from being
-    // accepted.
-    const { caBundles, fault } = resolveCaBundles(scope, ref, validation?.caCertificateRefs ?? [], 'InvalidKind')
+    const targets = targetRefs.filter((target) => isCoreKind(target, 'Service'))
+    const { caBundles, fault: caError } = resolveCaBundles(
+      scope,
+      ref,
+      validation?.caCertificateRefs ?? [],
+      'InvalidKind',
+    )
     const hasCa = caBundles.length > 0 || validation?.wellKnownCACertificates === 'System'
-    const rejection = validation?.subjectAltNames?.length
-      ? { reason: 'Invalid', message: 'subjectAltNames is not supported' }
-      : hasCa
-        ? undefined
-        : noValidCa(fault)
-    const cause = rejection ?? fault
-    const effect =
+    let rejection: Fault | undefined
+    if (validation?.subjectAltNames?.length)
+      rejection = { reason: 'Invalid', message: 'subjectAltNames is not supported' }
+    else if (!hasCa) rejection = noValidCa(caError)
+    const cause = rejection ?? caError
+    const tlsOrError =
       cause === undefined
         ? { hostname: validation?.hostname ?? '', caBundles }
         : { ...cause, reason: 'UnsupportedProtocol', message: `${printRef(ref)} is invalid: ${cause.message}` }
@@ -60,7 +62,7 @@ export function resolveTlsPolicies(scope: ReferenceContext): TlsPolicies {
     const newTargets = targets
       .map(({ name, sectionName = '' }) => `${ref.namespace}/${name}/${sectionName}`)
       .filter((key) => !byTarget.has(key))
-    for (const key of newTargets) byTarget.set(key, effect)
+    for (const key of newTargets) byTarget.set(key, tlsOrError)
     const conflict =
       newTargets.length < targets.length
         ? { reason: 'Conflicted', message: 'an older BackendTLSPolicy has the same target' }
@@ -72,9 +74,9 @@ export function resolveTlsPolicies(scope: ReferenceContext): TlsPolicies {
       conditions: [
         condition(
           'Accepted',
-          conflict ?? rejection ?? targets.map((one) => checkTarget(scope, ref, one)).find(isFault),
+          conflict ?? rejection ?? targets.map((target) => checkTarget(scope, ref, target)).find(isFault),
         ),
-        condition('ResolvedRefs', fault),
+        condition('ResolvedRefs', caError),
         ...ignoredOptions('spec.options', object.spec?.options),
       ],
     }
@@ -103,29 +105,32 @@ export function resolveBackend(
   reference: GatewayReference,
   skipsVerification = false,
 ): ServiceBackend | Fault {
-  const to = referent(route, reference, 'Service')
+  const serviceRef = referent(route, reference, 'Service')
   if (!isCoreKind(reference, 'Service'))
-    return { reason: 'InvalidKind', message: `${printRef(to)} is not a core Service` }
-  const service =
-    checkReferenceGrant(scope, route, to) ??
-    scope.snapshot.services.get(to.name, to.namespace) ??
-    missing('BackendNotFound', to)
-  if (isFault(service)) return service
+    return { reason: 'InvalidKind', message: `${printRef(serviceRef)} is not a core Service` }
+  const grantError = checkReferenceGrant(scope, route, serviceRef)
+  if (grantError !== undefined) return grantError
+  const service = scope.snapshot.services.get(serviceRef.name, serviceRef.namespace)
+  if (service === undefined) return missing('BackendNotFound', serviceRef)
+
   if (reference.port === undefined)
-    return { reason: 'BackendNotFound', message: `the reference to ${printRef(to)} needs a port` }
+    return { reason: 'BackendNotFound', message: `the reference to ${printRef(serviceRef)} needs a port` }
   const transport = route.kind === 'UDPRoute' ? 'UDP' : 'TCP'
   const port =
-    service.spec?.ports?.find((one) => one.port === reference.port && (one.protocol ?? 'TCP') === transport) ??
+    service.spec?.ports?.find(({ port, protocol }) => port === reference.port && (protocol ?? 'TCP') === transport) ??
     // An ExternalName Service need not declare its ports.
     (service.spec?.type === 'ExternalName' ? { port: reference.port } : undefined)
   if (port === undefined)
-    return { reason: 'BackendNotFound', message: `${printRef(to)} has no ${transport} port ${reference.port}` }
+    return { reason: 'BackendNotFound', message: `${printRef(serviceRef)} has no ${transport} port ${reference.port}` }
   const tls =
     byTarget.get(`${keyOf(service)}/${port.name ?? ''}`) ??
     byTarget.get(`${keyOf(service)}/`) ??
     (skipsVerification ? unverified : undefined)
   if (tls !== undefined && route.kind === 'TCPRoute')
-    return { reason: 'UnsupportedProtocol', message: `a TCPRoute cannot apply the BackendTLSPolicy of ${printRef(to)}` }
+    return {
+      reason: 'UnsupportedProtocol',
+      message: `a TCPRoute cannot apply the BackendTLSPolicy of ${printRef(serviceRef)}`,
+    }
   // Routes that forward raw connections (TCP, UDP and TLS) do not originate TLS to the backend.
   if (isStreamKind(route.kind)) return { service, port, tls: undefined, isHttp2: false }
   if (isFault(tls)) return tls
@@ -133,7 +138,7 @@ export function resolveBackend(
   if (tls === undefined && ['https', 'kubernetes.io/wss'].includes(protocol))
     return {
       reason: 'UnsupportedProtocol',
-      message: `appProtocol ${protocol} of ${printRef(to)} needs a BackendTLSPolicy`,
+      message: `appProtocol ${protocol} of ${printRef(serviceRef)} needs a BackendTLSPolicy`,
     }
   return { service, port, tls, isHttp2: route.kind === 'GRPCRoute' || ['kubernetes.io/h2c', 'grpc'].includes(protocol) }
 }

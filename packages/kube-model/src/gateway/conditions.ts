@@ -34,13 +34,13 @@ export function condition(type: string, fault?: Fault): Condition {
 }
 
 /** Builds a condition such as `Conflicted`, which is true if an error is given and is otherwise omitted. */
-export function notice(type: string, fault: Fault | undefined): readonly Condition[] {
+export function conditionIfPresent(type: string, fault: Fault | undefined): readonly Condition[] {
   return fault === undefined ? [] : [{ ...fault, type, status: 'True' }]
 }
 
 /** Reports whether the list has a condition of this type with status `True`. */
 export function isTrue(conditions: readonly Condition[], type: string): boolean {
-  return conditions.some((one) => one.type === type && one.status === 'True')
+  return conditions.some((candidate) => candidate.type === type && candidate.status === 'True')
 }
 
 /** Distinguishes a `Fault` from a successful result. */
@@ -64,7 +64,10 @@ export function ignoredOptions(path: string, options: object | undefined): reado
   const keys = Object.keys(options ?? {})
   return keys.length === 0
     ? []
-    : notice(ignoredOptionsCondition, unsupported(path, `TLS options are not supported: ${keys.join(', ')}`))
+    : conditionIfPresent(
+        ignoredOptionsCondition,
+        unsupported(path, `TLS options are not supported: ${keys.join(', ')}`),
+      )
 }
 
 /**

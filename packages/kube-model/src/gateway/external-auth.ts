@@ -17,8 +17,9 @@ export function whyInvalidAuth({ protocol, backendRef, http, forwardBody }: Exte
   if (!backendRef?.name) return 'ExternalAuth needs a backendRef'
   const { path, allowedHeaders = [], allowedResponseHeaders = [] } = http ?? {}
   if (path && (path.length > 1024 || !authPath.test(path))) return `${quoteFound(path)} is not a valid absolute path`
-  const name = [...allowedHeaders, ...allowedResponseHeaders].find((one) => !/^[\w-]{1,256}$/.test(one))
-  return name === undefined ? undefined : `${quoteFound(name)} is not a header name of letters, digits, - and _`
+  const invalidName = [...allowedHeaders, ...allowedResponseHeaders].find((name) => !/^[\w-]{1,256}$/.test(name))
+  if (invalidName !== undefined) return `${quoteFound(invalidName)} is not a header name of letters, digits, - and _`
+  return undefined
 }
 
 /** Resolves the backend of a valid filter and applies defaults. Returns an error if the backend cannot be used. */

@@ -16,24 +16,20 @@ export interface ObjectFault extends Condition {
 export function resolutionFaults({ classes, gateways, routes, policies }: GatewayResolution): readonly ObjectFault[] {
   const errors = new Map<string, ObjectFault>()
   const add = (object: ObjectRef, conditions: readonly Condition[]): void => {
-    for (const one of conditions) {
-      // Most conditions report a problem by being false. `PartiallyInvalid` and Kubewire's own types do so by being
-      // true.
-      const reportsProblem =
-        one.status === 'False'
-          ? !one.reason.startsWith('ListenersNot')
-          : one.type === 'PartiallyInvalid' || one.type.startsWith('kubewire/')
-      if (reportsProblem) errors.set(`${printRef(object)} ${one.path} ${one.message}`, { ...one, object })
-    }
+    for (const condition of conditions.filter(reportsProblem))
+      errors.set(`${printRef(object)} ${condition.path} ${condition.message}`, { ...condition, object })
   }
   const parents = gateways.flatMap((gateway) => [gateway, ...gateway.listenerSets, ...gateway.listeners])
   // A policy without ancestors affects none of this controller's Gateways, so its problems are omitted.
-  for (const { ref, conditions } of [
-    ...classes,
-    ...parents,
-    ...policies.filter(({ ancestors }) => ancestors.length > 0),
-  ])
-    add(ref, conditions)
+  const usedPolicies = policies.filter(({ ancestors }) => ancestors.length > 0)
+  for (const { ref, conditions } of [...classes, ...parents, ...usedPolicies]) add(ref, conditions)
   for (const route of routes) for (const { conditions } of route.parents) add(route.ref, conditions)
   return [...errors.values()]
+}
+
+function reportsProblem({ type, status, reason }: Condition): boolean {
+  // `ListenersNotValid` and `ListenersNotResolved` only summarize the conditions of the listeners.
+  if (status === 'False') return !reason.startsWith('ListenersNot')
+  // These types report a problem by being true.
+  return type === 'PartiallyInvalid' || type.startsWith('kubewire/')
 }

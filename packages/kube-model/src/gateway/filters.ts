@@ -39,7 +39,8 @@ export function validateFilters(
     const why = whyInvalid(filter, matches, options)
     if (why !== undefined) return unsupported(`${field}[${at}]`, why)
   }
-  if (filters.filter(({ requestRedirect, urlRewrite }) => requestRedirect ?? urlRewrite).length <= 1) return undefined
+  const redirectsAndRewrites = filters.filter(({ requestRedirect, urlRewrite }) => requestRedirect ?? urlRewrite)
+  if (redirectsAndRewrites.length <= 1) return undefined
   return {
     reason: 'IncompatibleFilters',
     path: field,
@@ -54,9 +55,10 @@ function whyInvalid(
 ): string | undefined {
   const expectedField = fieldOfType.get(filter.type)
   // `asksExternalAuth` says whether the data plane supports the ExternalAuth filter.
-  if (expectedField === undefined || (expectedField === 'externalAuth' && !options.asksExternalAuth))
-    return `filter type ${quoteFound(filter.type)} is not supported`
-  if ([...fieldOfType.values()].some((field) => (filter[field] !== undefined) !== (field === expectedField)))
+  const isUnsupportedAuth = expectedField === 'externalAuth' && !options.asksExternalAuth
+  if (expectedField === undefined || isUnsupportedAuth) return `filter type ${quoteFound(filter.type)} is not supported`
+  const presentFields = [...fieldOfType.values()].filter((field) => filter[field] !== undefined)
+  if (presentFields.length !== 1 || presentFields[0] !== expectedField)
     return `a filter of type ${filter.type} needs the field ${expectedField} and no other`
   if (filter.externalAuth !== undefined) return whyInvalidAuth(filter.externalAuth)
   for (const { name, value = '' } of changesOf(filter.requestHeaderModifier ?? filter.responseHeaderModifier)) {
@@ -79,7 +81,8 @@ function whyInvalidPath(
   matches: readonly ResolvedMatch[],
 ): string | undefined {
   const value = replaceFullPath ?? replacePrefixMatch
-  if (value === undefined || type !== (replaceFullPath === undefined ? 'ReplacePrefixMatch' : 'ReplaceFullPath'))
+  const expectedType = replaceFullPath === undefined ? 'ReplacePrefixMatch' : 'ReplaceFullPath'
+  if (value === undefined || type !== expectedType)
     return 'path needs type ReplaceFullPath with replaceFullPath, or ReplacePrefixMatch with replacePrefixMatch'
   if (hasControl(value)) return 'the path contains a line break or another control character'
   return replaceFullPath === undefined && matches.some(({ pathType }) => pathType !== 'PathPrefix')
@@ -112,9 +115,9 @@ export function combineFilters(
       .flatMap(({ requestMirror }) => requestMirror ?? [])
       .flatMap(({ backendRef, percent = 100, fraction }) => {
         const backend = mirrorBackend(backendRef)
-        return backend === undefined
-          ? []
-          : { backend, fraction: (fraction?.numerator ?? percent) / (fraction?.denominator || 100) }
+        if (backend === undefined) return []
+        // Without `fraction`, the share of mirrored requests is `percent` out of 100.
+        return { backend, fraction: (fraction?.numerator ?? percent) / (fraction?.denominator || 100) }
       }),
   }
 }

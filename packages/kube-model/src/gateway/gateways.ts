@@ -4,8 +4,9 @@
 import { groupBy } from '../group-by.ts'
 import type { Gateway, GatewayClass, ListenerSet } from '../objects/gateway.ts'
 import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
+import type { Secret } from '../objects/secret.ts'
 import { quoteFound } from '../problem.ts'
-import { type Condition, condition, type Fault, isFault, isTrue, notice } from './conditions.ts'
+import { type Condition, condition, conditionIfPresent, type Fault, isFault, isTrue } from './conditions.ts'
 import { resolveListeners, type SocketReservations } from './listeners.ts'
 import {
   allowsNamespace,
@@ -29,7 +30,7 @@ function resolveClasses({ snapshot, options }: ReferenceContext): readonly Resol
     .map((object) => ({
       ref: refOf(object, 'GatewayClass'),
       object,
-      conditions: [condition('Accepted', (options.checkParameters ?? noParameters)(object))],
+      conditions: [condition('Accepted', (options.checkParameters ?? rejectParameters)(object))],
     }))
 }
 
@@ -42,17 +43,19 @@ function resolveGatewayObjects(
   classes: readonly Resolved<GatewayClass>[],
 ): readonly ResolvedGateway[] {
   const { snapshot, options } = scope
-  const names = new Set([...classes.map(({ ref }) => ref.name), ...(options.assumedClasses ?? [])])
+  const classNames = new Set([...classes.map(({ ref }) => ref.name), ...(options.assumedClasses ?? [])])
   const rejectionOf = (gateway: Gateway): Fault | undefined => {
     const resolvedClass = classes.find(({ ref }) => ref.name === gateway.spec?.gatewayClassName)
-    const fault = (options.checkParameters ?? noParameters)(resolvedClass?.object, gateway)
-    if (fault === undefined || resolvedClass === undefined || isTrue(resolvedClass.conditions, 'Accepted'))
-      return fault ?? validateAddresses(gateway)
+    const parametersError = (options.checkParameters ?? rejectParameters)(resolvedClass?.object, gateway)
+    if (parametersError === undefined) return validateAddresses(gateway)
+    if (resolvedClass === undefined || isTrue(resolvedClass.conditions, 'Accepted')) return parametersError
     const message = `${printRef(resolvedClass.ref)} is not accepted: ${resolvedClass.conditions[0]?.message}`
     return { reason: 'InvalidParameters', path: 'spec.gatewayClassName', message }
   }
   const isWatched = ({ metadata }: KubeObject): boolean => options.watches?.(metadata?.namespace ?? '') ?? true
-  const sets = groupBy(
+  const hasOwnClass = ({ spec }: Gateway): boolean =>
+    classNames.has('*') || classNames.has(spec?.gatewayClassName ?? '')
+  const setsByParent = groupBy(
     wellFormed('ListenerSet', snapshot.listenerSets).filter(isWatched),
     (set) => set.spec && parentKey(refOf(set), set.spec.parentRef),
   )
@@ -60,12 +63,12 @@ function resolveGatewayObjects(
   // unavailable to newer ones.
   const reservations: SocketReservations = { sockets: new Map(), holders: new Map() }
   return wellFormed('Gateway', snapshot.gateways)
-    .filter((gateway) => isWatched(gateway) && (names.has('*') || names.has(gateway.spec?.gatewayClassName ?? '')))
+    .filter((gateway) => isWatched(gateway) && hasOwnClass(gateway))
     .map((gateway) =>
       resolveGateway(
         scope,
         gateway,
-        sets.get(printRef(refOf(gateway, 'Gateway'))) ?? [],
+        setsByParent.get(printRef(refOf(gateway, 'Gateway'))) ?? [],
         reservations,
         rejectionOf(gateway),
       ),
@@ -83,24 +86,28 @@ function resolveGateway(
   const { spec } = object
   // The listeners of a rejected Gateway do not occupy ports, but they still reserve their hostnames. They therefore get
   // a throwaway `sockets` map, but the shared `holders`, which records who reserved each hostname.
-  const hostnamesOnly = (): SocketReservations => ({ sockets: new Map(), holders: reservations.holders })
+  const hostnameReservationsOnly = (): SocketReservations => ({ sockets: new Map(), holders: reservations.holders })
   const gatewayListeners = resolveListeners(
     scope,
     object,
     ref,
     spec?.listeners ?? [],
-    rejection === undefined ? reservations : hostnamesOnly(),
+    rejection === undefined ? reservations : hostnameReservationsOnly(),
   )
   const accepted =
     rejection === undefined
-      ? acceptance(gatewayListeners, ({ conditions }) => isTrue(conditions, 'Accepted'))
+      ? acceptedCondition(gatewayListeners, ({ conditions }) => isTrue(conditions, 'Accepted'))
       : condition('Accepted', rejection)
   const listeners = gatewayListeners.map((listener) => ({ ...listener, fault: listener.fault ?? rejection }))
   // The ListenerSet listeners that serve no traffic because this Gateway is not accepted, but reserve their hostnames.
   const waitingListeners: ResolvedListener[] = []
   const listenerSets = sets.map((set): Resolved<ListenerSet> => {
     const setRef = refOf(set, 'ListenerSet')
-    const result = (one: Condition): Resolved<ListenerSet> => ({ ref: setRef, object: set, conditions: [one] })
+    const result = (setAccepted: Condition): Resolved<ListenerSet> => ({
+      ref: setRef,
+      object: set,
+      conditions: [setAccepted],
+    })
     const reject = (reason: string, message: string): Resolved<ListenerSet> =>
       result(condition('Accepted', { reason, message, path: 'spec.parentRef' }))
     if (!allowsNamespace(scope, spec?.allowedListeners?.namespaces ?? {}, ref, setRef.namespace))
@@ -110,53 +117,61 @@ function resolveGateway(
       )
     if (accepted.status === 'False') {
       const fault = { reason: 'ParentNotAccepted', message: `${printRef(ref)} is not accepted` }
-      const waiting = resolveListeners(scope, object, setRef, set.spec?.listeners ?? [], hostnamesOnly())
+      const waiting = resolveListeners(scope, object, setRef, set.spec?.listeners ?? [], hostnameReservationsOnly())
       waitingListeners.push(...waiting.map((listener) => ({ ...listener, fault })))
       return reject(fault.reason, fault.message)
     }
     const added = resolveListeners(scope, object, setRef, set.spec?.listeners ?? [], reservations)
     listeners.push(...added)
-    return result(acceptance(added, ({ fault }) => fault === undefined))
+    return result(acceptedCondition(added, ({ fault }) => fault === undefined))
   })
-  const reference = spec?.tls?.backend?.clientCertificateRef
-  const reason = 'InvalidClientCertificateRef'
-  const certificate = reference && resolveCertificate(scope, ref, reference, reason)
-  const badCertificate = isFault(certificate)
-    ? certificate
-    : certificate && checkLatestVersion(scope, certificate, reason)
+  const { clientCertificate, certificateError } = resolveClientCertificate(scope, object)
   const unresolved = gatewayListeners.some(({ conditions }) => !isTrue(conditions, 'ResolvedRefs'))
     ? { reason: 'ListenersNotResolved', message: 'a listener has unresolved references' }
     : undefined
-  const insecure = listeners.find(({ clientValidation }) => clientValidation?.isOptional)
+  const insecureListener = listeners.find(({ clientValidation }) => clientValidation?.isOptional)
   return {
     ref,
     object,
     listeners,
     listenerSets,
     ...(waitingListeners.length > 0 && { waitingListeners }),
-    clientCertificate: isFault(certificate) ? undefined : certificate,
+    clientCertificate,
     conditions: [
       accepted,
       condition(
         'ResolvedRefs',
-        badCertificate ? { ...badCertificate, path: 'spec.tls.backend.clientCertificateRef' } : unresolved,
+        certificateError ? { ...certificateError, path: 'spec.tls.backend.clientCertificateRef' } : unresolved,
       ),
-      ...notice(
+      ...conditionIfPresent(
         'InsecureFrontendValidationMode',
-        insecure && {
+        insecureListener && {
           reason: 'ConfigurationChanged',
-          message: `port ${insecure.object.port} admits clients without a valid certificate`,
+          message: `port ${insecureListener.object.port} admits clients without a valid certificate`,
         },
       ),
     ],
   }
 }
 
+/** Resolves the certificate that a Gateway presents to its backends. */
+function resolveClientCertificate(
+  scope: ReferenceContext,
+  gateway: Gateway,
+): { readonly clientCertificate?: Secret; readonly certificateError?: Fault | undefined } {
+  const reference = gateway.spec?.tls?.backend?.clientCertificateRef
+  if (!reference) return {}
+  const reason = 'InvalidClientCertificateRef'
+  const secret = resolveCertificate(scope, refOf(gateway, 'Gateway'), reference, reason)
+  if (isFault(secret)) return { certificateError: secret }
+  return { clientCertificate: secret, certificateError: checkLatestVersion(scope, secret, reason) }
+}
+
 /**
  * Builds the `Accepted` condition from the listeners. If some are invalid, it is true only if `isUsable` is true for at
  * least one listener.
  */
-function acceptance(
+function acceptedCondition(
   listeners: readonly ResolvedListener[],
   isUsable: (listener: ResolvedListener) => boolean,
 ): Condition {
@@ -182,7 +197,7 @@ function validateAddresses({ spec }: Gateway): Fault | undefined {
 }
 
 /** The default for the option `checkParameters`, which rejects any `parametersRef`. */
-function noParameters(gatewayClass: GatewayClass | undefined, gateway?: Gateway): Fault | undefined {
+function rejectParameters(gatewayClass: GatewayClass | undefined, gateway?: Gateway): Fault | undefined {
   const reference = gatewayClass?.spec?.parametersRef ?? gateway?.spec?.infrastructure?.parametersRef
   const path = gateway === undefined ? 'spec.parametersRef' : 'spec.infrastructure.parametersRef'
   return reference && { reason: 'InvalidParameters', path, message: 'this controller takes no parametersRef' }

@@ -16,15 +16,16 @@ export function hostnamesIntersect(a: string, b: string): boolean {
 
 /** Returns the hostnames that match a host, most specific first: `a.b.c` gives `a.b.c`, `*.b.c`, `*.c` and `*`. */
 export function coveringHostnames(host: string): readonly string[] {
-  return [host, ...[...host.matchAll(/\./g)].map(({ index }) => `*${host.slice(index)}`), anyHostname]
+  const wildcards = [...host.matchAll(/\./g)].map((dot) => `*${host.slice(dot.index)}`)
+  return [host, ...wildcards, anyHostname]
 }
 
 /**
  * Returns the hostnames that a route serves on a listener: for each route hostname that intersects the listener's, the
  * more specific of the two.
  */
-export function servedHostnames(ofRoute: readonly string[], ofListener: string): readonly string[] {
-  return ofRoute
-    .filter((name) => hostnamesIntersect(name, ofListener))
-    .map((name) => (coversHostname(name, ofListener) ? ofListener : name))
+export function servedHostnames(routeHostnames: readonly string[], listenerHostname: string): readonly string[] {
+  return routeHostnames
+    .filter((name) => hostnamesIntersect(name, listenerHostname))
+    .map((name) => (coversHostname(name, listenerHostname) ? listenerHostname : name))
 }

@@ -17,33 +17,36 @@ export interface ListenerCertificates {
    * The error of the first missing Secret, if the option `assumesCertificates` is set. That option is for manifests,
    * which rarely include keys, and lets the listener serve without the Secret.
    */
-  readonly assumed: Fault | undefined
+  readonly missingSecretError: Fault | undefined
 }
 
 const reason = 'InvalidCertificateRef'
 
 /** Resolves a listener's certificates. Only those of HTTPS listeners are read. */
-export function readCertificates(
+export function resolveListenerCertificates(
   scope: ReferenceContext,
   owner: ObjectRef,
   { protocol, tls }: Listener,
 ): ListenerCertificates {
   const references = tls?.certificateRefs ?? []
-  if (protocol !== 'HTTPS') return { usable: [], canServe: true, fault: undefined, assumed: undefined }
+  if (protocol !== 'HTTPS') return { usable: [], canServe: true, fault: undefined, missingSecretError: undefined }
   if (references.length === 0) {
     const fault = { reason, message: 'an HTTPS listener needs tls.certificateRefs' }
-    return { usable: [], canServe: false, fault, assumed: undefined }
+    return { usable: [], canServe: false, fault, missingSecretError: undefined }
   }
   const results = references.map((reference) => resolveCertificate(scope, owner, reference, reason))
-  const usable = results.filter((one): one is Secret => !isFault(one))
-  const faults = results.flatMap((one) => (isFault(one) ? one : (checkLatestVersion(scope, one, reason) ?? [])))
-  const isAssumed = ({ isMissing }: Fault): boolean => isMissing === true && scope.options.assumesCertificates === true
-  const assumed = faults.find(isAssumed)
+  const usable = results.filter((result): result is Secret => !isFault(result))
+  const errors = results
+    .map((result) => (isFault(result) ? result : checkLatestVersion(scope, result, reason)))
+    .filter(isFault)
+  const isTolerated = ({ isMissing }: Fault): boolean =>
+    isMissing === true && scope.options.assumesCertificates === true
+  const missingSecretError = errors.find(isTolerated)
   return {
     usable,
-    canServe: usable.length > 0 || assumed !== undefined,
-    fault: faults.find((one) => !isAssumed(one)),
-    assumed,
+    canServe: usable.length > 0 || missingSecretError !== undefined,
+    fault: errors.find((error) => !isTolerated(error)),
+    missingSecretError,
   }
 }
 
@@ -53,5 +56,6 @@ export function readCertificates(
  */
 export function frontendValidation({ spec }: Gateway, listener: Listener): FrontendTls['validation'] {
   const frontend = listener.protocol === 'HTTPS' ? spec?.tls?.frontend : undefined
-  return (frontend?.perPort?.find(({ port }) => port === listener.port)?.tls ?? frontend?.default)?.validation
+  const portOverride = frontend?.perPort?.find(({ port }) => port === listener.port)
+  return (portOverride?.tls ?? frontend?.default)?.validation
 }

@@ -5,9 +5,9 @@
 import { type Gateway, gatewayGroup, type Listener } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
 import { quoteFound } from '../problem.ts'
-import { condition, type Fault, ignoredOptions, isFault, isTrue, notice } from './conditions.ts'
+import { condition, conditionIfPresent, type Fault, ignoredOptions, isFault, isTrue } from './conditions.ts'
 import { anyHostname, hostnamesIntersect } from './hostnames.ts'
-import { frontendValidation, readCertificates } from './listener-certificates.ts'
+import { frontendValidation, resolveListenerCertificates } from './listener-certificates.ts'
 import { listenerId } from './parent-listeners.ts'
 import { noValidCa, type ReferenceContext, resolveCaBundles } from './references.ts'
 import type { ResolvedListener } from './resolution.ts'
@@ -39,30 +39,32 @@ export function resolveListeners(
   listeners: readonly Listener[],
   reservations: SocketReservations,
 ): readonly ResolvedListener[] {
-  const resolved = listeners.map((listener, at): ResolvedListener => {
-    const atListener = (fault: Fault | undefined): Fault | undefined =>
-      fault && { ...fault, path: `spec.listeners[${at}]` }
+  const resolved = listeners.map((listener, index): ResolvedListener => {
+    const withListenerPath = (fault: Fault | undefined): Fault | undefined =>
+      fault && { ...fault, path: `spec.listeners[${index}]` }
     const hostname = listener.hostname ?? anyHostname
-    const assigned = scope.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
-    // If the data plane cannot serve the listener, `assigned` is an error and the listener has no socket. `reached` is
-    // then the socket at which its clients arrive anyway, where it still reserves its hostname.
-    const socket = isFault(assigned) ? '' : assigned
-    const reached = isFault(assigned) ? (scope.options.reachedSocketOf ?? ownSocket)(gateway, listener) : assigned
+    const socketOrError = scope.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
+    // A listener that the data plane cannot serve has no socket. It still reserves its hostname, on the socket at which
+    // its clients arrive.
+    const socket = isFault(socketOrError) ? '' : socketOrError
+    const arrivalSocket = isFault(socketOrError)
+      ? (scope.options.reachedSocketOf ?? ownSocket)(gateway, listener)
+      : socketOrError
     const hostConflict =
-      olderRouteConflict(scope, owner, listener) ?? reservedHostConflict(reservations, reached, owner, listener)
-    const conflict = atListener(
+      olderRouteConflict(scope, owner, listener) ?? reservedHostConflict(reservations, arrivalSocket, owner, listener)
+    const conflict = withListenerPath(
       conflictOf(scope, listener, listeners, reservations.sockets.get(socket)) ?? hostConflict,
     )
     const kinds = kindsOf(scope, listener)
-    const certificates = readCertificates(scope, owner, listener)
+    const certificates = resolveListenerCertificates(scope, owner, listener)
     const validation = frontendValidation(gateway, listener)
     const clientCas =
       validation &&
       resolveCaBundles(scope, refOf(gateway, 'Gateway'), validation.caCertificateRefs, 'InvalidCACertificateKind')
-    const rejection = atListener(
+    const rejection = withListenerPath(
       conflict ??
         validateProtocol(scope, listener) ??
-        (isFault(assigned) ? assigned : undefined) ??
+        (isFault(socketOrError) ? socketOrError : undefined) ??
         (clientCas?.caBundles.length === 0 ? noValidCa(clientCas.fault) : undefined),
     )
     const isHostTaken = hostConflict !== undefined || reservations.sockets.get(socket)?.hostnames.has(hostname) === true
@@ -77,17 +79,17 @@ export function resolveListeners(
         caBundles: clientCas.caBundles,
         isOptional: validation?.mode === 'AllowInsecureFallback',
       },
-      fault: rejection ?? (certificates.canServe ? undefined : atListener(certificates.fault)),
-      heldSocket: isHostTaken ? undefined : reached,
+      fault: rejection ?? (certificates.canServe ? undefined : withListenerPath(certificates.fault)),
+      heldSocket: isHostTaken ? undefined : arrivalSocket,
       conditions: [
         condition('Accepted', rejection),
         condition(
           'ResolvedRefs',
-          atListener(certificates.fault ?? clientCas?.fault ?? kinds.fault ?? certificates.assumed),
+          withListenerPath(certificates.fault ?? clientCas?.fault ?? kinds.fault ?? certificates.missingSecretError),
         ),
-        ...notice('Conflicted', conflict),
-        ...notice('OverlappingTLSConfig', atListener(overlapOf(listener, listeners))),
-        ...ignoredOptions(`spec.listeners[${at}].tls.options`, listener.tls?.options),
+        ...conditionIfPresent('Conflicted', conflict),
+        ...conditionIfPresent('OverlappingTLSConfig', withListenerPath(overlapOf(listener, listeners))),
+        ...ignoredOptions(`spec.listeners[${index}].tls.options`, listener.tls?.options),
       ],
       routes: [],
     }
@@ -112,14 +114,16 @@ export function ownSocket(gateway: Gateway, { port, protocol }: Pick<Listener, '
 
 function validateProtocol({ options }: ReferenceContext, listener: Listener): Fault | undefined {
   const { protocol, port, tls, filters } = listener
-  if (!isHttp(listener) && !(options.servesStreams && isStreamListener(listener)))
+  const isSupported = isHttp(listener) || (options.servesStreams && isStreamListener(listener))
+  if (!isSupported)
     return {
       reason: 'UnsupportedProtocol',
       message: `protocol ${quoteFound(protocol)} is not supported: use HTTP${options.servesStreams ? ', HTTPS, TLS, TCP or UDP' : ' or HTTPS'}`,
     }
   if (port < 1 || port > 65_535) return { reason: 'PortUnavailable', message: `${port} is not a valid port` }
   const mode = protocol === 'TLS' ? 'Passthrough' : 'Terminate'
-  if ((tls?.mode ?? 'Terminate') !== mode && !(protocol === 'TLS' && options.terminatesTls))
+  const allowsAnyMode = protocol === 'TLS' && options.terminatesTls
+  if (!allowsAnyMode && (tls?.mode ?? 'Terminate') !== mode)
     return { reason: 'UnsupportedValue', message: `tls.mode of a ${protocol} listener must be ${mode}` }
   return filters === undefined
     ? undefined
@@ -140,20 +144,21 @@ function conflictOf(
   reservation: SocketReservation | undefined,
 ): Fault | undefined {
   const { port, protocol, hostname = anyHostname } = listener
-  const competes = (one: Listener): boolean =>
-    [protocol, one.protocol].includes('UDP')
-      ? one.protocol === protocol
-      : isHttp(one) || (isStreamListener(one) && !isHttp(listener))
-  const competitors = siblings.filter((one) => one !== listener && one.port === port && competes(one))
+  const competes = (other: Listener): boolean => {
+    if (protocol === 'UDP' || other.protocol === 'UDP') return other.protocol === protocol
+    if (isHttp(listener)) return isHttp(other)
+    return isHttp(other) || isStreamListener(other)
+  }
+  const competitors = siblings.filter((other) => other !== listener && other.port === port && competes(other))
   // If the data plane can tell TLS and HTTPS apart by SNI, they count as one protocol and may share a port.
-  const onWire = (name: string): string => (name === 'HTTPS' && options.mixesTlsAndHttps ? 'TLS' : name)
+  const wireProtocol = (name: string): string => (name === 'HTTPS' && options.mixesTlsAndHttps ? 'TLS' : name)
   const conflicting = [reservation, ...competitors].find(
-    (one) => one !== undefined && onWire(one.protocol) !== onWire(protocol),
+    (other) => other !== undefined && wireProtocol(other.protocol) !== wireProtocol(protocol),
   )
   if (conflicting !== undefined)
     return { reason: 'ProtocolConflict', message: `another listener uses port ${port} for ${conflicting.protocol}` }
   const holder = reservation?.hostnames.get(hostname)
-  if (holder === undefined && !competitors.some((one) => one.hostname === listener.hostname)) return undefined
+  if (holder === undefined && !competitors.some((other) => other.hostname === listener.hostname)) return undefined
   const overlap = ['TCP', 'UDP'].includes(protocol)
     ? `also uses ${protocol} port ${port}`
     : `has the same hostname (${hostname}) on port ${port}`
@@ -169,7 +174,7 @@ function conflictOf(
 function olderRouteConflict({ taken }: ReferenceContext, ref: ObjectRef, object: Listener): Fault | undefined {
   // Sort the messages, so that every replica writes the same status.
   const [message] = taken(listenerId({ ref, object }))
-    .map((one) => one.message)
+    .map((conflict) => conflict.message)
     .sort()
   return message === undefined ? undefined : { reason: 'HostnameConflict', message }
 }
@@ -196,10 +201,10 @@ function reservedHostConflict(
 function overlapOf(listener: Listener, siblings: readonly Listener[]): Fault | undefined {
   if (listener.protocol !== 'HTTPS') return undefined
   const conflicting = siblings.find(
-    (one) =>
-      one !== listener &&
-      one.port === listener.port &&
-      hostnamesIntersect(one.hostname ?? anyHostname, listener.hostname ?? anyHostname),
+    (other) =>
+      other !== listener &&
+      other.port === listener.port &&
+      hostnamesIntersect(other.hostname ?? anyHostname, listener.hostname ?? anyHostname),
   )
   return (
     conflicting && {
@@ -209,19 +214,23 @@ function overlapOf(listener: Listener, siblings: readonly Listener[]): Fault | u
   )
 }
 
+function servableKinds({ options }: ReferenceContext, listener: Listener): readonly string[] {
+  if (isHttp(listener)) return ['HTTPRoute', 'GRPCRoute']
+  if (!options.servesStreams || !isStreamListener(listener)) return []
+  const terminatesTls = listener.protocol === 'TLS' && listener.tls?.mode !== 'Passthrough'
+  if (!terminatesTls) return [`${listener.protocol}Route`]
+  return options.terminatesTls ? ['TLSRoute', 'TCPRoute'] : []
+}
+
 /**
  * Returns the route kinds that the listener admits, and an error if `allowedRoutes.kinds` names any that its protocol
  * cannot serve.
  */
 function kindsOf(
-  { options }: ReferenceContext,
+  scope: ReferenceContext,
   listener: Listener,
 ): { readonly supported: readonly string[]; readonly fault?: Fault } {
-  const { protocol, tls } = listener
-  const terminates = protocol === 'TLS' && tls?.mode !== 'Passthrough'
-  const streams = !terminates ? [`${protocol}Route`] : options.terminatesTls ? ['TLSRoute', 'TCPRoute'] : []
-  const isStream = options.servesStreams && isStreamListener(listener)
-  const possible = isHttp(listener) ? ['HTTPRoute', 'GRPCRoute'] : isStream ? streams : []
+  const possible = servableKinds(scope, listener)
   const wanted = (listener.allowedRoutes?.kinds ?? []).map(({ group = gatewayGroup, kind }) =>
     group === gatewayGroup ? kind : `${group}/${kind}`,
   )

@@ -22,7 +22,9 @@ export function resolveMatch(
   const method = typeof match.method === 'string' ? match.method : undefined
   if (method !== undefined && !/^(GET|HEAD|POST|PUT|DELETE|CONNECT|OPTIONS|TRACE|PATCH)$/.test(method))
     return unsupported(field, `unknown method ${quoteFound(method)}`)
-  const headers = firstOfEachName((match.headers ?? []).map((one) => ({ ...one, name: one.name.toLowerCase() })))
+  const headers = firstOfEachName(
+    (match.headers ?? []).map((header) => ({ ...header, name: header.name.toLowerCase() })),
+  )
   const queryParams = firstOfEachName(match.queryParams ?? [])
   const patterns = path.pathType === 'RegularExpression' ? [path.path] : []
   for (const { type = 'Exact', name, value } of [...headers, ...queryParams]) {
@@ -30,9 +32,10 @@ export function resolveMatch(
     if (type === 'RegularExpression') patterns.push(value)
     else if (type !== 'Exact') return unsupported(field, `unknown match type ${quoteFound(type)}`)
   }
-  const why = patterns.map((pattern) => checkRegex?.(pattern)).find(Boolean)
-  // A spread would give each match its own V8 hidden class, which makes sorting thousands of them slow.
-  return why === undefined ? Object.assign(path, { method, headers, queryParams }) : unsupported(field, why)
+  const regexError = patterns.map((pattern) => checkRegex?.(pattern)).find(Boolean)
+  if (regexError !== undefined) return unsupported(field, regexError)
+  // Not a spread, which would give each match its own V8 hidden class and make sorting thousands of them slow.
+  return Object.assign(path, { method, headers, queryParams })
 }
 
 type PathMatch = Pick<ResolvedMatch, 'pathType' | 'path' | 'pathSuffix'>
@@ -41,21 +44,20 @@ function httpPath({ type = 'PathPrefix', value = '/' }: RuleMatch['path'] = {}):
   if (type === 'RegularExpression') return { pathType: type, path: value }
   if (type !== 'Exact' && type !== 'PathPrefix')
     return `unknown path type ${quoteFound(type)}: use Exact, PathPrefix or RegularExpression`
-  const invalid = `${quoteFound(value)} is not a normalized absolute path`
+  const invalidMessage = `${quoteFound(value)} is not a normalized absolute path`
   // Reject characters that a path cannot contain, `//`, the segments `.` and `..`, and encoded slashes.
-  if (!/^\/[\w/.~!$&'()*+,;=:@%-]*$/.test(value) || /\/\/|\/\.\.?(\/|$)|%2f/i.test(value)) return invalid
+  if (!/^\/[\w/.~!$&'()*+,;=:@%-]*$/.test(value) || /\/\/|\/\.\.?(\/|$)|%2f/i.test(value)) return invalidMessage
   try {
     return { pathType: type, path: decodeURIComponent(type === 'Exact' ? value : value.replace(/\/$/, '')) }
   } catch {
-    return invalid
+    return invalidMessage
   }
 }
 
 /** Converts a gRPC service and method match to a match on the path `/service/method`, or returns an error message. */
 function grpcPath({ type = 'Exact', service, method }: Extract<RuleMatch['method'], object>): PathMatch | string {
   if (type === 'RegularExpression') {
-    const segment = (pattern = ''): string => `/(?:${pattern.replace(/^\^|\$$/g, '') || '[^/]+'})`
-    return { pathType: type, path: segment(service) + segment(method) }
+    return { pathType: type, path: segmentPattern(service) + segmentPattern(method) }
   }
   if (type !== 'Exact') return `unknown match type ${quoteFound(type)}`
   if (!service) return { pathType: 'PathPrefix', path: '', pathSuffix: method ? `/${method}` : undefined }
@@ -63,9 +65,15 @@ function grpcPath({ type = 'Exact', service, method }: Extract<RuleMatch['method
   return method ? { pathType: 'Exact', path: `${path}/${method}` } : { pathType: 'PathPrefix', path }
 }
 
+/** Returns the regex for one path segment, without the pattern's anchors. An empty pattern matches any segment. */
+function segmentPattern(pattern = ''): string {
+  const unanchored = pattern.replace(/^\^|\$$/g, '')
+  return `/(?:${unanchored || '[^/]+'})`
+}
+
 /** Drops later matches on the same name. The Gateway API says that only the first one counts. */
 function firstOfEachName(matches: readonly ValueMatch[]): readonly ValueMatch[] {
-  return matches.filter((one) => matches.find(({ name }) => name === one.name) === one)
+  return matches.filter((match) => matches.find(({ name }) => name === match.name) === match)
 }
 
 const pathRank = { Exact: 0, RegularExpression: 1, PathPrefix: 2 } as const
@@ -79,12 +87,13 @@ export function compareMatches(a: ResolvedMatch, b: ResolvedMatch): number {
   return (
     pathRank[a.pathType] - pathRank[b.pathType] ||
     b.path.length - a.path.length ||
-    hasMethod(b) - hasMethod(a) ||
+    methodCount(b) - methodCount(a) ||
     b.headers.length - a.headers.length ||
     b.queryParams.length - a.queryParams.length
   )
 }
 
-function hasMethod({ method, pathSuffix }: ResolvedMatch): number {
+/** Returns 1 if the match names an HTTP method, or a gRPC method of any service, and otherwise 0. */
+function methodCount({ method, pathSuffix }: ResolvedMatch): number {
   return Number((method ?? pathSuffix) !== undefined)
 }

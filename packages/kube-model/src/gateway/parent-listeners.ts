@@ -45,47 +45,76 @@ export function withWaitingListeners({
 export function listenersByParent(
   gateways: readonly ResolvedGateway[],
 ): ReadonlyMap<string, readonly ParentListener[]> {
-  // The Gateways are sorted oldest first, so a higher `rank` means a newer one.
-  const entries = gateways.flatMap((gateway, rank) => {
-    const owners = new Map([gateway, ...gateway.listenerSets].map(({ ref, object }) => [ref, object]))
-    return withWaitingListeners(gateway).map((listener) => {
-      const { ref, object, hostname, supportedKinds } = listener
-      const parent = {
-        id: listenerId(listener),
-        gateway: gateway.ref,
-        ref,
-        object,
-        hostname,
-        supportedKinds,
-        validatesClients: frontendValidation(gateway.object, object) !== undefined,
-        shadowedBy: [] as ShadowingListener[],
-      }
-      const createdMs = creationTimeMs(owners.get(ref) ?? {}) ?? Number.MAX_VALUE
-      return { rank, listener, parent, createdMs, isWaiting: gateway.waitingListeners?.includes(listener) === true }
-    })
-  })
-  // The listeners that reserve their hostname on a socket (an address and port).
-  const reserving = entries.filter(({ listener }) => listener.heldSocket !== undefined)
-  // If two listeners have the same socket and hostname, prefer the valid one. Sorting it last makes it win in the map.
-  const validLast = reserving.toSorted((a, b) => Number(!a.listener.fault) - Number(!b.listener.fault))
-  const byName = new Map(validLast.map((one) => [`${one.listener.heldSocket} ${one.listener.hostname}`, one]))
-  // Record each listener on the less specific listeners of other namespaces, from which it takes requests.
-  for (const { rank, listener, parent, createdMs } of reserving)
-    for (const name of new Set(coveringHostnames(listener.hostname))) {
-      const broader = byName.get(`${listener.heldSocket} ${name}`)
-      const { id, gateway, hostname } = parent
-      if (broader !== undefined && broader.parent.gateway.namespace !== gateway.namespace)
-        broader.parent.shadowedBy.push({ id, gateway, hostname, createdMs, isNewer: rank > broader.rank })
-    }
+  const entries = gateways.flatMap((gateway, gatewayIndex) => listenerEntries(gateway, gatewayIndex))
+  recordShadowing(entries)
   const byOwner = groupBy(
     entries.filter(({ isWaiting }) => !isWaiting).map(({ parent }) => parent),
     ({ ref }) => ref,
   )
-  return new Map(
-    gateways.flatMap((gateway) =>
-      [gateway, ...gateway.listenerSets].map(({ ref }) => [printRef(ref), byOwner.get(ref) ?? []]),
-    ),
+  const owners = gateways.flatMap((gateway) => [gateway, ...gateway.listenerSets])
+  return new Map(owners.map(({ ref }) => [printRef(ref), byOwner.get(ref) ?? []]))
+}
+
+interface ListenerEntry {
+  /** The Gateways are sorted oldest first, so a higher index means a newer one. */
+  readonly gatewayIndex: number
+  readonly listener: ResolvedListener
+  readonly parent: ParentListener & { readonly shadowedBy: ShadowingListener[] }
+  readonly createdMs: number
+  /** True if the listener belongs to a ListenerSet whose Gateway is not accepted. */
+  readonly isWaiting: boolean
+}
+
+function listenerEntries(gateway: ResolvedGateway, gatewayIndex: number): readonly ListenerEntry[] {
+  const owners = new Map([gateway, ...gateway.listenerSets].map(({ ref, object }) => [ref, object]))
+  return withWaitingListeners(gateway).map((listener) => {
+    const { ref, object, hostname, supportedKinds } = listener
+    const parent = {
+      id: listenerId(listener),
+      gateway: gateway.ref,
+      ref,
+      object,
+      hostname,
+      supportedKinds,
+      validatesClients: frontendValidation(gateway.object, object) !== undefined,
+      shadowedBy: [] as ShadowingListener[],
+    }
+    const createdMs = creationTimeMs(owners.get(ref) ?? {}) ?? Number.MAX_VALUE
+    return {
+      gatewayIndex,
+      listener,
+      parent,
+      createdMs,
+      isWaiting: gateway.waitingListeners?.includes(listener) === true,
+    }
+  })
+}
+
+/** Adds each listener to `shadowedBy` of the less specific listeners in other namespaces, whose requests it takes. */
+function recordShadowing(entries: readonly ListenerEntry[]): void {
+  // The listeners that reserve their hostname on a socket (an address and port).
+  const reserving = entries.filter(({ listener }) => listener.heldSocket !== undefined)
+  // If two listeners have the same socket and hostname, prefer the valid one. Putting it last makes it win in the map.
+  const validLast = [
+    ...reserving.filter(({ listener }) => listener.fault),
+    ...reserving.filter(({ listener }) => !listener.fault),
+  ]
+  const bySocketAndHostname = new Map(
+    validLast.map((entry) => [`${entry.listener.heldSocket} ${entry.listener.hostname}`, entry]),
   )
+  for (const { gatewayIndex, listener, parent, createdMs } of reserving)
+    for (const name of new Set(coveringHostnames(listener.hostname))) {
+      const broader = bySocketAndHostname.get(`${listener.heldSocket} ${name}`)
+      const { id, gateway, hostname } = parent
+      if (broader !== undefined && broader.parent.gateway.namespace !== gateway.namespace)
+        broader.parent.shadowedBy.push({
+          id,
+          gateway,
+          hostname,
+          createdMs,
+          isNewer: gatewayIndex > broader.gatewayIndex,
+        })
+    }
 }
 
 /** Returns copies of the Gateways in which each listener has its attached routes. */

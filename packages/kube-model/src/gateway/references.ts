@@ -48,10 +48,17 @@ export function isCoreKind(reference: GatewayReference, kind: string): boolean {
  * looking the object up, so that status does not reveal what another namespace contains.
  */
 export function checkReferenceGrant({ grants }: ReferenceContext, from: ObjectRef, to: ObjectRef): Fault | undefined {
-  const permits = ({ spec }: ReferenceGrant): boolean | undefined =>
-    spec?.from.some(
+  const permits = ({ spec }: ReferenceGrant): boolean => {
+    if (!spec) return false
+    const listsSource = spec.from.some(
       ({ group, kind, namespace }) => group === gatewayGroup && kind === from.kind && namespace === from.namespace,
-    ) && spec.to.some(({ group, kind, name = to.name }) => group === '' && kind === to.kind && name === to.name)
+    )
+    // An entry without a name covers all objects of its kind.
+    return (
+      listsSource &&
+      spec.to.some(({ group, kind, name = to.name }) => group === '' && kind === to.kind && name === to.name)
+    )
+  }
   if (from.namespace === to.namespace || grants.get(to.namespace)?.some(permits)) return undefined
   return {
     reason: 'RefNotPermitted',
@@ -67,12 +74,14 @@ export function allowsNamespace(
   owner: ObjectRef,
   namespace = '',
 ): boolean {
-  if (from !== 'Selector') return from === 'All' || (from === 'Same' && owner.namespace === namespace)
+  if (from === 'All') return true
+  if (from === 'Same') return owner.namespace === namespace
+  if (from !== 'Selector') return false
   const requirements = selector && selectorOf(selector)
   const found = snapshot.namespaces.get(namespace)
+  if (requirements === undefined || found === undefined) return false
   // The API server adds this label, so Namespaces from manifests lack it.
-  const labels = { ...found?.metadata?.labels, 'kubernetes.io/metadata.name': namespace }
-  return requirements !== undefined && found !== undefined && matchesSelector(requirements, labels)
+  return matchesSelector(requirements, { ...found.metadata?.labels, 'kubernetes.io/metadata.name': namespace })
 }
 
 /** Builds the error for a reference to an object that does not exist. */
@@ -128,7 +137,7 @@ export function resolveCaBundles(
     const why = found.data?.['ca.crt'] ? scope.options.checkCaBundle?.(found) : 'it has no ca.crt'
     return why === undefined ? found : { reason, message: `${printRef(to)} cannot be used: ${why}` }
   })
-  return { caBundles: results.filter((one): one is ConfigMap => !isFault(one)), fault: results.find(isFault) }
+  return { caBundles: results.filter((result): result is ConfigMap => !isFault(result)), fault: results.find(isFault) }
 }
 
 /** Builds the error for a list of CA references of which none is usable. */

@@ -40,8 +40,7 @@ export function createGatewayResolver(): GatewayResolver {
 
 /** Like `createGatewayResolver`, but also rejects the given listeners with a hostname conflict. */
 export function createResolverWithout(rejected: readonly TakenListener[]): GatewayResolver {
-  // The rules of each route in the previous call.
-  let before = new Map<string, ResolvedRoute['rules']>()
+  let previousRules = new Map<string, ResolvedRoute['rules']>()
   return (snapshot, options) => {
     const scope = routeScope(snapshot, options)
     const firstPass = resolveParents(scope)
@@ -51,27 +50,30 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
         .filter(({ metadata }) => options.watches?.(metadata?.namespace ?? '') ?? true)
         .map((object) => {
           const { route, listeners } = resolveRoute(scope, kind, object, (key) => byParent.get(key))
-          const rules = before.get(printRef(route.ref))
+          const rules = previousRules.get(printRef(route.ref))
           return {
             listeners,
             route: rules !== undefined && deepEqual(rules, route.rules) ? { ...route, rules } : route,
           }
         }),
     )
-    before = new Map(attached.map(({ route }) => [printRef(route.ref), route.rules]))
+    previousRules = new Map(attached.map(({ route }) => [printRef(route.ref), route.rules]))
     // Attaching the routes reveals the listeners that would take a host from an older route. If there are any, resolve
     // the Gateways a second time with those listeners rejected.
     const taken = groupBy([...attached.flatMap(takenListeners), ...rejected], ({ id }) => id)
     const { classes, gateways } =
       taken.size === 0 ? firstPass : resolveParents({ ...scope, taken: (id) => taken.get(id) ?? [] })
-    const finalListeners = new Map([...listenersByParent(gateways).values()].flat().map((one) => [one.id, one]))
-    const uses = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
-    const byListener = groupBy(uses, ({ listener }) => listener.id)
+    const allListeners = [...listenersByParent(gateways).values()].flat()
+    const finalListeners = new Map(allListeners.map((listener) => [listener.id, listener]))
+    const attachments = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
+    const byListener = groupBy(attachments, ({ listener }) => listener.id)
     // The listeners through which each Service is reached, which determine the ancestors of the BackendTLSPolicies.
-    const users = groupBy(
+    const byService = groupBy(
       scope.policies.all.length === 0
         ? []
-        : uses.flatMap(({ route, listener }) => routeServices(route.object).map((service) => ({ service, listener }))),
+        : attachments.flatMap(({ route, listener }) =>
+            routeServices(route.object).map((service) => ({ service, listener })),
+          ),
       ({ service }) => `${service.namespace}/${service.name}`,
     )
     return {
@@ -86,7 +88,7 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
       policies: withAncestors(
         scope.policies,
         gateways.map(({ ref }) => ref),
-        (service) => users.get(service)?.map(({ listener }) => listener.gateway) ?? [],
+        (service) => byService.get(service)?.map(({ listener }) => listener.gateway) ?? [],
       ),
     }
   }
@@ -100,16 +102,16 @@ export function routeScope(snapshot: GatewaySnapshot, options: ResolveOptions): 
 }
 
 /**
- * Adds its ancestor Gateways to each policy. `usersOf` returns the Gateways that have a route to a Service, given as
+ * Adds its ancestor Gateways to each policy. `gatewaysOf` returns the Gateways that have a route to a Service, given as
  * `namespace/name`.
  */
 export function withAncestors(
   { all }: TlsPolicies,
   gateways: readonly ObjectRef[],
-  usersOf: (service: string) => readonly ObjectRef[],
+  gatewaysOf: (service: string) => readonly ObjectRef[],
 ): readonly ResolvedPolicy[] {
   return all.map(({ services, ...policy }) => {
-    const users = new Set(services.flatMap((service) => usersOf(service).map(printRef)))
-    return { ...policy, ancestors: gateways.filter((ref) => users.has(printRef(ref))) }
+    const ancestorKeys = new Set(services.flatMap((service) => gatewaysOf(service).map(printRef)))
+    return { ...policy, ancestors: gateways.filter((ref) => ancestorKeys.has(printRef(ref))) }
   })
 }

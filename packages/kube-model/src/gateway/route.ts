@@ -5,7 +5,7 @@ import type { GatewayRoute } from '../objects/gateway-route.ts'
 import { type ObjectRef, refOf } from '../objects/meta.ts'
 import { attachRoute } from './attach.ts'
 import { resolveBackend, type TlsPolicies } from './backends.ts'
-import { condition, isFault, notice, unsupported } from './conditions.ts'
+import { condition, conditionIfPresent, type Fault, isFault, unsupported } from './conditions.ts'
 import { anyHostname, servedHostnames } from './hostnames.ts'
 import type { ParentListener } from './parent-listeners.ts'
 import { parentKey, type ReferenceContext, referent } from './references.ts'
@@ -32,10 +32,11 @@ export function routeHostnames({ spec }: GatewayRoute): readonly string[] {
 /** Returns the Services that a well-formed route refers to as backends, mirrors or auth services. */
 export function routeServices(route: GatewayRoute): readonly (ObjectRef & { readonly port: number | undefined })[] {
   return (route.spec?.rules ?? []).flatMap(({ filters = [], backendRefs = [] }) => {
-    const ofFilters = [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])].flatMap(
+    const allFilters = [...filters, ...backendRefs.flatMap((backendRef) => backendRef.filters ?? [])]
+    const filterBackends = allFilters.flatMap(
       ({ requestMirror, externalAuth }) => (requestMirror ?? externalAuth)?.backendRef ?? [],
     )
-    return [...backendRefs, ...ofFilters]
+    return [...backendRefs, ...filterBackends]
       .filter(({ name }) => name !== undefined)
       .map((reference) => ({
         ...referent(refOf(route), reference, 'Service'),
@@ -65,10 +66,10 @@ export function resolveRoute(
   if (attachments.every((attachment) => attachment === undefined))
     return { route: { ref, object, hostnames, rules: [], parents: [] }, listeners: [] }
   // An HTTPRoute without `rules` defaults to one rule that matches everything.
-  const written = object.spec?.rules ?? (kind === 'HTTPRoute' ? [{}] : [])
+  const specRules = object.spec?.rules ?? (kind === 'HTTPRoute' ? [{}] : [])
   const resolved = isStreamKind(kind)
-    ? resolveStreamRules(written, lookupsOf(scope, ref))
-    : resolveRules(written, lookupsOf(scope, ref), scope.options)
+    ? resolveStreamRules(specRules, lookupsOf(scope, ref))
+    : resolveRules(specRules, lookupsOf(scope, ref), scope.options)
   const listeners = [
     ...new Set(
       attachments.flatMap((attachment) => (attachment === undefined || isFault(attachment) ? [] : attachment)),
@@ -82,16 +83,16 @@ export function resolveRoute(
     sizeError === undefined
       ? resolved
       : { ...resolved, rules: [], rejection: { ...unsupported('spec', sizeError), isTooLarge: true } }
-  const parents = parentRefs.flatMap((parentRef, at) => {
-    const attachment = attachments[at]
+  const parents = parentRefs.flatMap((parentRef, index) => {
+    const attachment = attachments[index]
     if (attachment === undefined) return []
-    const fault = isFault(attachment) ? { ...attachment, path: `spec.parentRefs[${at}]` } : rejection
+    const error = isFault(attachment) ? { ...attachment, path: `spec.parentRefs[${index}]` } : rejection
     return {
       parentRef,
       conditions: [
-        condition('Accepted', fault),
+        condition('Accepted', error),
         condition('ResolvedRefs', unresolved),
-        ...notice('PartiallyInvalid', fault ? undefined : dropped),
+        ...conditionIfPresent('PartiallyInvalid', error ? undefined : dropped),
       ],
     }
   })
@@ -103,9 +104,12 @@ export function resolveRoute(
   }
 }
 
+function rejectExtensions(): Fault {
+  return { reason: 'InvalidKind', message: 'ExtensionRef filters are not supported' }
+}
+
 function lookupsOf(scope: RouteScope, route: ObjectRef): RuleLookups {
-  const { checkExtensions = () => ({ reason: 'InvalidKind', message: 'ExtensionRef filters are not supported' }) } =
-    scope.options
+  const { checkExtensions = rejectExtensions } = scope.options
   return {
     backend: (reference, extensions = []) => {
       const isUnverified = extensions.length > 0 && scope.options.skipsVerification?.(route.namespace ?? '', extensions)

@@ -38,30 +38,28 @@ export interface RouteRules {
 const noFilters = combineFilters([], () => undefined)
 
 /** Resolves the rules of an HTTPRoute or GRPCRoute. */
-export function resolveRules(written: readonly RouteRule[], lookups: RuleLookups, options: ResolveOptions): RouteRules {
-  const invalid: Fault[] = []
+export function resolveRules(
+  specRules: readonly RouteRule[],
+  lookups: RuleLookups,
+  options: ResolveOptions,
+): RouteRules {
+  const ruleErrors: Fault[] = []
   const unresolved: Fault[] = []
-  const rules = written.flatMap((rule, index): readonly ResolvedRule[] => {
+  const rules = specRules.flatMap((rule, index): readonly ResolvedRule[] => {
     const field = `spec.rules[${index}]`
     const results = (rule.matches?.length ? rule.matches : [{}]).map((match, at) =>
       resolveMatch(match, `${field}.matches[${at}]`, options.checkRegex),
     )
-    const matches = results.filter((one): one is ResolvedMatch => !isFault(one))
-    const fault = results.find(isFault) ?? validateRule(rule, matches, field, options)
-    if (fault !== undefined) {
-      invalid.push(fault)
+    const matches = results.filter((result): result is ResolvedMatch => !isFault(result))
+    const error = results.find(isFault) ?? validateRule(rule, matches, field, options)
+    if (error !== undefined) {
+      ruleErrors.push(error)
       // If the rule may restrict access, fail its requests. Dropping it would pass them to a less specific rule without
       // that restriction.
       const mustDeny = [rule, ...(rule.backendRefs ?? [])].some(({ filters }) => filters?.some(mayProtect))
-      return mustDeny
-        ? [
-            {
-              index,
-              matches,
-              targets: [{ weight: 1, filters: noFilters, failure: fault.message, isUnsupported: true }],
-            },
-          ]
-        : []
+      if (!mustDeny) return []
+      const failing = { weight: 1, filters: noFilters, failure: error.message, isUnsupported: true }
+      return [{ index, matches, targets: [failing] }]
     }
     const { timeouts, retry } = rule
     return [
@@ -76,33 +74,34 @@ export function resolveRules(written: readonly RouteRule[], lookups: RuleLookups
     ]
   })
   // The API requires that a route with an unsupported backoff is not accepted.
-  const backoff = invalid.find(({ path }) => path?.endsWith('.retry.backoff'))
-  const isRejected = invalid.length === written.length || backoff !== undefined
-  return {
-    // A rejected route keeps only the rules that fail all their requests, such as those that must deny access.
-    rules: isRejected ? rules.filter(({ targets }) => targets.every(({ failure }) => failure !== undefined)) : rules,
-    rejection: isRejected ? (backoff ?? invalid[0]) : undefined,
-    // The API requires the message to start with "Dropped Rule".
-    dropped: isRejected
-      ? undefined
-      : invalid[0] && {
-          ...invalid[0],
-          message: `Dropped Rule: ${invalid.map(({ path, message }) => `${path}: ${message}`).join('; ')}`,
-        },
-    // Report a missing object only if there is no other kind of error.
-    unresolved: unresolved.find(({ isMissing }) => !isMissing) ?? unresolved[0],
-  }
+  const backoff = ruleErrors.find(({ path }) => path?.endsWith('.retry.backoff'))
+  // Report a missing object only if there is no other kind of error.
+  const referenceError = unresolved.find(({ isMissing }) => !isMissing) ?? unresolved[0]
+  const isRejected = ruleErrors.length === specRules.length || backoff !== undefined
+  if (!isRejected)
+    return { rules, rejection: undefined, dropped: droppedRulesError(ruleErrors), unresolved: referenceError }
+  // A rejected route keeps only the rules that fail all their requests, such as those that must deny access.
+  const failingRules = rules.filter(({ targets }) => targets.every(({ failure }) => failure !== undefined))
+  return { rules: failingRules, rejection: backoff ?? ruleErrors[0], dropped: undefined, unresolved: referenceError }
+}
+
+function droppedRulesError(ruleErrors: readonly Fault[]): Fault | undefined {
+  const [first] = ruleErrors
+  if (first === undefined) return undefined
+  const details = ruleErrors.map(({ path, message }) => `${path}: ${message}`).join('; ')
+  // The API requires the message to start with "Dropped Rule".
+  return { ...first, message: `Dropped Rule: ${details}` }
 }
 
 /**
  * Resolves the rules of a TLSRoute, TCPRoute or UDPRoute, which have only backends. Older API versions allow more than
  * one rule.
  */
-export function resolveStreamRules(written: readonly RouteRule[], lookups: RuleLookups): RouteRules {
+export function resolveStreamRules(specRules: readonly RouteRule[], lookups: RuleLookups): RouteRules {
   const unresolved: Fault[] = []
-  const rules = written.map(({ backendRefs = [] }, index) => {
-    const plain = { backendRefs: backendRefs.map(({ filters: _, ...reference }) => reference) }
-    return { index, matches: [], targets: targetsOf(plain, `spec.rules[${index}]`, lookups, unresolved) }
+  const rules = specRules.map(({ backendRefs = [] }, index) => {
+    const withoutFilters = { backendRefs: backendRefs.map(({ filters: _, ...reference }) => reference) }
+    return { index, matches: [], targets: targetsOf(withoutFilters, `spec.rules[${index}]`, lookups, unresolved) }
   })
   return { rules, rejection: undefined, dropped: undefined, unresolved: unresolved[0] }
 }
@@ -115,21 +114,22 @@ function validateRule(
 ): Fault | undefined {
   const { retryCodes } = options
   const { filters = [], backendRefs = [], timeouts, retry } = rule
-  const duration = [timeouts?.request, timeouts?.backendRequest].find(
+  const invalidDuration = [timeouts?.request, timeouts?.backendRequest].find(
     (text) => text !== undefined && !/^(\d{1,5}(h|m|s|ms)){1,4}$/.test(text),
   )
-  if (duration !== undefined) return unsupported(`${field}.timeouts`, `${quoteFound(duration)} is not a valid duration`)
+  if (invalidDuration !== undefined)
+    return unsupported(`${field}.timeouts`, `${quoteFound(invalidDuration)} is not a valid duration`)
   if (rule.sessionPersistence !== undefined)
     return unsupported(`${field}.sessionPersistence`, 'sessionPersistence is not supported')
   if (retry?.backoff !== undefined) return unsupported(`${field}.retry.backoff`, 'retry.backoff is not supported')
   if (retryCodes !== undefined && retry?.codes?.some((code) => !retryCodes.includes(code)))
     return unsupported(`${field}.retry.codes`, `only ${retryCodes.join(', ')} can be retried`)
-  // Counts the rule's filters together with those of each backendRef. The empty first entry covers a rule without
-  // backendRefs.
-  const hasTwoAuthFilters = [{ filters: [] }, ...backendRefs].some(
-    (one) => [...filters, ...(one.filters ?? [])].filter(({ externalAuth }) => externalAuth).length > 1,
+  // A request passes through the rule's filters and those of one backendRef.
+  const maxBackendAuthFilters = Math.max(
+    0,
+    ...backendRefs.map((backendRef) => countAuthFilters(backendRef.filters ?? [])),
   )
-  if (hasTwoAuthFilters)
+  if (countAuthFilters(filters) + maxBackendAuthFilters > 1)
     return {
       reason: 'IncompatibleFilters',
       path: field,
@@ -138,9 +138,46 @@ function validateRule(
   return (
     validateFilters(filters, matches, `${field}.filters`, options) ??
     backendRefs
-      .map((one, at) => validateFilters(one.filters ?? [], matches, `${field}.backendRefs[${at}].filters`, options))
+      .map((backendRef, at) =>
+        validateFilters(backendRef.filters ?? [], matches, `${field}.backendRefs[${at}].filters`, options),
+      )
       .find(isFault)
   )
+}
+
+function countAuthFilters(filters: readonly RouteFilter[]): number {
+  return filters.filter(({ externalAuth }) => externalAuth).length
+}
+
+const unsupportedMirror: Fault = {
+  reason: 'UnsupportedProtocol',
+  message: 'requests can be mirrored only to plain HTTP/1.1 backends',
+}
+
+/** Resolves a list of filters. `onMirrorError` receives the error of each mirror that is dropped. */
+function resolveFilters(
+  specFilters: readonly RouteFilter[],
+  lookups: RuleLookups,
+  onMirrorError: (error: Fault) => void,
+): ResolvedFilters | Fault {
+  const filters = combineFilters(specFilters, (reference) => {
+    const backend = lookups.backend(reference)
+    if (isFault(backend)) onMirrorError(backend)
+    else if (backend.isHttp2 || backend.tls !== undefined) onMirrorError(unsupportedMirror)
+    else return backend
+    return undefined
+  })
+  const extensionError = filters.extensions.length === 0 ? undefined : lookups.extensions(filters.extensions)
+  if (extensionError !== undefined) return extensionError
+  const authIndex = specFilters.findIndex((filter) => filter.externalAuth)
+  const authFilter = specFilters[authIndex]?.externalAuth
+  if (authFilter === undefined) return filters
+  const externalAuth = resolveAuth(authFilter, lookups.backend)
+  if (isFault(externalAuth)) return externalAuth
+  if (authIndex === 0) return { ...filters, externalAuth }
+  // Filters run in order, so record the effect of those that precede ExternalAuth.
+  const { requestHeaders, redirect, rewrite } = combineFilters(specFilters.slice(0, authIndex), () => undefined)
+  return { ...filters, externalAuth: { ...externalAuth, before: { requestHeaders, redirect, rewrite } } }
 }
 
 /**
@@ -148,71 +185,46 @@ function validateRule(
  * `unresolved`.
  */
 function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresolved: Fault[]): readonly RuleTarget[] {
-  const report = (fault: Fault, part: string): Pick<RuleTarget, 'failure' | 'isUnsupported' | 'lacksGrant'> => {
-    unresolved.push({ ...fault, path: `${field}.${part}` })
+  const recordFailure = (error: Fault, part: string): Pick<RuleTarget, 'failure' | 'isUnsupported' | 'lacksGrant'> => {
+    unresolved.push({ ...error, path: `${field}.${part}` })
     return {
-      failure: fault.message,
-      isUnsupported: fault.reason === 'InvalidKind',
-      ...(fault.ungranted && { lacksGrant: true }),
+      failure: error.message,
+      isUnsupported: error.reason === 'InvalidKind',
+      ...(error.ungranted && { lacksGrant: true }),
     }
   }
-  const mirrorBackend = (reference: GatewayReference): ServiceBackend | undefined => {
-    const backend = lookups.backend(reference)
-    if (!isFault(backend) && !backend.isHttp2 && backend.tls === undefined) return backend
-    report(
-      isFault(backend)
-        ? backend
-        : { reason: 'UnsupportedProtocol', message: 'requests can be mirrored only to plain HTTP/1.1 backends' },
-      'filters',
-    )
-    return undefined
-  }
-  const resolveFilters = (written: readonly RouteFilter[]): ResolvedFilters | Fault => {
-    const filters = combineFilters(written, mirrorBackend)
-    const fault = filters.extensions.length === 0 ? undefined : lookups.extensions(filters.extensions)
-    const filter = written.find((one) => one.externalAuth)?.externalAuth
-    if (fault !== undefined || filter === undefined) return fault ?? filters
-    const externalAuth = resolveAuth(filter, lookups.backend)
-    if (isFault(externalAuth)) return externalAuth
-    // Filters run in order, so record the effect of those that precede ExternalAuth.
-    const earlier = written.slice(
-      0,
-      written.findIndex((one) => one.externalAuth),
-    )
-    const { requestHeaders, redirect, rewrite } = combineFilters(earlier, () => undefined)
-    const order = earlier.length === 0 ? {} : { before: { requestHeaders, redirect, rewrite } }
-    return { ...filters, externalAuth: { ...externalAuth, ...order } }
-  }
+  const filtersOf = (specFilters: readonly RouteFilter[]): ResolvedFilters | Fault =>
+    resolveFilters(specFilters, lookups, (error) => recordFailure(error, 'filters'))
   // The rule's own filters are resolved once, for all backendRefs that add none.
-  let shared: ResolvedFilters | Fault | undefined
+  let cachedRuleFilters: ResolvedFilters | Fault | undefined
   const ruleFilters = (): ResolvedFilters | Fault => {
-    shared ??= rule.filters?.length ? resolveFilters(rule.filters) : noFilters
-    return shared
+    cachedRuleFilters ??= rule.filters?.length ? filtersOf(rule.filters) : noFilters
+    return cachedRuleFilters
   }
-  const target = (
+  const buildTarget = (
     weight: number,
     backendFilters: readonly RouteFilter[],
     outcome: Omit<RuleTarget, 'weight' | 'filters'>,
   ): RuleTarget => {
     const filters =
-      backendFilters.length === 0 ? ruleFilters() : resolveFilters([...(rule.filters ?? []), ...backendFilters])
-    if (isFault(filters)) return { weight, filters: noFilters, ...report(filters, 'filters') }
+      backendFilters.length === 0 ? ruleFilters() : filtersOf([...(rule.filters ?? []), ...backendFilters])
+    if (isFault(filters)) return { weight, filters: noFilters, ...recordFailure(filters, 'filters') }
     // A redirect answers the request itself, so the backend or its failure does not matter.
     return filters.redirect === undefined ? { weight, filters, ...outcome } : { weight, filters }
   }
   const targets = (rule.backendRefs ?? [])
     .map((reference, at) => {
-      const written = [...(rule.filters ?? []), ...(reference.filters ?? [])]
-      const backend = lookups.backend(
-        reference,
-        written.flatMap(({ extensionRef }) => extensionRef ?? []),
-      )
-      return target(
+      const allFilters = [...(rule.filters ?? []), ...(reference.filters ?? [])]
+      const extensions = allFilters.flatMap(({ extensionRef }) => extensionRef ?? [])
+      const backend = lookups.backend(reference, extensions)
+      return buildTarget(
         reference.weight ?? 1,
         reference.filters ?? [],
-        isFault(backend) ? report(backend, `backendRefs[${at}]`) : { backend },
+        isFault(backend) ? recordFailure(backend, `backendRefs[${at}]`) : { backend },
       )
     })
     .filter(({ weight }) => weight > 0)
-  return targets.length > 0 ? targets : [target(1, [], { failure: 'the rule has no backendRef with a weight above 0' })]
+  return targets.length > 0
+    ? targets
+    : [buildTarget(1, [], { failure: 'the rule has no backendRef with a weight above 0' })]
 }

@@ -153,15 +153,15 @@ export interface SchemaFault {
   readonly message: string
 }
 
-const checked = new WeakMap<KubeObject, readonly SchemaFault[]>()
+const errorCache = new WeakMap<KubeObject, readonly SchemaFault[]>()
 
 /** Checks an object's name and spec against its CRD's structure. The CEL validation rules are not evaluated. */
 export function gatewaySchemaFaults(
   kind: GatewayKind,
   object: KubeObject & { readonly spec?: unknown },
 ): readonly SchemaFault[] {
-  const errors = checked.get(object) ?? [...checkNames(object), ...check(object.spec, specs[kind], 'spec')]
-  checked.set(object, errors)
+  const errors = errorCache.get(object) ?? [...checkNames(object), ...check(object.spec, specs[kind], 'spec')]
+  errorCache.set(object, errors)
   return errors
 }
 
@@ -169,8 +169,8 @@ export function gatewaySchemaFaults(
 export function wellFormed<T extends KubeObject>(kind: GatewayKind, objects: Iterable<T> = []): readonly T[] {
   return [...objects]
     .filter((object) => gatewaySchemaFaults(kind, object).every(({ reason }) => reason !== 'Malformed'))
-    .map((object) => ({ object, ageMs: creationTimeMs(object) ?? Number.MAX_VALUE, key: keyOf(object) }))
-    .sort((a, b) => a.ageMs - b.ageMs || compareText(a.key, b.key))
+    .map((object) => ({ object, createdMs: creationTimeMs(object) ?? Number.MAX_VALUE, key: keyOf(object) }))
+    .sort((a, b) => a.createdMs - b.createdMs || compareText(a.key, b.key))
     .map(({ object }) => object)
 }
 
@@ -187,16 +187,11 @@ function checkNames({ metadata }: KubeObject): readonly SchemaFault[] {
 }
 
 function check(value: unknown, shape: Shape, path: string): readonly SchemaFault[] {
-  const expect = (holds: boolean, what: string): readonly SchemaFault[] =>
-    holds
-      ? []
-      : [
-          {
-            reason: 'Malformed',
-            path,
-            message: `expected ${what}, found ${value === undefined ? 'nothing' : quoteFound(value)}`,
-          },
-        ]
+  const expect = (isValid: boolean, expected: string): readonly SchemaFault[] => {
+    if (isValid) return []
+    const found = value === undefined ? 'nothing' : quoteFound(value)
+    return [{ reason: 'Malformed', path, message: `expected ${expected}, found ${found}` }]
+  }
   if (shape === 'any') return []
   if (shape === 'integer') return expect(Number.isInteger(value) && Number(value) >= 0, 'a non-negative integer')
   if (typeof shape === 'string') return expect(typeof value === shape, `a ${shape}`)
@@ -204,8 +199,8 @@ function check(value: unknown, shape: Shape, path: string): readonly SchemaFault
     return expect(typeof value === 'string' && shape.test(value), `a string that matches ${shape.source}`)
   if (Array.isArray(shape)) {
     if (!Array.isArray(value)) return expect(false, 'a list')
-    const [item, limit] = shape
-    const errors = value.flatMap((one, at) => check(one, item, `${path}[${at}]`))
+    const [itemShape, limit] = shape
+    const errors = value.flatMap((item, at) => check(item, itemShape, `${path}[${at}]`))
     if (value.length > limit)
       errors.push({ reason: 'TooMany', path, message: `expected at most ${limit} items, found ${value.length}` })
     return errors

@@ -3,7 +3,7 @@
 // and the newer listener is rejected. Otherwise the route gets a condition that reports the loss. Called by resolve.ts.
 
 import { creationTimeMs, printRef } from '../objects/meta.ts'
-import { lostHostCondition, notice } from './conditions.ts'
+import { conditionIfPresent, lostHostCondition } from './conditions.ts'
 import { anyHostname, hostnamesIntersect, servedHostnames } from './hostnames.ts'
 import type { ParentListener, ShadowingListener } from './parent-listeners.ts'
 import { parentKey, type TakenListener } from './references.ts'
@@ -16,9 +16,11 @@ export function takenListeners({ route, listeners }: AttachedRoute): readonly Ta
   return listeners.flatMap((listener) =>
     overlaps(route, listener)
       // A route without a hostname is not protected, or it would block every other namespace on the address.
-      .filter(({ hostname, rival }) => hostname !== anyHostname && rival.isNewer && createdMs() <= rival.createdMs)
-      .map(({ hostname, rival }) => ({
-        id: rival.id,
+      .filter(({ hostname }) => hostname !== anyHostname)
+      // Both the route and its Gateway must be the older ones.
+      .filter(({ shadowing }) => shadowing.isNewer && createdMs() <= shadowing.createdMs)
+      .map(({ hostname, shadowing }) => ({
+        id: shadowing.id,
         message: `the older ${printRef(listener.gateway)} serves ${hostname} on the same address and port`,
       })),
   )
@@ -29,32 +31,32 @@ export function takenListeners({ route, listeners }: AttachedRoute): readonly Ta
  * requests for the route's hosts.
  */
 export function withLostHosts(route: ResolvedRoute, listeners: readonly ParentListener[]): ResolvedRoute {
-  if (listeners.every(({ shadowedBy: rivals }) => rivals.length === 0)) return route
+  if (listeners.every(({ shadowedBy }) => shadowedBy.length === 0)) return route
   const parents = route.parents.map((parent) => {
     const [lost] = listeners
       .filter(({ ref }) => printRef(ref) === parentKey(route.ref, parent.parentRef))
       .flatMap((listener) => overlaps(route, listener))
-    const fault = lost && {
+    const conflict = lost && {
       reason: 'HostnameConflict',
       path: 'spec.hostnames',
-      message: `${printRef(lost.rival.gateway)} has a more specific listener for ${lost.rival.hostname} on the same address and port`,
+      message: `${printRef(lost.shadowing.gateway)} has a more specific listener for ${lost.shadowing.hostname} on the same address and port`,
     }
-    return { ...parent, conditions: [...parent.conditions, ...notice(lostHostCondition, fault)] }
+    return { ...parent, conditions: [...parent.conditions, ...conditionIfPresent(lostHostCondition, conflict)] }
   })
   return { ...route, parents }
 }
 
 /**
- * Returns each hostname that the route serves on the listener, paired with each `rival` that overlaps it. A rival is a
- * more specific listener on the same address and port, from a Gateway in another namespace.
+ * Returns each hostname that the route serves on the listener, paired with each shadowing listener that overlaps it:
+ * a more specific one on the same address and port, from a Gateway in another namespace.
  */
 function overlaps(
   { hostnames }: ResolvedRoute,
   listener: ParentListener,
-): readonly { readonly hostname: string; readonly rival: ShadowingListener }[] {
-  return listener.shadowedBy.flatMap((rival) =>
+): readonly { readonly hostname: string; readonly shadowing: ShadowingListener }[] {
+  return listener.shadowedBy.flatMap((shadowing) =>
     servedHostnames(hostnames, listener.hostname)
-      .filter((hostname) => hostnamesIntersect(hostname, rival.hostname))
-      .map((hostname) => ({ hostname, rival })),
+      .filter((hostname) => hostnamesIntersect(hostname, shadowing.hostname))
+      .map((hostname) => ({ hostname, shadowing })),
   )
 }

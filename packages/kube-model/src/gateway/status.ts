@@ -104,112 +104,138 @@ export function* gatewayStatusUpdates(
   current: GatewaySnapshot,
   options: StatusOptions,
 ): Generator<StatusUpdate> {
-  const update = (
-    { ref, object }: Pick<Resolved<KubeObject>, 'ref' | 'object'>,
-    build: (stored: StoredStatus, merge: Merge) => object,
-  ): readonly StatusUpdate[] => {
-    const kind = ref.kind as GatewayKind
-    const latest: (KubeObject & { readonly status?: StoredStatus }) | undefined = current[gatewayKinds[kind]]?.get(
-      ref.name,
-      ref.namespace,
-    )
-    const { uid, generation } = object.metadata ?? {}
-    if (latest === undefined || latest.metadata?.uid !== uid || latest.metadata?.generation !== generation) return []
-    const stored = latest.status ?? {}
-    const status = { ...stored, ...build(stored, conditionMerger(generation, options.now)) }
-    return deepEqual(stored, status) ? [] : [{ kind, object: { ...latest, status } }]
-  }
   const supportedFeatures = [...options.supportedFeatures].sort().map((name) => ({ name }))
-  for (const one of resolution.classes)
-    yield* update(one, (stored, merge) => ({ conditions: merge(stored, one.conditions), supportedFeatures }))
-  // Gateway conditions have no `controllerName`, so the message includes it. That identifies this controller's Gateways
-  // after their class has been deleted.
-  const programmed = { ...condition('Programmed'), message: `programmed by ${options.controllerName}` }
-  // Mark the Gateways that this controller programmed and whose class no longer exists as pending.
-  for (const object of current.gateways ?? []) {
-    const className = object.spec?.gatewayClassName ?? ''
-    const { conditions = [], listeners } = (object as { readonly status?: StoredStatus }).status ?? {}
-    const isOrphan = current.gatewayClasses !== undefined && current.gatewayClasses.get(className) === undefined
-    if (!isOrphan || !conditions.some(({ message }) => message === programmed.message)) continue
-    const fault = { reason: 'Pending', message: `GatewayClass ${className} does not exist` }
-    yield* update({ ref: refOf(object, 'Gateway'), object }, (stored, merge) => ({
-      conditions: merge(stored, [condition('Accepted', fault), condition('Programmed', fault)]),
-      listeners: listeners?.map((one) => ({ ...one, conditions: merge(one, [condition('Programmed', fault)]) })),
+  const context: UpdateContext = { current, options }
+  for (const gatewayClass of resolution.classes)
+    yield* updateIfChanged(context, gatewayClass, (stored, merge) => ({
+      conditions: merge(stored, gatewayClass.conditions),
+      supportedFeatures,
     }))
-  }
-  for (const gateway of resolution.gateways) {
-    const progress = options.progressOf(gateway)
-    if (progress === undefined) continue
-    const { addresses, fault, notices = [] } = progress
-    const attached = gateway.listenerSets.filter(({ conditions }) => isTrue(conditions, 'Accepted')).length
-    const rejection = gateway.conditions.find(
-      ({ type, status, reason }) => type === 'Accepted' && status === 'False' && reason !== 'ListenersNotValid',
-    )
-    const invalid = gateway.listeners.every((one) => one.fault)
-      ? { reason: 'Invalid', message: rejection?.message ?? 'no listener is valid' }
-      : undefined
-    const statusOf = (
-      { ref, conditions }: Resolved<KubeObject>,
-      own: Fault | undefined,
-      stored: StoredStatus,
-      merge: Merge,
-    ): object => ({
-      conditions: merge(stored, [
-        ...conditions,
-        (own ?? fault) ? condition('Programmed', own ?? fault) : programmed,
-        ...(ref === gateway.ref ? notices : []),
-      ]),
-      listeners: gateway.listeners
-        .filter((one) => one.ref === ref)
-        .map((one) => listenerStatus(one, fault, stored, merge)),
-    })
-    yield* update(gateway, (stored, merge) => ({
-      ...statusOf(gateway, invalid, stored, merge),
-      // The CRD allows at most 16 addresses.
-      addresses: addresses.length === 0 ? undefined : addresses.slice(0, 16),
-      attachedListenerSets: current.listenerSets && attached,
-    }))
-    for (const set of gateway.listenerSets)
-      yield* update(set, (stored, merge) =>
-        statusOf(
-          set,
-          set.conditions.find(({ status }) => status === 'False'),
-          stored,
-          merge,
-        ),
-      )
-  }
+  yield* orphanUpdates(context)
+  for (const gateway of resolution.gateways) yield* gatewayUpdates(context, gateway)
   for (const policy of resolution.policies) {
     const wanted = policy.ancestors.map((ref) => ({
       ancestorRef: { group: gatewayGroup, ...ref },
       conditions: policy.conditions,
     }))
-    yield* update(policy, (stored, merge) => ({
+    yield* updateIfChanged(context, policy, (stored, merge) => ({
       // The CRD allows at most 16 ancestors.
       ancestors: mergeEntries(stored.ancestors, wanted, options, merge)?.slice(0, 16),
     }))
   }
   // Update the newest routes first, because a user is most likely waiting for those.
   for (const route of resolution.routes.toReversed())
-    yield* update(route, (stored, merge) => ({ parents: mergeEntries(stored.parents, route.parents, options, merge) }))
+    yield* updateIfChanged(context, route, (stored, merge) => ({
+      parents: mergeEntries(stored.parents, route.parents, options, merge),
+    }))
+}
+
+interface UpdateContext {
+  readonly current: GatewaySnapshot
+  readonly options: StatusOptions
+}
+
+/** Returns one update, or none if the fields that `build` returns are already stored or the object has changed. */
+function updateIfChanged(
+  { current, options }: UpdateContext,
+  { ref, object }: Pick<Resolved<KubeObject>, 'ref' | 'object'>,
+  build: (stored: StoredStatus, merge: Merge) => object,
+): readonly StatusUpdate[] {
+  const kind = ref.kind as GatewayKind
+  const collection = current[gatewayKinds[kind]]
+  const latest: (KubeObject & { readonly status?: StoredStatus }) | undefined = collection?.get(ref.name, ref.namespace)
+  if (latest === undefined) return []
+  const { uid, generation } = object.metadata ?? {}
+  if (latest.metadata?.uid !== uid || latest.metadata?.generation !== generation) return []
+  const stored = latest.status ?? {}
+  const status = { ...stored, ...build(stored, conditionMerger(generation, options.now)) }
+  return deepEqual(stored, status) ? [] : [{ kind, object: { ...latest, status } }]
+}
+
+// Gateway conditions have no `controllerName`, so the message includes it. That identifies this controller's Gateways
+// after their class has been deleted.
+function programmedCondition({ controllerName }: StatusOptions): Condition {
+  return { ...condition('Programmed'), message: `programmed by ${controllerName}` }
+}
+
+/** Marks as pending the Gateways that this controller programmed and whose class no longer exists. */
+function* orphanUpdates(context: UpdateContext): Generator<StatusUpdate> {
+  const { gateways = [], gatewayClasses } = context.current
+  const programmed = programmedCondition(context.options)
+  for (const object of gateways) {
+    const className = object.spec?.gatewayClassName ?? ''
+    const { conditions = [], listeners } = (object as { readonly status?: StoredStatus }).status ?? {}
+    const isOrphan = gatewayClasses !== undefined && gatewayClasses.get(className) === undefined
+    if (!isOrphan || !conditions.some(({ message }) => message === programmed.message)) continue
+    const pending = { reason: 'Pending', message: `GatewayClass ${className} does not exist` }
+    yield* updateIfChanged(context, { ref: refOf(object, 'Gateway'), object }, (stored, merge) => ({
+      conditions: merge(stored, [condition('Accepted', pending), condition('Programmed', pending)]),
+      listeners: listeners?.map((listener) => ({
+        ...listener,
+        conditions: merge(listener, [condition('Programmed', pending)]),
+      })),
+    }))
+  }
+}
+
+/** Yields the updates of a Gateway and its ListenerSets. */
+function* gatewayUpdates(context: UpdateContext, gateway: ResolvedGateway): Generator<StatusUpdate> {
+  const progress = context.options.progressOf(gateway)
+  if (progress === undefined) return
+  const { addresses, fault: dataPlaneError, notices = [] } = progress
+  const statusOf = (
+    { ref, conditions }: Resolved<KubeObject>,
+    specError: Fault | undefined,
+    stored: StoredStatus,
+    merge: Merge,
+  ): object => {
+    const error = specError ?? dataPlaneError
+    const programmed = error ? condition('Programmed', error) : programmedCondition(context.options)
+    return {
+      conditions: merge(stored, [...conditions, programmed, ...(ref === gateway.ref ? notices : [])]),
+      listeners: gateway.listeners
+        .filter((listener) => listener.ref === ref)
+        .map((listener) => listenerStatus(listener, dataPlaneError, stored, merge)),
+    }
+  }
+  const acceptedSets = gateway.listenerSets.filter(({ conditions }) => isTrue(conditions, 'Accepted'))
+  yield* updateIfChanged(context, gateway, (stored, merge) => ({
+    ...statusOf(gateway, invalidGatewayError(gateway), stored, merge),
+    // The CRD allows at most 16 addresses.
+    addresses: addresses.length === 0 ? undefined : addresses.slice(0, 16),
+    attachedListenerSets: context.current.listenerSets && acceptedSets.length,
+  }))
+  for (const set of gateway.listenerSets) {
+    const setError = set.conditions.find(({ status }) => status === 'False')
+    yield* updateIfChanged(context, set, (stored, merge) => statusOf(set, setError, stored, merge))
+  }
+}
+
+/** Returns an error if none of the Gateway's listeners can serve traffic. */
+function invalidGatewayError({ conditions, listeners }: ResolvedGateway): Fault | undefined {
+  if (listeners.some((listener) => !listener.fault)) return undefined
+  const rejection = conditions.find(
+    ({ type, status, reason }) => type === 'Accepted' && status === 'False' && reason !== 'ListenersNotValid',
+  )
+  return { reason: 'Invalid', message: rejection?.message ?? 'no listener is valid' }
 }
 
 function listenerStatus(
   { object: { name }, supportedKinds, routes, conditions, fault }: ResolvedListener,
-  pending: Fault | undefined,
+  dataPlaneError: Fault | undefined,
   stored: StoredStatus,
   merge: Merge,
 ): object {
-  const invalid = fault && (isTrue(conditions, 'Conflicted') ? fault : { ...fault, reason: 'Invalid' })
+  let notProgrammed: Fault | undefined
+  if (fault) notProgrammed = isTrue(conditions, 'Conflicted') ? fault : { ...fault, reason: 'Invalid' }
+  else if (dataPlaneError) notProgrammed = { ...dataPlaneError, reason: 'Pending' }
+  const acceptedRoutes = routes.filter(({ parents }) => parents.some((parent) => isTrue(parent.conditions, 'Accepted')))
+  const storedListener = stored.listeners?.find((listener) => listener.name === name)
   return {
     name,
     supportedKinds: supportedKinds.map((kind) => ({ group: gatewayGroup, kind })),
-    attachedRoutes: routes.filter(({ parents }) => parents.some((parent) => isTrue(parent.conditions, 'Accepted')))
-      .length,
-    conditions: merge(
-      stored.listeners?.find((one) => one.name === name),
-      [...conditions, condition('Programmed', invalid ?? (pending && { ...pending, reason: 'Pending' }))],
-    ),
+    attachedRoutes: acceptedRoutes.length,
+    conditions: merge(storedListener, [...conditions, condition('Programmed', notProgrammed)]),
   }
 }
 
@@ -221,7 +247,8 @@ function conditionMerger(observedGeneration: number | undefined, now: string): M
       reason,
       message,
       observedGeneration,
-      lastTransitionTime: stored.find((one) => one.type === type && one.status === status)?.lastTransitionTime ?? now,
+      lastTransitionTime:
+        stored.find((candidate) => candidate.type === type && candidate.status === status)?.lastTransitionTime ?? now,
     }))
     return replaceOwn(
       stored,
@@ -247,7 +274,7 @@ function mergeEntries(
     ...entry,
     controllerName,
     conditions: merge(
-      stored?.find((one) => isOwn(one) && isSame(one, entry)),
+      stored?.find((candidate) => isOwn(candidate) && isSame(candidate, entry)),
       entry.conditions,
     ),
   }))
@@ -267,7 +294,7 @@ function replaceOwn<T>(
   const unmatched = [...own]
   const kept = stored.flatMap((item) => {
     if (!isOwn(item)) return [item]
-    const at = unmatched.findIndex((one) => isSame(one, item))
+    const at = unmatched.findIndex((candidate) => isSame(candidate, item))
     return at < 0 ? [] : unmatched.splice(at, 1)
   })
   return [...kept, ...unmatched]

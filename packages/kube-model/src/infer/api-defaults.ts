@@ -39,7 +39,8 @@ function namespaceDefaults({ metadata, ...rest }: KubeObject): KubeObject {
 
 function serviceDefaults(service: Service): Service {
   const spec = withoutZeros(service.spec ?? {})
-  const { type = 'ClusterIP', clusterIP, clusterIPs = clusterIP === undefined ? undefined : [clusterIP] } = spec
+  const { type = 'ClusterIP', clusterIP } = spec
+  const clusterIPs = spec.clusterIPs ?? (clusterIP === undefined ? undefined : [clusterIP])
   // `Object.assign` is used because Node 20 is slow to add fields to the result of a spread, and to read them
   // afterwards.
   const ports = spec.ports?.map((port) =>
@@ -49,12 +50,12 @@ function serviceDefaults(service: Service): Service {
       targetPort: port.targetPort || port.port,
     }),
   )
-  const isAddressed = clusterIPs !== undefined && clusterIPs[0] !== 'None' && clusterIPs[0] !== ''
-  const families = isAddressed ? clusterIPs.map((ip) => (ip.includes(':') ? 'IPv6' : 'IPv4')) : undefined
-  const first = clusterIP ?? clusterIPs?.[0]
+  const hasClusterIp = clusterIPs !== undefined && clusterIPs[0] !== 'None' && clusterIPs[0] !== ''
+  const families = hasClusterIp ? clusterIPs.map((ip) => (ip.includes(':') ? 'IPv6' : 'IPv4')) : undefined
+  const primaryIp = clusterIP ?? clusterIPs?.[0]
   const filled: { -readonly [key in keyof typeof spec]: (typeof spec)[key] } = Object.assign({}, spec, { type })
   if (ports !== undefined) filled.ports = ports
-  if (first !== undefined) filled.clusterIP = first
+  if (primaryIp !== undefined) filled.clusterIP = primaryIp
   if (clusterIPs !== undefined) filled.clusterIPs = clusterIPs
   if (families !== undefined) filled.ipFamilies ??= families
   return { ...service, spec: filled }

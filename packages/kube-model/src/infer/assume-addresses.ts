@@ -32,7 +32,9 @@ function needsAddress({ spec = {} }: Service): boolean {
 function withAddresses(service: Service, used: Set<string>): Service {
   const { spec = {} } = service
   const families = familiesOf(spec)
-  const clusterIPs = families.map((family) => addressOf(keyOf(service), used, family === 'IPv6' ? ipv6Of : ipv4Of))
+  const clusterIPs = families.map((family) =>
+    allocateAddress(keyOf(service), used, family === 'IPv6' ? ipv6Of : ipv4Of),
+  )
   return { ...service, spec: { ...spec, clusterIP: clusterIPs[0] ?? '', clusterIPs, ipFamilies: families } }
 }
 
@@ -42,13 +44,14 @@ export function familiesOf(spec: NonNullable<Service['spec']>): readonly string[
   return spec.ipFamilyPolicy === 'RequireDualStack' ? ['IPv4', 'IPv6'] : ['IPv4']
 }
 
+// Placeholder addresses start at 10.96.128.0 and fd00:10:96::8000.
 const ipv4Of = (n: number): string => `10.96.${128 + Math.floor(n / 256)}.${n % 256}`
 const ipv6Of = (n: number): string => `fd00:10:96::${(0x8000 + n).toString(16)}`
 
 // The size of the upper half of a /16, minus its last 256 addresses.
 const addressCount = 0x7f00
 
-function addressOf(key: string, used: Set<string>, format: (n: number) => string): string {
+function allocateAddress(key: string, used: Set<string>, format: (n: number) => string): string {
   const address = format(stableNumber(key, addressCount, (n) => used.has(format(n))))
   used.add(address)
   return address

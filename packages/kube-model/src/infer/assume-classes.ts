@@ -16,8 +16,8 @@ export interface ClassOptions {
 }
 
 /**
- * Returns the controller's IngressClass if the objects include an Ingress but no IngressClass of that name. If the name
- * is the default, `nginx`, nothing is returned either when another IngressClass names this controller.
+ * Returns the controller's IngressClass if the objects include an Ingress and the class is missing. With the default
+ * name, `nginx`, any IngressClass of this controller counts as present.
  */
 export function assumeClasses(objects: readonly KubeObject[], options: ClassOptions = {}): readonly IngressClass[] {
   const { ingressClass: name = 'nginx', controllerClass: controller = 'k8s.io/ingress-nginx' } = options
@@ -39,15 +39,17 @@ export function classOf({ metadata, spec }: Ingress): string | undefined {
  */
 export function withDefaultClass(objects: readonly KubeObject[]): readonly KubeObject[] {
   // If several classes are marked as default, the newest wins, and then the first by name.
-  const ingressClassName = classesOf(objects)
+  const [defaultClass] = classesOf(objects)
     .filter(({ metadata }) => metadata?.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true')
-    .sort((a, b) => (creationTimeMs(b) ?? 0) - (creationTimeMs(a) ?? 0) || compareObjects(a, b))[0]?.metadata?.name
+    .sort((a, b) => (creationTimeMs(b) ?? 0) - (creationTimeMs(a) ?? 0) || compareObjects(a, b))
+  const ingressClassName = defaultClass?.metadata?.name
   if (ingressClassName === undefined) return objects
-  return objects.map((object: Ingress) =>
-    object.kind === 'Ingress' && classOf(object) === undefined && object.metadata?.uid === undefined
+  return objects.map((object: Ingress) => {
+    const isNewIngress = object.kind === 'Ingress' && object.metadata?.uid === undefined
+    return isNewIngress && classOf(object) === undefined
       ? { ...object, spec: { ...object.spec, ingressClassName } }
-      : object,
-  )
+      : object
+  })
 }
 
 function classesOf(objects: readonly KubeObject[]): readonly IngressClass[] {

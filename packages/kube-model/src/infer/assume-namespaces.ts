@@ -5,7 +5,8 @@ import type { KubeObject } from '../objects/meta.ts'
 
 /** Returns a Namespace object for each undeclared namespace, sorted by name. */
 export function assumeNamespaces(objects: readonly KubeObject[]): readonly KubeObject[] {
-  const [declared, used] = [new Set<string | undefined>(), new Set<string>()]
+  const declared = new Set<string | undefined>()
+  const used = new Set<string>()
   for (const { kind, metadata } of objects) {
     if (kind === 'Namespace') declared.add(metadata?.name)
     if (metadata?.namespace !== undefined) used.add(metadata.namespace)

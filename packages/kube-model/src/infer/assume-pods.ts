@@ -51,20 +51,20 @@ const maxReplicas = 50
  */
 export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod[] {
   const pods: AssumedPod[] = []
-  const used = new Set(objects.map((object) => (object as Pod).status?.podIP))
-  const numberFor = (key: string): number => {
+  const usedIps = new Set(objects.map((object) => (object as Pod).status?.podIP))
+  const allocateAddressIndex = (key: string): number => {
     // Finding a free address in a nearly full range is slow, so very large inputs continue in the following networks.
-    const number =
-      used.size > addressCount * 0.75
-        ? addressCount + used.size
-        : stableNumber(key, addressCount, (n) => used.has(ipv4Of(n)))
-    used.add(ipv4Of(number))
-    return number
+    const isNearlyFull = usedIps.size > addressCount * 0.75
+    const index = isNearlyFull
+      ? addressCount + usedIps.size
+      : stableNumber(key, addressCount, (n) => usedIps.has(ipv4Of(n)))
+    usedIps.add(ipv4Of(index))
+    return index
   }
   const nodes = new Map(
     objects.filter((object): object is Node => object.kind === 'Node').map((node) => [node.metadata?.name ?? '', node]),
   )
-  const context: PodContext = { numberFor, nodes }
+  const context: PodContext = { allocateAddressIndex, nodes }
   const owners = new Set(objects.flatMap(ownersOf))
   for (const object of [...objects].sort(compareObjects)) {
     const { kind = '', metadata: { name = '' } = {} } = object
@@ -78,7 +78,7 @@ export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod
 
 interface PodContext {
   /** Returns an unused number for a Pod, from which `ipv4Of` and `ipv6Of` derive its placeholder addresses. */
-  readonly numberFor: (key: string) => number
+  readonly allocateAddressIndex: (key: string) => number
   readonly nodes: ReadonlyMap<string, Node>
 }
 
@@ -94,7 +94,13 @@ function ownersOf({ kind = '', metadata = {} }: KubeObject): string[] {
 const addressCount = 0x7f00
 
 // The IPv4 addresses start at 10.244.128.0, and larger numbers continue in 10.245.0.0/16 and beyond.
-const ipv4Of = (n: number): string => `10.${(244 + ((n + 0x8000) >> 16)) % 256}.${(128 + (n >> 8)) % 256}.${n % 256}`
+function ipv4Of(n: number): string {
+  const offset = 128 * 256 + n
+  const octets = [244 + Math.floor(offset / 65_536), Math.floor(offset / 256), offset]
+  return `10.${octets.map((octet) => octet % 256).join('.')}`
+}
+
+// The IPv6 addresses start at fd00:10:244:8000::, with 65,536 addresses in each /64.
 const ipv6Of = (n: number): string => `fd00:10:244:${(0x8000 + (n >> 16)).toString(16)}::${(n & 0xffff).toString(16)}`
 
 function workloadPods(workload: Workload, context: PodContext): AssumedPod[] {
@@ -102,10 +108,10 @@ function workloadPods(workload: Workload, context: PodContext): AssumedPod[] {
   const { name = '', namespace } = workload.metadata ?? {}
   const nodeNames = workload.kind === 'DaemonSet' ? [...context.nodes.keys()].sort() : []
   const count = workload.kind === 'DaemonSet' ? Math.max(nodeNames.length, 1) : Math.min(replicas, maxReplicas)
-  return Array.from({ length: count }, (_, at) => {
-    const index = workload.kind === 'StatefulSet' ? at + (ordinals?.start ?? 0) : at
+  return Array.from({ length: count }, (_, replica) => {
+    const index = workload.kind === 'StatefulSet' ? replica + (ordinals?.start ?? 0) : replica
     const podName = `${name}-${index}`
-    const nodeName = nodeNames[at] ?? hostOf(template, context.nodes, at)
+    const nodeName = nodeNames[replica] ?? hostNetworkNode(template, context.nodes, replica)
     const isStatefulSet = workload.kind === 'StatefulSet'
     const spec = {
       ...template.spec,
@@ -113,19 +119,19 @@ function workloadPods(workload: Workload, context: PodContext): AssumedPod[] {
       ...(isStatefulSet && serviceName !== undefined ? { subdomain: serviceName } : {}),
       ...(nodeName === undefined ? {} : { nodeName }),
     }
-    const labels = { ...template.metadata?.labels, ...(isStatefulSet ? memberLabels(podName, index) : {}) }
+    const labels = { ...template.metadata?.labels, ...(isStatefulSet ? statefulSetLabels(podName, index) : {}) }
     const metadata = { ...template.metadata, labels, name: podName, ...(namespace === undefined ? {} : { namespace }) }
     return podOf({ metadata, spec }, workload, podName, context)
   })
 }
 
 // Places each `hostNetwork` replica on a different node, because their ports would conflict on one.
-function hostOf({ spec }: Pod, nodes: PodContext['nodes'], at: number): string | undefined {
-  return spec?.hostNetwork === true && spec.nodeName === undefined ? [...nodes.keys()].sort()[at] : undefined
+function hostNetworkNode({ spec }: Pod, nodes: PodContext['nodes'], replica: number): string | undefined {
+  return spec?.hostNetwork === true && spec.nodeName === undefined ? [...nodes.keys()].sort()[replica] : undefined
 }
 
 // Returns the labels that the StatefulSet controller adds to each Pod, with which a Service can select a single one.
-function memberLabels(podName: string, index: number): { readonly [key: string]: string } {
+function statefulSetLabels(podName: string, index: number): { readonly [key: string]: string } {
   return { 'statefulset.kubernetes.io/pod-name': podName, 'apps.kubernetes.io/pod-index': String(index) }
 }
 
@@ -133,22 +139,25 @@ function podOf(pod: Pod, origin: KubeObject, name: string, context: PodContext):
   const { spec = {}, metadata = {} } = pod
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
   const ports = [...(spec.containers ?? []), ...sidecars].flatMap((container) => container.ports ?? [])
-  const named = ports.flatMap(({ name: portName, containerPort, protocol }): [string, number][] =>
-    portName === undefined || containerPort === undefined ? [] : [[`${protocol || 'TCP'} ${portName}`, containerPort]],
-  )
-  const known = knownAddresses(pod, context.nodes)
-  const number = known.length > 0 ? 0 : context.numberFor(`${metadata.namespace ?? 'default'}/${name}`)
-  const [ipv4, ipv6] =
-    known.length === 0
-      ? [ipv4Of(number), ipv6Of(number)]
-      : [known.find((ip) => ip.includes('.')), known.find((ip) => ip.includes(':'))]
+  const named = ports.flatMap(({ name: portName, containerPort, protocol }): [string, number][] => {
+    if (portName === undefined || containerPort === undefined) return []
+    return [[`${protocol || 'TCP'} ${portName}`, containerPort]]
+  })
+  let addresses = knownAddresses(pod, context.nodes)
+  const isAddressAssumed = addresses.length === 0
+  if (isAddressAssumed) {
+    const index = context.allocateAddressIndex(`${metadata.namespace ?? 'default'}/${name}`)
+    addresses = [ipv4Of(index), ipv6Of(index)]
+  }
+  const ipv4 = addresses.find((ip) => ip.includes('.'))
+  const ipv6 = addresses.find((ip) => ip.includes(':'))
   return {
     namespace: metadata.namespace ?? 'default',
     name,
     labels: metadata.labels ?? {},
     ...(ipv4 === undefined ? {} : { ipv4 }),
     ...(ipv6 === undefined ? {} : { ipv6 }),
-    isAddressAssumed: known.length === 0,
+    isAddressAssumed,
     isReady: isPodReady(pod),
     isTerminating: metadata.deletionTimestamp !== undefined,
     nodeName: spec.nodeName,

@@ -20,7 +20,7 @@ export function assumeSlices(objects: readonly KubeObject[]): {
   const selectPods = labelIndex(assumedPods(objects))
   // Index all Pod templates, including those of workloads with no replicas and of completed Pods. The warning can then
   // distinguish "nothing is running" from a wrong selector.
-  const selectIdle = labelIndex(
+  const selectTemplates = labelIndex(
     objects.map((object) => ({
       object,
       namespace: object.metadata?.namespace ?? 'default',
@@ -39,15 +39,17 @@ export function assumeSlices(objects: readonly KubeObject[]): {
     const hasSelector = Object.keys(selector).length > 0
     const { namespace = 'default' } = service.metadata ?? {}
     const selected = selectPods(namespace, selector)
-    const given = mirrored.get(keyOf(service))
-    if (selected.length === 0 && given !== undefined) {
-      slices.push(...given)
-      problems.push(mirroredEndpointsWarning(service, given))
+    const mirroredSlices = mirrored.get(keyOf(service))
+    if (selected.length === 0 && mirroredSlices !== undefined) {
+      slices.push(...mirroredSlices)
+      problems.push(mirroredEndpointsWarning(service, mirroredSlices))
     } else if (hasSelector) {
       slices.push(...slicesOf(service, selected))
-      const idle =
-        selected.length > 0 ? [] : selectIdle(namespace, selector).map(({ object }) => printRef(refOf(object)))
-      problems.push(selected.length > 0 ? podEndpointsWarning(service, selected) : noPods(service, idle))
+      if (selected.length > 0) problems.push(podEndpointsWarning(service, selected))
+      else {
+        const idleWorkloads = selectTemplates(namespace, selector).map(({ object }) => printRef(refOf(object)))
+        problems.push(noPodsWarning(service, idleWorkloads))
+      }
     }
   }
   return { objects: slices, problems }
@@ -71,7 +73,7 @@ function slicesOf(service: Service, pods: readonly AssumedPod[]): EndpointSlice[
   const slices: EndpointSlice[] = []
   for (const family of familiesOf(service.spec ?? {})) {
     const groups = groupBy(
-      pods.filter((one) => addressOf(one, family) !== undefined),
+      pods.filter((pod) => addressOf(pod, family) !== undefined),
       (pod) => JSON.stringify(portsOf(service.spec?.ports ?? [], pod)),
     )
     for (const [ports, members] of groups) {
@@ -88,7 +90,7 @@ function slicesOf(service: Service, pods: readonly AssumedPod[]): EndpointSlice[
         endpoints: members.map((pod) => ({
           addresses: [addressOf(pod, family) ?? ''],
           conditions: {
-            ready: isAlwaysReady || isServed(pod),
+            ready: isAlwaysReady || receivesTraffic(pod),
             serving: pod.isReady,
             terminating: pod.isTerminating,
           },
@@ -107,7 +109,7 @@ function addressOf(pod: AssumedPod, family: string): string | undefined {
   return family === 'IPv6' ? pod.ipv6 : pod.ipv4
 }
 
-function isServed({ isReady, isTerminating }: AssumedPod): boolean {
+function receivesTraffic({ isReady, isTerminating }: AssumedPod): boolean {
   return isReady && !isTerminating
 }
 
@@ -119,9 +121,11 @@ function portsOf(ports: readonly ServicePort[], pod: AssumedPod): object[] {
   })
 }
 
-function noPods(service: Service, idle: readonly string[]): Problem {
+function noPodsWarning(service: Service, idleWorkloads: readonly string[]): Problem {
   const message =
-    idle.length === 0 ? 'the selector matches no Pod or workload' : `no running Pods in ${idle.join(', ')}`
+    idleWorkloads.length === 0
+      ? 'the selector matches no Pod or workload'
+      : `no running Pods in ${idleWorkloads.join(', ')}`
   const object = refOf(service)
   const fallback = 'it has no endpoints'
   return { code: 'CLI_NO_PODS', severity: 'warning', object, path: 'spec.selector', message, fallback }
@@ -130,7 +134,7 @@ function noPods(service: Service, idle: readonly string[]): Problem {
 function podEndpointsWarning(service: Service, pods: readonly AssumedPod[]): Problem {
   const from = [...new Set(pods.map((pod) => pod.origin))].join(', ')
   const isAlwaysReady = service.spec?.publishNotReadyAddresses === true
-  const readyCount = isAlwaysReady ? pods.length : pods.filter(isServed).length
+  const readyCount = isAlwaysReady ? pods.length : pods.filter(receivesTraffic).length
   return endpointsAssumed(service, readyCount, pods.length - readyCount, from)
 }
 

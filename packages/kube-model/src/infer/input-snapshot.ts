@@ -43,10 +43,10 @@ export function appliedObjects(objects: readonly AnyObject[]): readonly KubeObje
 
 function withDefaults(objects: readonly KubeObject[]): readonly KubeObject[] {
   // A core Service has no API group, so also drop a Service with any group, even a misspelt or reserved one.
+  const isServiceWithGroup = ({ kind, apiVersion }: KubeObject): boolean =>
+    kind === 'Service' && apiVersion?.includes('/') === true
   const complete = objects
-    .filter(
-      (object) => !isLookalikeResource(object) && (object.kind !== 'Service' || !object.apiVersion?.includes('/')),
-    )
+    .filter((object) => !isLookalikeResource(object) && !isServiceWithGroup(object))
     .map((object) => withApiDefaults(withDefaultNamespace(object)))
   return [...new Map(complete.map((object) => [identityOf(object), object])).values()]
 }

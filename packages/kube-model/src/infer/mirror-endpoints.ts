@@ -31,10 +31,10 @@ function isMirrored({ metadata = {} }: Endpoints): boolean {
 
 function slicesOf({ metadata = {}, subsets = [] }: Endpoints): readonly EndpointSlice[] {
   const { namespace, name = '' } = metadata
-  const parts = subsets.flatMap((subset) => (['IPv4', 'IPv6'] as const).map((family) => partOf(subset, family)))
-  return parts
+  const bodies = subsets.flatMap((subset) => (['IPv4', 'IPv6'] as const).map((family) => sliceBodyOf(subset, family)))
+  return bodies
     .filter(({ endpoints }) => endpoints.length > 0)
-    .map((part, at) => ({
+    .map((body, at) => ({
       apiVersion: 'discovery.k8s.io/v1',
       kind: 'EndpointSlice',
       metadata: {
@@ -42,17 +42,17 @@ function slicesOf({ metadata = {}, subsets = [] }: Endpoints): readonly Endpoint
         name: `${name}-mirrored-${at}`,
         labels: { ...metadata.labels, [serviceNameLabel]: name },
       },
-      ...part,
+      ...body,
     }))
 }
 
-function partOf(
+function sliceBodyOf(
   { addresses = [], notReadyAddresses = [], ports = [] }: EndpointSubset,
   family: 'IPv4' | 'IPv6',
 ): Pick<EndpointSlice, 'addressType' | 'ports'> & { readonly endpoints: readonly Endpoint[] } {
   const endpoints = (list: readonly EndpointAddress[], ready: boolean): Endpoint[] =>
     list
-      .filter(({ ip = '' }) => ip !== '' && ip.includes(':') === (family === 'IPv6'))
+      .filter(({ ip = '' }) => ip !== '' && (ip.includes(':') ? 'IPv6' : 'IPv4') === family)
       .map(({ ip = '', ...details }) => ({ addresses: [ip], conditions: { ready }, ...details }))
   return {
     addressType: family,

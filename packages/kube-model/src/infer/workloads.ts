@@ -39,9 +39,11 @@ export function labelIndex<T extends { readonly namespace: string; readonly labe
   const byLabel = groupBy(entries, ({ label }) => label)
   return (namespace, selector) => {
     const wanted = Object.entries(selector)
-    const [fewest = []] = wanted
+    const [candidates = []] = wanted
       .map(([key, value]) => byLabel.get(`${namespace} ${key}=${value}`) ?? [])
       .sort((a, b) => a.length - b.length)
-    return fewest.map(({ item }) => item).filter(({ labels }) => wanted.every(([key, value]) => labels[key] === value))
+    return candidates
+      .map(({ item }) => item)
+      .filter(({ labels }) => wanted.every(([key, value]) => labels[key] === value))
   }
 }

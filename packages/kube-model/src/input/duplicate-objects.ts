@@ -24,13 +24,14 @@ export function duplicateObjectProblem(
   if (earlier.object === undefined || !later.object?.metadata?.name) return undefined
   // Ignore `apiVersion`, which the items of client-node's lists lack.
   if (deepEqual({ ...earlier.object, apiVersion: '' }, { ...later.object, apiVersion: '' })) return undefined
-  const [first, position] = [earlier, later].map(({ item }) => item.positionOf?.([]))
+  const earlierPosition = earlier.item.positionOf?.([])
+  const position = later.item.positionOf?.([])
   return {
     code: 'MODEL_DUPLICATE_OBJECT',
     severity: 'warning',
     object: refOf(later.object),
     path: 'metadata.name',
-    message: `duplicate object, defined differently ${first ? `at ${printLine(first)}` : 'earlier in the input'}`,
+    message: `duplicate object, defined differently ${earlierPosition ? `at ${printLine(earlierPosition)}` : 'earlier in the input'}`,
     fallback: isLaterUsed
       ? 'the last definition is used'
       : 'the earlier definition is used, because an API server would reject this one',

@@ -13,9 +13,9 @@ export function indexObjects(objects: readonly KubeObject[], before?: ClusterSna
   const byKind = groupBy(objects, ({ kind }) => kind)
   const entries = Object.entries(snapshotKinds).map(([kind, name]) => {
     const list = byKind.get(kind) ?? []
-    const known = before?.[name]
-    const isSame = known?.size === list.length && [...known].every((object, at) => object === list[at])
-    return [name, isSame ? known : collectionOf(list)]
+    const previous = before?.[name]
+    const isSame = previous?.size === list.length && [...previous].every((object, at) => object === list[at])
+    return [name, isSame ? previous : collectionOf(list)]
   })
   return Object.fromEntries(entries)
 }
@@ -41,14 +41,21 @@ export function changedObjects<T>(
   after: Iterable<T>,
 ): { readonly gone: T[]; readonly added: T[] } {
   if (before === after) return { gone: [], added: [] }
-  const [old, now] = [[...before], [...after]]
-  const [gone, arrived] = [new Set<T>(), [] as T[]]
-  for (let at = 0; at < old.length || at < now.length; at++) {
-    if (old[at] === now[at]) continue
-    if (at < old.length) gone.add(old[at] as T)
-    if (at < now.length) arrived.push(now[at] as T)
+  const oldList = [...before]
+  const newList = [...after]
+  // First compare the lists position by position, which is fast if few objects differ.
+  const gone = new Set<T>()
+  const candidates: T[] = []
+  for (let at = 0; at < oldList.length || at < newList.length; at++) {
+    if (oldList[at] === newList[at]) continue
+    if (at < oldList.length) gone.add(oldList[at] as T)
+    if (at < newList.length) candidates.push(newList[at] as T)
   }
-  // An object that is in both lists has only moved, so it is neither gone nor added.
-  const added = arrived.filter((object) => !gone.delete(object))
+  const added: T[] = []
+  for (const object of candidates) {
+    // An object that is in both lists has only moved, so it is neither gone nor added.
+    const hasMoved = gone.delete(object)
+    if (!hasMoved) added.push(object)
+  }
   return { gone: [...gone], added }
 }

@@ -13,13 +13,13 @@ import { type KubeObject, refOf } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import type { Service } from '../objects/service.ts'
 import type { Problem } from '../problem.ts'
-import { noneOf, typeError } from './why-unusable.ts'
+import { enumError, typeError } from './why-unusable.ts'
 
 /**
  * Returns a warning for each reason why an API server would reject an object that the generator can still use. `stored`
  * is the object with defaults applied.
  */
-export function findInvalid(stored: KubeObject, decoded: DecodedFields): readonly Problem[] {
+export function validationWarnings(stored: KubeObject, decoded: DecodedFields): readonly Problem[] {
   return whyInvalid(stored, decoded).map(
     ({ field, message }): Problem => ({
       code: 'MODEL_FIELD_VALUE',
@@ -32,23 +32,22 @@ export function findInvalid(stored: KubeObject, decoded: DecodedFields): readonl
   )
 }
 
-// `object` has defaults applied and `given` does not. `misfits` are the values of the wrong JSON type.
-function whyInvalid(object: KubeObject, { object: given, misfits }: DecodedFields): readonly ObjectFault[] {
+function whyInvalid(stored: KubeObject, decoded: DecodedFields): readonly ObjectFault[] {
+  const { object: withoutDefaults, misfits: wrongTypes } = decoded
   const errors = [
-    ...misfits.map(typeError),
-    noneOf(['apiVersion'], object.apiVersion, builtInVersions.get(object.kind ?? '') ?? ''),
+    ...wrongTypes.map(typeError),
+    enumError(['apiVersion'], stored.apiVersion, builtInVersions.get(stored.kind ?? '') ?? ''),
   ]
-  const { spec }: Service = given
+  const { spec }: Service = withoutDefaults
   if (spec?.clusterIPs && !spec.clusterIP)
     errors.push({ steps: ['spec', 'clusterIPs'], message: 'expected clusterIP beside it' })
-  const basicErrors = errors.flatMap((error) =>
-    error ? { field: printFieldPath(error.steps), message: error.message } : [],
-  )
-  // The validators require correct types, so they are skipped if there are misfits. They apply their own defaults and
-  // so get `given`. A Secret is the exception, because its `stringData` must already be merged into `data`.
-  return misfits.length > 0
-    ? basicErrors
-    : [...basicErrors, ...checkMetadata(object), ...valueErrors(object.kind === 'Secret' ? object : given)]
+  const basicErrors = errors
+    .filter((error) => error !== undefined)
+    .map(({ steps, message }) => ({ field: printFieldPath(steps), message }))
+  // The validators below require correct types.
+  if (wrongTypes.length > 0) return basicErrors
+  // They apply their own defaults, except that a Secret's `stringData` must already be merged into `data`.
+  return [...basicErrors, ...checkMetadata(stored), ...valueErrors(stored.kind === 'Secret' ? stored : withoutDefaults)]
 }
 
 function valueErrors(object: KubeObject): readonly ObjectFault[] {
@@ -69,8 +68,10 @@ function valueErrors(object: KubeObject): readonly ObjectFault[] {
 
 function isLoopbackEndpoint({ endpoints }: EndpointSlice, field: string): boolean {
   // The path has the form `endpoints[i].addresses[j]`.
-  const [, i, list, j] = parseFieldPath(field)
-  return list === 'addresses' && /^127(?:\.\d+){3}$|^::1$/.test(endpoints?.[Number(i)]?.addresses?.[Number(j)] ?? '')
+  const [, endpointIndex, key, addressIndex] = parseFieldPath(field)
+  if (key !== 'addresses') return false
+  const address = endpoints?.[Number(endpointIndex)]?.addresses?.[Number(addressIndex)] ?? ''
+  return /^127(?:\.\d+){3}$|^::1$/.test(address)
 }
 
 function base64Errors({ data = {} }: Secret): readonly ObjectFault[] {

@@ -23,28 +23,22 @@ interface Part {
  */
 export function lostProtections(
   decoded: DecodedFields,
-  home: readonly string[],
+  parentPath: readonly string[],
   keys: readonly string[],
 ): readonly UnusableObject[] {
-  const inPlace = mappingAt(decoded.object, home)
+  const rightMapping = mappingAt(decoded.object, parentPath)
   const errors: UnusableObject[] = []
   // A work queue: the loop appends the children of each part, and so visits them too.
-  const queue = rejectedParts(decoded, home)
+  const queue = rejectedParts(decoded, parentPath)
   const seen = new Set<unknown>()
   for (const { steps, value } of queue) {
-    // A YAML mistake can turn a mapping into a multi-line string or a list of names and values, so search string values
-    // too.
-    const names = [String(steps.at(-1)), ...(typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : [])]
-    // `helm --set` splits a key at each unescaped dot, so also try the joined path.
-    if (steps.length > home.length + 1) names.push(steps.slice(home.length).join('.'))
-    // A name of more than 12 characters matches a key with up to two edits. A shorter name must match without any.
-    const key = names
-      .map((candidate) => nearestWord(candidate.trim(), keys, candidate.length > 12 ? 2 : 0))
-      .find((one) => one !== undefined && !inPlace[one])
-    const isAtHome = steps.slice(0, -1).join() === home.join()
+    const key = candidateNames({ steps, value }, parentPath)
+      .map((name) => resembledKey(name, keys))
+      .find((match) => match !== undefined && !rightMapping[match])
+    const hasRightParent = steps.slice(0, -1).join() === parentPath.join()
     const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0)
     if (key !== undefined && !isEmpty) {
-      if (!isAtHome) errors.push({ steps, message: `expected it under ${home.join('.')}` })
+      if (!hasRightParent) errors.push({ steps, message: `expected it under ${parentPath.join('.')}` })
       else if (key !== steps.at(-1)) errors.push({ steps, message: `unknown field, did you mean ${key}?` })
     } else if (typeof value === 'object' && value !== null && !seen.has(value)) {
       seen.add(value)
@@ -53,6 +47,22 @@ export function lostProtections(
     }
   }
   return errors
+}
+
+/** Returns the names under which a part might have been meant to set a protection. */
+function candidateNames({ steps, value }: Part, parentPath: readonly string[]): readonly string[] {
+  // A YAML mistake can turn a mapping into a string, so also try the first word of each of its lines.
+  const firstWords = typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : []
+  const names = [String(steps.at(-1)), ...firstWords]
+  // `helm --set` splits a key at each unescaped dot, so also try the joined path.
+  if (steps.length > parentPath.length + 1) names.push(steps.slice(parentPath.length).join('.'))
+  return names
+}
+
+/** Returns the key that a name equals or, if the name is long enough for a typo to be recognizable, resembles. */
+function resembledKey(name: string, keys: readonly string[]): string | undefined {
+  const maxEdits = name.length > 12 ? 2 : 0
+  return nearestWord(name.trim(), keys, maxEdits)
 }
 
 /** The maximum path length in a message. */
@@ -70,14 +80,15 @@ const textMaps = [['metadata', 'annotations'], ['data']]
  * Returns the parts of an object that an API server would reject: unknown fields, values of the wrong type, and invalid
  * map entries.
  */
-function rejectedParts({ object, unknown, misfits }: DecodedFields, home: readonly string[]): Part[] {
+function rejectedParts({ object, unknown, misfits: wrongTypes }: DecodedFields, parentPath: readonly string[]): Part[] {
   const parts: Part[] = []
   for (const { steps, name, value } of unknown) parts.push({ steps: [...steps, name], value })
-  // `misfits` are values of the wrong type. Skip a number or boolean directly in `home`: it is in the right place, and
-  // cannot contain another setting.
-  for (const { steps, key, value } of misfits)
-    if ((typeof value !== 'number' && typeof value !== 'boolean') || steps.join() !== home.join())
-      parts.push({ steps: key === undefined ? steps : [...steps, key], value })
+  for (const { steps, key, value } of wrongTypes) {
+    // A number or boolean directly under `parentPath` is in the right place, and cannot contain another setting.
+    const isNumberOrBoolean = typeof value === 'number' || typeof value === 'boolean'
+    if (isNumberOrBoolean && steps.join() === parentPath.join()) continue
+    parts.push({ steps: key === undefined ? steps : [...steps, key], value })
+  }
   for (const path of [...labelMaps, ...textMaps])
     for (const [key, value] of Object.entries(mappingAt(object, path))) {
       const isValid = isLabelKey(key.toLowerCase()) && (textMaps.includes(path) || isLabelValue(String(value)))

@@ -4,7 +4,7 @@
 // A "protection" is a setting that restricts access, such as source ranges or authentication. An object whose
 // protection would be lost through a mistake is skipped.
 
-import { type DecodedFields, decodeNetworkObject, networkTypes, type StrayField } from '../api/decode-fields.ts'
+import { type DecodedFields, decodeNetworkObject, networkTypes, type UndeclaredField } from '../api/decode-fields.ts'
 import type { JsonObject } from '../api/json.ts'
 import { builtInVersions, identityOf, isOtherGroup } from '../api-groups.ts'
 import { withApiDefaults } from '../infer/api-defaults.ts'
@@ -15,7 +15,7 @@ import { withDefaultNamespace } from '../objects/scope.ts'
 import { type Problem, quoteFound } from '../problem.ts'
 import { kindOf, receivedObjects, whyTooLarge } from '../received.ts'
 import { isLookalikeResource } from '../snapshot.ts'
-import { findInvalid } from './invalid-values.ts'
+import { validationWarnings } from './invalid-values.ts'
 import { type Item, typedObject } from './source-items.ts'
 import { meantField, type UnusableObject, whyUnusable } from './why-unusable.ts'
 
@@ -69,33 +69,39 @@ export interface ItemResult {
  *
  * @param at - the item's index in the input, which identifies it in problems if it has no name
  */
-export function readItem(item: Item, at: number, { findProtections }: Checks): ItemResult {
+export function readItem(item: Item, index: number, { findProtections }: Checks): ItemResult {
   const given = typedObject(item)
   const kind = kindOf(given)
-  const meant = meantKind(kind, given.apiVersion)
-  const isBuiltIn = meant !== undefined && !isOtherGroup(meant === given.kind ? given : { ...given, kind: meant })
-  const decoded = isBuiltIn ? decodeNetworkObject(given as JsonObject, meant) : undefined
+  const correctedKind = intendedKind(kind, given.apiVersion)
+  const corrected = correctedKind === given.kind ? given : { ...given, kind: correctedKind ?? '' }
+  const isBuiltIn = correctedKind !== undefined && !isOtherGroup(corrected)
+  const decoded = isBuiltIn ? decodeNetworkObject(given as JsonObject, correctedKind) : undefined
+  if (decoded === undefined) return readUndecoded(item, given, index)
   // Only unknown or mistyped fields can be arbitrarily deep, so the size check is needed only if there are any.
-  if (decoded === undefined || (decoded.unknown.length + decoded.misfits.length > 0 && whyTooLarge(given)))
-    return readUndecoded(item, given, at)
+  const hasUncheckedFields = decoded.unknown.length > 0 || decoded.misfits.length > 0
+  if (hasUncheckedFields && whyTooLarge(given)) return readUndecoded(item, given, index)
 
-  decoded.object['kind'] = meant
+  decoded.object['kind'] = correctedKind
   const object = withGeneratedName(decoded.object as KubeObject)
   // Problems name the object by its kind as written, even if that is misspelt.
-  const named = kind === meant ? object : { ...object, kind: kind ?? '' }
+  const asWritten = kind === correctedKind ? object : { ...object, kind: kind ?? '' }
   const protections = findProtections?.(decoded, given)
   const { misplaced = [], mistakes = [], warnings = [] } = protections ?? {}
   const unusable =
-    kind === meant ? whyUnusable(object, decoded) : { steps: ['kind'], message: `unknown kind, did you mean ${meant}?` }
+    kind === correctedKind
+      ? whyUnusable(object, decoded)
+      : { steps: ['kind'], message: `unknown kind, did you mean ${correctedKind}?` }
   const errors = [...misplaced, ...(unusable ? [] : mistakes)].map((error) =>
-    errorOf(item, named, error, 'this object is skipped'),
+    errorOf(item, asWritten, error, 'this object is skipped'),
   )
-  if (unusable) errors.push(errorOf(item, named, unusable, 'this object is skipped, as an API server would reject it'))
+  if (unusable)
+    errors.push(errorOf(item, asWritten, unusable, 'this object is skipped, as an API server would reject it'))
   // If the object is skipped only because of its protections, those errors suffice, so unknown fields are not reported.
-  const unknownFields = misplaced.length + mistakes.length > 0 && !unusable ? [] : decoded.unknown
+  const hasProtectionErrors = misplaced.length > 0 || mistakes.length > 0
+  const unknownFields = hasProtectionErrors && !unusable ? [] : decoded.unknown
   const problems = [
     ...errors,
-    ...unknownFields.flatMap((field) => strayProblem(item, named, field, errors.length > 0) ?? []),
+    ...unknownFields.flatMap((field) => unknownFieldProblem(item, asWritten, field, errors.length > 0) ?? []),
     ...warnings,
   ]
   const isProtected = protections?.isProtected === true || misplaced.length > 0
@@ -103,15 +109,15 @@ export function readItem(item: Item, at: number, { findProtections }: Checks): I
   if (problem !== undefined) {
     return {
       item,
-      identity: identityOf(named),
-      unread: { source: given, kind: meant, problem, protections },
+      identity: identityOf(asWritten),
+      unread: { source: given, kind: correctedKind, problem, protections },
       problems,
       invalid: [],
       isProtected,
     }
   }
   const stored = withApiDefaults(withDefaultNamespace(object))
-  const invalid = findInvalid(stored, decoded)
+  const invalid = validationWarnings(stored, decoded)
   return { item, identity: identityOf(stored), object: stored, problems, invalid, isProtected }
 }
 
@@ -119,11 +125,11 @@ export function readItem(item: Item, at: number, { findProtections }: Checks): I
  * Reads an object without checking its fields: one of a kind that the generators do not decode, or one that has no kind
  * or is too large.
  */
-function readUndecoded(item: Item, given: KubeObject, at: number): ItemResult {
+function readUndecoded(item: Item, given: KubeObject, index: number): ItemResult {
   const {
     objects: [received],
     problems,
-  } = receivedObjects([given], at)
+  } = receivedObjects([given], index)
   if (received === undefined)
     return {
       item,
@@ -132,17 +138,18 @@ function readUndecoded(item: Item, given: KubeObject, at: number): ItemResult {
       problems,
       invalid: [],
     }
-  const isOther = isLookalikeResource(received)
-  const object = withDefaultNamespace(isOther ? received : withApiDefaults(received))
-  return { item, identity: identityOf(object), object, problems, invalid: [], isOtherGroup: isOther }
+  const isLookalike = isLookalikeResource(received)
+  const object = withDefaultNamespace(isLookalike ? received : withApiDefaults(received))
+  return { item, identity: identityOf(object), object, problems, invalid: [], isOtherGroup: isLookalike }
 }
 
 /**
  * Returns the kind to decode the object as, correcting a typo. Up to two edits are tolerated if `apiVersion` fits that
  * kind, and otherwise one.
  */
-function meantKind(kind: string | undefined, apiVersion: unknown): string | undefined {
-  if (kind === undefined || builtInVersions.has(kind)) return networkTypes.has(kind ?? '') ? kind : undefined
+function intendedKind(kind: string | undefined, apiVersion: unknown): string | undefined {
+  if (kind === undefined) return undefined
+  if (builtInVersions.has(kind)) return networkTypes.has(kind) ? kind : undefined
   return [...networkTypes.keys()].find((known) =>
     nearestWord(kind.toLowerCase(), [known.toLowerCase()], apiVersion === builtInVersions.get(known) ? 2 : 1),
   )
@@ -152,7 +159,7 @@ function meantKind(kind: string | undefined, apiVersion: unknown): string | unde
 function withGeneratedName(object: KubeObject): KubeObject {
   const { name, generateName } = (object.metadata ?? {}) as JsonObject
   if (name !== undefined || typeof generateName !== 'string') return object
-  // Like the API server, append up to five characters to a prefix of at most 58, to stay within 63.
+  // Like the API server, append up to five base-36 characters to a prefix of at most 58, to stay within 63.
   const suffix = stableNumber(JSON.stringify(object), 36 ** 5 - 1, () => false).toString(36)
   return { ...object, metadata: { ...object.metadata, name: generateName.slice(0, 58) + suffix } }
 }
@@ -167,13 +174,18 @@ function errorOf(
   return { code: 'MODEL_FIELD_TYPE', severity: 'error', ...location, message, fallback }
 }
 
-function strayProblem(item: Item, object: KubeObject, field: StrayField, isSkipped: boolean): Problem | undefined {
+function unknownFieldProblem(
+  item: Item,
+  object: KubeObject,
+  field: UndeclaredField,
+  isSkipped: boolean,
+): Problem | undefined {
   const { steps, name } = field
-  const meant = meantField(field)
+  const suggestion = meantField(field)
   // Report only likely typos if the object is skipped anyway, or if it has a UID. It then came from a cluster, whose
   // Kubernetes version may have newer fields.
-  if (meant === undefined && (isSkipped || object.metadata?.uid !== undefined)) return undefined
-  const message = `unknown field ${quoteFound(name)}${meant === undefined ? '' : `, did you mean ${meant}?`}`
+  if (suggestion === undefined && (isSkipped || object.metadata?.uid !== undefined)) return undefined
+  const message = `unknown field ${quoteFound(name)}${suggestion === undefined ? '' : `, did you mean ${suggestion}?`}`
   const problem = errorOf(item, object, { steps: [...steps, name], message }, 'the field is ignored')
   return { ...problem, code: 'MODEL_FIELD_UNKNOWN', severity: 'warning', path: steps.join('.') }
 }

@@ -75,16 +75,21 @@ export function readObjects(
     const earlier = latest.get(reading.identity)
     // As in a cluster, an invalid version must not replace an earlier one that restricts access, unless it restricts
     // access too.
-    const isUsed = !(earlier?.isProtected && !reading.isProtected && isRejected(reading))
+    const dropsProtection = earlier?.isProtected === true && !reading.isProtected
+    const isUsed = !dropsProtection || !isRejected(reading)
     const duplicate = earlier && duplicateObjectProblem(earlier, reading, isUsed)
     if (duplicate) problems.push(duplicate)
     if (!isUsed) continue
     if (reading.unread !== undefined) skipped.push(reading)
     latest.set(reading.identity, reading)
   }
-  const [objects, others]: [KubeObject[], KubeObject[]] = [[], []]
-  for (const { object, isOtherGroup } of latest.values())
-    if (object !== undefined) (isOtherGroup ? others : objects).push(object)
+  const objects: KubeObject[] = []
+  const others: KubeObject[] = []
+  for (const { object, isOtherGroup } of latest.values()) {
+    if (object === undefined) continue
+    if (isOtherGroup) others.push(object)
+    else objects.push(object)
+  }
   const unread = [
     ...texts.flatMap(({ broken }) => broken),
     // A skipped version no longer matters once a later, usable version has replaced it.
@@ -114,15 +119,19 @@ function replacedObjects(before: ReadObjects, readings: readonly ItemResult[]): 
   let index = 0
   for (let at = 0; at < readings.length; at++) {
     const old = before.readings[at]
-    const now = readings[at]
-    if (old === now) continue
-    if (!old?.object || !now?.object || old.identity !== now.identity) return undefined
+    const current = readings[at]
+    if (old === current) continue
+    if (!old?.object || !current?.object || old.identity !== current.identity) return undefined
     // The objects are in the order of the readings, so the search can resume at the previous position.
     index = objects.indexOf(old.object, index)
-    if (index < 0 || [old, now].some(({ problems, invalid }) => problems.length + invalid.length > 0)) return undefined
-    objects[index] = now.object
+    if (index < 0 || hasProblems(old) || hasProblems(current)) return undefined
+    objects[index] = current.object
   }
   return objects
+}
+
+function hasProblems({ problems, invalid }: ItemResult): boolean {
+  return problems.length > 0 || invalid.length > 0
 }
 
 function isRejected({ invalid, problems }: ItemResult): boolean {
@@ -130,9 +139,9 @@ function isRejected({ invalid, problems }: ItemResult): boolean {
 }
 
 /** Reads the items, reusing the earlier result for each item that is unchanged, even if it has moved. */
-function readItems(items: readonly Item[], known: readonly ItemResult[], checks: Checks): ItemResult[] {
+function readItems(items: readonly Item[], previous: readonly ItemResult[], checks: Checks): ItemResult[] {
   const moved = new Map<unknown, ItemResult>()
-  const inPlace = known.map((reading, at) => {
+  const unmoved = previous.map((reading, at) => {
     if (isSameItem(reading.item, items[at])) return reading
     // The problem of an object without a kind may include its index, so that result cannot be reused at another index.
     if (reading.unread?.problem.code !== 'MODEL_NOT_AN_OBJECT') moved.set(reading.item.given, reading)
@@ -142,15 +151,20 @@ function readItems(items: readonly Item[], known: readonly ItemResult[], checks:
     const earlier = moved.get(item.given)
     return earlier !== undefined && isSameItem(item, earlier.item) ? earlier : readItem(item, at, checks)
   }
-  return items.map((item, at) => inPlace[at] ?? readMoved(item, at))
+  return items.map((item, at) => unmoved[at] ?? readMoved(item, at))
 }
 
 /**
  * Returns a generator's problems, followed by the API validation warnings that they do not already cover. A problem
  * about an object that was parsed from text gets its line number.
  */
-export function completeProblems({ invalid, readings }: ReadObjects, found: readonly Problem[]): readonly Problem[] {
-  const aboutValues = found.filter(({ code }) => code !== 'MODEL_DUPLICATE_KEY' && code !== 'MODEL_DUPLICATE_OBJECT')
+export function completeProblems(
+  { invalid, readings }: ReadObjects,
+  generatorProblems: readonly Problem[],
+): readonly Problem[] {
+  const aboutValues = generatorProblems.filter(
+    ({ code }) => code !== 'MODEL_DUPLICATE_KEY' && code !== 'MODEL_DUPLICATE_OBJECT',
+  )
   const byObject = groupBy(invalid.length === 0 ? [] : aboutValues, ({ object }) => printRef(object))
   // A warning is covered if the object already has an error, or a problem at or above the warning's path.
   const isCovered = ({ object, path }: Problem): boolean =>
@@ -158,13 +172,14 @@ export function completeProblems({ invalid, readings }: ReadObjects, found: read
       (other) =>
         other.severity === 'error' || (other.path !== '' && path.toLowerCase().startsWith(other.path.toLowerCase())),
     )
-  const problems = [...found, ...invalid.filter((problem) => !isCovered(problem))]
+  const problems = [...generatorProblems, ...invalid.filter((problem) => !isCovered(problem))]
   if (problems.length === 0) return problems
   const positions = new Map<string, Item['positionOf']>()
-  // Once a position has been recorded, also record `undefined`, so that a later duplicate without one replaces it.
-  for (const { object, item, isOtherGroup } of readings)
-    if (object !== undefined && !isOtherGroup && (item.positionOf !== undefined || positions.size > 0))
-      positions.set(printRef(refOf(object)), item.positionOf)
+  for (const { object, item, isOtherGroup } of readings) {
+    if (object === undefined || isOtherGroup) continue
+    // Once a position has been recorded, also record `undefined`, so that a later duplicate without one replaces it.
+    if (item.positionOf !== undefined || positions.size > 0) positions.set(printRef(refOf(object)), item.positionOf)
+  }
   return problems.map((problem) => {
     const position = problem.position ?? positions.get(printRef(problem.object))?.(parseFieldPath(problem.path))
     return position === undefined ? problem : { ...problem, position }

@@ -30,29 +30,31 @@ export interface SourceItems {
   readonly problems: Problem[]
 }
 
-/** Flattens an input into items. A text that equals the one at the same index in `known` is not parsed again. */
-export function sourceItems(root: ObjectSource, known: readonly ParsedManifestText[] = []): SourceItems {
+/** Flattens an input into items. A text that equals the one at the same index in `previousTexts` is not parsed again. */
+export function sourceItems(root: ObjectSource, previousTexts: readonly ParsedManifestText[] = []): SourceItems {
   const { items, texts, problems }: SourceItems = { items: [], texts: [], problems: [] }
   const ancestors = new Set<object>()
   const add = (source: ObjectSource): void => {
     if (typeof source === 'string') {
-      const earlier = known[texts.length]
+      const earlier = previousTexts[texts.length]
       const text = earlier?.text === source ? earlier : parseText(source, texts.length + 1)
       texts.push(text)
       add(text.parsed)
     } else if (typeof source !== 'object' || source === null) items.push({ given: {} })
     else if (Symbol.iterator in source) addAll(source)
-    else if (isParsed(source)) {
-      for (const problem of source.problems) problems.push(problem)
-      // `placed` has the same objects as `objects`, with their source positions.
-      for (const placed of source.placed ?? [])
-        if (placed.duplicateKeys) for (const problem of duplicateKeyProblems(placed)) problems.push(problem)
-      const positions = new Map(source.placed?.map(({ object, positionOf }) => [object, positionOf]))
-      for (const given of source.objects) items.push({ given: given ?? {}, positionOf: positions.get(given) })
-    } else if ('items' in source && Array.isArray(source.items)) {
+    else if (isParsed(source)) addParsed(source)
+    else if ('items' in source && Array.isArray(source.items)) {
       for (const given of source.items)
         items.push({ given: given ?? {}, listKind: source.kind, listVersion: source.apiVersion })
     } else items.push({ given: source })
+  }
+  const addParsed = (parsed: ParsedSource): void => {
+    for (const problem of parsed.problems) problems.push(problem)
+    // `placed` has the same objects as `objects`, with their source positions.
+    for (const placed of parsed.placed ?? [])
+      if (placed.duplicateKeys) for (const problem of duplicateKeyProblems(placed)) problems.push(problem)
+    const positions = new Map(parsed.placed?.map(({ object, positionOf }) => [object, positionOf]))
+    for (const given of parsed.objects) items.push({ given: given ?? {}, positionOf: positions.get(given) })
   }
   const addAll = (parts: Uint8Array | Iterable<ObjectSource>): void => {
     if (ArrayBuffer.isView(parts)) add(decodeText(parts as Uint8Array))
@@ -98,6 +100,9 @@ function documentAt(lines: readonly string[], line: number): string {
   return lines.slice(start, end).join('\n')
 }
 
-function isParsed(source: object): source is Pick<Manifests, 'objects' | 'problems'> & Partial<Manifests> {
+/** The result of `parseManifests`, in which `placed` may be absent. */
+type ParsedSource = Pick<Manifests, 'objects' | 'problems'> & Partial<Manifests>
+
+function isParsed(source: object): source is ParsedSource {
   return 'objects' in source && 'problems' in source && [source.objects, source.problems].every(Array.isArray)
 }

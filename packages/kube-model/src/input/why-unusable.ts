@@ -2,7 +2,7 @@
 // "unusable" if a generator cannot determine what it means. Other invalid objects are still used, because a program
 // without a cluster may reasonably omit a field such as `pathType`.
 
-import type { DecodedFields, StrayField, WrongValue } from '../api/decode-fields.ts'
+import type { DecodedFields, UndeclaredField, WrongValue } from '../api/decode-fields.ts'
 import type { FieldPath } from '../decode/document.ts'
 import { nearestWord } from '../nearest-word.ts'
 import type { Ingress, IngressBackend } from '../objects/ingress.ts'
@@ -17,13 +17,13 @@ export interface UnusableObject {
 }
 
 /** Returns the first reason why the object must be skipped, if there is one. */
-export function whyUnusable(object: KubeObject, { misfits }: DecodedFields): UnusableObject | undefined {
+export function whyUnusable(object: KubeObject, { misfits: wrongTypes }: DecodedFields): UnusableObject | undefined {
   const { apiVersion, kind, metadata } = object
   if (kind === 'IngressClass') return undefined
   if (/^(?:extensions|\w+\.k8s\.io)\/v1beta1$/.test(String(apiVersion)))
     return { steps: ['apiVersion'], message: `Kubernetes has removed ${apiVersion}; convert it to v1` }
-  if (kind === 'Service' && String(apiVersion).includes('/')) return noneOf(['apiVersion'], apiVersion, 'v1')
-  const mismatch = misfits.find(isEssential)
+  if (kind === 'Service' && String(apiVersion).includes('/')) return enumError(['apiVersion'], apiVersion, 'v1')
+  const mismatch = wrongTypes.find(isEssential)
   if (mismatch !== undefined) return typeError(mismatch)
   if (metadata?.name === undefined) return { steps: ['metadata', 'name'], message: 'expected a name, got none' }
   if (kind === 'Service') return serviceError(object)
@@ -64,16 +64,20 @@ export function typeError({ steps, key, type, value }: WrongValue): UnusableObje
 }
 
 /** Returns an error unless the value is empty or one of the allowed values. */
-export function noneOf(steps: FieldPath, value: string | undefined, ...allowed: string[]): UnusableObject | undefined {
+export function enumError(
+  steps: FieldPath,
+  value: string | undefined,
+  ...allowed: string[]
+): UnusableObject | undefined {
   if (!value || allowed.includes(value)) return undefined
   return { steps, message: `expected one of ${allowed.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
 }
 
 function serviceError({ spec }: Service): UnusableObject | undefined {
   return (
-    noneOf(['spec', 'type'], spec?.type, 'ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName') ??
-    noneOf(['spec', 'externalTrafficPolicy'], spec?.externalTrafficPolicy, 'Cluster', 'Local') ??
-    noneOf(['spec', 'internalTrafficPolicy'], spec?.internalTrafficPolicy, 'Cluster', 'Local')
+    enumError(['spec', 'type'], spec?.type, 'ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName') ??
+    enumError(['spec', 'externalTrafficPolicy'], spec?.externalTrafficPolicy, 'Cluster', 'Local') ??
+    enumError(['spec', 'internalTrafficPolicy'], spec?.internalTrafficPolicy, 'Cluster', 'Local')
   )
 }
 
@@ -83,7 +87,7 @@ function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: I
       const at = (field: string): FieldPath => ['spec', 'rules', i, 'http', 'paths', j, field]
       if (!path.startsWith('/')) return { steps: at('path'), message: 'expected a path that starts with /' }
       const error =
-        noneOf(at('pathType'), pathType, 'Exact', 'Prefix', 'ImplementationSpecific') ??
+        enumError(at('pathType'), pathType, 'Exact', 'Prefix', 'ImplementationSpecific') ??
         backendError(at('backend'), backend)
       if (error !== undefined) return error
     }
@@ -97,14 +101,17 @@ function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: I
 function backendError(steps: FieldPath, backend: IngressBackend | undefined): UnusableObject | undefined {
   if (backend === undefined) return { steps, message: 'expected object, got undefined' }
   const { service, resource } = backend
-  if (resource !== undefined || (service?.name && (service.port?.number || service.port?.name))) return undefined
+  if (resource !== undefined) return undefined
+  const hasPort = Boolean(service?.port?.number || service?.port?.name)
+  if (service?.name && hasPort) return undefined
   return { steps, message: 'expected a resource, or a service with a name and a port' }
 }
 
 /** Returns the known field of which an unknown field seems to be a typo. */
-export function meantField({ name, known }: StrayField): string | undefined {
+export function meantField({ name, known }: UndeclaredField): string | undefined {
   const names = [...known.keys()]
   return (
-    names.find((one) => one.toLowerCase() === name.toLowerCase()) ?? nearestWord(name, names, name.length > 8 ? 2 : 1)
+    names.find((candidate) => candidate.toLowerCase() === name.toLowerCase()) ??
+    nearestWord(name, names, name.length > 8 ? 2 : 1)
   )
 }

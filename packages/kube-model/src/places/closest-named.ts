@@ -13,9 +13,9 @@ export function closestNamed<T extends KubeObject>(
   namespace: string,
 ): T | undefined {
   const names = objects.map(({ metadata }) => metadata?.name ?? '')
-  const meant = names.includes(name) ? name : nearestWord(name, names, name.length > 4 ? 2 : 1)
-  const named = objects.filter(({ metadata }) => metadata?.name === meant)
-  return named.find(({ metadata }) => metadata?.namespace === namespace) ?? named[0]
+  const closestName = names.includes(name) ? name : nearestWord(name, names, name.length > 4 ? 2 : 1)
+  const matches = objects.filter(({ metadata }) => metadata?.name === closestName)
+  return matches.find(({ metadata }) => metadata?.namespace === namespace) ?? matches[0]
 }
 
 /** Prints an object in the form that `--from` and `--to` accept, such as `deploy/shop/web`. */

@@ -22,7 +22,7 @@ export interface ConnectionEnd {
 /**
  * Parses `192.0.2.9`, `192.0.2.9:80`, `[2001:db8::9]:80`, `pod/NAMESPACE/NAME[:PORT]`, `service/NAMESPACE/NAME[:PORT]`
  * or `node/NAME[:PORT]`. A Service's port is given by name or number, and defaults to its first. For short forms such
- * as `svc/tea`, call `resolveClientOrDestination` first.
+ * as `svc/tea`, call `resolveConnectionEnd` first.
  *
  * @throws PlaceError if the text has none of these forms, or names an object that is not in the snapshot
  */
@@ -37,10 +37,13 @@ export function parsePlace(text: string, snapshot: ClusterSnapshot): ConnectionE
   return addressEnd(text)
 }
 
+const bracketedHost = /\[([^\]]+)\]/.source
+/** A host without a colon, or an IPv6 address, which has at least two. */
+const plainHost = /([^:[\]]+|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*)/.source
+const hostAndPort = new RegExp(`^(?:${bracketedHost}|${plainHost})(?::([0-9]+))?$`)
+
 function addressEnd(text: string): ConnectionEnd {
-  // The host is in brackets, or has no colon, or is a bare IPv6 address with at least two colons.
-  const [, bracketed, plain, port] =
-    /^(?:\[([^\]]+)\]|([^:[\]]+|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*))(?::([0-9]+))?$/.exec(text) ?? []
+  const [, bracketed, plain, port] = hostAndPort.exec(text) ?? []
   const ip = parseIp(bracketed ?? plain ?? '')
   if (ip === undefined) {
     throw new PlaceError(
@@ -61,12 +64,7 @@ function serviceEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [key = '', wanted] = text.split(':')
   const [namespace = '', name = ''] = key.split('/')
   const service = snapshot.services.get(name, namespace)
-  if (service === undefined)
-    throw missing(
-      'Service',
-      key,
-      [...snapshot.services].map((one) => keyOf(one)),
-    )
+  if (service === undefined) throw notFoundError('Service', key, [...snapshot.services].map(keyOf))
   const { clusterIP = '', clusterIPs = [clusterIP], ports = [] } = service.spec ?? {}
   const ip = parseIp(clusterIPs[0] ?? '')
   if (ip === undefined) throw new PlaceError(`expected a Service with a cluster IP, Service ${key} has none`)
@@ -90,12 +88,12 @@ function podEnd(key: string, snapshot: ClusterSnapshot): ConnectionEnd {
   if (known !== undefined) return { ip: known }
   const endpoint = podEndpoints(snapshot).get(key)
   if (pod === undefined && endpoint === undefined) {
-    throw missing('Pod', key, [...[...snapshot.pods].map((one) => keyOf(one)), ...podEndpoints(snapshot).keys()])
+    throw notFoundError('Pod', key, [...[...snapshot.pods].map(keyOf), ...podEndpoints(snapshot).keys()])
   }
   // A Pod from a manifest has no IP. Use its address in an EndpointSlice, or else the placeholder that it would get
   // there.
   const assumed = assumedPods([...snapshot.pods, ...snapshot.nodes]).find(
-    (one) => one.namespace === namespace && one.name === name,
+    (candidate) => candidate.namespace === namespace && candidate.name === name,
   )
   const ip = parseIp(endpoint ?? assumed?.ipv4 ?? '')
   if (ip === undefined) throw new PlaceError(`Pod ${key} has no IP address; specify an address instead`)
@@ -118,11 +116,7 @@ function nodeEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [name = '', port] = text.split(':')
   const node = snapshot.nodes.get(name)
   if (node === undefined) {
-    const { message } = missing(
-      'Node',
-      name,
-      [...snapshot.nodes].map((one) => keyOf(one)),
-    )
+    const { message } = notFoundError('Node', name, [...snapshot.nodes].map(keyOf))
     throw new PlaceError(`${message}; you can also specify an IP address`)
   }
   const address = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? ''
@@ -132,15 +126,17 @@ function nodeEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
 }
 
 /** Builds the error for an unknown object. It lists up to five of the existing `keys`, preferring similar names. */
-function missing(kind: string, key: string, keys: readonly string[]): PlaceError {
+function notFoundError(kind: string, key: string, keys: readonly string[]): PlaceError {
   const known = [...new Set(keys)].sort()
-  const name = key.split('/').at(-1) ?? ''
-  const meant = known.filter(
-    (one) => one.split('/').at(-1) === name || isOneEditAway(one.split('/').at(-1) ?? '', name),
-  )
-  const shown = (meant.length > 0 ? meant : known).slice(0, 5)
-  const more = meant.length === 0 && known.length > shown.length ? ` and ${known.length - shown.length} more` : ''
-  const there =
-    known.length === 0 ? `there is no ${kind}` : `there ${shown.length === 1 ? 'is' : 'are'} ${shown.join(', ')}${more}`
-  return new PlaceError(`${kind} ${key} is not in the input; ${there}`)
+  const prefix = `${kind} ${key} is not in the input`
+  if (known.length === 0) return new PlaceError(`${prefix}; there is no ${kind}`)
+  const name = nameOf(key)
+  const similar = known.filter((other) => nameOf(other) === name || isOneEditAway(nameOf(other), name))
+  const listed = (similar.length > 0 ? similar : known).slice(0, 5)
+  const more = similar.length === 0 && known.length > listed.length ? ` and ${known.length - listed.length} more` : ''
+  return new PlaceError(`${prefix}; there ${listed.length === 1 ? 'is' : 'are'} ${listed.join(', ')}${more}`)
+}
+
+function nameOf(key: string): string {
+  return key.split('/').at(-1) ?? ''
 }

@@ -21,14 +21,12 @@ export interface ResolvedConnectionEnd {
   readonly pods?: readonly Pod[]
 }
 
-const kinds: ReadonlyMap<string, string> = new Map([
-  ...['Service', 'Pod', ...workloadKinds].flatMap(
-    (kind) =>
-      [
-        [kind.toLowerCase(), kind],
-        [`${kind.toLowerCase()}s`, kind],
-      ] as const,
-  ),
+/** The kinds by their singular, plural and short names in kubectl. */
+const kindsByName: ReadonlyMap<string, string> = new Map([
+  ...['Service', 'Pod', ...workloadKinds].flatMap((kind): [string, string][] => [
+    [kind.toLowerCase(), kind],
+    [`${kind.toLowerCase()}s`, kind],
+  ]),
   ...Object.entries({
     svc: 'Service',
     po: 'Pod',
@@ -41,24 +39,26 @@ const kinds: ReadonlyMap<string, string> = new Map([
 ])
 
 /**
- * Expands a name, and resolves a workload to its Pods. A name without a namespace means the object in `preferred` (or
- * `default`), or else the only object of that name. Other text, such as an address, is returned unchanged.
+ * Expands a name, and resolves a workload to its Pods. A name without a namespace means the object in
+ * `preferredNamespace` (or `default`), or else the only object of that name. Other text, such as an address, is
+ * returned unchanged.
  *
  * @throws PlaceError if a name is ambiguous, or a workload is not in the input
  */
 export function resolveConnectionEnd(
   text: string,
   input: { readonly objects: readonly AnyObject[]; readonly snapshot: ClusterSnapshot },
-  preferred?: string,
+  preferredNamespace?: string,
 ): ResolvedConnectionEnd {
   const { snapshot } = input
-  // The form is `KIND/[NAMESPACE/]NAME[:PORT]`. `givenNamespace` is the namespace, if the text has one.
+  // The form is `KIND/[NAMESPACE/]NAME[:PORT]`.
   const [, kindName = '', givenNamespace, name = '', port = ''] =
     /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(text) ?? []
-  const kind = kinds.get(kindName.toLowerCase())
+  const kind = kindsByName.get(kindName.toLowerCase())
   if (kind === undefined) return { text, snapshot, notes: [] }
-  const choose = <T extends KubeObject>(all: readonly T[]): T | undefined => {
-    const found = all.find(({ metadata }) => metadata?.namespace === (givenNamespace ?? (preferred || 'default')))
+  const namespace = givenNamespace ?? (preferredNamespace || 'default')
+  const chooseByNamespace = <T extends KubeObject>(all: readonly T[]): T | undefined => {
+    const found = all.find(({ metadata }) => metadata?.namespace === namespace)
     if (found !== undefined || givenNamespace !== undefined) return found
     const namespaces = new Set(all.map(({ metadata }) => metadata?.namespace))
     if (namespaces.size > 1)
@@ -67,24 +67,24 @@ export function resolveConnectionEnd(
       )
     return all[0]
   }
-  const asWritten = `${givenNamespace ?? (preferred || 'default')}/${name}`
+  const defaultKey = `${namespace}/${name}`
   if (kind === 'Service') {
-    const service = choose([...snapshot.services].filter(({ metadata }) => metadata?.name === name))
-    return { text: `service/${service === undefined ? asWritten : keyOf(service)}${port}`, snapshot, notes: [] }
+    const service = chooseByNamespace([...snapshot.services].filter(({ metadata }) => metadata?.name === name))
+    return { text: `service/${service === undefined ? defaultKey : keyOf(service)}${port}`, snapshot, notes: [] }
   }
-  const named = podsNamed(kind, name, appliedObjects(input.objects))
-  const pod = choose(named)
-  const pods = named.filter(({ metadata }) => metadata?.namespace === pod?.metadata?.namespace)
+  const candidates = podsNamed(kind, name, appliedObjects(input.objects))
+  const pod = chooseByNamespace(candidates)
+  const pods = candidates.filter(({ metadata }) => metadata?.namespace === pod?.metadata?.namespace)
   if (pod === undefined && kind !== 'Pod') {
-    const workloads = appliedObjects(input.objects).filter((one) => one.kind !== 'Pod' && podTemplateOf(one))
-    const closest = closestNamed(workloads, name, givenNamespace ?? preferred ?? '')
+    const workloads = appliedObjects(input.objects).filter((object) => object.kind !== 'Pod' && podTemplateOf(object))
+    const closest = closestNamed(workloads, name, givenNamespace ?? preferredNamespace ?? '')
     // If the closest match is the requested workload itself, it exists but has no Pods.
     const isItself =
       closest?.kind === kind && keyOf(closest) === `${givenNamespace ?? closest.metadata?.namespace}/${name}`
     const hint = closest && !isItself ? `; did you mean ${printObjectName(closest)}?` : ', or has no Pod'
-    throw new PlaceError(`${kind} ${givenNamespace === undefined ? name : asWritten} is not in the input${hint}`)
+    throw new PlaceError(`${kind} ${givenNamespace === undefined ? name : defaultKey} is not in the input${hint}`)
   }
-  const fullName = `pod/${pod === undefined ? asWritten : keyOf(pod)}${port}`
+  const fullName = `pod/${pod === undefined ? defaultKey : keyOf(pod)}${port}`
   if (pod === undefined || snapshot.pods.get(pod.metadata?.name ?? '', pod.metadata?.namespace) !== undefined)
     return { text: fullName, snapshot, notes: [], pods }
   return {
@@ -116,7 +116,10 @@ function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): 
       kind: 'Pod',
       metadata: { name: podName, namespace, labels },
       spec: { ...podTemplateOf(byRef.get(origin) ?? {})?.spec, ...(nodeName === undefined ? {} : { nodeName }) },
-      status: { podIP: ipv4 ?? ipv6 ?? '', podIPs: [ipv4 ?? [], ipv6 ?? []].flat().map((ip) => ({ ip })) },
+      status: {
+        podIP: ipv4 ?? ipv6 ?? '',
+        podIPs: [ipv4, ipv6].filter((ip) => ip !== undefined).map((ip) => ({ ip })),
+      },
     }),
   )
 }

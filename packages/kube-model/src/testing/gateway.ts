@@ -20,7 +20,7 @@ export function gatewayObject(kind: GatewayKind, key: string, spec: object): Kub
 export function gateway(key: string, listeners: readonly Partial<Listener>[] = [{}], spec: object = {}): KubeObject {
   return gatewayObject('Gateway', key, {
     gatewayClassName: 'kubewire',
-    listeners: listeners.map((one) => ({ name: 'http', protocol: 'HTTP', port: 80, ...one })),
+    listeners: listeners.map((listener) => ({ name: 'http', protocol: 'HTTP', port: 80, ...listener })),
     ...spec,
   })
 }

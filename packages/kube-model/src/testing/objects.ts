@@ -38,8 +38,10 @@ export function endpointSlice(
   options: { readonly ports?: readonly EndpointPort[]; readonly suffix?: string } = {},
 ): EndpointSlice {
   const [namespace, name] = splitKey(serviceKey)
-  const list = endpoints.map((e) => (typeof e === 'string' ? { addresses: [e], conditions: { ready: true } } : e))
-  const isIpv6 = list.some((e) => e.addresses?.some((address) => address.includes(':')))
+  const list = endpoints.map((endpoint) =>
+    typeof endpoint === 'string' ? { addresses: [endpoint], conditions: { ready: true } } : endpoint,
+  )
+  const isIpv6 = list.some((endpoint) => endpoint.addresses?.some((address) => address.includes(':')))
   return {
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',

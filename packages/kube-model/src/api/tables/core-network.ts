@@ -1,5 +1,6 @@
-// The schema of the core/v1 types that the generators read, in the notation of ../parse-table.ts. They are separate
-// from core.ts so that a generator's bundle omits the other core types. Source: k8s.io/api 0.37 core/v1 types.go.
+// The schema of the core/v1 types that the DNS, proxy and ingress controllers read. They are separate from core.ts so
+// that those programs' bundles omit the other core types. Each entry lists the fields of one type as
+// `name:protobufNumber type`; ../parse-table.ts explains the notation. Source: k8s.io/api 0.37 core/v1 types.go.
 
 export const coreNetworkTypes: { readonly [type: string]: string } = {
   ClientIPConfig: 'timeoutSeconds:1 *int',

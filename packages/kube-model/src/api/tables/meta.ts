@@ -15,7 +15,7 @@ export const metaTypes: { readonly [type: string]: string } = {
     'apiVersion:5 string!; kind:1 string!; name:3 string!; uid:4 string!; controller:6 *bool; blockOwnerDeletion:7 *bool',
 }
 
-/** The types of API requests and responses. They are separate so that the generators' bundles omit them. */
+/** The types of API requests and responses. They are separate so that the controllers' bundles omit them. */
 export const requestTypes: { readonly [type: string]: string } = {
   DeleteOptions:
     'gracePeriodSeconds:1 *long; preconditions:2 *Preconditions; orphanDependents:3 *bool; propagationPolicy:4 *string; dryRun:5 []string; ignoreStoreReadErrorWithClusterBreakingPotential:6 *bool',

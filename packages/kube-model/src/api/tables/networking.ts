@@ -30,7 +30,7 @@ export const networkingTypes: { readonly [type: string]: string } = {
   ServiceCIDRStatus: 'conditions:1 []meta.Condition~type@type',
 }
 
-/** The NetworkPolicy types. They are separate so that the generators' bundles omit them. */
+/** The NetworkPolicy types. They are separate so that the controllers' bundles omit them. */
 export const networkPolicyTypes: { readonly [type: string]: string } = {
   IPBlock: 'cidr:1 string!; except:2 []string',
   NetworkPolicy: 'metadata:1 meta.ObjectMeta!; spec:2 NetworkPolicySpec!',
