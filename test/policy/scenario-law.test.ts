@@ -14,7 +14,7 @@ const timeout = 180_000 + 1000 * Number(process.env.KUBEWIRE_FUZZ_SECONDS ?? 0)
 async function passes(data) {
   const read = readCase('a.yaml', JSON.stringify(data))
   return (
-    !('faults' in read) && (await runCase(read, { note: () => {} })).probes.every(({ outcome }) => outcome === 'passed')
+    !('errors' in read) && (await runCase(read, { note: () => {} })).probes.every(({ outcome }) => outcome === 'passed')
   )
 }
 

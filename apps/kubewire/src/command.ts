@@ -20,7 +20,7 @@ export interface CliCommand {
   /** The part of the usage line after the command's name, such as `NAME [TYPE]`. */
   readonly usage: string
   /** Whether the command takes positional arguments. If not, they are a usage error. */
-  readonly takesWords?: boolean
+  readonly takesArguments?: boolean
   /**
    * Whether the command selects environments of kubewire.yaml itself. For any other command that has `--env`,
    * run-cli.ts selects one.
@@ -33,7 +33,7 @@ export interface CliCommand {
 /** Defines a command, type-checking its `run` against its own flags. */
 export function defineCommand<const T extends FlagTable>(definition: {
   readonly usage: string
-  readonly takesWords?: boolean
+  readonly takesArguments?: boolean
   readonly choosesEnvironments?: boolean
   readonly flags: T
   readonly run: (invocation: Invocation<T>) => Promise<ExitCode>

@@ -13,13 +13,16 @@ import { UsageError } from './exit-code.ts'
 export async function printCompletion(shell: string | undefined, entries: readonly CommandEntry[]): Promise<string> {
   if (shell !== 'bash' && shell !== 'zsh') throw new UsageError('expected bash or zsh')
   const flags = new Map<string, string>()
-  for (const { name, load } of entries) flags.set(name, flagWords((await load()).command.flags))
-  const areas = new Map<string, string[]>()
+  for (const { name, load } of entries) flags.set(name, flagNames((await load()).command.flags))
+  const subcommandsByCommand = new Map<string, string[]>()
   for (const { name } of entries) {
     const [first = '', second] = name.split(' ')
-    areas.set(first, [...(areas.get(first) ?? []), ...(second === undefined ? [] : [second])])
+    subcommandsByCommand.set(first, [
+      ...(subcommandsByCommand.get(first) ?? []),
+      ...(second === undefined ? [] : [second]),
+    ])
   }
-  const verbs = [...areas].filter(([, words]) => words.length > 0)
+  const withSubcommands = [...subcommandsByCommand].filter(([, words]) => words.length > 0)
   return [
     `# ${shell} completion of kubewire; load it with: source <(kubewire completion ${shell})`,
     ...(shell === 'zsh' ? ['autoload -U +X bashcompinit && bashcompinit'] : []),
@@ -30,10 +33,10 @@ export async function printCompletion(shell: string | undefined, entries: readon
     ...[...flags].map(([name, words]) => `      "${name}${name.includes(' ') ? '' : ' '}"*) words="${words}" ;;`),
     '    esac',
     '  elif [[ $COMP_CWORD -eq 1 ]]; then',
-    `    words="${[...areas.keys(), 'completion', 'help', 'version'].join(' ')}"`,
+    `    words="${[...subcommandsByCommand.keys(), 'completion', 'help', 'version'].join(' ')}"`,
     '  elif [[ $COMP_CWORD -eq 2 ]]; then',
     '    case "${COMP_WORDS[1]}" in',
-    ...verbs.map(([area, words]) => `      ${area}) words="${words.join(' ')}" ;;`),
+    ...withSubcommands.map(([command, words]) => `      ${command}) words="${words.join(' ')}" ;;`),
     '      completion) words="bash zsh" ;;',
     '    esac',
     '  fi',
@@ -45,6 +48,6 @@ export async function printCompletion(shell: string | undefined, entries: readon
   ].join('\n')
 }
 
-function flagWords(flags: FlagTable): string {
+function flagNames(flags: FlagTable): string {
   return [...Object.keys(flags), 'help'].map((name) => `--${name}`).join(' ')
 }

@@ -60,7 +60,7 @@ async function runCommandLine(
     const [problem] = parsed.problems
     if (problem !== undefined) throw new UsageError(problem.message)
     const [argument] = parsed.args
-    if (argument !== undefined && command.takesWords !== true) {
+    if (argument !== undefined && command.takesArguments !== true) {
       // The usual cause is `-f *.yaml`. After the shell expands it, only the first file belongs to the flag.
       throw new UsageError(`expected flags only, found ${quoteFound(argument)}; each file takes its own -f`)
     }
@@ -102,24 +102,26 @@ async function valuesFor(command: CliCommand, parsed: object, given: ReadonlySet
   return inEnvironment(values, given, chosenEnvironments(values as OriginValues)[0])
 }
 
-/** Handles a command line that matches no command. For an area such as `dns`, it lists the subcommands. */
+/** Handles a command line that matches no command. For a command group such as `dns`, it lists the subcommands. */
 function handleUnknownCommand(argv: readonly string[], output: Output): ExitCode {
   const [first = ''] = argv
-  const inArea = commands.filter(({ name }) => name.startsWith(`${first} `))
-  if (inArea.length === 0) {
+  const subcommands = commands.filter(({ name }) => name.startsWith(`${first} `))
+  if (subcommands.length === 0) {
     output.note(`kubewire: unknown command ${quoteFound(first)}${suggestCommands(first)}\nSee 'kubewire --help'.\n`)
     return exitCode.usage
   }
   const isHelp = argv.includes('--help') || argv.includes('-h')
-  if (isHelp) output.data(printOverview(inArea))
+  if (isHelp) output.data(printOverview(subcommands))
   else {
     const found = argv[1] === undefined ? '' : `, found ${quoteFound(argv[1])}`
-    output.note(`kubewire ${first}: expected ${inArea.map(({ name }) => name.split(' ')[1]).join(' or ')}${found}\n`)
+    output.note(
+      `kubewire ${first}: expected ${subcommands.map(({ name }) => name.split(' ')[1]).join(' or ')}${found}\n`,
+    )
   }
   return isHelp ? exitCode.fine : exitCode.usage
 }
 
-// Returns a "did you mean" hint for a subcommand given without its area (`render`), or for a typo.
+// Returns a "did you mean" hint for a subcommand given without its group (`render`), or for a typo.
 function suggestCommands(argument: string): string {
   const similar = commands
     .map(({ name }) => name)
@@ -154,10 +156,9 @@ async function printCommandHelp(entry: CommandEntry, command: CliCommand): Promi
   const { proxyFlags } = await import('./input/proxy-flags.ts')
   const { dnsFlags } = await import('./input/dns-input.ts')
   const daemonFlags = { 'ingress controller': ingressFlags, 'kube-proxy': proxyFlags, 'DNS server': dnsFlags }
-  const groups = groupBy(
-    Object.entries(command.flags),
-    ([, flag]) => Object.entries(daemonFlags).find(([, table]) => Object.values(table).includes(flag))?.[0],
-  )
+  const daemonOf = (flag: unknown): string | undefined =>
+    Object.entries(daemonFlags).find(([, table]) => Object.values(table).includes(flag))?.[0]
+  const groups = groupBy(Object.entries(command.flags), ([, flag]) => daemonOf(flag))
   const list = (title: string, daemon?: string): readonly string[] =>
     groups.has(daemon) ? [title, printFlags(Object.fromEntries(groups.get(daemon) ?? []), pflag)] : []
   return [
@@ -169,11 +170,9 @@ async function printCommandHelp(entry: CommandEntry, command: CliCommand): Promi
     `  ${entry.example}`,
     '',
     ...list('Flags:'),
-    ...Object.keys(daemonFlags).flatMap((daemon) =>
-      list(
-        `Flags that describe your ${daemon}${entry.isEveryday || daemon === 'ingress controller' ? ' (seldom needed)' : ''}:`,
-        daemon,
-      ),
-    ),
+    ...Object.keys(daemonFlags).flatMap((daemon) => {
+      const isSeldomNeeded = entry.isEveryday || daemon === 'ingress controller'
+      return list(`Flags that describe your ${daemon}${isSeldomNeeded ? ' (seldom needed)' : ''}:`, daemon)
+    }),
   ].join('\n')
 }

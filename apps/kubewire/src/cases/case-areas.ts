@@ -19,7 +19,7 @@ import { proxySchema } from './schemas/proxy.ts'
 export interface CaseArea {
   readonly name: 'connections' | 'dns' | 'proxy' | 'ingress'
   /** Reports whether a file belongs to this area, judging by its top-level keys. */
-  readonly claims: (data: CaseFile['data']) => boolean
+  readonly matches: (data: CaseFile['data']) => boolean
   readonly schema: GenericSchema<
     unknown,
     CaseFile['data'] & { readonly manifests?: readonly string[]; readonly environment?: string }
@@ -35,23 +35,23 @@ export interface CaseArea {
 export const caseAreas: readonly CaseArea[] = [
   {
     name: 'connections',
-    claims: (data) => 'connections' in data || 'isolated' in data || 'requireLogin' in data,
+    matches: (data) => 'connections' in data || 'isolated' in data || 'requireLogin' in data,
     schema: connectionsSchema,
     run: ({ data }, manifests, environment) => runConnections(parse(connectionsSchema, data), manifests, environment),
   },
   {
     name: 'dns',
-    claims: (data) => 'queries' in data || isDnsCase(data),
+    matches: (data) => 'queries' in data || isDnsCase(data),
     schema: dnsSchema,
     run: (file) => runDnsCase(createLibraryBench(), file),
   },
   {
     name: 'proxy',
-    claims: (data) => 'flows' in data || isProxyCase(data),
+    matches: (data) => 'flows' in data || isProxyCase(data),
     schema: proxySchema,
     run: runProxy,
   },
-  { name: 'ingress', claims: isIngressCase, schema: ingressSchema, run: runIngress },
+  { name: 'ingress', matches: isIngressCase, schema: ingressSchema, run: runIngress },
 ]
 
 async function runProxy(file: CaseFile): Promise<readonly ProbeResult[]> {
@@ -78,19 +78,9 @@ async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
   } = parse(ingressSchema, file.data)
   // Return no results for a file without assertions. `runIngressCase` always adds a check that the generated nginx.conf
   // parses, and that check alone would let such a file pass.
-  if (
-    !hasContent([
-      admission,
-      requests,
-      config,
-      metrics,
-      status,
-      flagErrors,
-      safety,
-      steps.map((step) => [step.requests, step.reload]),
-    ])
-  )
-    return []
+  const stepAssertions = steps.map((step) => [step.requests, step.reload])
+  const assertions = [admission, requests, config, metrics, status, flagErrors, safety, stepAssertions]
+  if (!hasContent(assertions)) return []
   const skippedProbes = isMapping(admission)
     ? [skipped('admission', 'needs the webhook server; a list of objects does not')]
     : []

@@ -34,40 +34,35 @@ export async function runConnections(
     hasPassed: boolean,
     wanted: string,
     found: Diagnosis,
-    lead = '',
+    foundPrefix = '',
   ): void => {
-    const detail = `expected ${wanted}, found ${lead}${printDiagnosis(found).trimEnd()}`
+    const detail = `expected ${wanted}, found ${foundPrefix}${printDiagnosis(found).trimEnd()}`
     results.push({
       probe: `${name} ${from || 'outside'} → ${to}`,
       ...(hasPassed ? { outcome: 'passed' } : { outcome: 'failed', detail }),
     })
   }
-  for (const [at, connection] of connections.entries()) {
+  for (const [index, connection] of connections.entries()) {
     const { verdict, cause, backend } = connection.expect
     const request = { ...requestOf(connection), credentials: connection.credentials }
     const diagnosis = await explain(source, request, options)
-    const object = diagnosis.cause?.object
+    const foundCause = diagnosis.cause?.object && printRef(diagnosis.cause.object)
     const hasPassed =
       (verdict === undefined || diagnosis.verdict === verdict) &&
-      (cause === undefined || (object !== undefined && printRef(object) === cause)) &&
+      (cause === undefined || foundCause === cause) &&
       (backend === undefined || routedServices(diagnosis).includes(backend))
     const wanted = [verdict, backend, cause && `because of ${cause}`].filter(Boolean).join(' ')
-    record(`connections[${at}]`, request, hasPassed, wanted, diagnosis)
+    record(`connections[${index}]`, request, hasPassed, wanted, diagnosis)
   }
-  for (const [at, request] of requireLogin.map(requestOf).entries()) {
+  for (const [index, request] of requireLogin.map(requestOf).entries()) {
     const { login, diagnosis } = explainAuth(source, request, options)
-    record(
-      `requireLogin[${at}]`,
-      request,
-      login === 'required',
-      'a login',
-      diagnosis,
-      login === 'absent' && diagnosis.verdict === 'unknown' ? 'none; the rest of the path is ' : '',
-    )
+    // Without this prefix, the verdict `unknown` would read as if it were unknown whether a login is required.
+    const foundPrefix = login === 'absent' && diagnosis.verdict === 'unknown' ? 'none; the rest of the path is ' : ''
+    record(`requireLogin[${index}]`, request, login === 'required', 'a login', diagnosis, foundPrefix)
   }
-  for (const [at, request] of isolated.map(requestOf).entries()) {
+  for (const [index, request] of isolated.map(requestOf).entries()) {
     const diagnosis = explainAnyPath(source, request, options)
-    record(`isolated[${at}]`, request, diagnosis.verdict === 'fails', 'no way', diagnosis)
+    record(`isolated[${index}]`, request, diagnosis.verdict === 'fails', 'no way', diagnosis)
   }
   return results
 }

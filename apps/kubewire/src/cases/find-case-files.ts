@@ -16,9 +16,9 @@ export async function findCaseFiles(paths: readonly string[]): Promise<readonly 
     const info = await stat(path).catch((cause: unknown) => {
       throw new InputError(`cannot read scenarios: ${path} does not exist`, { cause })
     })
-    const below = info.isDirectory() ? await filesBelow(path) : [path]
-    if (below.length === 0) throw new InputError(`no YAML files in ${path}; --init creates example scenarios`)
-    found.push(...below)
+    const files = info.isDirectory() ? await filesBelow(path) : [path]
+    if (files.length === 0) throw new InputError(`no YAML files in ${path}; --init creates example scenarios`)
+    found.push(...files)
   }
   return found
 }

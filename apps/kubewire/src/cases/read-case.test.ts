@@ -3,7 +3,7 @@ import { readCase } from './read-case.ts'
 
 const read = (text: string): string => {
   const result = readCase('a.yaml', text)
-  return 'faults' in result ? result.faults.join('\n') : `${result.area.name} ${result.manifests.join()}`.trim()
+  return 'errors' in result ? result.errors.join('\n') : `${result.area.name} ${result.manifests.join()}`.trim()
 }
 
 describe('a scenario file is', () => {
@@ -95,7 +95,7 @@ it.each([
   ],
   [flow('{ip: a, kind: Pod}', "'80'"), flow('{ip: a, kind: pod}', 80)],
 ])('reads the spelling of an earlier release: %s', (stored, usual) => {
-  expect(readCase('a.yaml', stored)).toEqual({ ...readCase('a.yaml', usual), faults: undefined })
+  expect(readCase('a.yaml', stored)).toEqual({ ...readCase('a.yaml', usual), errors: undefined })
 })
 
 it.each([

@@ -19,27 +19,27 @@ export interface ReadableCase {
 
 /** The validation errors of a file. Each message starts with `path:line`. */
 export interface CaseErrors {
-  readonly faults: readonly string[]
+  readonly errors: readonly string[]
 }
 
 /** Parses the text of one scenario file. All schema errors are returned together, in line order. */
 export function readCase(path: string, text: string): ReadableCase | CaseErrors {
   const parsed = parseYaml(text)
-  if ('error' in parsed) return { faults: [`${path}:${parsed.line}: expected YAML: ${parsed.error}`] }
+  if ('error' in parsed) return { errors: [`${path}:${parsed.line}: expected YAML: ${parsed.error}`] }
   const { value } = parsed
-  if (!isMapping(value)) return { faults: [`${path}:1: expected a mapping of keys`] }
-  const area = caseAreas.find(({ claims }) => claims(withCluster(value)))
-  if (area === undefined) return { faults: [`${path}:1: ${expectedKeysMessage}, found ${keysOf(value)}`] }
+  if (!isMapping(value)) return { errors: [`${path}:1: expected a mapping of keys`] }
+  const area = caseAreas.find(({ matches }) => matches(withCluster(value)))
+  if (area === undefined) return { errors: [`${path}:1: ${expectedKeysMessage}, found ${keysOf(value)}`] }
   const decoded = decodeValue(area.schema, value)
   if ('misfits' in decoded)
     return {
-      faults: decoded.misfits
+      errors: decoded.misfits
         .toSorted((a, b) => parsed.lineOf(a.path) - parsed.lineOf(b.path))
-        .map((one) => printSchemaError(path, parsed, one)),
+        .map((error) => printSchemaError(path, parsed, error)),
     }
   const { manifests = [], environment, ...data } = decoded.value
   if (environment !== undefined && manifests.length > 0)
-    return { faults: [`${path}:${parsed.lineOf(['environment'])}: expected manifests or an environment, found both`] }
+    return { errors: [`${path}:${parsed.lineOf(['environment'])}: expected manifests or an environment, found both`] }
   const file = { path, suite: dirname(path), name: basename(path).replace(/\.ya?ml$/, ''), data }
   return { file, area, manifests, environment }
 }

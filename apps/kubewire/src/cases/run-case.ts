@@ -63,7 +63,8 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
  * its own gets the only environment of the nearest kubewire.yaml, if that file exists.
  */
 function environmentOf({ file, manifests, environment: name }: ReadableCase): Environment | undefined {
-  if (name === undefined && (manifests.length > 0 || 'cluster' in file.data)) return undefined
+  const hasOwnObjects = manifests.length > 0 || 'cluster' in file.data
+  if (name === undefined && hasOwnObjects) return undefined
   const config = configAbove(dirname(file.path))
   if (config === undefined && name !== undefined)
     throw new InputError(`${file.path}: found no kubewire.yaml for the environment ${name}`)

@@ -9,7 +9,7 @@ import { matchEntries } from '../input/entry-files.ts'
 import type { DiffSides } from '../input/read-sides.ts'
 
 /** A finding (a change, or a line of `uncomparedChanges`), with the entry that would accept it. */
-export interface Acceptable {
+export interface FindingEntry {
   readonly finding: EffectChange | string
   readonly entry: AcceptedEntry
 }
@@ -21,34 +21,35 @@ export interface Acceptable {
  * therefore also covers every edited field in the finding's environment that can affect access. For a change that was
  * not compared, the digest covers the edited fields of all environments.
  */
-export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: DiffSides): readonly Acceptable[] {
+export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: DiffSides): readonly FindingEntry[] {
   // File names in messages start with the side's revision or directory. Strip that prefix, because `init --accept` and
   // CI compare different revisions and must get the same entry.
   const prefixes = (accepted?.prefixes ?? []).toSorted((a, b) => b.length - a.length)
   const withoutSidePrefixes = (text: string): string =>
-    prefixes.reduce((one, prefix) => one.replaceAll(` ${prefix}`, ' ').replaceAll(`(${prefix}`, '('), text)
+    prefixes.reduce((stripped, prefix) => stripped.replaceAll(` ${prefix}`, ' ').replaceAll(`(${prefix}`, '('), text)
   const digestOfEdits = (edits: readonly EditedField[]): string =>
-    sha256(edits.map((one) => JSON.stringify(one)).sort())
+    sha256(edits.map((edit) => JSON.stringify(edit)).sort())
   const edited = pairs
     .map(({ before, after, environment }) => ({ name: environment?.name, edits: editedFields(before, after) }))
     .filter(({ edits }) => edits.length > 0)
   const byEnvironment = new Map(edited.map(({ name, edits }) => [name, digestOfEdits(edits)]))
   const allEditDigests = [[...byEnvironment].map(String).sort(), digestOfEdits(rest?.edits ?? [])]
-  return [
-    ...sectionNames.flatMap((section) =>
-      result[section].map((finding) => {
-        const { environment, subject, question, before, after } = finding
-        const findingTexts = [subject, question, before, after].map((text) => withoutSidePrefixes(` ${text}`))
-        const digest = sha256([findingTexts, byEnvironment.get(environment)])
-        const change = withoutSidePrefixes(describeChange(finding))
-        return { finding, entry: { section, ...(environment !== undefined && { environment }), change, digest } }
-      }),
-    ),
-    ...(result.uncomparedChanges ?? []).map((finding) => ({
-      finding,
-      entry: { section: 'notCompared' as const, change: withoutSidePrefixes(finding), digest: sha256(allEditDigests) },
-    })),
-  ]
+  const entryOf = (section: AcceptedEntry['section'], finding: EffectChange): AcceptedEntry => {
+    const { environment, subject, question, before, after } = finding
+    // The added space lets a prefix at the very start of the text match too.
+    const findingTexts = [subject, question, before, after].map((text) => withoutSidePrefixes(` ${text}`))
+    const digest = sha256([findingTexts, byEnvironment.get(environment)])
+    const change = withoutSidePrefixes(describeChange(finding))
+    return { section, ...(environment !== undefined && { environment }), change, digest }
+  }
+  const compared = sectionNames.flatMap((section) =>
+    result[section].map((finding) => ({ finding, entry: entryOf(section, finding) })),
+  )
+  const uncompared = (result.uncomparedChanges ?? []).map((finding) => ({
+    finding,
+    entry: { section: 'notCompared' as const, change: withoutSidePrefixes(finding), digest: sha256(allEditDigests) },
+  }))
+  return [...compared, ...uncompared]
 }
 
 const sha256 = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 32)
@@ -64,7 +65,7 @@ export function withAccepted(
   if (added.length === 0) return { result, unused: 0 }
   const matched = matchEntries(entriesFor(result, sides), ({ entry }) => keyOfEntry(entry), added.map(keyOfEntry))
   const findings = new Set([...matched].map(({ finding }) => finding))
-  const marked = sectionNames.map((section) => [
+  const markedSections = sectionNames.map((section) => [
     section,
     result[section].map((change) => (findings.has(change) ? { ...change, isAccepted: true } : change)),
   ])
@@ -77,7 +78,7 @@ export function withAccepted(
     ...(uncomparedChanges.length === 0 && { uncomparedValues: [] }),
   }
   return {
-    result: { ...result, ...Object.fromEntries(marked), ...uncomparedFields },
+    result: { ...result, ...Object.fromEntries(markedSections), ...uncomparedFields },
     unused: added.length - matched.size,
   }
 }

@@ -13,7 +13,7 @@ import {
 } from '@kubewire/analysis/internal'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
-import { clusterFlags, namesCluster } from '../input/cluster-flags.ts'
+import { clusterFlags, selectsCluster } from '../input/cluster-flags.ts'
 import { ignoredControllerFlags, ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { modeOverrideOf } from '../input/proxy-flags.ts'
 import { inputFlags, pathsOf, readInput } from '../input/read-input.ts'
@@ -45,25 +45,28 @@ export const command: CliCommand = defineCommand({
     const format = values.output
     if (format !== 'markdown' && format !== 'json') throw new UsageError('expected -o markdown or json')
     const mode = modeOverrideOf(values) ?? 'nftables'
-    const files = await readConfigurationFiles(values.filename, output)
+    const proxyConfigurations = await readConfigurationFiles(values.filename, output)
     const manifestValues = {
       ...values,
-      filename: values.filename.filter((path) => !files.some(({ object }) => object.name === path)),
+      filename: values.filename.filter((path) => !proxyConfigurations.some(({ object }) => object.name === path)),
     }
-    const hasManifests = files.length === 0 || pathsOf(manifestValues).length > 0 || namesCluster(manifestValues)
+    const hasManifests =
+      proxyConfigurations.length === 0 || pathsOf(manifestValues).length > 0 || selectsCluster(manifestValues)
     const input = hasManifests ? await readInput(manifestValues, output) : undefined
     const options = ingressOptionsOf(values, given)
     const { entries, notAudited, problems } = audit(input ?? [], options)
     const versions = input ? auditVersions(input, options, values['running-version']) : []
-    const ipvs = auditIpvs([...files, ...proxyConfigurationsOf(input?.objects ?? [])], mode)
-    if (!hasManifests && ipvs.entries.length + ipvs.problems.length === 0)
+    const ipvs = auditIpvs([...proxyConfigurations, ...proxyConfigurationsOf(input?.objects ?? [])], mode)
+    if (!hasManifests && ipvs.entries.length === 0 && ipvs.problems.length === 0)
       noteLines(output, ['the proxy mode is not ipvs'])
     // Omit the ingress section if it is empty and the input is only about kube-proxy.
-    const isAboutIngress = entries.length + notAudited.length > 0 || (hasManifests && ipvs.entries.length === 0)
+    const hasIngressResults = entries.length > 0 || notAudited.length > 0
+    const isOnlyAboutProxy = !hasManifests || ipvs.entries.length > 0
+    const isAboutIngress = hasIngressResults || !isOnlyAboutProxy
     const parts = [isAboutIngress ? printAudit(entries, 'markdown', notAudited) : '', printIpvsAudit(ipvs.entries)]
     parts.push(...versions.map(({ markdown }) => markdown.trimStart()))
-    const all = [...entries, ...ipvs.entries, ...versions.flatMap((one) => one.entries)]
-    output.data(format === 'json' ? printJson(all) : parts.filter(Boolean).join('\n'))
+    const allEntries = [...entries, ...ipvs.entries, ...versions.flatMap((version) => version.entries)]
+    output.data(format === 'json' ? printJson(allEntries) : parts.filter(Boolean).join('\n'))
     if (format === 'json')
       noteLines(
         output,

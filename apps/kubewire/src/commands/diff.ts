@@ -39,15 +39,15 @@ const flags = {
 
 export const command: CliCommand = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags], where each is a path, REVISION or REVISION:PATH',
-  takesWords: true,
+  takesArguments: true,
   choosesEnvironments: true,
   flags,
   run: async (invocation) => {
     const { values, given, output } = invocation
-    const chosen = given.has('fail-on') ? sectionsNamed(values['fail-on']) : undefined
+    const failOnFlag = given.has('fail-on') ? sectionsNamed(values['fail-on']) : undefined
     const { format, sides, result: found } = await compareAll(invocation)
     const { result, unused } = withAccepted(found, sides)
-    const failOn = chosen ?? sides.settings?.failOn
+    const failOn = failOnFlag ?? sides.settings?.failOn
     output.data(printDiff(result, format, { failOn }))
     if (result.problems.length > 0) return reportProblems(output, result.problems)
     const failing = failingSections(result, failOn)
@@ -74,7 +74,8 @@ export function compareWith(argv: readonly string[], output: Output): Promise<Co
 
 async function compareAll(invocation: Invocation<typeof flags>): Promise<Comparison> {
   const { values, given, output } = invocation
-  const [proxy, corefile] = [await readProxySettings(values, output), await readCorefile(values, output)]
+  const proxy = await readProxySettings(values, output)
+  const corefile = await readCorefile(values, output)
   const { format, changesIn, sides, uncomparedValues, uncomparedChanges, ...rest } = await compareSides(
     invocation,
     (before, after, environmentValues) =>
@@ -85,11 +86,11 @@ async function compareAll(invocation: Invocation<typeof flags>): Promise<Compari
       }),
   )
   const lists = {
-    exposed: changesIn((one) => one.exposed),
-    lostProtections: changesIn((one) => one.lostProtections),
-    cut: changesIn((one) => one.cut),
-    opened: changesIn((one) => one.opened),
-    changes: changesIn((one) => one.changes),
+    exposed: changesIn((result) => result.exposed),
+    lostProtections: changesIn((result) => result.lostProtections),
+    cut: changesIn((result) => result.cut),
+    opened: changesIn((result) => result.opened),
+    changes: changesIn((result) => result.changes),
   }
   const result = {
     hasChanges: rest.hasUncomparedChanges || Object.values(lists).some(({ length }) => length > 0),

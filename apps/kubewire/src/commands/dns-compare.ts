@@ -8,7 +8,7 @@ import { type CliCommand, defineCommand } from '../command.ts'
 import { comparisonFlags, comparisonReporter } from '../compare/compare-command.ts'
 import { createDnsClient } from '../compare/dns-client.ts'
 import { UsageError } from '../exit-code.ts'
-import { clusterFlags, namesCluster } from '../input/cluster-flags.ts'
+import { clusterFlags, selectsCluster } from '../input/cluster-flags.ts'
 import { corefileFor, dnsFlags, pluginFlags } from '../input/dns-input.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
 
@@ -32,13 +32,14 @@ export const command: CliCommand = defineCommand({
     if (values.rate < 1) throw new UsageError(`expected --rate of 1 or more, found ${values.rate}`)
     const input = await readInput(values, output)
     const corefile = await corefileFor(input.snapshot, values, output)
-    let reads = 0
+    let isFirstRead = true
     // The first call reuses the input read above. Later calls read a live cluster again, because its objects may have
     // changed during the comparison.
-    const read: DnsComparePorts['read'] = async () => ({
-      input: reads++ > 0 && namesCluster(values) ? await readInput(values, { ...output, note: () => {} }) : input,
-      corefile,
-    })
+    const read: DnsComparePorts['read'] = async () => {
+      const readsAgain = !isFirstRead && selectsCluster(values)
+      isFirstRead = false
+      return { input: readsAgain ? await readInput(values, { ...output, note: () => {} }) : input, corefile }
+    }
     const client = createDnsClient({ ...server, usesTcp: values.tcp, queriesPerSecond: values.rate })
     try {
       const progress = (text: string, isSlow?: boolean): void => output.progress?.(text, isSlow)
@@ -54,8 +55,11 @@ export const command: CliCommand = defineCommand({
 
 /** Parses `--server`. A hostname is rejected, because resolving it would send a query to another server. */
 function serverOf(text: string): { readonly ip: Ip; readonly port: number } {
-  const [, host = text, digits = '53'] = /^\[(.*)\](?::(\d+))?$/.exec(text) ?? /^([^:]*):(\d+)$/.exec(text) ?? []
-  const [ip, port] = [parseIp(host), Number(digits)]
+  const bracketed = /^\[(.*)\](?::(\d+))?$/.exec(text)
+  const ipv4WithPort = /^([^:]*):(\d+)$/.exec(text)
+  const [, host = text, portText = '53'] = bracketed ?? ipv4WithPort ?? []
+  const ip = parseIp(host)
+  const port = Number(portText)
   if (ip !== undefined && port >= 1 && port <= 65_535) return { ip, port }
   throw new UsageError(
     `expected --server with an IP address such as 10.96.0.10 or 127.0.0.1:5353, found ${JSON.stringify(text)}`,

@@ -10,7 +10,7 @@ const flags = { ...diffFlags, ...clusterFlags, ...dnsFlags, ...pluginFlags } as 
 
 export const command: CliCommand = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
-  takesWords: true,
+  takesArguments: true,
   choosesEnvironments: true,
   flags,
   run: async (invocation) => {

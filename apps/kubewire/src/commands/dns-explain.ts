@@ -25,7 +25,7 @@ const flags = {
 
 export const command: CliCommand = defineCommand({
   usage: 'NAME [TYPE] -f FILE [flags]',
-  takesWords: true,
+  takesArguments: true,
   flags,
   run: async ({ values, args, output }) => {
     const [name, type = 'A', ...rest] = args

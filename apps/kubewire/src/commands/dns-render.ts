@@ -6,7 +6,7 @@ import { type CliCommand, defineCommand } from '../command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags, dnsInput, pluginFlags } from '../input/dns-input.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { reportShown } from '../output/output.ts'
+import { reportWithoutFailing } from '../output/output.ts'
 import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
 
 const flags = {
@@ -32,7 +32,7 @@ export const command: CliCommand = defineCommand({
         () => zones.map(({ zone, records }) => ({ zone, records: records.map(plainRecord) })),
       ),
     )
-    return reportShown(output, [...input.problems, ...problems])
+    return reportWithoutFailing(output, [...input.problems, ...problems])
   },
 })
 

@@ -14,13 +14,13 @@ import {
 } from '@kubewire/analysis/internal'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { exitCode, UsageError } from '../exit-code.ts'
-import { clusterFlags, namesCluster } from '../input/cluster-flags.ts'
+import { clusterFlags, selectsCluster } from '../input/cluster-flags.ts'
 import { dnsFlags, readCorefile } from '../input/dns-input.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { type InputValues, inputFlags, manyObjects, pathsOf, readFiles } from '../input/read-input.ts'
 import { noteLines, type Output, reportProblems } from '../output/output.ts'
-import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
+import { checkTextOrJson, printTextOrJson, textOrJson } from '../output/text-or-json.ts'
 import { commandRunner } from '../probe/run-command.ts'
 import { scripts } from '../probe/scripts.ts'
 
@@ -67,7 +67,7 @@ const flags = {
 
 export const command: CliCommand = defineCommand({
   usage: '[METHOD] URL|HOST:PORT --from CLIENT [-f FILE] [flags]',
-  takesWords: true,
+  takesArguments: true,
   flags,
   run: async ({ values, given, args, output }) => {
     // The arguments are reversed because the optional METHOD comes first.
@@ -85,18 +85,15 @@ export const command: CliCommand = defineCommand({
     }
     // Validate the target now, because reading a cluster takes time.
     readTarget(targetRequest)
-    const probeOnlyFlag = (['probe-image', 'insecure', 'dry-run'] as const).find(
-      (name) => values[name] && !values.probe,
-    )
-    if (probeOnlyFlag !== undefined) throw new UsageError(`--${probeOnlyFlag} needs --probe`)
+    const probeOnlyFlag = (['probe-image', 'insecure', 'dry-run'] as const).find((name) => values[name])
+    if (!values.probe && probeOnlyFlag !== undefined) throw new UsageError(`--${probeOnlyFlag} needs --probe`)
     if (values.probe) {
       if (pathsOf(values).length > 0) throw new UsageError('--probe needs a cluster, found files')
       if (credentials) throw new UsageError('--probe sends only real credentials; pass them with -H')
       checkProbe(targetRequest)
-      // Called only to reject an unknown output format before any probe is sent.
-      printTextOrJson(values.output, String, String)
+      checkTextOrJson(values.output)
     }
-    const { input, namespace } = await read({ ...values, selector: '' }, [values.from, to], output)
+    const { input, namespace } = await readObjects({ ...values, selector: '' }, [values.from, to], output)
     output.progress?.('following the connection', input.objects.length > manyObjects)
     const namespacedRequest = { ...targetRequest, namespace }
     const options = {
@@ -149,39 +146,42 @@ export const command: CliCommand = defineCommand({
  * can reveal what the objects cannot.
  */
 function nextStep({ verdict }: Diagnosis, { isCluster }: Input): string {
-  const isOpen = verdict === 'reaches' || verdict === 'unknown'
-  return isCluster && isOpen ? 'next: add --probe to check this with real connections\n' : ''
+  const showsNoFailure = verdict === 'reaches' || verdict === 'unknown'
+  return isCluster && showsNoFailure ? 'next: add --probe to check this with real connections\n' : ''
 }
 
 /**
  * Reads the files, or the cluster if no file is given. `-n` only sets the default namespace here and does not filter
  * objects, because a connection can cross namespaces.
  */
-async function read(
+async function readObjects(
   values: InputValues,
   clientAndTarget: readonly string[],
   output: Output,
 ): Promise<{ readonly input: Input; readonly namespace: string }> {
   if (pathsOf(values).length > 0) {
-    if (namesCluster(values)) throw new UsageError('expected files or a cluster, found both')
+    if (selectsCluster(values)) throw new UsageError('expected files or a cluster, found both')
     return {
       input: await readFiles(values, output),
       namespace: values.namespace || (values.environment?.namespace ?? ''),
     }
   }
   const { readClusterInput } = await import('../input/read-cluster.ts')
-  // Collect the namespaces that the client and target may name, such as `shop` in `deploy/shop/web` or `api.shop.svc`.
-  // If the user may not list objects cluster-wide, these namespaces are read instead.
-  const namedNamespaces = clientAndTarget.flatMap(
-    (argument) =>
-      /^\w+\/([^/]+)\//.exec(argument)?.[1] ??
-      /^(?:https?:\/\/)?([^/:]+)/.exec(argument)?.[1]?.split('.').slice(1, 3) ??
-      [],
-  )
+  // If the user may not list objects cluster-wide, the namespaces that the client and target mention are read instead.
+  const namedNamespaces = clientAndTarget.flatMap(possibleNamespaces)
   const quiet = { ...output, note: output.isVerbose ? output.note : () => {} }
   const fallback = [values.namespace, ...namedNamespaces, 'kube-system'].filter(
     (name) => /^[a-z][\w-]*$/.test(name) && name !== 'svc',
   )
   const input = await readClusterInput({ ...values, namespace: '' }, quiet, { fallback, readsWorkloads: true })
   return { input, namespace: values.namespace || (input.namespace ?? '') }
+}
+
+/** Returns the parts of a name or URL that may be a namespace, such as `shop` in `deploy/shop/web` or `api.shop.svc`. */
+function possibleNamespaces(argument: string): readonly string[] {
+  const objectNamespace = /^\w+\/([^/]+)\//.exec(argument)?.[1]
+  if (objectNamespace !== undefined) return [objectNamespace]
+  const host = /^(?:https?:\/\/)?([^/:]+)/.exec(argument)?.[1] ?? ''
+  // The namespace is the second label of a Service's name, and the third of a Pod's.
+  return host.split('.').slice(1, 3)
 }

@@ -10,7 +10,7 @@ import { defineModelCommand } from './ingress-model-command.ts'
 
 export const command: CliCommand = defineModelCommand({
   usage: '[NAME] -f FILE [flags]',
-  takesWords: true,
+  takesArguments: true,
   flags: {},
   text: (model, name) =>
     printTable(
@@ -23,14 +23,16 @@ export const command: CliCommand = defineModelCommand({
         backend.endpoints.map(({ address, port }) => joinHostPort(address, port)).join(',') || 'none',
       ]),
     ),
-  none: 'no backend',
+  emptyMessage: 'no backend',
   json: backendsOf,
 })
 
 function backendsOf({ backends }: Model, name: string | undefined): readonly Backend[] {
   const wanted = backends.filter((backend) => name === undefined || backend.name === name)
   if (wanted.length > 0 || name === undefined) return wanted
-  throw new UsageError(`expected one of ${backends.map((one) => one.name).join(', ')}, found ${JSON.stringify(name)}`)
+  throw new UsageError(
+    `expected one of ${backends.map((backend) => backend.name).join(', ')}, found ${JSON.stringify(name)}`,
+  )
 }
 
 function balancingOf({ balancing, affinity }: Backend): string {

@@ -8,7 +8,7 @@ import { UsageError } from '../exit-code.ts'
 import { printTable } from '../output/print-table.ts'
 import { defineModelCommand } from './ingress-model-command.ts'
 
-interface ShownCertificate {
+interface CertificateRow {
   readonly host: string
   /**
    * Absent if the host serves the certificate that the controller generates when no default certificate is configured.
@@ -21,32 +21,32 @@ interface ShownCertificate {
 
 export const command: CliCommand = defineModelCommand({
   usage: '[HOST] -f FILE [flags]',
-  takesWords: true,
+  takesArguments: true,
   flags: {},
   text: (model, host) =>
     printTable(
       ['host', 'secret', 'valid until', 'issuer', 'names'],
-      certificatesOf(model, host).map((one) => [
-        one.host,
-        one.secret ?? 'default certificate',
-        one.notAfter ?? '-',
-        one.issuer ?? '-',
-        one.names.join(',') || '-',
+      certificatesOf(model, host).map((row) => [
+        row.host,
+        row.secret ?? 'default certificate',
+        row.notAfter ?? '-',
+        row.issuer ?? '-',
+        row.names.join(',') || '-',
       ]),
     ),
-  none: 'no host has TLS',
+  emptyMessage: 'no host has TLS',
   json: certificatesOf,
 })
 
-function certificatesOf({ tls }: Model, wanted: string | undefined): readonly ShownCertificate[] {
+function certificatesOf({ tls }: Model, wanted: string | undefined): readonly CertificateRow[] {
   const hosts = Object.keys(tls.hosts).filter((host) => wanted === undefined || host === wanted)
   if (wanted !== undefined && hosts.length === 0) {
     const known = Object.keys(tls.hosts).sort().join(', ') || 'there are none'
     throw new UsageError(`expected a host with TLS (${known}), found ${JSON.stringify(wanted)}`)
   }
-  return hosts.sort().map((host): ShownCertificate => {
+  return hosts.sort().map((host): CertificateRow => {
     const id = tls.hosts[host]
-    const certificate = tls.certificates.find((one) => one.id === id) ?? tls.defaultCertificate
+    const certificate = tls.certificates.find((candidate) => candidate.id === id) ?? tls.defaultCertificate
     if (certificate === undefined) return { host, names: [] }
     const { dnsNames, notAfterMs, issuerCommonName, issuerOrganization } = certificate.facts
     return {

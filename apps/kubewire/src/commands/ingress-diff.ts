@@ -10,7 +10,7 @@ const flags = { ...diffFlags, ...clusterFlags, ...ingressFlags } as const
 
 export const command: CliCommand = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
-  takesWords: true,
+  takesArguments: true,
   choosesEnvironments: true,
   flags,
   run: (invocation) =>

@@ -30,13 +30,13 @@ const flags = {
 
 export const command: CliCommand = defineCommand({
   usage: '[METHOD] URL (-f FILE | --config FILE) [flags]',
-  takesWords: true,
+  takesArguments: true,
   flags,
   run: async ({ values, given, args, output }) => {
     if (values.config !== '') {
       const request = requestOf(args, values.header, clientOf(values.from, emptySnapshot))
       const { value: tree, problems } = parseConfig(await readText(values.config, output), values.config)
-      checkReadable(values.config, tree, problems)
+      checkTraceable(values.config, tree, problems)
       return reportExplained(output, values.output, explainAnswer(request, simulateRequest(tree, request)), [
         ...problems,
         ...configWarnings(values.config, tree),
@@ -73,7 +73,7 @@ function configWarnings(file: string, tree: ConfigTree): readonly Problem[] {
  * Throws an InputError if the file has a syntax error or no `http` block. nginx would then serve no request, so there
  * is nothing to trace.
  */
-function checkReadable(path: string, tree: ConfigTree, problems: readonly Problem[]): void {
+function checkTraceable(path: string, tree: ConfigTree, problems: readonly Problem[]): void {
   // Report only the first error, because later ones are often its consequences.
   const error = problems.find(({ severity }) => severity === 'error')
   if (error !== undefined) throw new InputError(printProblem(error))

@@ -28,7 +28,7 @@ interface Row {
 
 export const command: CliCommand = defineModelCommand({
   usage: '[HOST] -f FILE [flags]',
-  takesWords: true,
+  takesArguments: true,
   flags: {},
   text: (model, host) =>
     printTable(
@@ -43,7 +43,7 @@ export const command: CliCommand = defineModelCommand({
         row.ingress,
       ]),
     ),
-  none: 'no Ingress is handled by this controller',
+  emptyMessage: 'no Ingress is handled by this controller',
   json: rowsOf,
 })
 
@@ -67,7 +67,8 @@ function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Ser
     // listed.
     if (route.ingress === undefined || (isDefaultBackend && route.backend === defaultBackendName)) return []
     const row = { host, path: route.rulePath, tls: tlsOf(model, host) }
-    const match = isDefaultBackend ? 'default' : usesRegex ? 'regex' : route.pathType.toLowerCase()
+    const pathMatch = usesRegex ? 'regex' : route.pathType.toLowerCase()
+    const match = isDefaultBackend ? 'default' : pathMatch
     const ingress = printRef(route.ingress).replace(/^Ingress /, '')
     if (denied !== undefined) return [{ ...row, match, backend: 'denied', endpoints: 0, ingress }]
     const name = `${route.ingress.namespace}/${route.serviceName}:${route.servicePort}`
@@ -87,26 +88,30 @@ function canaryRows(model: Model, main: Backend | undefined, row: Pick<Row, 'hos
   const canaryBackend = backendsByName(model).get(main?.alternatives[0] ?? '')
   if (canaryBackend?.canary === undefined || canaryBackend.service === undefined) return []
   const { header, cookie, weight, weightTotal } = canaryBackend.canary
-  const selectors = [header, cookie].filter((one) => one !== undefined).join(', ')
+  const selectors = [header, cookie].filter((name) => name !== undefined).join(', ')
   const share = weight > 0 || selectors === '' ? `${Math.round((100 * weight) / weightTotal)}%` : ''
   const backend = `${canaryBackend.service.namespace}/${canaryBackend.service.name}:${canaryBackend.port}`
   const match = ['canary', share, selectors].filter((part) => part !== '').join(' ')
   return [{ ...row, match, backend, endpoints: canaryBackend.endpoints.length, ingress: '-' }]
 }
 
+const pathTypeNames = { Exact: 'exact', PathPrefix: 'prefix', RegularExpression: 'regex' }
+
 function routeRows(model: Model): readonly Row[] {
-  const endpoints = new Map(model.backends.map((one) => [one.servicePort, one.endpoints.length]))
-  return servedRules(model).map(({ route, listener, hostname, match, target: { backend, filters } }) => ({
-    host: hostname,
-    path: match.path || '/',
-    match:
-      { Exact: 'exact', PathPrefix: 'prefix', RegularExpression: 'regex' }[match.pathType] +
-      (match.method || match.headers.length + match.queryParams.length > 0 ? ', conditional' : ''),
-    tls: listener.object.tls?.certificateRefs?.[0]?.name ?? '-',
-    backend: backend ? `${keyOf(backend.service)}:${backend.port.port}` : filters.redirect ? 'redirect' : '-',
-    endpoints: (backend && endpoints.get(backend.port)) ?? 0,
-    ingress: printRef(route),
-  }))
+  const endpointCounts = new Map(model.backends.map(({ servicePort, endpoints }) => [servicePort, endpoints.length]))
+  return servedRules(model).map(({ route, listener, hostname, match, target: { backend, filters } }) => {
+    const isConditional = Boolean(match.method) || match.headers.length > 0 || match.queryParams.length > 0
+    const withoutBackend = filters.redirect ? 'redirect' : '-'
+    return {
+      host: hostname,
+      path: match.path || '/',
+      match: pathTypeNames[match.pathType] + (isConditional ? ', conditional' : ''),
+      tls: listener.object.tls?.certificateRefs?.[0]?.name ?? '-',
+      backend: backend ? `${keyOf(backend.service)}:${backend.port.port}` : withoutBackend,
+      endpoints: (backend && endpointCounts.get(backend.port)) ?? 0,
+      ingress: printRef(route),
+    }
+  })
 }
 
 function redirectRows(model: Model): readonly Row[] {
@@ -126,10 +131,10 @@ function redirectRows(model: Model): readonly Row[] {
  * Exact path with the same text stays separate.
  */
 function onePerRulePath(locations: readonly Location[]): readonly Location[] {
-  const written = new Map(
+  const byRulePath = new Map(
     locations.map((location) => [`${location.route.pathType} ${location.route.rulePath}`, location]),
   )
-  return [...written.values()]
+  return [...byRulePath.values()]
 }
 
 /**
@@ -137,7 +142,7 @@ function onePerRulePath(locations: readonly Location[]): readonly Location[] {
  */
 function tlsOf({ tls }: Model, host: string): string {
   const id = Object.hasOwn(tls.hosts, host) ? tls.hosts[host] : undefined
-  const certificate = tls.certificates.find((one) => one.id === id)
+  const certificate = tls.certificates.find((candidate) => candidate.id === id)
   if (id === undefined) return '-'
   return certificate === undefined ? 'default' : certificate.secret.name
 }

@@ -9,7 +9,7 @@ import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { reportShown } from '../output/output.ts'
+import { reportWithoutFailing } from '../output/output.ts'
 import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
 
 const flags = { ...inputFlags, ...clusterFlags, ...ingressFlags, ...textOrJson } as const
@@ -20,17 +20,17 @@ const flags = { ...inputFlags, ...clusterFlags, ...ingressFlags, ...textOrJson }
  */
 export function defineModelCommand<const T extends FlagTable>(definition: {
   readonly usage: string
-  readonly takesWords?: boolean
+  readonly takesArguments?: boolean
   readonly flags: T
   readonly text: (model: Model, argument: string | undefined, values: FlagValues<T>) => string
   /** A message for standard error when `text` returns nothing. */
-  readonly none?: string
+  readonly emptyMessage?: string
   readonly json: (model: Model, argument: string | undefined) => unknown
 }): CliCommand {
-  const { usage, takesWords = false, text, json, none } = definition
+  const { usage, takesArguments = false, text, json, emptyMessage } = definition
   return defineCommand({
     usage,
-    takesWords,
+    takesArguments,
     flags: { ...flags, ...definition.flags },
     run: async (invocation: Invocation<FlagTable>) => {
       const values = invocation.values as unknown as FlagValues<typeof flags> & FlagValues<T>
@@ -45,8 +45,8 @@ export function defineModelCommand<const T extends FlagTable>(definition: {
         () => json(model, argument),
       )
       output.data(data)
-      if (data === '' && none !== undefined) output.note(`${none}\n`)
-      return reportShown(output, [...input.problems, ...problems])
+      if (data === '' && emptyMessage !== undefined) output.note(`${emptyMessage}\n`)
+      return reportWithoutFailing(output, [...input.problems, ...problems])
     },
   })
 }

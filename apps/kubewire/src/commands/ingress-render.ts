@@ -18,13 +18,14 @@ export const command: CliCommand = defineModelCommand({
     },
     static: { kind: 'bool', default: false, help: 'nginx.conf in full, with a server for each host' },
   },
-  text: ({ gateway: _onlyIngresses, ...model }, _, { host, static: isStatic }) => {
-    const routed = renderRouted(model)
-    if (isStatic || Object.keys(routed.table).length === 0) {
+  // Only Ingresses are rendered, so the model's Gateway API part is dropped.
+  text: ({ gateway: _gateway, ...model }, _, { host, static: isStatic }) => {
+    const dynamicConfig = renderRouted(model)
+    if (isStatic || Object.keys(dynamicConfig.table).length === 0) {
       return printConfig(host === '' ? renderConfig(model) : serversOf(model, host))
     }
     if (host !== '' && !hasHost(model, host)) throw unknownHost(model, host)
-    return printRoutes(routed, host === '' ? undefined : host)
+    return printRoutes(dynamicConfig, host === '' ? undefined : host)
   },
   json: ({ servers, backends, wwwRedirects, stream, tls }) => ({
     servers,
@@ -39,7 +40,7 @@ function serversOf(model: Model, host: string): ConfigTree {
   const tree = renderConfig(model)
   const inHttp = tree.flatMap((node) => (node.kind === 'block' && node.name === 'http' ? node.children : []))
   const wanted = inHttp.filter(
-    (node) => node.kind === 'block' && node.name === 'server' && namesOf(node.children).includes(host),
+    (node) => node.kind === 'block' && node.name === 'server' && serverNamesOf(node.children).includes(host),
   )
   if (wanted.length > 0) return wanted
   throw unknownHost(model, host)
@@ -57,7 +58,7 @@ function unknownHost(model: Model, host: string): UsageError {
   return new UsageError(`expected --host with one of ${hosts.join(', ')}, found ${JSON.stringify(host)}`)
 }
 
-function namesOf(children: ConfigTree): readonly string[] {
+function serverNamesOf(children: ConfigTree): readonly string[] {
   return children
     .filter((node) => node.kind === 'directive' && node.name === 'server_name')
     .flatMap((node) => printConfig([node]).trim().replace(/;$/, '').split(/\s+/).slice(1))

@@ -79,9 +79,13 @@ function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
       ? [`assertions in ${path} that are not marked as generated: ${kept}; edit them if kubewire test fails`]
       : []
   if (text === old) return handWrittenNotes
-  writing(path, () => (text === undefined ? rmSync(path) : mkdirSync(dirname(path), { recursive: true })))
-  if (text !== undefined) writeTextFile(path, text)
-  return [`${text === undefined ? 'removed' : 'updated'} ${path}`, ...handWrittenNotes]
+  if (text === undefined) {
+    writing(path, () => rmSync(path))
+    return [`removed ${path}`, ...handWrittenNotes]
+  }
+  writing(path, () => mkdirSync(dirname(path), { recursive: true }))
+  writeTextFile(path, text)
+  return [`updated ${path}`, ...handWrittenNotes]
 }
 
 function workflowNotes(config: Config): readonly string[] {

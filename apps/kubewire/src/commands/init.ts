@@ -57,7 +57,7 @@ type Render = (environment: Environment) => Input
 
 export const command: CliCommand = defineCommand({
   usage: '[DIRECTORY] [flags]',
-  takesWords: true,
+  takesArguments: true,
   flags,
   run: async ({ values, given, args: [directory = '.', ...more], output }) => {
     if (more.length > 0 || !isDirectory(directory)) throw new UsageError('expected one directory')
@@ -70,7 +70,7 @@ export const command: CliCommand = defineCommand({
       const config = configAt(directory)
       if (values.ci || values.accept === '') throw new UsageError('expected --accept TARGET_BRANCH, without --ci')
       if (config === undefined) throw new UsageError(`--accept needs ${file}; run kubewire init --ci first`)
-      const rendered = environmentsOf(config).map((one) => tryRendering(one, render))
+      const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
       return acceptChanges(
         config,
         rendered,
@@ -84,22 +84,23 @@ export const command: CliCommand = defineCommand({
       throw new UsageError(`${file} already exists; --dry-run prints a new proposal`)
     const proposal = proposeConfig(directory, render)
     const config = existingConfig ?? proposal
-    const all = environmentsOf(config).map((one) => tryRendering(one, render))
-    if (all.length === 0) throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
+    const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
+    if (rendered.length === 0) throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
     noteLines(output, [
-      ...all.flatMap(({ lines }) => lines),
+      ...rendered.flatMap(({ lines }) => lines),
       ...adviceOn(
         config,
-        all.flatMap(({ input }) => input ?? []),
+        rendered.flatMap(({ input }) => input ?? []),
       ),
     ])
     // An environment that does not render would fail every run of the workflow, so it is written commented out.
-    const broken = values.ci && existingConfig === undefined ? all.filter(({ input }) => input === undefined) : []
-    const used = all.filter((one) => !broken.includes(one))
+    const broken = values.ci && existingConfig === undefined ? rendered.filter(({ input }) => input === undefined) : []
+    const used = rendered.filter((result) => !broken.includes(result))
     if (used.length === 0)
       throw new InputError('no environment renders; run kubewire init without --ci, and edit its file')
     const { files = [], notes = [] } = values.ci ? await ciFiles(config, used, gitPackage) : {}
-    const [written, commented] = [used.map((one) => one.environment), broken.map((one) => one.environment)]
+    const written = used.map(({ environment }) => environment)
+    const commented = broken.map(({ environment }) => environment)
     noteLines(output, [
       ...listed(
         'commented out until they render',
@@ -107,9 +108,9 @@ export const command: CliCommand = defineCommand({
       ),
       ...notes,
     ])
-    const gaps = existingConfig ? configGaps(all, proposal, render) : []
-    for (const one of [{ path: file, content: printConfig(written, commented), gaps }, ...files])
-      writeOrPrint(one, values, output)
+    const gaps = existingConfig ? configGaps(rendered, proposal, render) : []
+    const configFile = { path: file, content: printConfig(written, commented), gaps }
+    for (const starterFile of [configFile, ...files]) writeOrPrint(starterFile, values, output)
     return exitCode.fine
   },
 })
@@ -154,8 +155,8 @@ function configGaps(declared: readonly Rendered[], proposal: Config, render: Ren
     [pathOfSource(source), ...(source.values ?? [])].join(' with ')
   const sources = new Set(declared.flatMap(({ environment }) => environment.sources.map(nameOf)))
   const undeclared = environmentsOf(proposal)
-    .filter((one) => tryRendering(one, render).input !== undefined)
-    .flatMap((one) => one.sources.map(nameOf))
+    .filter((environment) => tryRendering(environment, render).input !== undefined)
+    .flatMap((environment) => environment.sources.map(nameOf))
     .filter((name) => !sources.has(name))
   return [
     ...listed('sources that are in no environment', undeclared),
@@ -177,16 +178,20 @@ function writeOrPrint(
   { ci, 'dry-run': isDryRun }: { readonly ci: boolean; readonly 'dry-run': boolean },
   output: Output,
 ): void {
-  const isText = typeof content === 'string'
-  if (ci && existsSync(path))
-    noteLines(output, [`kept ${path}, which ${gaps.length > 0 ? `is out of date: ${gaps.join('; ')}` : 'exists'}`])
-  else if (isDryRun && !isText) noteLines(output, [`would copy kubewire to ${path}`])
-  else if (isDryRun) output.data(ci ? `--- # ${path}\n${content}` : `${content}`)
-  else {
-    if (isText) writeNewFile(path, content)
-    else for (const [name, bytes] of content) writeNewFile(join(path, name), bytes)
-    noteLines(output, [`wrote ${path}${ci ? '' : '; review it, then run kubewire lint'}`])
+  if (ci && existsSync(path)) {
+    const state = gaps.length > 0 ? `is out of date: ${gaps.join('; ')}` : 'exists'
+    noteLines(output, [`kept ${path}, which ${state}`])
+    return
   }
+  const isText = typeof content === 'string'
+  if (isDryRun) {
+    if (isText) output.data(ci ? `--- # ${path}\n${content}` : content)
+    else noteLines(output, [`would copy kubewire to ${path}`])
+    return
+  }
+  if (isText) writeNewFile(path, content)
+  else for (const [name, bytes] of content) writeNewFile(join(path, name), bytes)
+  noteLines(output, [`wrote ${path}${ci ? '' : '; review it, then run kubewire lint'}`])
 }
 
 function writeNewFile(file: string, content: string | Buffer): void {

@@ -79,7 +79,8 @@ async function runLint(
   // `severities` starts with the most severe, so this is `--fail-on` and everything above it.
   const failingSeverities = levels.slice(0, levels.indexOf(values['fail-on']) + 1)
   if (failingSeverities.length === 0) throw new UsageError('expected --fail-on error, warning or note')
-  if (values['update-baseline'] && (values.baseline === '' || values.namespace || values.selector))
+  const isFiltered = Boolean(values.namespace || values.selector)
+  if (values['update-baseline'] && (values.baseline === '' || isFiltered))
     throw new UsageError(
       '--update-baseline needs --baseline FILE or lint.baseline in kubewire.yaml, and neither -n nor -l',
     )
@@ -89,38 +90,41 @@ async function runLint(
   for (const environment of environments.length > 0 ? environments : [undefined]) {
     try {
       results.push(
-        await lintOne({ values: inEnvironment(values, given, environment), given, output }, environment?.name),
+        await lintEnvironment({ values: inEnvironment(values, given, environment), given, output }, environment?.name),
       )
     } catch (error) {
       if (!(error instanceof InputError) || environments.length < 2) throw error
       unrendered.set(environment?.name, error.message)
     }
   }
-  const found = results.flatMap((one) => one.findings)
-  const problems = results.flatMap((one) => one.problems)
+  const allFindings = results.flatMap((result) => result.findings)
+  const problems = results.flatMap((result) => result.problems)
   // The findings that the baseline applies to. Those suppressed by an annotation are excluded, and so are notes, except
   // with `--fail-on note`.
-  const unsuppressed = found.filter(
+  const unsuppressed = allFindings.filter(
     ({ suppression, severity }) =>
       suppression === undefined && (severity !== 'note' || failingSeverities.includes('note')),
   )
   const known = knownFindings(values, unsuppressed, new Set(unrendered.keys()), output)
-  const findings = found.map((one) =>
-    known.has(one) ? { ...one, suppression: { until: '', reason: `listed in ${values.baseline}` } } : one,
+  const findings = allFindings.map((finding) =>
+    known.has(finding) ? { ...finding, suppression: { until: '', reason: `listed in ${values.baseline}` } } : finding,
   )
-  const unread = [...unreadFindings(problems), ...[...unrendered.values()].map((message) => unreadPath(message))]
-  output.data(printFindings([...(format === 'text' ? [] : unread), ...findings], format, version))
+  const inputErrorFindings = [
+    ...unreadFindings(problems),
+    ...[...unrendered.values()].map((message) => unreadPath(message)),
+  ]
+  output.data(printFindings([...(format === 'text' ? [] : inputErrorFindings), ...findings], format, version))
   const code = reportProblems(output, problems)
-  const suppressed = found.filter(({ suppression }) => suppression !== undefined).length
+  const suppressed = allFindings.filter(({ suppression }) => suppression !== undefined).length
   noteLines(output, [
     ...(suppressed === 0 ? [] : [`findings suppressed by annotations: ${suppressed}`]),
-    ...results.flatMap((one) => one.notes),
+    ...results.flatMap((result) => result.notes),
     ...[...unrendered.values()].map((message) => `not checked: ${message}`),
   ])
   if (unrendered.size > 0) return exitCode.unreadable
   const fails =
     problems.some(isRejection) ||
-    unsuppressed.some((one) => !known.has(one) && failingSeverities.includes(one.severity))
+    unsuppressed.some((finding) => !known.has(finding) && failingSeverities.includes(finding.severity))
   return code === exitCode.fine && fails ? exitCode.findings : code
 }
 
@@ -142,7 +146,7 @@ function withSettings(
   }
 }
 
-async function lintOne(
+async function lintEnvironment(
   { values, given, output }: LintInvocation,
   environment: string | undefined,
 ): Promise<LintResult> {
@@ -158,8 +162,12 @@ async function lintOne(
   const withEnvironmentPrefix = (text: string): string => `in ${environment}: ${text}`
   return {
     ...result,
-    findings: result.findings.map((one) => ({ ...one, environment, message: withEnvironmentPrefix(one.message) })),
-    problems: result.problems.map((one) => ({ ...one, message: withEnvironmentPrefix(one.message) })),
+    findings: result.findings.map((finding) => ({
+      ...finding,
+      environment,
+      message: withEnvironmentPrefix(finding.message),
+    })),
+    problems: result.problems.map((problem) => ({ ...problem, message: withEnvironmentPrefix(problem.message) })),
     notes: result.notes.map(withEnvironmentPrefix),
   }
 }

@@ -11,7 +11,7 @@ const flags = { ...diffFlags, ...clusterFlags, ...proxyFlags } as const
 
 export const command: CliCommand = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
-  takesWords: true,
+  takesArguments: true,
   choosesEnvironments: true,
   flags,
   run: async (invocation) => {

@@ -4,7 +4,7 @@
 import { explainProxy } from '@kubewire/analysis'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
-import { clusterFlags, namesCluster } from '../input/cluster-flags.ts'
+import { clusterFlags, selectsCluster } from '../input/cluster-flags.ts'
 import { layoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { inputFlags, pathsOf, readInput } from '../input/read-input.ts'
 import { readText } from '../input/read-text.ts'
@@ -46,7 +46,7 @@ export const command: CliCommand = defineCommand({
     if (values.rules === '-' && values.filename.includes('-')) {
       throw new UsageError('expected standard input to be used once, found --rules - and -f -')
     }
-    const needsObjects = values.rules === '' || pathsOf(values).length > 0 || namesCluster(values)
+    const needsObjects = values.rules === '' || pathsOf(values).length > 0 || selectsCluster(values)
     const input = needsObjects ? await readInput(values, output) : []
     const rules =
       values.rules === '' ? undefined : { text: await readText(values.rules, output), fileName: values.rules }

@@ -9,7 +9,7 @@ import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { layoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { reportShown } from '../output/output.ts'
+import { reportWithoutFailing } from '../output/output.ts'
 
 const flags = {
   ...inputFlags,
@@ -49,11 +49,10 @@ export const command: CliCommand = defineCommand({
       output.data(tables.map((table) => planNftLoad(undefined, table)).join(''))
     } else {
       const print = values.output === 'save' ? printSave : printRestore
-      const texts = built.map(({ ruleset }) => `# IPv${ruleset.family}\n${print(ruleset)}`)
-      // The `# IPv4` or `# IPv6` heading is needed only when both families are printed.
-      output.data(texts.length === 1 ? (texts[0] ?? '').replace(/^# .*\n/, '') : texts.join(''))
+      const heading = (family: IpFamily): string => (built.length > 1 ? `# IPv${family}\n` : '')
+      output.data(built.map(({ ruleset }) => heading(ruleset.family) + print(ruleset)).join(''))
     }
-    return reportShown(output, [...input.problems, ...built.flatMap(({ problems }) => problems)])
+    return reportWithoutFailing(output, [...input.problems, ...built.flatMap(({ problems }) => problems)])
   },
 })
 

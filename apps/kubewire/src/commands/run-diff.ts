@@ -43,10 +43,10 @@ interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>> {
   readonly uncomparedValues: readonly string[]
   readonly uncomparedChanges: readonly string[]
   /**
-   * Concatenates the list that `list` selects from each environment's result, and labels each change with its
+   * Concatenates the list that `select` returns for each environment's result, and labels each change with its
    * environment.
    */
-  changesIn(list: (result: Result) => readonly EffectChange[]): readonly EffectChange[]
+  changesIn(select: (result: Result) => readonly EffectChange[]): readonly EffectChange[]
 }
 
 /**
@@ -64,8 +64,9 @@ export async function compareSides<
   if (format !== 'text' && format !== 'markdown' && format !== 'json')
     throw new UsageError('expected -o text, markdown or json')
   const sides = await readSides(args, values, output)
-  // `rest` describes the edits that no environment renders.
-  const { pairs, rest: { differing: outside = [], harmless = [], paths = [] } = {} } = sides
+  const { pairs } = sides
+  // The edits that no environment renders.
+  const { differing: unrenderedEdits = [], harmless = [], paths = [] } = sides.rest ?? {}
   output.progress?.('comparing', true)
   const results: { readonly name: string | undefined; readonly result: Result }[] = []
   for (const { before, after, environment } of pairs)
@@ -74,10 +75,10 @@ export async function compareSides<
       result: await compare(before, after, inEnvironment(values, given, environment)),
     })
   // Merges identical lines of several environments into one, such as "in dev, prod: …".
-  const linesOf = (list: (result: Result) => readonly string[]): readonly string[] => {
-    const all = results.flatMap(({ name, result }) => list(result).map((line) => ({ name, line })))
-    return [...groupBy(all, ({ line }) => line)].map(([line, uses]) =>
-      uses[0]?.name === undefined ? line : `in ${uses.map(({ name }) => name).join(', ')}: ${line}`,
+  const linesOf = (select: (result: Result) => readonly string[]): readonly string[] => {
+    const all = results.flatMap(({ name, result }) => select(result).map((line) => ({ name, line })))
+    return [...groupBy(all, ({ line }) => line)].map(([line, occurrences]) =>
+      occurrences[0]?.name === undefined ? line : `in ${occurrences.map(({ name }) => name).join(', ')}: ${line}`,
     )
   }
   const problems = results.flatMap(({ result }) => result.problems)
@@ -85,14 +86,14 @@ export async function compareSides<
   // than as errors.
   const isRepaired = !pairs.some(({ after }) => after.problems.some(isUnreadable))
   const repaired = isRepaired ? problems.map(({ position, object }) => position?.file ?? printRef(object)) : []
-  const differing = [...listed('what only the old side cannot read', [...new Set(repaired)]), ...outside]
+  const differing = [...listed('what only the old side cannot read', [...new Set(repaired)]), ...unrenderedEdits]
   return {
     format,
     sides,
     uncomparedValues: [...new Set([...paths, ...results.flatMap(({ result }) => result.uncomparedValues ?? [])])],
-    changesIn: (list) =>
+    changesIn: (select) =>
       results.flatMap(({ name, result }) =>
-        list(result).map((change) => (name === undefined ? change : { ...change, environment: name })),
+        select(result).map((change) => (name === undefined ? change : { ...change, environment: name })),
       ),
     notCompared: [...differing, ...linesOf((result) => result.notCompared), ...harmless],
     uncomparedChanges: [...differing, ...linesOf((result) => result.uncomparedChanges ?? [])],

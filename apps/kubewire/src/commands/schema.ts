@@ -16,7 +16,7 @@ const schemas = new Map<string, GenericSchema>([
 
 export const command: CliCommand = defineCommand({
   usage: `(${[...schemas.keys()].join(' | ')})`,
-  takesWords: true,
+  takesArguments: true,
   flags: {},
   run: async ({ args, output }) => {
     const schema = schemas.get(args.join(' '))

@@ -27,7 +27,7 @@ const flags = {
 
 export const command: CliCommand = defineCommand({
   usage: '[DIR…] [flags]',
-  takesWords: true,
+  takesArguments: true,
   choosesEnvironments: true,
   flags,
   run: async ({ values, args, output }) => {
@@ -39,10 +39,10 @@ export const command: CliCommand = defineCommand({
     let hasInvalidFiles = false
     let usesEnv = false
     for (const path of await findCaseFiles(paths)) {
-      const result = await runFile(path, values.env, output)
-      usesEnv ||= result.usesEnv === true
-      hasInvalidFiles ||= result.isFaulty
-      if (result.result !== undefined) results.push(result.result)
+      const run = await runFile(path, values.env, output)
+      usesEnv ||= run.usesEnv === true
+      hasInvalidFiles ||= run.isInvalid
+      if (run.result !== undefined) results.push(run.result)
     }
     if (values.env !== '' && !usesEnv && !hasInvalidFiles)
       throw new UsageError('--env applies to no scenario: each names its own manifests or environment')
@@ -63,7 +63,7 @@ const defaultDirectory = 'kubewire-tests'
 interface FileRun {
   readonly result?: CaseResult
   /** Whether the scenario is invalid, or its manifests could not be read. */
-  readonly isFaulty: boolean
+  readonly isInvalid: boolean
   /** Whether `--env` applied, because the scenario names neither manifests nor an environment. */
   readonly usesEnv?: boolean
 }
@@ -71,18 +71,23 @@ interface FileRun {
 async function runFile(path: string, env: string, output: Output): Promise<FileRun> {
   output.progress?.(`running ${path}`)
   const text = await readText(path, output)
-  if (isManifest(text)) return { isFaulty: false }
-  const read = readCase(path, text)
-  const faults = 'faults' in read ? read.faults : []
-  noteLines(output, faults)
-  if ('faults' in read) return { result: unreadable(path, faults.join('\n')), isFaulty: true }
+  if (isManifest(text)) return { isInvalid: false }
+  const scenario = readCase(path, text)
+  if ('errors' in scenario) {
+    noteLines(output, scenario.errors)
+    return { result: failedFile(path, scenario.errors.join('\n')), isInvalid: true }
+  }
   try {
-    const usesEnv = env !== '' && read.manifests.length === 0 && read.environment === undefined
-    return { result: await runCase(usesEnv ? { ...read, environment: env } : read, output), isFaulty: false, usesEnv }
+    const usesEnv = env !== '' && scenario.manifests.length === 0 && scenario.environment === undefined
+    return {
+      result: await runCase(usesEnv ? { ...scenario, environment: env } : scenario, output),
+      isInvalid: false,
+      usesEnv,
+    }
   } catch (error) {
     if (!(error instanceof InputError)) throw error
     noteLines(output, [error.message])
-    return { result: unreadable(path, error.message), isFaulty: true }
+    return { result: failedFile(path, error.message), isInvalid: true }
   }
 }
 
@@ -91,7 +96,7 @@ function isManifest(text: string): boolean {
   return /^apiVersion:/m.test(text) && /^kind:/m.test(text)
 }
 
-function unreadable(path: string, detail: string): CaseResult {
+function failedFile(path: string, detail: string): CaseResult {
   return { path, probes: [{ probe: 'file', outcome: 'failed', detail }], durationMs: 0 }
 }
 

@@ -18,19 +18,15 @@ import { createUiSource, type UiSource } from '../ui/serve/ui-source.ts'
 import { watchPaths } from '../ui/serve/watch-paths.ts'
 import { untilSignal } from '../up/until-signal.ts'
 
-const {
-  node: _chosenInThePage,
-  config: _notInThePage,
-  'proxy-mode-override': _needsConfig,
-  ...clusterWide
-} = proxyFlags
+// The user chooses the node in the page, and the page does not support a KubeProxyConfiguration.
+const { node: _node, config: _config, 'proxy-mode-override': _mode, ...clusterWideProxyFlags } = proxyFlags
 
 const flags = {
   ...inputFlags,
   ...clusterFlags,
   ...dnsFlags,
   ...ingressFlags,
-  ...clusterWide,
+  ...clusterWideProxyFlags,
   port: { kind: 'int', default: 0, help: 'port on 127.0.0.1; default: any free one' },
 } as const
 
@@ -43,7 +39,7 @@ export const command: CliCommand = defineCommand({
     const files = await readPageFiles()
     const isCluster = pathsOf(values).length === 0
     // `keyMatches` is a function that needs the private keys, so it cannot be sent to the browser.
-    const { keyMatches: _needsKeys, ...ingressOptions } = ingressOptionsOf(values, given)
+    const { keyMatches: _keyMatches, ...ingressOptions } = ingressOptionsOf(values, given)
     const documentFlags: DocumentFlags = {
       ingress: { ...values, set: [], environment: undefined },
       ingressOptions,
@@ -60,14 +56,14 @@ export const command: CliCommand = defineCommand({
     })
     try {
       const server = await listen(files, source, values.port)
-      const end = untilSignal()
+      const shutdown = untilSignal()
       output.data(`${server.url}\n`)
       output.note('open this URL in a browser on this machine; press Ctrl-C to stop\n')
-      await end.signalled
+      await shutdown.signalled
       // End the page's long polls first, or `server.close()` would wait for them.
       source.close()
       await server.close()
-      end.forget()
+      shutdown.forget()
     } finally {
       source.close()
     }

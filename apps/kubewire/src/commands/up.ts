@@ -41,19 +41,16 @@ export const command: CliCommand = defineCommand({
     if (!existsSync(path)) throw new InputError(`expected a directory or a file at ${path}`)
     // On Debian, an ordinary user's PATH lacks the sbin directories, where nginx is installed.
     process.env['PATH'] = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/local/sbin:/usr/sbin:/sbin`
-    const name = values.name === '' ? (values.once ? `kw${process.pid}` : 'kubewire') : values.name
+    const defaultName = values.once ? `kw${process.pid}` : 'kubewire'
+    const name = values.name || defaultName
     if (!/^[a-z][a-z0-9-]{0,30}$/.test(name)) throw new UsageError('expected --name of letters, digits and dashes')
     // If the full demo with network namespaces cannot run here, fall back to one on unprivileged ports. `remedy` tells
     // the user what is missing.
-    const whyHighPorts = whyNoDemo()
-    const remedy = whyHighPorts ?? whyNoIngress()
+    const whyNoNamespaces = whyNoDemo()
+    const remedy = whyNoNamespaces ?? whyNoIngress()
+    const startVariant = whyNoNamespaces === undefined ? startDemo : startHighPortDemo
     const start: Start = (manifests, signal) =>
-      (whyHighPorts === undefined ? startDemo : startHighPortDemo)(
-        planDemo(name),
-        { path: manifests, env: values.env },
-        (text) => output.note(`${text}\n`),
-        signal,
-      )
+      startVariant(planDemo(name), { path: manifests, env: values.env }, (text) => output.note(`${text}\n`), signal)
     if (!values.once) return reportingDemoErrors(output, () => runUntilSignal(start, resolve(path), output, remedy))
     if (remedy !== undefined) output.note(`${remedy}\n`)
     return reportingDemoErrors(output, () => runOnce(start, path, output))
@@ -75,21 +72,21 @@ async function reportingDemoErrors(output: Output, run: () => Promise<ExitCode>)
 
 async function runOnce(start: Start, path: string, output: Output): Promise<ExitCode> {
   const copy = await mkdtemp(join(tmpdir(), 'kubewire-'))
-  const end = untilSignal()
+  const shutdown = untilSignal()
   try {
     // One check of examples/shop edits a manifest, so that example runs from a copy. Other input is used in place,
     // because it may refer to files outside its directory.
     const isEdited = existsSync(join(path, editedFile))
     if (isEdited) await cp(path, copy, { recursive: true })
-    const demo = await start(isEdited ? copy : path, end.signal)
-    const stopped = Promise.race([demo.crashed, end.signalled])
+    const demo = await start(isEdited ? copy : path, shutdown.signal)
+    const stopped = Promise.race([demo.crashed, shutdown.signalled])
     try {
       return await runChecks(await checksFor(demo), demo.world, output, stopped)
     } finally {
       await demo.close()
     }
   } finally {
-    end.forget()
+    shutdown.forget()
     await rm(copy, { recursive: true, force: true })
   }
 }
@@ -100,15 +97,15 @@ async function runUntilSignal(
   output: Output,
   remedy: string | undefined,
 ): Promise<ExitCode> {
-  const end = untilSignal()
-  const demo = await start(path, end.signal)
+  const shutdown = untilSignal()
+  const demo = await start(path, shutdown.signal)
   try {
     await printTour(demo, output, remedy)
-    const reason = await Promise.race([demo.crashed, end.signalled])
+    const reason = await Promise.race([demo.crashed, shutdown.signalled])
     output.note(`\n${reason}; cleaning up the demo\n`)
-    return end.signal.aborted ? exitCode.fine : exitCode.findings
+    return shutdown.signal.aborted ? exitCode.fine : exitCode.findings
   } finally {
     await demo.close()
-    end.forget()
+    shutdown.forget()
   }
 }

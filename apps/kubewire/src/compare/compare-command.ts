@@ -5,7 +5,7 @@ import { type Comparison, printComparison } from '@kubewire/analysis/internal'
 import type { Problem } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { readText } from '../input/read-text.ts'
-import { type Output, reportShown } from '../output/output.ts'
+import { type Output, reportWithoutFailing } from '../output/output.ts'
 
 /** The flags of every `compare` command. */
 export const comparisonFlags = {
@@ -27,9 +27,9 @@ export function comparisonReporter(
     throw new UsageError('expected -o text, markdown or json')
   return (result, problems) => {
     output.data(printComparison(result, format, output.isVerbose))
-    const code = reportShown(output, problems)
-    const differs =
-      result.counts.different + result.counts.notCompared > 0 || result.changes.some(({ setting }) => setting)
+    const code = reportWithoutFailing(output, problems)
+    const changesSettings = result.changes.some(({ setting }) => setting)
+    const differs = result.counts.different > 0 || result.counts.notCompared > 0 || changesSettings
     return code === exitCode.fine && differs ? exitCode.findings : code
   }
 }

@@ -29,7 +29,7 @@ export interface DnsClient {
 }
 
 const timeoutMs = 2000
-const tries = 3
+const maxAttempts = 3
 const maxFailuresInARow = 10
 const edns = { udpSize: 1232, version: 0, dnssecOk: false, options: [] }
 
@@ -43,19 +43,21 @@ export function createDnsClient(options: DnsClientOptions): DnsClient {
     async ask(query) {
       let network: keyof typeof pools = options.usesTcp ? 'tcp' : 'udp'
       let error = ''
-      for (let failed = 0; failed < tries && failuresLeft > 0; ) {
+      let failedAttempts = 0
+      while (failedAttempts < maxAttempts && failuresLeft > 0) {
         await waitForTurn()
         const result = await pools[network].exchange({ ...query, edns }, timeoutMs)
         if (result.kind === 'error') {
           error = result.error
-          failed++
+          failedAttempts++
         } else if (result.reply.truncated && network === 'udp') network = 'tcp'
         else {
           failuresLeft = maxFailuresInARow
           return result.reply
         }
       }
-      if (--failuresLeft > 0) return error
+      failuresLeft--
+      if (failuresLeft > 0) return error
       const hint = options.usesTcp ? '' : '; kubectl port-forward needs --tcp'
       throw new ClusterError(
         `the DNS server ${joinHostPort(options.ip.text, options.port)} does not reply: ${error}${hint}`,

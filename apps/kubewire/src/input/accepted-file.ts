@@ -13,14 +13,14 @@ import type { DiffSide } from './git-revision.ts'
 /** The file name that the generated workflow uses. */
 export const defaultAcceptedFile = 'kubewire-accepted.yaml'
 
-const entry = mapping(
+const entrySchema = mapping(
   { section: v.picklist(diffSections), change: v.string(), digest: v.string() },
   { environment: v.string() },
 )
-const schema = mapping({ accepted: sequenceOf(entry) }, {})
+const schema = mapping({ accepted: sequenceOf(entrySchema) }, {})
 
 /** The record of one accepted finding of `diff`. */
-export type AcceptedEntry = v.InferOutput<typeof entry>
+export type AcceptedEntry = v.InferOutput<typeof entrySchema>
 
 /** The file of accepted changes, as read from the old and the new side of a diff. */
 export interface AcceptedFile {
@@ -65,9 +65,11 @@ export function acceptedFileOf(
   return {
     name,
     patterns: name.startsWith('..') ? [] : [`/${name.replaceAll(/[*?[\]\\]/g, '\\$&')}`],
-    old: old instanceof InputError ? new InputError(sides[0]?.shown(old.message) ?? '') : old,
-    added: newEntries.filter((one) => !kept.has(one)),
-    prefixes: [before, after].map((path, at) => sides[at]?.shown(join(path, '/')) ?? '').filter((one) => one !== './'),
+    old: old instanceof InputError ? new InputError(sides[0]?.displayPaths(old.message) ?? '') : old,
+    added: newEntries.filter((entry) => !kept.has(entry)),
+    prefixes: [before, after]
+      .map((directory, index) => sides[index]?.displayPaths(join(directory, '/')) ?? '')
+      .filter((prefix) => prefix !== './'),
   }
 }
 

@@ -7,11 +7,11 @@ import { mapping, readYamlFile, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { matchEntries, sortedEntries, writeEntryFile } from './entry-files.ts'
 
-const entry = mapping({ rule: v.string(), object: v.string(), path: v.string() }, { environment: v.string() })
-type Entry = v.InferOutput<typeof entry>
+const entrySchema = mapping({ rule: v.string(), object: v.string(), path: v.string() }, { environment: v.string() })
+type Entry = v.InferOutput<typeof entrySchema>
 
 /** The schema of a baseline file. `covers` lists the rules of `laterRules` that had run when the file was written. */
-export const baselineSchema = mapping({ findings: sequenceOf(entry) }, { covers: sequenceOf(v.string()) })
+export const baselineSchema = mapping({ findings: sequenceOf(entrySchema) }, { covers: sequenceOf(v.string()) })
 
 /**
  * The lint rules that are newer than the baseline format. An existing baseline cannot list their findings, so those
@@ -41,7 +41,7 @@ const keyOf = ({ environment, rule, object, path }: Entry): string => JSON.strin
  */
 export function updateBaseline(file: string, findings: readonly RuleFinding[], wasChecked: WasChecked): void {
   const old = existsSync(file) ? readYamlFile(baselineSchema, file) : { findings: [], covers: laterRules }
-  const kept = old.findings.filter((one) => !wasChecked(one))
+  const kept = old.findings.filter((entry) => !wasChecked(entry))
   const covers = laterRules.filter((rule) => old.covers?.includes(rule) || wasChecked({ rule }))
   writeEntryFile(file, { findings: sortedEntries([...kept, ...findings.map(entryOf)], keyOf), covers })
 }
@@ -55,9 +55,9 @@ export function matchBaseline(
   findings: readonly RuleFinding[],
   wasChecked: WasChecked,
 ): { readonly known: ReadonlySet<RuleFinding>; readonly stale: number } {
-  const { findings: all, covers = [] } = readYamlFile(baselineSchema, file)
-  const entries = all.filter(wasChecked)
-  const listed = matchEntries(findings, (one) => keyOf(entryOf(one)), entries.map(keyOf))
+  const { findings: allEntries, covers = [] } = readYamlFile(baselineSchema, file)
+  const entries = allEntries.filter(wasChecked)
+  const listed = matchEntries(findings, (finding) => keyOf(entryOf(finding)), entries.map(keyOf))
   const uncovered = findings.filter(({ rule }) => laterRules.includes(rule) && !covers.includes(rule))
   return { known: new Set([...listed, ...uncovered]), stale: entries.length - listed.size }
 }

@@ -28,6 +28,6 @@ export interface ClusterValues {
 }
 
 /** Reports whether the command line selects a cluster with `--context` or `--kubeconfig`. */
-export function namesCluster(values: ClusterValues): boolean {
+export function selectsCluster(values: ClusterValues): boolean {
   return values.context !== '' || values.kubeconfig !== ''
 }

@@ -14,7 +14,12 @@ export function matchEntries<T>(
   keys: readonly string[],
 ): ReadonlySet<T> {
   const listed = groupBy(keys, (key) => key)
-  return new Set([...groupBy(items, keyOf)].flatMap(([key, alike]) => alike.slice(0, listed.get(key)?.length ?? 0)))
+  const matched = new Set<T>()
+  for (const [key, group] of groupBy(items, keyOf)) {
+    const timesListed = listed.get(key)?.length ?? 0
+    for (const item of group.slice(0, timesListed)) matched.add(item)
+  }
+  return matched
 }
 
 /** Sorts entries by key, which keeps the file's diffs small. */

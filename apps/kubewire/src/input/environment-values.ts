@@ -29,22 +29,32 @@ export interface OriginValues extends FileValues, Partial<ClusterValues> {
  * @throws ArgumentError when a flag cannot apply, or one of several environments must be chosen
  */
 export function chosenEnvironments(values: OriginValues, { takesAll = false } = {}): readonly Environment[] {
-  const {
-    filename: [path, ...more],
-    kustomize = [],
-    env,
-  } = values
-  const namesOtherInput =
-    more.length + kustomize.length > 0 ||
-    values.context ||
-    values.kubeconfig ||
-    values.probe ||
-    (values.rules && !env && !path)
-  const config = namesOtherInput ? undefined : path === undefined ? configAbove('.') : configAt(path)
+  const { env } = values
+  const config = selectsOtherInput(values) ? undefined : findConfig(values.filename[0])
   checkChartValues(values, config ? [] : values.filename)
   if (config !== undefined) return takesAll && env === '' ? environmentsOf(config) : [chooseEnvironment(config, env)]
   if (env !== '') throw new UsageError('--env needs a kubewire.yaml, and no other files or cluster; see kubewire init')
   return []
+}
+
+/** Reports whether the command line selects input that cannot be a kubewire.yaml. */
+function selectsOtherInput({
+  filename,
+  kustomize = [],
+  context,
+  kubeconfig,
+  probe,
+  rules,
+  env,
+}: OriginValues): boolean {
+  if (filename.length > 1 || kustomize.length > 0) return true
+  const readsCluster = Boolean(context || kubeconfig || probe)
+  const readsOnlySavedRules = Boolean(rules) && !env && !filename[0]
+  return readsCluster || readsOnlySavedRules
+}
+
+function findConfig(path: string | undefined): ReturnType<typeof configAt> {
+  return path === undefined ? configAbove('.') : configAt(path)
 }
 
 /**

@@ -58,18 +58,19 @@ function unpack(repository: string, commit: string, target: string, index: strin
     const { status, stderr, error } = run(args)
     if (status !== 0) return error?.message ?? stderr.trim().split('\n')[0] ?? ''
   }
-  return submodulesIn(run(['ls-files', '--stage', '-z']).stdout).flatMap((one) => {
-    const [submoduleRepository, path] = [join(repository, one.path), join(target, one.path)]
-    const absent = existsSync(join(submoduleRepository, '.git'))
-      ? unpack(submoduleRepository, one.commit, path, index)
-      : ''
-    return typeof absent === 'string' ? { ...one, path } : absent
+  return submodulesIn(run(['ls-files', '--stage', '-z']).stdout).flatMap((submodule) => {
+    const submoduleRepository = join(repository, submodule.path)
+    const path = join(target, submodule.path)
+    if (!existsSync(join(submoduleRepository, '.git'))) return [{ ...submodule, path }]
+    const result = unpack(submoduleRepository, submodule.commit, path, index)
+    const hasFailed = typeof result === 'string'
+    return hasFailed ? [{ ...submodule, path }] : result
   })
 }
 
 /** Records the absent submodules below `directory` as skipped input. */
-function withSubmodules(input: Input, directory: string, absent: readonly Submodule[]): Input {
-  const skipped = absent.map(
+function withSubmodules(input: Input, directory: string, absentSubmodules: readonly Submodule[]): Input {
+  const skipped = absentSubmodules.map(
     ({ path, commit }): Skipped => ({ name: path, id: relative(directory, path), reason: 'submodule', digest: commit }),
   )
   return { ...input, skipped: [...(input.skipped ?? []), ...skipped.filter(({ id }) => !id?.startsWith('..'))] }
@@ -85,31 +86,31 @@ export interface DiffSide {
    * Maps a file of the work tree to this side's version of it, or to `undefined` if this side lacks it. A file that git
    * does not track is used by both sides.
    */
-  own(file: string): string | undefined
+  versionOf(file: string): string | undefined
   /**
    * Calls `load`, replaces temporary paths in the result with `REVISION:PATH`, and records absent submodules as
    * skipped.
    */
   read(load: () => Input | Promise<Input>): Promise<Input>
   /** Replaces temporary paths in a message with `REVISION:PATH`. */
-  shown(text: string): string
+  displayPaths(text: string): string
   /** The submodules whose files are not available on this machine. */
-  readonly absent: readonly Submodule[]
+  readonly absentSubmodules: readonly Submodule[]
   /** Removes the temporary checkout, if there is one. */
   close(): void
 }
 
 function openPath(argument: string): DiffSide {
-  const absent = submodulesIn(isDirectory(argument) ? git(['ls-files', '--stage', '-z'], argument) : '')
+  const absentSubmodules = submodulesIn(isDirectory(argument) ? git(['ls-files', '--stage', '-z'], argument) : '')
     .map(({ path, commit }) => ({ path: join(argument, path), commit }))
     .filter(({ path }) => !isDirectory(path) || readdirSync(path).length === 0)
   return {
     path: argument,
     inWorkTree: argument,
-    absent,
-    own: (file) => file,
-    read: async (load) => withSubmodules(await load(), argument, absent),
-    shown: (text) => text,
+    absentSubmodules,
+    versionOf: (file) => file,
+    read: async (load) => withSubmodules(await load(), argument, absentSubmodules),
+    displayPaths: (text) => text,
     close: () => {},
   }
 }
@@ -132,31 +133,33 @@ export function openSide(argument: string): DiffSide {
   const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
   const root = join(scratch, 'tree')
   const close = (): void => rmSync(scratch, { recursive: true, force: true })
-  const shown = (text: string): string => text.replaceAll(`${root}/`, `${revision}:`).replaceAll(root, revision)
+  const displayPaths = (text: string): string => text.replaceAll(`${root}/`, `${revision}:`).replaceAll(root, revision)
   try {
     // Check out the whole tree, because a kustomization may refer to any part of it. The empty `.git` marks the
     // repository root, which Flux and Argo CD paths are relative to.
     mkdirSync(join(root, '.git'), { recursive: true })
-    const top = git(['rev-parse', '--show-toplevel']) ?? '.'
-    const absent = unpack(top, tree, root, join(scratch, 'index'))
-    if (typeof absent === 'string')
-      throw new InputError(`git cannot unpack revision ${revision}: ${absent.replaceAll(`${root}/`, '')}`)
-    const inside = join(root, git(['rev-parse', '--show-prefix']) ?? '', path)
-    if (!existsSync(inside)) throw new InputError(`${path || 'this directory'} does not exist in revision ${revision}`)
-    const own = (file: string): string | undefined => {
-      const name = relative(top, file)
+    const repositoryRoot = git(['rev-parse', '--show-toplevel']) ?? '.'
+    const absentSubmodules = unpack(repositoryRoot, tree, root, join(scratch, 'index'))
+    if (typeof absentSubmodules === 'string')
+      throw new InputError(`git cannot unpack revision ${revision}: ${absentSubmodules.replaceAll(`${root}/`, '')}`)
+    const sidePath = join(root, git(['rev-parse', '--show-prefix']) ?? '', path)
+    if (!existsSync(sidePath))
+      throw new InputError(`${path || 'this directory'} does not exist in revision ${revision}`)
+    const versionOf = (file: string): string | undefined => {
+      const name = relative(repositoryRoot, file)
       if (name.startsWith('../') || file.includes('://')) return file
       if (existsSync(join(root, name))) return join(root, name)
-      return existsSync(file) && git(['ls-files', '--error-unmatch', '--', file]) === undefined ? file : undefined
+      const isUntracked = existsSync(file) && git(['ls-files', '--error-unmatch', '--', file]) === undefined
+      return isUntracked ? file : undefined
     }
     return {
-      path: inside,
+      path: sidePath,
       inWorkTree: path || '.',
-      absent,
-      own,
-      shown,
+      absentSubmodules,
+      versionOf,
+      displayPaths,
       close,
-      read: async (load) => withShownNames(withSubmodules(await load(), inside, absent), shown),
+      read: async (load) => withDisplayPaths(withSubmodules(await load(), sidePath, absentSubmodules), displayPaths),
     }
   } catch (error) {
     close()
@@ -190,18 +193,18 @@ export function pullRequestSides(target: string): readonly [string, string] {
   }
 }
 
-function withShownNames(input: Input, shown: DiffSide['shown']): Input {
+function withDisplayPaths(input: Input, displayPaths: DiffSide['displayPaths']): Input {
   const { directories } = input
   return {
     ...input,
     ...(directories && {
-      directories: () => directories().map((one) => ({ ...one, directory: shown(`/${one.directory}`) })),
+      directories: () => directories().map((entry) => ({ ...entry, directory: displayPaths(`/${entry.directory}`) })),
     }),
-    skipped: (input.skipped ?? []).map((one) => ({
-      ...one,
-      name: shown(one.name),
-      ...(one.why ? { why: shown(one.why) } : {}),
+    skipped: (input.skipped ?? []).map((entry) => ({
+      ...entry,
+      name: displayPaths(entry.name),
+      ...(entry.why ? { why: displayPaths(entry.why) } : {}),
     })),
-    problems: JSON.parse(shown(JSON.stringify(input.problems))) as Input['problems'],
+    problems: JSON.parse(displayPaths(JSON.stringify(input.problems))) as Input['problems'],
   }
 }

@@ -13,11 +13,11 @@ import {
 import { defaultGatewayController } from '@kubewire/nginx-gen/gateway'
 
 // The controller's `-v` (log level) is excluded, because in kubewire `-v` means `--verbose`.
-const names = controllerOptionFlags.filter((name) => name !== 'v')
+const offeredFlagNames = controllerOptionFlags.filter((name) => name !== 'v')
 
 /** The flag table. It is untyped because commands read the values only through `ingressOptionsOf`. */
 export const ingressFlags: object = {
-  ...Object.fromEntries(names.map((name) => [name, controllerFlags[name]])),
+  ...Object.fromEntries(offeredFlagNames.map((name) => [name, controllerFlags[name]])),
   'gateway-class': {
     kind: 'string',
     default: 'kubewire',
@@ -46,7 +46,7 @@ export function ingressOptionsOf(
   given: ReadonlySet<string>,
 ): IngressOptions {
   const flags = Object.fromEntries(
-    names.filter((name) => given.has(name)).map((name) => [name, (values as IngressFlags)[name]]),
+    offeredFlagNames.filter((name) => given.has(name)).map((name) => [name, (values as IngressFlags)[name]]),
   )
   const gateway = {
     controllerName: defaultGatewayController,

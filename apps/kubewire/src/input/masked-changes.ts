@@ -70,28 +70,28 @@ export function maskedChanges(
     ({ chart, values }) => JSON.stringify([chart, values]),
   )
   // Keep the layerings that no environment already deploys, and whose files differ between the sides.
-  const candidates = [...layerings.values()].flatMap((uses) => {
-    const [first] = uses
-    if (first === undefined || isDeclared(first, config) || isExcluded(join(config.directory, topFile(first))))
-      return []
-    const environments = sides.map((side) => environmentOf(first, side.config))
-    const digests = environments.map((one, at) => sides[at]?.index.digestOf(one))
-    return digests[0] === digests[1] ? [] : { first, uses, environments }
+  const candidates = [...layerings.values()].flatMap((sameLayerings) => {
+    const [layering] = sameLayerings
+    if (layering === undefined || isDeclared(layering, config)) return []
+    if (isExcluded(join(config.directory, lastValuesFile(layering)))) return []
+    const environments = sides.map((side) => environmentOf(layering, side.config))
+    const digests = environments.map((environment, i) => sides[i]?.index.digestOf(environment))
+    return digests[0] === digests[1] ? [] : { layering, sameLayerings, environments }
   })
   if (candidates.length === 0) return []
   // Object names differ between environments, so edits are matched only by field path and values.
   const keyOf = ({ path, before, after }: EditedField): string => JSON.stringify([path, before, after])
-  const effective = new Set(pairs.flatMap(({ before, after }) => editedFields(before, after)).map(keyOf))
-  return candidates.flatMap(({ first, uses, environments }) => {
-    const [before, after] = environments.map((one) => unlessFailing(() => render(one)))
-    const name = first.values.length === 0 ? `the defaults of chart ${first.chart}` : topFile(first)
+  const effectiveEdits = new Set(pairs.flatMap(({ before, after }) => editedFields(before, after)).map(keyOf))
+  return candidates.flatMap(({ layering, sameLayerings, environments }) => {
+    const [before, after] = environments.map((environment) => tryRender(() => render(environment)))
+    const name = layering.values.length === 0 ? `the defaults of chart ${layering.chart}` : lastValuesFile(layering)
     if (before === undefined || after === undefined) {
-      const edits = overriddenValues(sides, first, uses, effective.size === 0)
+      const edits = overriddenValues(sides, layering, sameLayerings, effectiveEdits.size === 0)
       return edits.length > 0 ? { name, edits } : []
     }
-    const edits = editedFields(before, after).filter((one) => !effective.has(keyOf(one)))
+    const edits = editedFields(before, after).filter((edit) => !effectiveEdits.has(keyOf(edit)))
     if (edits.length === 0) return []
-    const sections = failingSections(diff(before, after, { ingress: controllerOptionsIn(first.environment) }))
+    const sections = failingSections(diff(before, after, { ingress: controllerOptionsIn(layering.environment) }))
     // The section `changes` lists the differences that do not affect access.
     return sections.some((section) => section !== 'changes') ? { name, edits } : []
   })
@@ -103,40 +103,39 @@ export function maskedChanges(
  */
 function layeringsOf({ environment, before, after }: Rendered, { directory, root }: Config): readonly Layering[] {
   if (environment === undefined) return []
-  const declared = environment.sources.flatMap(({ chart, values = [] }) =>
-    chart === undefined
-      ? []
-      : Array.from({ length: Math.max(values.length, 1) }, (_, count) => ({
-          environment,
-          chart: join(chart, '.'),
-          values: values.slice(0, count),
-          overrides: values.slice(count),
-        })),
-  )
-  const released = (before.readPaths ?? [])
+  const declared = environment.sources.flatMap(({ chart, values = [] }) => {
+    if (chart === undefined) return []
+    // One layering for each prefix of the values files, starting with none of them.
+    return Array.from({ length: Math.max(values.length, 1) }, (_, count) => ({
+      environment,
+      chart: join(chart, '.'),
+      values: values.slice(0, count),
+      overrides: values.slice(count),
+    }))
+  })
+  const gitOpsCharts = (before.readPaths ?? [])
     .filter((path) => after.readPaths?.includes(path) && isChart(join(root, path)))
     .map((path) => relative(directory, resolve(root, path)) || '.')
-    .filter((chart) => !declared.some((one) => one.chart === chart))
-  return [...declared, ...released.map((chart) => ({ environment, chart, values: [], overrides: [] }))]
+    .filter((chart) => !declared.some((layering) => layering.chart === chart))
+  return [...declared, ...gitOpsCharts.map((chart) => ({ environment, chart, values: [], overrides: [] }))]
 }
 
 /** Reports whether some environment deploys the chart with exactly these values files. */
 function isDeclared({ chart, values }: Layering, config: Config): boolean {
   return environmentsOf(config)
     .flatMap(({ sources }) => sources)
-    .some(
-      (one) => one.chart && join(one.chart, '.') === chart && !one.set && String(one.values ?? []) === String(values),
-    )
+    .filter((source) => source.chart && join(source.chart, '.') === chart)
+    .some((source) => !source.set && String(source.values ?? []) === String(values))
 }
 
 /** Returns the layering's values file with the highest precedence. */
-const topFile = ({ chart, values }: Layering): string => values.at(-1) ?? join(chart, 'values.yaml')
+const lastValuesFile = ({ chart, values }: Layering): string => values.at(-1) ?? join(chart, 'values.yaml')
 
 function environmentOf({ environment, chart, values }: Layering, config: Config): Environment {
   return { ...environment, config, sources: [{ chart, values: [...values] }] }
 }
 
-function unlessFailing(render: () => Input): Input | undefined {
+function tryRender(render: () => Input): Input | undefined {
   try {
     return render()
   } catch (error) {
@@ -153,7 +152,7 @@ function unlessFailing(render: () => Input): Input | undefined {
 function overriddenValues(
   [old, newSide]: readonly [IndexedConfig, IndexedConfig],
   layering: Layering,
-  uses: readonly Layering[],
+  sameLayerings: readonly Layering[],
   hasNoEffect: boolean,
 ): readonly EditedField[] {
   const valuesIn = ({ config }: IndexedConfig, file: string): ReturnType<typeof leafDigests> => {
@@ -162,10 +161,11 @@ function overriddenValues(
   }
   // Helm replaces a list as a whole, so all items of a list share one key.
   const keyOf = (path: string): string => path.replace(/\[\d+\].*/, '')
-  const overridden = uses.map(
-    ({ overrides }) => new Set(overrides.flatMap((one) => Object.keys(valuesIn(newSide, one))).map(keyOf)),
+  const overridden = sameLayerings.map(
+    ({ overrides }) =>
+      new Set(overrides.flatMap((overrideFile) => Object.keys(valuesIn(newSide, overrideFile))).map(keyOf)),
   )
-  const file = topFile(layering)
+  const file = lastValuesFile(layering)
   return editedValues(
     [[file, valuesIn(old, file)]],
     [[file, valuesIn(newSide, file)]],

@@ -107,7 +107,8 @@ function configurationText(text: string, fileName: string): string {
   )
   const entries = configMaps.flatMap(({ data }) => Object.values(data ?? {}))
   const found = entries.find((entry) => String(entry).includes('KubeProxyConfiguration'))
-  if (found !== undefined || configMaps.length === 0) return found ?? text
+  if (found !== undefined) return found
+  if (configMaps.length === 0) return text
   throw new InputError(
     `${fileName}: the ConfigMap holds no KubeProxyConfiguration; pass the one that does (kube-proxy-config on EKS), or leave out --config`,
   )

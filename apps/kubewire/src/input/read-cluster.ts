@@ -77,7 +77,7 @@ export async function readClusterInput(
     const { namespace = 'default' } = await readKubeconfig({ path: values.kubeconfig, ...context }).catch(() => ({
       namespace: undefined,
     }))
-    const reading: ReadContext = {
+    const readContext: ReadContext = {
       cluster,
       values,
       output,
@@ -87,15 +87,15 @@ export async function readClusterInput(
     const objects: KubeObject[] = []
     const builtIn = [...resources, ...(readsWorkloads ? workloads : [])]
     for (const resource of [...builtIn, ...(await servedKinds(cluster))])
-      for (const object of await listAllowed(reading, resource)) objects.push(object)
-    for (const object of await listGatewayApi(reading)) objects.push(object)
+      for (const object of await listAllowed(readContext, resource)) objects.push(object)
+    for (const object of await listGatewayApi(readContext)) objects.push(object)
     const referrers = [...objects, ...planned.filter(({ kind }) => kind !== 'Secret')]
     for (const name of missingSecrets(referrers)) objects.push(...(await getSecret(cluster, name, output)))
     return {
       ...clusterInput(objects),
       namespace,
-      wasAskedFor: (object) => wasListed(object, [...builtIn, ...otherKinds], reading),
-      ...(Object.keys(reading.partial).length > 0 ? { partial: reading.partial } : {}),
+      wasAskedFor: (object) => wasListed(object, [...builtIn, ...thirdPartyKinds], readContext),
+      ...(Object.keys(readContext.partial).length > 0 ? { partial: readContext.partial } : {}),
     }
   } catch (error) {
     if (error instanceof WatchError) throw new ClusterError(error.message, { cause: error })
@@ -113,8 +113,11 @@ function wasListed(
 ): boolean {
   const { apiVersion = '', kind = '', metadata } = withDefaultNamespace(object)
   const group = apiVersion.replace(/\/?[^/]*$/, '')
-  const isListed = gatewayKindOf(object) !== undefined || kinds.some((one) => one.kind === kind && one.group === group)
-  return isListed && (partial[partialKey(group, kind)]?.includes(metadata?.namespace ?? '') ?? true)
+  const isListed =
+    gatewayKindOf(object) !== undefined || kinds.some((resource) => resource.kind === kind && resource.group === group)
+  if (!isListed) return false
+  const listedNamespaces = partial[partialKey(group, kind)]
+  return listedNamespaces === undefined || listedNamespaces.includes(metadata?.namespace ?? '')
 }
 
 /**
@@ -122,7 +125,7 @@ function wasListed(
  * built-in kind.
  */
 function partialKey(group: string, kind: string): string {
-  return otherKinds.some((one) => one.group === group) ? `${kind}.${group}` : kind
+  return thirdPartyKinds.some((resource) => resource.group === group) ? `${kind}.${group}` : kind
 }
 
 /** Like `readClusterInput`, but returns only the objects. */
@@ -145,7 +148,7 @@ const workloads = ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) =>
   namespacedResource('apps', kind, `${kind.toLowerCase()}s`),
 )
 
-const otherKinds = [...otherPolicyKinds, ...otherRouteKinds]
+const thirdPartyKinds = [...otherPolicyKinds, ...otherRouteKinds]
 
 /** Discovers which third-party policy and routing kinds the cluster serves, each at the first version that has it. */
 async function servedKinds(cluster: Cluster): Promise<readonly Resource<KubeObject>[]> {
@@ -155,13 +158,17 @@ async function servedKinds(cluster: Cluster): Promise<readonly Resource<KubeObje
   const { groups = [] } = await cluster.request<Groups>({ method: 'GET', path: '/apis' })
   const found: Resource<KubeObject>[] = []
   for (const { name, versions = [] } of groups) {
-    const wanted = new Set(otherKinds.filter(({ group }) => group === name))
-    for (const { version } of wanted.size === 0 ? [] : versions) {
+    const wanted = new Set(thirdPartyKinds.filter(({ group }) => group === name))
+    if (wanted.size === 0) continue
+    for (const { version } of versions) {
       const { resources: served = [] } = await cluster.request<{
         readonly resources?: readonly { readonly name: string }[]
       }>({ method: 'GET', path: `/apis/${name}/${version}` })
-      for (const kind of wanted)
-        if (served.some((one) => one.name === kind.plural) && wanted.delete(kind)) found.push({ ...kind, version })
+      for (const kind of wanted) {
+        if (!served.some((resource) => resource.name === kind.plural)) continue
+        wanted.delete(kind)
+        found.push({ ...kind, version })
+      }
     }
   }
   return found
@@ -184,15 +191,15 @@ const resources: readonly Resource<KubeObject>[] = [
  * Lists the Gateway API objects. With `-n`, it also lists the Gateways, backends and ReferenceGrants of the other
  * namespaces that the routes refer to.
  */
-async function listGatewayApi(reading: ReadContext): Promise<readonly KubeObject[]> {
-  const { cluster, values } = reading
+async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeObject[]> {
+  const { cluster, values } = readContext
   const kinds = await discoverGatewayKinds(cluster).catch((error: unknown) => {
     if (error instanceof WatchError && error.status?.code === 403) return []
     throw error
   })
   const served = [...kinds].map(([kind, version]) => gatewayResource(kind, version))
   const objects: KubeObject[] = []
-  for (const resource of served) objects.push(...(await listAllowed(reading, resource)))
+  for (const resource of served) objects.push(...(await listAllowed(readContext, resource)))
   if (values.namespace === '') return objects
   const referenced = routesOf(snapshotOf(objects)).flatMap((route) => [
     ...(route.spec?.parentRefs ?? []),
@@ -207,10 +214,11 @@ async function listGatewayApi(reading: ReadContext): Promise<readonly KubeObject
     ConfigMaps,
     ...served.filter(({ kind, isNamespaced }) => isNamespaced && !kind.endsWith('Route')),
   ]
-  for (const namespace of new Set([...referenced, ...parents].flatMap((one) => one.namespace ?? []))) {
+  const referencedNamespaces = new Set([...referenced, ...parents].flatMap((reference) => reference.namespace ?? []))
+  for (const namespace of referencedNamespaces) {
     if (namespace === values.namespace) continue
     for (const resource of needed)
-      objects.push(...(await listAllowed({ ...reading, values: { ...values, namespace } }, resource)))
+      objects.push(...(await listAllowed({ ...readContext, values: { ...values, namespace } }, resource)))
   }
   return objects
 }
@@ -219,23 +227,26 @@ async function listGatewayApi(reading: ReadContext): Promise<readonly KubeObject
  * Lists a kind in the namespace of `-n`, or else cluster-wide. If a cluster-wide list is forbidden, it tries each
  * fallback namespace.
  */
-async function listAllowed(reading: ReadContext, resource: Resource<KubeObject>): Promise<readonly KubeObject[]> {
-  const { values, fallback, partial, output } = reading
+async function listAllowed(readContext: ReadContext, resource: Resource<KubeObject>): Promise<readonly KubeObject[]> {
+  const { values, fallback, partial, output } = readContext
   const { kind, group, plural, isNamespaced } = resource
   const key = partialKey(group, kind)
-  const all = values.namespace === '' || !isNamespaced ? await listAll(reading, resource, '') : undefined
-  if (all !== undefined) return all
+  if (values.namespace === '' || !isNamespaced) {
+    const clusterWide = await listAll(readContext, resource, '')
+    if (clusterWide !== undefined) return clusterWide
+  }
   const lists: (readonly KubeObject[])[] = []
-  const listed = partial[key] ?? []
-  partial[key] = listed
-  for (const namespace of !isNamespaced ? [] : values.namespace === '' ? fallback : [values.namespace]) {
-    const objects = await listAll(reading, resource, namespace)
-    if (objects !== undefined) listed.push(namespace)
+  const listedNamespaces = partial[key] ?? []
+  partial[key] = listedNamespaces
+  const namespaces = values.namespace === '' ? fallback : [values.namespace]
+  for (const namespace of isNamespaced ? namespaces : []) {
+    const objects = await listAll(readContext, resource, namespace)
+    if (objects !== undefined) listedNamespaces.push(namespace)
     lists.push(objects ?? [])
   }
-  if (!listed.includes(values.namespace))
+  if (!listedNamespaces.includes(values.namespace))
     output.note(
-      `no permission to list ${plural}${listed.length === 0 ? '' : ` outside ${listed.join(', ')}`}; continuing without them\n`,
+      `no permission to list ${plural}${listedNamespaces.length === 0 ? '' : ` outside ${listedNamespaces.join(', ')}`}; continuing without them\n`,
     )
   return lists.flat()
 }

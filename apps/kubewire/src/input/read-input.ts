@@ -14,7 +14,7 @@ import {
 } from '@kubewire/manifests/internal'
 import { InputError, UsageError } from '../exit-code.ts'
 import { noteLines, type Output } from '../output/output.ts'
-import { type ClusterValues, namesCluster } from './cluster-flags.ts'
+import { type ClusterValues, selectsCluster } from './cluster-flags.ts'
 import { readText } from './read-text.ts'
 
 /** The flags that control how directories and charts are read. */
@@ -85,7 +85,7 @@ export async function readInput(
   isAlsoRead?: (object: KubeObject) => boolean,
 ): Promise<Input> {
   const hasFiles = pathsOf(values).length > 0
-  if (namesCluster(values)) {
+  if (selectsCluster(values)) {
     if (hasFiles) throw new UsageError('expected files or a cluster, found both')
     // Imported on demand, because reading files does not need the API client.
     const { readClusterInput } = await import('./read-cluster.ts')

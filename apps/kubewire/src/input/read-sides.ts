@@ -37,7 +37,7 @@ import {
 import { InputError, UsageError } from '../exit-code.ts'
 import { noteLines, type Output } from '../output/output.ts'
 import { type AcceptedFile, acceptedFileOf } from './accepted-file.ts'
-import { type ClusterValues, namesCluster } from './cluster-flags.ts'
+import { type ClusterValues, selectsCluster } from './cluster-flags.ts'
 import { type DiffSide, openSide } from './git-revision.ts'
 import { maskedChanges } from './masked-changes.ts'
 import { environmentOptions, type InputValues, readFiles } from './read-input.ts'
@@ -74,45 +74,44 @@ export interface DiffSides {
 }
 
 /** Reads OLD and NEW, each a path or git revision. With `--live`, `args` has only NEW, and OLD is the cluster. */
-export async function readSides(args: readonly string[], given: SideValues, output: Output): Promise<DiffSides> {
-  if (args.length !== (given.live ? 1 : 2))
-    throw new UsageError(given.live ? 'expected only NEW: with --live, OLD is the cluster' : 'expected OLD and NEW')
-  if (namesCluster(given) && !given.live) throw new UsageError('expected --live with a cluster')
-  if (given.accepted && given.live) throw new UsageError('--accepted needs two sets of files, not --live')
+export async function readSides(args: readonly string[], flagValues: SideValues, output: Output): Promise<DiffSides> {
+  if (args.length !== (flagValues.live ? 1 : 2))
+    throw new UsageError(
+      flagValues.live ? 'expected only NEW: with --live, OLD is the cluster' : 'expected OLD and NEW',
+    )
+  if (selectsCluster(flagValues) && !flagValues.live) throw new UsageError('expected --live with a cluster')
+  if (flagValues.accepted && flagValues.live) throw new UsageError('--accepted needs two sets of files, not --live')
   const sides: DiffSide[] = []
   try {
     for (const argument of args) sides.push(openSide(argument))
-    const own = given.kustomize ? [] : sides.map(({ path }) => configAt(path))
-    const name = given.accepted === undefined ? undefined : given.accepted || own[0]?.settings.diff?.accepted
-    const accepted = acceptedFileOf(sides, name)
+    const ownConfigs = flagValues.kustomize ? [] : sides.map(({ path }) => configAt(path))
+    const acceptedPath = flagValues.accepted === '' ? ownConfigs[0]?.settings.diff?.accepted : flagValues.accepted
+    const accepted = acceptedFileOf(sides, acceptedPath)
     const values = {
-      ...given,
+      ...flagValues,
       accepted: accepted?.name ?? '',
-      exclude: [...(given.exclude ?? []), ...(accepted?.patterns ?? [])],
+      exclude: [...(flagValues.exclude ?? []), ...(accepted?.patterns ?? [])],
     }
-    const configs = values.kustomize || own.some(Boolean) ? own : configsOfWorkTree(sides, output)
+    const configs = values.kustomize || ownConfigs.some(Boolean) ? ownConfigs : configsOfWorkTree(sides, output)
     const config = configs.find(Boolean)
     checkChartValues(values, config || values.kustomize ? [] : sides.map(({ path }) => path))
     if (config === undefined && values.env !== '') throw new UsageError('--env needs a kubewire.yaml in OLD or NEW')
-    const [old, newSide] = sides
-    if (config === undefined || old === undefined || newSide === undefined) {
+    const [oldSide, newSide] = sides
+    if (config === undefined || oldSide === undefined || newSide === undefined) {
       const environment = config && chooseEnvironment(config, values.env)
       return { ...(await readOnePair(sides, values, environment, output)), settings: config?.settings.diff, accepted }
     }
     const declared = (side: DiffSide, at: 0 | 1): DeclaredSide => ({
       side,
       config: configs[at] ?? borrowedConfig(config, side.path),
-      written: own[at]?.settings,
+      written: ownConfigs[at]?.settings,
       isBorrowed: configs[at] === undefined,
     })
-    return { ...(await readEnvironments(declared(old, 0), declared(newSide, 1), values, output)), accepted }
+    return { ...(await readEnvironments(declared(oldSide, 0), declared(newSide, 1), values, output)), accepted }
   } catch (error) {
-    throw error instanceof InputError
-      ? new InputError(
-          sides.reduce((text, { shown }) => shown(text), error.message),
-          { cause: error },
-        )
-      : error
+    if (!(error instanceof InputError)) throw error
+    const message = sides.reduce((text, side) => side.displayPaths(text), error.message)
+    throw new InputError(message, { cause: error })
   } finally {
     for (const side of sides) side.close()
   }
@@ -125,7 +124,7 @@ export async function readSides(args: readonly string[], given: SideValues, outp
 function configsOfWorkTree(sides: readonly DiffSide[], output: Output): readonly Config[] {
   const current = configAt(sides.at(-1)?.inWorkTree ?? '')
   if (current === undefined) return []
-  const sources = new Set(environmentsOf(current).flatMap((one) => one.sources.map(pathOfSource)))
+  const sources = new Set(environmentsOf(current).flatMap((environment) => environment.sources.map(pathOfSource)))
   const absent = [...sources].filter((source) => !sides.some(({ path }) => existsSync(join(path, source))))
   if (absent.length === sources.size)
     throw new InputError(`neither side has a source of the work tree's ${configName}, such as ${absent[0]}`)
@@ -146,11 +145,13 @@ async function readOnePair(
   output: Output,
 ): Promise<DiffSides> {
   const { values: valuesFiles = [] } = values
-  // `own` returns a side's version of a file, or `undefined` if the side lacks it.
-  const missingValuesFile = valuesFiles.find((file) => sides.every(({ own }) => own(file) === undefined))
+
+  const missingValuesFile = valuesFiles.find((file) => sides.every(({ versionOf }) => versionOf(file) === undefined))
   if (missingValuesFile !== undefined)
     throw new InputError(`the values file ${missingValuesFile} is in neither revision`)
-  const shared = valuesFiles.filter((file) => sides.length > 1 && sides.every(({ own }) => own(file) === file))
+  const shared = valuesFiles.filter(
+    (file) => sides.length > 1 && sides.every(({ versionOf }) => versionOf(file) === file),
+  )
   noteLines(
     output,
     shared.map((file) => `both sides are rendered with the same ${file}, so a change of it does not show`),
@@ -158,19 +159,21 @@ async function readOnePair(
   const files: Input[] = []
   // Read the new side first. If it renders and the old side does not, the change is a repair rather than an error.
   for (const side of sides.toReversed()) {
-    const { path, own, read } = side
+    const { path, versionOf, read } = side
     const paths = { filename: values.kustomize ? [] : [path], kustomize: values.kustomize ? [path] : [] }
     const source = {
       ...values,
       ...paths,
-      values: valuesFiles.flatMap((file) => own(file) ?? []),
+      values: valuesFiles.flatMap((file) => versionOf(file) ?? []),
       ...(environment && { environment }),
     }
     try {
       files.unshift(await read(() => readFiles(source, output)))
     } catch (error) {
       const isRendered = ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(path, name)))
-      if (!isRendered || (files[0]?.problems.some(isUnreadable) ?? true)) throw error
+      const [newInput] = files
+      const isNewSideReadable = newInput !== undefined && !newInput.problems.some(isUnreadable)
+      if (!isRendered || !isNewSideReadable) throw error
       return {
         pairs: [],
         rest: { differing: [describeRepair(side, error)], harmless: [], paths: [], edits: files.flatMap(allFieldsOf) },
@@ -214,46 +217,46 @@ function indexSide({ side, config, isBorrowed }: DeclaredSide): IndexedSide {
     config,
     index,
     isBorrowed,
-    submodules: side.absent.map(({ path, commit }) => `${relative(side.path, path)} ${commit}`).join(),
-    byName: new Map(environmentsOf(config).map((one) => [one.name, one])),
+    submodules: side.absentSubmodules.map(({ path, commit }) => `${relative(side.path, path)} ${commit}`).join(),
+    byName: new Map(environmentsOf(config).map((environment) => [environment.name, environment])),
     readPaths: [],
     templates: [],
   }
 }
 
 async function readEnvironments(
-  old: DeclaredSide,
+  oldSide: DeclaredSide,
   newSide: DeclaredSide,
   values: SideValues,
   output: Output,
 ): Promise<DiffSides> {
-  const sides = [indexSide(old), indexSide(newSide)] as const
-  const all = [...new Set(sides.flatMap(({ byName }) => [...byName.keys()]))]
-  const names =
-    values.env === ''
-      ? all
-      : [all.includes(values.env) ? values.env : chooseEnvironment(newSide.config, values.env).name]
+  const sides = [indexSide(oldSide), indexSide(newSide)] as const
+  const declaredNames = [...new Set(sides.flatMap(({ byName }) => [...byName.keys()]))]
+  const chosenName = (): string =>
+    declaredNames.includes(values.env) ? values.env : chooseEnvironment(newSide.config, values.env).name
+  const names = values.env === '' ? declaredNames : [chosenName()]
   const changed = names.filter((name) => {
-    const [was, is] = sides.map(({ index, byName, submodules }) => {
+    const [oldDigest, newDigest] = sides.map(({ index, byName, submodules }) => {
       const environment = byName.get(name)
       return environment && index.digestOf(environment) + submodules
     })
-    return was !== is
+    return oldDigest !== newDigest
   })
   noteLines(output, [
     `environments whose files differ: ${changed.length} of ${names.length}${changed.length > 0 ? ` (${changed.join(', ')})` : ''}`,
   ])
-  const isExcluded = excludedBy(old.config, values.exclude)
+  const isExcluded = excludedBy(oldSide.config, values.exclude)
   const render = async ({ side, byName, templates, readPaths }: IndexedSide, name: string): Promise<Input> => {
     const environment = byName.get(name)
     // Templates are collected per side, not per pair, because a template without output here may have output in another
     // environment.
-    const { templates: own = [], ...input } = await side.read(() =>
+    const { templates: newTemplates = [], ...input } = await side.read(() =>
       environment ? loadEnvironment(environment, environmentOptions(values)) : readManifests([]),
     )
-    templates.push(...own.filter(({ id }) => !isExcluded(join(old.config.root, id))))
-    const comparedByValues = input.skipped?.flatMap(({ id, reason }) => (reason === 'not-manifest' && id) || [])
-    readPaths.push(...(input.readPaths ?? []), ...(comparedByValues ?? []))
+    templates.push(...newTemplates.filter(({ id }) => !isExcluded(join(oldSide.config.root, id))))
+    readPaths.push(...(input.readPaths ?? []))
+    // A file that is not a manifest counts as read too, because its values are compared.
+    for (const { id, reason } of input.skipped ?? []) if (reason === 'not-manifest' && id) readPaths.push(id)
     return input
   }
   const pairs: InputPair[] = []
@@ -267,24 +270,26 @@ async function readEnvironments(
       pairs.push(pairOf([before, after], values, sides.map(({ byName }) => byName.get(name)).find(Boolean)))
     } catch (error) {
       if (after.problems.some(isUnreadable)) throw error
-      repaired.push(describeRepair(old.side, error))
+      repaired.push(describeRepair(oldSide.side, error))
       edits.push(...allFieldsOf(after))
       sides[0].readPaths.push(...(after.readPaths ?? []))
     }
   }
   // Every environment that may read a changed file has now been rendered. So `filesOf` can treat a changed file that is
   // missing from `readPaths` as read by no environment.
-  const acceptedId = relative(old.config.root, join(old.config.directory, values.accepted ?? ''))
+  const acceptedId = relative(oldSide.config.root, join(oldSide.config.directory, values.accepted ?? ''))
   const differs = (id: string): boolean => id !== acceptedId && sides[0].index.hashOf(id) !== sides[1].index.hashOf(id)
-  const filesOf = (one: IndexedSide): SideFiles => ({
-    ...one,
-    unread: values.env === '' ? one.index.unread(one.readPaths, differs) : [],
+  const filesOf = (side: IndexedSide): SideFiles => ({
+    ...side,
+    unread: values.env === '' ? side.index.unread(side.readPaths, differs) : [],
   })
-  const settings = old.config.settings.diff
+  const settings = oldSide.config.settings.diff
   const unread = unreadChanges(filesOf(sides[0]), filesOf(sides[1]), settings)
   const masked =
-    values.env === '' ? maskedChanges(sides, pairs, (one) => loadWholeEnvironment(one, environmentOptions(values))) : []
-  const written = writtenSettings(old, newSide)
+    values.env === ''
+      ? maskedChanges(sides, pairs, (environment) => loadWholeEnvironment(environment, environmentOptions(values)))
+      : []
+  const written = writtenSettings(oldSide, newSide)
   const rest = {
     ...unread,
     differing: [
@@ -296,7 +301,12 @@ async function readEnvironments(
         masked.map(({ name }) => name),
       ),
     ],
-    edits: [...edits, ...editedValues(...written), ...(unread.edits ?? []), ...masked.flatMap((one) => one.edits)],
+    edits: [
+      ...edits,
+      ...editedValues(...written),
+      ...(unread.edits ?? []),
+      ...masked.flatMap((change) => change.edits),
+    ],
   }
   return { pairs, rest, settings }
 }
@@ -305,9 +315,9 @@ async function readEnvironments(
  * Describes a rendering error of the old side as a repair, which is reported as not compared. Rethrows any error other
  * than an InputError.
  */
-function describeRepair(old: DiffSide, error: unknown): string {
+function describeRepair(oldSide: DiffSide, error: unknown): string {
   if (!(error instanceof InputError)) throw error
-  return `what only the new side renders: ${old.shown(error.message)}`
+  return `what only the new side renders: ${oldSide.displayPaths(error.message)}`
 }
 
 const allFieldsOf = (input: Input): readonly EditedField[] => editedFields(readManifests([]), input)
@@ -318,11 +328,11 @@ type ValueDigests = Parameters<typeof changedValues>[0]
  * Returns the values of each side's kubewire.yaml. They are compared too, because an edit of sources or exclusions
  * could hide a change.
  */
-function writtenSettings(old: DeclaredSide, newSide: DeclaredSide): readonly [ValueDigests, ValueDigests] {
-  if (old.isBorrowed && !newSide.config.settings.exclude?.length) return [[], []]
-  const valued = ({ written }: DeclaredSide): ValueDigests =>
+function writtenSettings(oldSide: DeclaredSide, newSide: DeclaredSide): readonly [ValueDigests, ValueDigests] {
+  if (oldSide.isBorrowed && !newSide.config.settings.exclude?.length) return [[], []]
+  const digestsOf = ({ written }: DeclaredSide): ValueDigests =>
     written === undefined ? [] : [[configName, leafDigests(written)]]
-  return [valued(old), valued(newSide)]
+  return [digestsOf(oldSide), digestsOf(newSide)]
 }
 
 /** Returns two inputs: the cluster as it is, and the cluster with the files applied. */

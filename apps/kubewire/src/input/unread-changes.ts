@@ -31,31 +31,37 @@ export interface SideFiles {
 }
 
 /**
- * The differences outside the compared objects. `edits` has the details, from which the digest is computed that
- * identifies a change when the user accepts it.
+ * The differences outside the compared objects. `edits` lists the edited fields, which are hashed to identify a change
+ * that the user accepts.
  */
 export interface OutsideChanges extends ChangedValues {
   readonly edits?: readonly EditedField[]
 }
 
 /** Lists the templates without output and the unread files that differ between the sides. */
-export function unreadChanges(old: SideFiles, newSide: SideFiles, settings: ProjectSettings['diff']): OutsideChanges {
-  const leftovers = new Set(old.unread.filter((file) => isRemovedLeftover(file, old, newSide)).map(({ id }) => id))
+export function unreadChanges(
+  oldSide: SideFiles,
+  newSide: SideFiles,
+  settings: ProjectSettings['diff'],
+): OutsideChanges {
+  const leftovers = new Set(
+    oldSide.unread.filter((file) => isRemovedLeftover(file, oldSide, newSide)).map(({ id }) => id),
+  )
   // Compare content, not membership of `unread`. A file may be unread on one side only because an environment started
   // or stopped reading it.
   const differs = ({ id }: { readonly id: string }): boolean =>
-    old.index.hashOf(id) !== newSide.index.hashOf(id) && !leftovers.has(id)
+    oldSide.index.hashOf(id) !== newSide.index.hashOf(id) && !leftovers.has(id)
   const valuesFiles = new Set(
-    [...old.unread, ...newSide.unread].filter((one) => differs(one) && one.isValues()).map(({ id }) => id),
+    [...oldSide.unread, ...newSide.unread].filter((file) => differs(file) && file.isValues()).map(({ id }) => id),
   )
   const templatesOf = ({ templates, unread }: SideFiles): Input['templates'] =>
-    [...templates, ...unread.map(({ id, text }) => ({ id, text, hasOutput: false, includes: [] }))].filter(
-      (one) => (differs(one) || one.includes?.some(differs)) && !valuesFiles.has(one.id),
-    )
+    [...templates, ...unread.map(({ id, text }) => ({ id, text, hasOutput: false, includes: [] }))]
+      .filter((file) => differs(file) || file.includes?.some(differs))
+      .filter((file) => !valuesFiles.has(file.id))
   const valuesOf = ({ unread }: SideFiles): Parameters<typeof changedValues>[0] =>
     unread.filter(({ id }) => valuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(parseOrText(text))])
-  const templateChanges = unrenderedChanges([templatesOf(old), templatesOf(newSide)])
-  const valueChanges = changedValues(valuesOf(old), valuesOf(newSide), settings?.harmlessValues)
+  const templateChanges = unrenderedChanges([templatesOf(oldSide), templatesOf(newSide)])
+  const valueChanges = changedValues(valuesOf(oldSide), valuesOf(newSide), settings?.harmlessValues)
   const title = 'changed values files that no environment reads'
   return {
     differing: [...templateChanges.differing, ...listed(title, valueChanges.differing)],
@@ -66,13 +72,13 @@ export function unreadChanges(old: SideFiles, newSide: SideFiles, settings: Proj
     ],
     paths: valueChanges.paths,
     edits: [
-      ...changedTemplates(templatesOf(old), templatesOf(newSide)).differing.map((id) => ({
+      ...changedTemplates(templatesOf(oldSide), templatesOf(newSide)).differing.map((id) => ({
         name: id,
         path: '',
-        before: digestWithIncludes(old, id),
+        before: digestWithIncludes(oldSide, id),
         after: digestWithIncludes(newSide, id),
       })),
-      ...editedValues(valuesOf(old), valuesOf(newSide), settings?.harmlessValues),
+      ...editedValues(valuesOf(oldSide), valuesOf(newSide), settings?.harmlessValues),
     ],
   }
 }
@@ -84,12 +90,15 @@ export function unreadChanges(old: SideFiles, newSide: SideFiles, settings: Proj
  * - a file with any networking kind other than Service, such as a policy, or a route that guards part of a host;
  * - a values file whose chart remains, because the chart falls back to its defaults.
  */
-function isRemovedLeftover(file: UnreadFile, old: SideFiles, newSide: SideFiles): boolean {
+function isRemovedLeftover(file: UnreadFile, oldSide: SideFiles, newSide: SideFiles): boolean {
   const isRemoved = (id: string): boolean =>
-    old.index.hashOf(id) !== undefined && newSide.index.hashOf(id) === undefined
-  const isInRemovedChart = (path: string): boolean =>
-    path !== dirname(path) && (isRemoved(join(dirname(path), 'Chart.yaml')) || isInRemovedChart(dirname(path)))
-  if (old.isBorrowed || !isRemoved(file.id)) return false
+    oldSide.index.hashOf(id) !== undefined && newSide.index.hashOf(id) === undefined
+  const isInRemovedChart = (path: string): boolean => {
+    const parent = dirname(path)
+    if (parent === path) return false
+    return isRemoved(join(parent, 'Chart.yaml')) || isInRemovedChart(parent)
+  }
+  if (oldSide.isBorrowed || !isRemoved(file.id)) return false
   if (networkingKindsIn(file.text).some((kind) => kind !== 'Service')) return false
   return isInRemovedChart(file.id) || !file.isValues()
 }
@@ -97,5 +106,5 @@ function isRemovedLeftover(file: UnreadFile, old: SideFiles, newSide: SideFiles)
 /** Returns a digest of a file and the named templates that it includes, or `undefined` if the side lacks the file. */
 function digestWithIncludes({ index, templates }: SideFiles, id: string): string | undefined {
   const hash = index.hashOf(id)
-  return hash && digestOf([hash, templates.find((one) => one.id === id)?.includes ?? []])
+  return hash && digestOf([hash, templates.find((file) => file.id === id)?.includes ?? []])
 }

@@ -66,17 +66,17 @@ export function noteLines(output: Output, lines: readonly string[]): void {
  * Assumptions (addresses and endpoints that a cluster would assign, and that manifests lack) are summarized in one
  * line, unless there are few or `-v` is given.
  *
- * @param about - the objects that the result is about, formatted by `printRef`. Assumptions about them are always
+ * @param relatedObjects - the objects that the result is about, formatted by `printRef`. Assumptions about them are always
  * listed.
  */
 export function reportProblems(
   output: Output,
   problems: readonly Problem[],
-  about: ReadonlySet<string> = new Set(),
+  relatedObjects: ReadonlySet<string> = new Set(),
 ): ExitCode {
-  const { told, summed } = sortAssumptions(problems, about, output.isVerbose === true)
-  for (const problem of told) output.note(`${colourProblem(output, problem)}\n`)
-  if (summed.length > 0) output.note(`${summarizeAssumptions(summed)}\n`)
+  const { listed, summarized } = splitAssumptions(problems, relatedObjects, output.isVerbose === true)
+  for (const problem of listed) output.note(`${colourProblem(output, problem)}\n`)
+  if (summarized.length > 0) output.note(`${summarizeAssumptions(summarized)}\n`)
   if (problems.some(isUnreadable)) return exitCode.unreadable
   return problems.some((problem) => problem.severity === 'error') ? exitCode.findings : exitCode.fine
 }
@@ -85,7 +85,7 @@ export function reportProblems(
  * Like `reportProblems`, for commands that only display something. Errors in objects are reported, but do not give exit
  * code 1.
  */
-export function reportShown(output: Output, problems: readonly Problem[]): ExitCode {
+export function reportWithoutFailing(output: Output, problems: readonly Problem[]): ExitCode {
   const code = reportProblems(output, problems)
   return code === exitCode.findings ? exitCode.fine : code
 }
@@ -98,20 +98,21 @@ const assumptions: { readonly [code: string]: string } = {
 // Up to this many assumptions are listed individually.
 const maxListedAssumptions = 2
 
-function sortAssumptions(
+function splitAssumptions(
   problems: readonly Problem[],
-  about: ReadonlySet<string>,
+  relatedObjects: ReadonlySet<string>,
   isVerbose: boolean,
-): { readonly told: readonly Problem[]; readonly summed: readonly Problem[] } {
-  const isSummed = ({ code, object }: Problem): boolean => code in assumptions && !about.has(printRef(object))
-  const summed = problems.filter(isSummed)
-  if (isVerbose || summed.length <= maxListedAssumptions) return { told: problems, summed: [] }
-  return { told: problems.filter((problem) => !isSummed(problem)), summed }
+): { readonly listed: readonly Problem[]; readonly summarized: readonly Problem[] } {
+  const isSummarized = ({ code, object }: Problem): boolean =>
+    code in assumptions && !relatedObjects.has(printRef(object))
+  const summarized = problems.filter(isSummarized)
+  if (isVerbose || summarized.length <= maxListedAssumptions) return { listed: problems, summarized: [] }
+  return { listed: problems.filter((problem) => !isSummarized(problem)), summarized }
 }
 
-function summarizeAssumptions(summed: readonly Problem[]): string {
+function summarizeAssumptions(summarized: readonly Problem[]): string {
   const parts = Object.entries(assumptions).flatMap(([code, what]) => {
-    const count = summed.filter((problem) => problem.code === code).length
+    const count = summarized.filter((problem) => problem.code === code).length
     return count === 0 ? [] : [`${what} of ${count} ${count === 1 ? 'Service' : 'Services'}`]
   })
   return `assumed values that a cluster would assign: ${parts.join(', ')} (-v lists them)`
@@ -134,17 +135,25 @@ export function reportExplained(
       () => explanation,
     ),
   )
-  const about = new Set(originsOf(explanation))
-  const others = problems.filter(
-    (one) => !about.has(printRef(one.object)) && !(one.code in assumptions) && !affectsEveryTrace(one),
+  const relatedObjects = new Set(originsOf(explanation))
+  const unrelated = problems.filter(
+    (problem) =>
+      !relatedObjects.has(printRef(problem.object)) && !(problem.code in assumptions) && !affectsEveryTrace(problem),
   )
-  const hidden = new Set(others)
-  const isShort = others.length > 0 && output.isVerbose !== true
-  const code = reportProblems(output, isShort ? problems.filter((one) => !hidden.has(one)) : problems, about)
-  const count =
-    others.length === 1 ? '1 problem of another object is' : `${others.length} problems of other objects are`
-  if (isShort) output.note(`${count} not shown (-v lists ${others.length === 1 ? 'it' : 'them'})\n`)
+  const hidden = new Set(output.isVerbose === true ? [] : unrelated)
+  const code = reportProblems(
+    output,
+    problems.filter((problem) => !hidden.has(problem)),
+    relatedObjects,
+  )
+  if (hidden.size > 0) output.note(hiddenProblemsNote(unrelated.length))
   return code === exitCode.findings ? exitCode.fine : code
+}
+
+function hiddenProblemsNote(count: number): string {
+  return count === 1
+    ? '1 problem of another object is not shown (-v lists it)\n'
+    : `${count} problems of other objects are not shown (-v lists them)\n`
 }
 
 /**
@@ -159,9 +168,12 @@ function originsOf({ origin = [], steps = [] }: Explanation): readonly string[] 
   return [...origin.map(printRef), ...steps.flatMap(originsOf)]
 }
 
+const ansiRed = 31
+const ansiYellow = 33
+
 function colourProblem(output: Output, problem: Problem): string {
   const line = printProblem(problem)
   if (!output.hasColour) return line
-  const colour = problem.severity === 'error' ? 31 : 33
+  const colour = problem.severity === 'error' ? ansiRed : ansiYellow
   return line.replace(`${problem.severity}:`, `\u001b[${colour}m${problem.severity}:\u001b[0m`)
 }

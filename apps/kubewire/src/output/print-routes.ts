@@ -17,34 +17,34 @@ import {
  * Prints each host with its paths, then the hosts that need their own server block and why, then the nginx
  * configuration of the settings classes and server blocks. If `host` is given, prints only what concerns it.
  */
-export function printRoutes(routed: RoutedConfig, host: string | undefined): string {
-  const lookup = lookupIn(routed.table)
-  const names = Object.keys(routed.table).filter((name) => host === undefined || name === host)
+export function printRoutes(config: RoutedConfig, host: string | undefined): string {
+  const lookup = lookupIn(config.table)
+  const names = Object.keys(config.table).filter((name) => host === undefined || name === host)
   const entries = names.flatMap((name) => {
     const entry = lookup(name)
     return entry === undefined ? [] : [{ name, entry }]
   })
-  const staticHosts = routed.hosts.flatMap((plan) =>
+  const staticHosts = config.hosts.flatMap((plan) =>
     plan.kind === 'static' && (host === undefined || plan.host === host) ? [plan] : [],
   )
   const classes = new Set(entries.flatMap(({ entry }) => classesOf(entry.kind === 'alias' ? lookup(entry.of) : entry)))
   return [
     ...entries.map(({ name, entry }) => printHost(name, entry)),
     ...staticHosts.map(({ host: name, reason }) => `${name}: separate server block, ${reason}\n`),
-    ...nodesOf(routed.tree, classes, new Set(staticHosts.map((plan) => plan.host))).map((node) => printConfig([node])),
+    ...nodesOf(config.tree, classes, new Set(staticHosts.map((plan) => plan.host))).map((node) => printConfig([node])),
   ].join('\n')
 }
 
 function printHost(name: string, entry: HostEntry): string {
   if (entry.kind === 'alias') return `${name}: as ${entry.of}\n`
   if (entry.kind === 'moved') return `${name}: redirects with ${entry.status} to ${printParts(entry.target)}\n`
-  // `odd` has the prefixes that do not end in a slash. In all four path indexes, a number is an index into `routes`.
-  const { redirects, exact, prefix, odd, patterns, routes } = entry
+  // Each path refers to its route by an index into `routes`.
+  const { redirects, exact, prefix, odd: prefixesWithoutSlash, patterns, routes } = entry
   const rows = [
     ...redirects.map(({ path, status, target }) => ['=', path, `${status} ${printParts(target)}`]),
     ...Object.entries(exact).map(([path, at]) => ['=', path, printRoute(routes[at])]),
     ...Object.entries(prefix).map(([path, at]) => ['', path, printRoute(routes[at])]),
-    ...odd.map(([path, at]) => ['', path, printRoute(routes[at])]),
+    ...prefixesWithoutSlash.map(([path, at]) => ['', path, printRoute(routes[at])]),
     ...patterns.map(({ pattern, route }) => ['~*', pattern, printRoute(routes[route])]),
   ]
   const width = Math.max(...rows.map(([, path = '']) => path.length))
@@ -54,28 +54,38 @@ function printHost(name: string, entry: HostEntry): string {
   return `${name}\n${lines.join('\n')}\n`
 }
 
+/** The nginx variables that every route sets, and that are therefore not listed. */
+const standardVariables = [
+  'namespace',
+  'ingress_name',
+  'service_name',
+  'service_port',
+  'location_path',
+  'proxy_upstream_name',
+]
+
 function printRoute(route: RouteEntry | undefined): string {
   if (route === undefined) return ''
   // `route.set` is a flat list of nginx variables: name, value, name, value, …
-  const of = (name: string): string => route.set[route.set.indexOf(name) + 1] ?? ''
-  const standardVariables = [
-    'namespace',
-    'ingress_name',
-    'service_name',
-    'service_port',
-    'location_path',
-    'proxy_upstream_name',
-  ]
-  const more = route.set
-    .flatMap((name, at) => (at % 2 === 0 && !standardVariables.includes(name) ? [`${name}=${route.set[at + 1]}`] : []))
-    .concat((route.fill ?? []).map(({ variable, parts }) => `${variable}=${printParts(parts)}`))
-  if (route.set.length === 0) return route.class
-  return [of('proxy_upstream_name'), route.class, ...more].join('  ')
+  const { set } = route
+  if (set.length === 0) return route.class
+  const upstream = set[set.indexOf('proxy_upstream_name') + 1] ?? ''
+  const variables: string[] = []
+  for (let i = 0; i < set.length; i += 2) {
+    const name = set[i] ?? ''
+    if (!standardVariables.includes(name)) variables.push(`${name}=${set[i + 1]}`)
+  }
+  // These variables are computed for each request.
+  for (const { variable, parts } of route.fill ?? []) variables.push(`${variable}=${printParts(parts)}`)
+  return [upstream, route.class, ...variables].join('  ')
 }
 
 function printParts(parts: HostRoutes['redirects'][number]['target']): string {
   return parts
-    .map((part) => (typeof part === 'string' ? part : 'variable' in part ? `$${part.variable}` : `$${part.group}`))
+    .map((part) => {
+      if (typeof part === 'string') return part
+      return 'variable' in part ? `$${part.variable}` : `$${part.group}`
+    })
     .join('')
 }
 

@@ -29,7 +29,9 @@ export function createProgressLine({ isTerminal, write, nowMs }: ProgressPorts):
   return {
     show(text, isSlow = false) {
       const now = nowMs()
-      if (!isTerminal || (!isSlow && (now - beginMs < initialDelayMs || now - shownMs < minIntervalMs))) return
+      if (!isTerminal) return
+      const isTooSoon = now - beginMs < initialDelayMs || now - shownMs < minIntervalMs
+      if (isTooSoon && !isSlow) return
       shownMs = now
       isShown = true
       // Return to the start of the line and erase it. The text is cut so that it does not wrap on an 80-column

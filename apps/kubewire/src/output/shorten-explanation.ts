@@ -9,8 +9,8 @@ import type { Explanation } from '@kubewire/kube-model'
  */
 export function shortenExplanation(explanation: Explanation): Explanation {
   const steps = (explanation.steps ?? []).map(shortenExplanation)
-  const passed = mergeWithChild(explanation, steps)
-  if (passed !== undefined) return passed
+  const merged = mergeWithChild(explanation, steps)
+  if (merged !== undefined) return merged
   return { ...explanation, steps: omitRepeatedAnswers(explanation, shortenBranches(steps)) }
 }
 
@@ -19,9 +19,10 @@ function mergeWithChild(
   { where, what, kind, name }: Explanation,
   steps: readonly Explanation[],
 ): Explanation | undefined {
-  const [only] = steps
-  if (only === undefined || steps.length > 1 || only.what !== what || kind !== 'plugin') return undefined
-  return { ...only, where: `${where} > ${only.name}`, name: `${name} > ${only.name}` }
+  const [child] = steps
+  if (kind !== 'plugin' || steps.length > 1) return undefined
+  if (child === undefined || child.what !== what) return undefined
+  return { ...child, where: `${where} > ${child.name}`, name: `${name} > ${child.name}` }
 }
 
 // A plugin's answer with more characters than this is not repeated if the parent step already shows it.
@@ -36,9 +37,10 @@ function omitRepeatedAnswers({ what }: Explanation, steps: readonly Explanation[
 }
 
 function shortenBranches(steps: readonly Explanation[]): readonly Explanation[] {
-  const branches = steps.filter(({ probability = 1, steps: inside = [] }) => probability < 1 && inside.length > 0)
-  if (branches.length === 0) return steps
-  const [first] = steps.filter(({ steps: inside = [] }) => inside.length > 0)
+  const withChildren = steps.filter(({ steps: children = [] }) => children.length > 0)
+  const hasRandomBranch = withChildren.some(({ probability = 1 }) => probability < 1)
+  if (!hasRandomBranch) return steps
+  const [first] = withChildren
   return steps.map((step) => (step === first ? step : { ...step, steps: resultsOf(step.steps ?? []) }))
 }
 

@@ -13,7 +13,11 @@ export const textOrJson = {
  * @throws UsageError when the format is neither `text` nor `json`
  */
 export function printTextOrJson(format: string, text: () => string, value: () => unknown): string {
-  if (format === 'text') return text()
-  if (format === 'json') return printJson(value())
-  throw new UsageError('expected -o text or -o json')
+  checkTextOrJson(format)
+  return format === 'text' ? text() : printJson(value())
+}
+
+/** @throws UsageError when the format is neither `text` nor `json` */
+export function checkTextOrJson(format: string): void {
+  if (format !== 'text' && format !== 'json') throw new UsageError('expected -o text or -o json')
 }

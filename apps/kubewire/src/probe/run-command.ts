@@ -50,9 +50,9 @@ async function runCommand({ kubectl, node }: ProbeCommand, deadline: AbortSignal
     const port = /^Forwarding from 127\.0\.0\.1:(\d+) /m.exec(stdout)?.[1]
     if (port !== undefined) onListening(port)
   })
-  const port = await Promise.race([listening, forward.ended])
-  if (typeof port !== 'string') return port
-  const result = await start(process.execPath, node(port), deadline).ended
+  const portOrResult = await Promise.race([listening, forward.ended])
+  if (typeof portOrResult !== 'string') return portOrResult
+  const result = await start(process.execPath, node(portOrResult), deadline).ended
   if (!/^HTTP\//m.test(result.stdout)) await Promise.race([forward.ended, delay(forwardErrorMs, 0, { ref: false })])
   forward.stop()
   return { ...result, stderr: (await forward.ended).stderr }

@@ -19,17 +19,14 @@ const remoteVersionAdvice =
  * output, remote charts), and what to do about it.
  */
 export function adviceOn(config: Config, inputs: readonly Input[]): readonly string[] {
-  const hasRemoteCharts = inputs
-    .flatMap(({ skipped = [] }) => skipped.flatMap(({ values = {} }) => Object.keys(values)))
-    .some((path) => /\b(?:chart|chart\.spec|base)\.version$/.test(path))
+  const skippedValuePaths = inputs
+    .flatMap(({ skipped = [] }) => skipped)
+    .flatMap(({ values = {} }) => Object.keys(values))
+  const hasRemoteCharts = skippedValuePaths.some((path) => /\b(?:chart|chart\.spec|base)\.version$/.test(path))
+  const readPaths = inputs.flatMap((input) => input.readPaths ?? [])
   const unread = indexFiles(config)
-    .unread(
-      inputs.flatMap(({ readPaths = [] }) => readPaths),
-      () => true,
-    )
-    .filter(
-      ({ id, text, isValues }) => /kustomization\.ya?ml$/.test(id) || networkingKindsIn(text).length > 0 || isValues(),
-    )
+    .unread(readPaths, () => true)
+    .filter(mayAffectNetworking)
   const reasonOf = ({ id, isValues }: UnreadFile): string => {
     if (/(?:^|\/)(?:\.(?!helm|k8s)[^/]+|testdata|fixtures|vendor)\//.test(id))
       return 'their directory is hidden, vendored or for tests'
@@ -45,6 +42,10 @@ export function adviceOn(config: Config, inputs: readonly Input[]): readonly str
     ...adviceOnTemplates(inputs.flatMap(({ templates = [] }) => templates)),
     ...(hasRemoteCharts ? [remoteVersionAdvice] : []),
   ]
+}
+
+function mayAffectNetworking({ id, text, isValues }: UnreadFile): boolean {
+  return /kustomization\.ya?ml$/.test(id) || networkingKindsIn(text).length > 0 || isValues()
 }
 
 type Template = NonNullable<Input['templates']>[number]

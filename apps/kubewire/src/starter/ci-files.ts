@@ -34,13 +34,11 @@ export async function ciFiles(
   const gaps = existingWorkflow === undefined ? [] : workflowGaps(existingWorkflow, config, steps, gitPackage)
   const workflow = { path, content, gaps: gaps.length > 0 ? [...gaps, 'edit it, or delete it and run this again'] : [] }
   const failsLint = 'kubewire lint fails today, so the workflow does not run it; add that step once it passes'
+  const runsCopy = (existingWorkflow ?? content).includes(`${copyPath}/main.js`)
+  const omitsLint = existingWorkflow === undefined && !steps.hasLint
   return {
-    files: [
-      ...tests,
-      workflow,
-      ...((existingWorkflow ?? content).includes(`${copyPath}/main.js`) ? [copyIn(config)] : []),
-    ],
-    notes: [...notes, ...(steps.hasLint || existingWorkflow !== undefined ? [] : [failsLint])],
+    files: [...tests, workflow, ...(runsCopy ? [kubewireCopy(config)] : [])],
+    notes: omitsLint ? [...notes, failsLint] : notes,
   }
 }
 
@@ -63,8 +61,9 @@ function testFile({ path, old, updated }: PlannedTests): readonly StarterFile[] 
   return content === undefined ? [] : [{ path, content, gaps: isOutdated ? [gap] : [] }]
 }
 
-function copyIn({ root }: Config): StarterFile {
-  const [path, content] = [relative('.', join(root, copyPath)), bundleFiles()]
+function kubewireCopy({ root }: Config): StarterFile {
+  const path = relative('.', join(root, copyPath))
+  const content = bundleFiles()
   const gap = 'it is another build of kubewire than this one; delete it and run this again'
   return { path, content, gaps: isCopyOf(content, path) ? [] : [gap] }
 }

@@ -51,6 +51,7 @@ export async function planTests(
     return { path, old, updated: updateTests(name, assertions, old) }
   }
   const fileOf = (name: string): string => `${encodeURIComponent(name)}.yaml`
+  const environmentOf = (file: string): string => file.slice(0, -'.yaml'.length).replaceAll('%2F', '/')
   const files: PlannedTests[] = []
   const notes: string[] = []
   for (const { environment, input } of rendered) {
@@ -68,9 +69,7 @@ export async function planTests(
   const declared = Object.keys(config.settings.environments).map(fileOf)
   const orphans = (isDirectory(directory) ? readdirSync(directory) : [])
     .filter((file) => file.endsWith('.yaml') && !declared.includes(file))
-    .map((file) =>
-      plan(file, file.slice(0, -'.yaml'.length).replaceAll('%2F', '/'), { connections: [], requireLogin: [] }),
-    )
+    .map((file) => plan(file, environmentOf(file), { connections: [], requireLogin: [] }))
     .filter(({ updated }) => updated !== undefined)
   return { files: [...files, ...orphans], notes }
 }
@@ -85,7 +84,10 @@ export function passesLint({ settings }: Config, rendered: readonly Rendered[]):
   return rendered.every(({ environment, input }) => {
     if (!isReadable(input)) return false
     const { findings, problems } = lint(input, { ...optionsOf(environment), skip })
-    return !problems.some(isRejection) && !findings.some((one) => !one.suppression && failing.includes(one.severity))
+    return (
+      !problems.some(isRejection) &&
+      !findings.some((finding) => !finding.suppression && failing.includes(finding.severity))
+    )
   })
 }
 

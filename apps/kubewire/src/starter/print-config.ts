@@ -67,10 +67,17 @@ const snippetComment = `  # Assumed, because an Ingress has a snippet and the co
 
 /** Returns the text of the file. The `broken` environments, which do not render, are commented out. */
 export function printConfig(environments: readonly Environment[], broken: readonly Environment[]): string {
-  return `# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\nenvironments:\n${printEnvironments(environments, '  ')}${printEnvironments(broken, '  # ')}${settings}`
+  return [
+    '# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\n',
+    'environments:\n',
+    printEnvironments(environments, '  '),
+    printEnvironments(broken, '  # '),
+    settings,
+  ].join('')
 }
 
 function printEnvironments(environments: readonly Environment[], prefix: string): string {
+  // `snippetComment` goes above each `controller:` key, and `prefix` before each non-empty line.
   const texts = environments.map(({ name, sources, controller }) =>
     stringify({ [name]: { sources, controller } }, { lineWidth: 0 }).replace(/^(?= {2}controller:$)/m, snippetComment),
   )

@@ -58,11 +58,11 @@ function commandsOf({ settings }: Config, { hasLint, hasTests }: Steps): readonl
  */
 export function printWorkflow(config: Config, steps: Steps, gitPackage: string | undefined): string {
   const { root, directory } = config
-  const inner = relative(root, directory)
-  const workingDirectory = inner && `        working-directory: ${JSON.stringify(inner)}\n`
+  const subdirectory = relative(root, directory)
+  const workingDirectory = subdirectory && `        working-directory: ${JSON.stringify(subdirectory)}\n`
   const program = gitPackage ? 'kubewire' : `node ${relative(directory, join(root, copyPath, 'main.js'))}`
   const install = `      - run: npm install --prefix "$RUNNER_TEMP/kubewire" "${gitPackage}" && echo "$RUNNER_TEMP/kubewire/node_modules/.bin" >> "$GITHUB_PATH"\n`
-  const runs = commandsOf(config, steps).map(
+  const runSteps = commandsOf(config, steps).map(
     (command) => `      - run: ${program} ${command}\n${workingDirectory}        if: \${{ !cancelled() }}\n`,
   )
   return `name: kubewire
@@ -80,7 +80,7 @@ jobs:
         with: {fetch-depth: 2}
       - uses: actions/setup-node@v6
         with: {node-version: 24, package-manager-cache: false}
-${gitPackage ? install : ''}${runs.join('')}`
+${gitPackage ? install : ''}${runSteps.join('')}`
 }
 
 /**

@@ -1,9 +1,12 @@
 // Keys and helpers that the schemas of all scenario files (connections, dns, proxy, ingress) share.
 import { sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
-import { settings, text, withoutBlanks } from './values.ts'
+import { lenientMapping, text, withoutBlanks } from './values.ts'
 
-/** Keys for remarks to human readers. They may have any value, and are ignored. */
+/**
+ * Keys for remarks to human readers. They may have any value, and are ignored. `beyondOriginal` marks behaviour that the
+ * replaced program does not have.
+ */
 export const remarks = { note: v.unknown(), beyondOriginal: v.unknown() }
 
 /**
@@ -27,7 +30,7 @@ export const fileKeys = {
 /** The keys with which a step changes the cluster. */
 export const changeKeys = {
   apply: withoutBlanks(sequenceOf(manifest)),
-  delete: withoutBlanks(sequenceOf(settings({ kind: text, name: text }, { apiVersion: text, namespace: text }))),
+  delete: withoutBlanks(sequenceOf(lenientMapping({ kind: text, name: text }, { apiVersion: text, namespace: text }))),
 }
 
 /** Reports whether a value contains anything other than `undefined`, empty lists and empty mappings, at any depth. */
@@ -41,7 +44,7 @@ export function hasContent(value: unknown): boolean {
  */
 export function assertion<T>(
   schema: v.GenericSchema<unknown, T>,
-  compares: (value: T) => boolean = hasContent,
+  comparesSomething: (value: T) => boolean = hasContent,
 ): v.GenericSchema<unknown, T> {
-  return v.pipe(schema, v.check(compares, 'something to compare'))
+  return v.pipe(schema, v.check(comparesSomething, 'something to compare'))
 }

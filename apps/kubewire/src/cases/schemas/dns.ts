@@ -6,35 +6,35 @@ import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { assertion, changeKeys, fileKeys } from './common.ts'
 import {
+  boolean,
   count,
-  flag,
   isBlank,
   isEmpty,
+  keyword,
+  lenientMapping,
   normalized,
   orBlank,
   presenceFlag,
-  settings,
   settingsByName,
   settingTexts,
   text,
   texts,
-  word,
 } from './values.ts'
 
 const reply = mapping(
   {},
   {
     rcode: text,
-    aa: flag,
-    tc: flag,
+    aa: boolean,
+    tc: boolean,
     answer: texts,
     authority: texts,
     additional: texts,
-    ordered: normalized((value) => (isEmpty(value) ? false : value), flag),
+    ordered: normalized((value) => (isEmpty(value) ? false : value), boolean),
     answerCount: count,
     serial: normalized(
       (value) => (value === true || isBlank(value) ? 'increased' : value),
-      word(['increased', 'same']),
+      keyword(['increased', 'same']),
     ),
   },
   { rejectsNull: true },
@@ -44,33 +44,33 @@ const reply = mapping(
  * A blank means `tcp`, although the default is `udp`. Existing scenarios with a blank transport rely on an untruncated
  * answer.
  */
-const transport = normalized((value) => (isBlank(value) ? 'tcp' : value), word(['udp', 'tcp']))
+const transport = normalized((value) => (isBlank(value) ? 'tcp' : value), keyword(['udp', 'tcp']))
 
 /** `edns: true` or a blank adds an OPT record with default values. */
 const edns = normalized(
   (value) => (value === true || isBlank(value) ? {} : value),
-  settings(
+  lenientMapping(
     {},
     { udpSize: normalized((value) => (isBlank(value) ? 0 : value), count), do: presenceFlag, version: count },
   ),
 )
 
 const queries = sequenceOf(
-  settings(
+  lenientMapping(
     // `ordered` only modifies the comparison, so `expect` needs at least one other key.
-    { q: text, expect: assertion(reply, (one) => Object.keys(one).some((key) => key !== 'ordered')) },
+    { q: text, expect: assertion(reply, (expect) => Object.keys(expect).some((key) => key !== 'ordered')) },
     {
       transport,
       edns,
       client: text,
-      unsure: flag,
+      unsure: boolean,
       note: v.unknown(),
     },
   ),
 )
 
 /** The schema of a whole DNS scenario file. */
-export const dnsSchema = settings(
+export const dnsSchema = lenientMapping(
   {},
   {
     ...fileKeys,
@@ -82,7 +82,7 @@ export const dnsSchema = settings(
     noApiServer: presenceFlag,
     queries,
     steps: sequenceOf(
-      orBlank(settings({}, { ...changeKeys, about: v.unknown(), queries }, { assertions: ['queries'] })),
+      orBlank(lenientMapping({}, { ...changeKeys, about: v.unknown(), queries }, { assertions: ['queries'] })),
     ),
   },
   { assertions: ['queries'] },

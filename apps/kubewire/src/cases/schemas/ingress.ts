@@ -7,22 +7,22 @@ import type { IngressCase } from '@kubewire/nginx-gen/cases'
 import * as v from 'valibot'
 import { assertion, changeKeys, fileKeys, hasContent } from './common.ts'
 import {
+  boolean,
   count,
-  flag,
   isBlank,
   isEmpty,
+  keyword,
+  lenientMapping,
   normalized,
   number,
   orBlank,
   presenceFlag,
-  settings,
   settingsByName,
   settingTexts,
   text,
   texts,
   textsByName,
   withoutBlanks,
-  word,
 } from './values.ts'
 
 const textOrTexts = v.union([texts, scalar], 'a string or a list of them')
@@ -53,12 +53,12 @@ const response = mapping(
     upstream,
     upstreamLacks: textsByName,
     seen: sequenceOf(
-      mapping({ backend: text }, { method: text, path: text, headers: textsByName, body: text, bodyEmpty: flag }),
+      mapping({ backend: text }, { method: text, path: text, headers: textsByName, body: text, bodyEmpty: boolean }),
     ),
     notSeen: texts,
     distribution: ranges,
     statuses: ranges,
-    sameBackend: flag,
+    sameBackend: boolean,
     setCookie: sequenceOf(
       mapping(
         { name: text },
@@ -67,8 +67,8 @@ const response = mapping(
           domain: text,
           maxAge: count,
           sameSite: text,
-          secure: flag,
-          httpOnly: flag,
+          secure: boolean,
+          httpOnly: boolean,
           has: texts,
           absent: texts,
         },
@@ -79,7 +79,7 @@ const response = mapping(
     bodyLacks: textOrTexts,
     locationLacks: textOrTexts,
     reply: text,
-    refused: flag,
+    refused: boolean,
   },
   { rejectsNull: true },
 )
@@ -92,11 +92,11 @@ const expected = assertion(
 )
 
 const requests = sequenceOf(
-  settings(
+  lenientMapping(
     { expect: expected },
     {
       method: text,
-      scheme: word(['http', 'https']),
+      scheme: keyword(['http', 'https']),
       host: text,
       path: text,
       headers: settingsByName,
@@ -107,7 +107,7 @@ const requests = sequenceOf(
       jar: text,
       sni: text,
       clientCert: text,
-      rawPath: flag,
+      rawPath: boolean,
       http: text,
       tcp: count,
       udp: count,
@@ -124,7 +124,7 @@ const config = mapping(
     blocks: sequenceOf(mapping({ server: text }, { location: text, contains: texts, absent: texts })),
     absentDirectives: texts,
     serverOrder: texts,
-    valid: flag,
+    valid: boolean,
     maxBytes: number,
   },
 )
@@ -132,7 +132,7 @@ const config = mapping(
 const admission = v.union(
   [
     sequenceOf(
-      settings(
+      lenientMapping(
         {},
         {
           object: mappingOf(v.unknown()),
@@ -145,13 +145,13 @@ const admission = v.union(
         { assertions: ['object', 'httpStatus'] },
       ),
     ),
-    mapping({ object: text }, { reject: flag, reason: text }),
+    mapping({ object: text }, { reject: boolean, reason: text }),
   ],
   'a list',
 )
 
 /** The schema of a whole ingress scenario file. */
-export const ingressSchema = settings(
+export const ingressSchema = lenientMapping(
   {},
   {
     ...fileKeys,
@@ -162,36 +162,36 @@ export const ingressSchema = settings(
     env: settingsByName,
     certificates: withoutBlanks(
       sequenceOf(
-        settings(
+        lenientMapping(
           { name: text },
-          { cn: text, dns: settingTexts, days: number, org: text, ca: flag, issuer: text, client: flag },
+          { cn: text, dns: settingTexts, days: number, org: text, ca: boolean, issuer: text, client: boolean },
         ),
       ),
     ),
     backends: withoutBlanks(
       sequenceOf(
-        settings(
+        lenientMapping(
           { name: text, address: text, port: count },
-          { role: word(['echo', 'gate', 'refuse', 'tcp-echo', 'udp-echo']) },
+          { role: keyword(['echo', 'gate', 'refuse', 'tcp-echo', 'udp-echo']) },
         ),
       ),
     ),
     requests,
     steps: sequenceOf(
       orBlank(
-        settings(
+        lenientMapping(
           {},
-          { ...changeKeys, configMap: orBlank(settingsByName), reload: flag, requests },
+          { ...changeKeys, configMap: orBlank(settingsByName), reload: boolean, requests },
           { assertions: ['reload', 'requests'] },
         ),
       ),
     ),
     config: assertion(config),
     admission,
-    metrics: sequenceOf(mapping({}, { has: text, subset: flag, type: text, absent: text })),
+    metrics: sequenceOf(mapping({}, { has: text, subset: boolean, type: text, absent: text })),
     status: sequenceOf(mapping({ kind: text, name: text, loadBalancer: sequenceOf(v.unknown()) }, { namespace: text })),
     flagErrors: sequenceOf(mapping({ flags: texts, message: text }, {})),
-    safety: orBlank(settings({}, { outcome: text, apiServerAccepts: flag })),
+    safety: orBlank(lenientMapping({}, { outcome: text, apiServerAccepts: boolean })),
   },
   { assertions: ['requests', 'config', 'admission', 'metrics', 'status', 'flagErrors'] },
 ) satisfies v.GenericSchema<unknown, IngressCase>

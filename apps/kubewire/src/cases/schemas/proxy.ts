@@ -7,35 +7,35 @@ import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { assertion, changeKeys, fileKeys, hasContent, remarks } from './common.ts'
 import {
+  boolean,
   count,
-  flag,
   isBlank,
   isEmpty,
+  keyword,
+  lenientMapping,
   listOf,
   normalized,
   orBlank,
-  settings,
   settingTexts,
   text,
   texts,
   textsByName,
   withDefaults,
   withoutBlanks,
-  word,
 } from './values.ts'
 
 const family = v.picklist(['IPv4', 'IPv6'])
 /** An IP family as a value: case-insensitive, and IPv4 if blank. `family` is the strict form, for mapping keys. */
-const ruleFamily = normalized((value) => (isBlank(value) ? 'IPv4' : value), word(family.options))
+const ruleFamily = normalized((value) => (isBlank(value) ? 'IPv4' : value), keyword(family.options))
 const table = v.picklist(['filter', 'nat', 'mangle', 'raw'])
 const protocol = v.pipe(
   text,
   v.check((name) => /^(?:tcp|udp|sctp|icmp|icmpv6)$/i.test(name), 'TCP, UDP or SCTP'),
 )
 /** Expected iptables rules, by family, table and chain. */
-const saved = mappingOf(mappingOf(orBlank(mappingOf(v.nullable(texts))), table), family)
+const savedRules = mappingOf(mappingOf(orBlank(mappingOf(v.nullable(texts))), table), family)
 /** Expected nftables objects, by family, object type and name. */
-const tables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chains', 'sets', 'maps'])), family)
+const nftTables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chains', 'sets', 'maps'])), family)
 
 /**
  * Any word other than `node` and `pod`, such as `outside`, means `external`, which existing scenarios rely on. A word
@@ -46,13 +46,13 @@ const clientKind = v.pipe(
   v.transform((kind): unknown =>
     nearestWord(kind.trim().toLowerCase(), ['node', 'pod'], 1) === undefined ? 'external' : kind,
   ),
-  word(['node', 'pod', 'external']),
+  keyword(['node', 'pod', 'external']),
 )
 
 const flow = mapping(
   {
     from: v.pipe(
-      settings({ ip: text }, { kind: clientKind, iface: text }),
+      lenientMapping({ ip: text }, { kind: clientKind, iface: text }),
       v.transform((from) => ({ kind: 'external' as const, ...from })),
     ),
     to: mapping({ ip: text, port: count, protocol }, {}),
@@ -64,7 +64,7 @@ const flow = mapping(
         {
           verdict: normalized((value) => value ?? 'accept', v.picklist(['accept', 'drop', 'reject'])),
           dnat: texts,
-          masquerade: v.union([flag, assertion(mappingOf(flag))], 'true, false or a mapping of endpoints'),
+          masquerade: v.union([boolean, assertion(mappingOf(boolean))], 'true, false or a mapping of endpoints'),
         },
         { rejectsNull: true },
       ),
@@ -81,12 +81,12 @@ const stateKeys = {
     v.pipe(
       assertion(
         mapping({ table, chain: text }, { ...remarks, family: ruleFamily, rules: texts, saved: texts }),
-        ({ rules, saved }) => (rules ?? saved) !== undefined,
+        ({ rules, saved }) => rules !== undefined || saved !== undefined,
       ),
       v.transform((chain) => ({ rules: [], ...chain })),
     ),
   ),
-  rules: sequenceOf(settings({ table, rule: text }, { ...remarks, family: ruleFamily, saved: text })),
+  rules: sequenceOf(lenientMapping({ table, rule: text }, { ...remarks, family: ruleFamily, saved: text })),
   absent: sequenceOf(
     assertion(
       mapping({ table }, { ...remarks, family: ruleFamily, chain: text, contains: text, rule: text }),
@@ -98,18 +98,18 @@ const stateKeys = {
   noLocalEndpoints: mapping({}, { internal: count, external: count }),
   requests: sequenceOf(
     v.pipe(
-      settings(
+      lenientMapping(
         { port: count, expect: mapping({ status: count, headers: textsByName, json: v.unknown(), text }, {}) },
         { ...remarks, path: text },
       ),
       v.transform((request) => ({ path: '/', ...request })),
     ),
   ),
-  saved,
-  tables,
+  saved: savedRules,
+  tables: nftTables,
 }
 
-const sync = settings(
+const sync = lenientMapping(
   {},
   {
     ...remarks,
@@ -123,7 +123,7 @@ const sync = settings(
   { assertions: ['rulesTotal'] },
 )
 /** The fields of an entry of a step's `conntrackTable`. */
-const trackedKeys = {
+const conntrackEntryKeys = {
   id: count,
   protocol,
   origSrc: text,
@@ -143,32 +143,38 @@ const seededKeys = {
   replySrcPort: count,
 }
 
-const flowKeys = { ...trackedKeys, ...seededKeys, ...seededSourceKeys }
+const conntrackKeys = { ...conntrackEntryKeys, ...seededKeys, ...seededSourceKeys }
 
 /** The expected outcome of one conntrack entry. Without `op`, it asserts that the entry is deleted. */
 const conntrackOutcome = assertion(
-  settings({}, { op: word(['keep', 'delete']), ...remarks, ...flowKeys }, { assertions: Object.keys(flowKeys) }),
+  lenientMapping(
+    {},
+    { op: keyword(['keep', 'delete']), ...remarks, ...conntrackKeys },
+    { assertions: Object.keys(conntrackKeys) },
+  ),
   ({ op, id, origDst }) => hasContent([op, id, origDst]),
 )
 
-const step = settings(
+const step = lenientMapping(
   {},
   {
     ...stateKeys,
     ...changeKeys,
     note: normalized((value) => (typeof value === 'object' ? JSON.stringify(value) : value), text),
-    forceFullSync: flag,
+    forceFullSync: boolean,
     sync,
     sync6: sync,
     restoreContains: texts,
     restoreLacks: texts,
-    largeClusterMode: flag,
-    conntrackTable: sequenceOf(withDefaults({ origSrc: '0.0.0.0', origSrcPort: 0 }, mapping(trackedKeys, remarks))),
-    seed: withoutBlanks(sequenceOf(settings(seededKeys, { ...remarks, ...seededSourceKeys }))),
+    largeClusterMode: boolean,
+    conntrackTable: sequenceOf(
+      withDefaults({ origSrc: '0.0.0.0', origSrcPort: 0 }, mapping(conntrackEntryKeys, remarks)),
+    ),
+    seed: withoutBlanks(sequenceOf(lenientMapping(seededKeys, { ...remarks, ...seededSourceKeys }))),
     conntrack: sequenceOf(conntrackOutcome),
     remaining: listOf(count),
-    savedChanges: orBlank(saved),
-    tableChanges: orBlank(tables),
+    savedChanges: orBlank(savedRules),
+    tableChanges: orBlank(nftTables),
   },
   { assertions: [...Object.keys(stateKeys), 'largeClusterMode', 'conntrack', 'remaining'] },
 )
@@ -205,7 +211,7 @@ const configurationKeys = v.entriesFromList(
   v.unknown(),
 )
 
-const config = settings(
+const config = lenientMapping(
   {},
   {
     nodeName: text,
@@ -213,13 +219,13 @@ const config = settings(
     localAddresses: settingTexts,
     clusterCIDR: text,
     mode: text,
-    env: settings({}, { nfacct: flag, tcpBeLiberal: flag }),
+    env: lenientMapping({}, { nfacct: boolean, tcpBeLiberal: boolean }),
     ...configurationKeys,
   },
 )
 
 /** The schema of a whole proxy scenario file. */
-export const proxySchema = settings(
+export const proxySchema = lenientMapping(
   { config },
   { ...fileKeys, ...stateKeys, ruleset: mappingOf(text, family), steps: sequenceOf(orBlank(step)) },
   { assertions: [...Object.keys(stateKeys), 'ruleset'] },

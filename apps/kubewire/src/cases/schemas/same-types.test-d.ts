@@ -1,6 +1,6 @@
-// The libraries declare the scenario formats as interfaces, which are released API and which they cannot infer under
-// `isolatedDeclarations`. This holds each schema to its interface in both directions: keys, whether they may be absent,
-// and the types of values. The compiler names what only one side allows. Each intended difference is listed below.
+// A compile-time check that each scenario schema accepts the same keys and value types as the interface that its library
+// exports. The libraries cannot infer those interfaces from the schemas, because of `isolatedDeclarations`. On a
+// mismatch, the compiler error names the path that only one side allows. Intended differences are listed below.
 
 import type { DnsCase } from '@kubewire/dns-core/cases'
 import type { ProxyCase } from '@kubewire/iptables-gen/cases'
@@ -10,8 +10,8 @@ import type { dnsSchema } from './dns.ts'
 import type { ingressSchema } from './ingress.ts'
 import type { proxySchema } from './proxy.ts'
 
-/** Keys that are for people, or that the command line reads before a runner starts. */
-type Unread =
+/** Keys that are only remarks, or that the command line consumes before it runs the scenario. */
+type IgnoredKey =
   | 'scenario'
   | 'about'
   | 'note'
@@ -26,13 +26,13 @@ type Unread =
 /** Keys that hold Kubernetes objects. The `satisfies` of each schema checks those. */
 type Opaque = 'cluster' | 'apply' | 'object'
 
-/** All that a type allows, such as `.requests[].scheme: 'https'` and `.requests[].scheme: undefined`. */
+/** Every path and value that a type allows, as strings such as `.requests[].scheme: 'https'` and `.requests[].scheme: undefined`. */
 type Allowed<T> = unknown extends T
   ? ': unknown'
   : T extends readonly (infer Item)[]
     ? `[${number extends T['length'] ? '' : T['length']}]${Allowed<Item>}`
     : T extends object
-      ? keyof { [Key in keyof T as AllowedAt<Exclude<Key, Unread> & string, T[Key]>]: true } & string
+      ? keyof { [Key in keyof T as AllowedAt<Exclude<Key, IgnoredKey> & string, T[Key]>]: true } & string
       : `: ${ScalarName<T>}`
 
 type AllowedAt<Key extends string, Value> = Key extends Opaque
@@ -48,7 +48,7 @@ type ScalarName<T> = string extends T
       : `${T & (number | boolean | null | undefined)}`
 
 type OnOneSide<A, B> = Exclude<Allowed<A>, Allowed<B>> | Exclude<Allowed<B>, Allowed<A>>
-type None<Found extends never> = Found
+type ExpectNever<Found extends never> = Found
 
 /** A program may send a request that asserts nothing. */
 type IngressDifference = `${string}.requests[].expect: undefined`
@@ -63,15 +63,15 @@ type ProxyDifference =
   | `.config.${string}: unknown`
   | `.steps[].${'seed' | 'conntrack'}[].${string}`
 
-export type Ingress = None<Exclude<OnOneSide<IngressCase, InferOutput<typeof ingressSchema>>, IngressDifference>>
-export type Dns = None<Exclude<OnOneSide<Partial<DnsCase>, InferOutput<typeof dnsSchema>>, DnsDifference>>
-export type Proxy = None<Exclude<OnOneSide<ProxyCase, InferOutput<typeof proxySchema>>, ProxyDifference>>
+export type Ingress = ExpectNever<Exclude<OnOneSide<IngressCase, InferOutput<typeof ingressSchema>>, IngressDifference>>
+export type Dns = ExpectNever<Exclude<OnOneSide<Partial<DnsCase>, InferOutput<typeof dnsSchema>>, DnsDifference>>
+export type Proxy = ExpectNever<Exclude<OnOneSide<ProxyCase, InferOutput<typeof proxySchema>>, ProxyDifference>>
 
-// @ts-expect-error A key is noticed.
-export type OtherKey = None<OnOneSide<IngressCase, IngressCase & { more?: string }>>
-// @ts-expect-error So is a word, at any depth.
-export type OtherWord = None<OnOneSide<{ list?: { word?: 'a' | 'b' }[] }, { list?: { word?: 'a' }[] }>>
-// @ts-expect-error So is a key that only one side needs.
-export type OtherNeed = None<OnOneSide<ProxyCase, Partial<ProxyCase>>>
-// @ts-expect-error So are the values of a mapping with any keys.
-export type OtherValue = None<OnOneSide<Record<string, number>, Record<string, string>>>
+// @ts-expect-error An extra key is detected.
+export type OtherKey = ExpectNever<OnOneSide<IngressCase, IngressCase & { more?: string }>>
+// @ts-expect-error An extra string literal is detected, at any depth.
+export type OtherWord = ExpectNever<OnOneSide<{ list?: { keyword?: 'a' | 'b' }[] }, { list?: { keyword?: 'a' }[] }>>
+// @ts-expect-error A key that only one side requires is detected.
+export type OtherNeed = ExpectNever<OnOneSide<ProxyCase, Partial<ProxyCase>>>
+// @ts-expect-error A different value type in a record is detected.
+export type OtherValue = ExpectNever<OnOneSide<Record<string, number>, Record<string, string>>>

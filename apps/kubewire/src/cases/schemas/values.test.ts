@@ -60,7 +60,7 @@ describe.each<[...Spellings, usual: string]>([
 ])('a stored scenario with %s', (keys, spellings, scenario, usual) => {
   it.each(spellings)(`reads %s as ${usual || 'absent'}`, (spelling) => {
     const stored = readCase('a.yaml', scenario(keys.replace('_', spelling)))
-    expect(stored).not.toHaveProperty('faults')
+    expect(stored).not.toHaveProperty('errors')
     expect(stored).toEqual(readCase('a.yaml', scenario(usual)))
   })
 })
@@ -85,6 +85,6 @@ describe.each<Spellings>([
 ])('a scenario with %s', (keys, spellings, scenario) => {
   it.each(spellings)('is refused for %s', (spelling) => {
     const read = readCase('a.yaml', scenario(keys.replace('_', spelling)))
-    expect(read).toHaveProperty('faults.0', expect.stringContaining(keys.replace(/:.*/, '')))
+    expect(read).toHaveProperty('errors.0', expect.stringContaining(keys.replace(/:.*/, '')))
   })
 })

@@ -31,37 +31,37 @@ export function isBlank(value: unknown): boolean {
 }
 
 /** Returns a scalar, or the only item of a list of one scalar, as a string. */
-function textIn(value: unknown): string | undefined {
+function scalarText(value: unknown): string | undefined {
   const [only] = Array.isArray(value) && value.length === 1 ? value : [value]
   return isScalar(only) ? String(only) : undefined
 }
 
 function asNumber(value: unknown): unknown {
-  const written = textIn(value)?.trim() ?? ''
+  const written = scalarText(value)?.trim() ?? ''
   return /^[+-]?\d+(?:\.\d+)?(?:e\d+)?$/i.test(written) ? Number(written) : value
 }
 
-function asFlag(value: unknown): unknown {
-  const written = textIn(value) ?? ''
+function asBoolean(value: unknown): unknown {
+  const written = scalarText(value) ?? ''
   if (/^(?:true|yes|on|1)$/i.test(written)) return true
   return /^(?:false|no|off|0)$/i.test(written) ? false : value
 }
 
-export const text = normalized((value) => textIn(value) ?? value, v.string())
-export const flag = normalized(asFlag, v.boolean())
+export const text = normalized((value) => scalarText(value) ?? value, v.string())
+export const boolean = normalized(asBoolean, v.boolean())
 export const number = normalized(asNumber, v.number())
 export const count = v.pipe(number, v.integer())
 
-/** A flag that `[]` and `{}` turn on, as in `noApiServer: {}`. */
-export const presenceFlag = normalized((value) => (isEmpty(value) ? Boolean(value) : value), flag)
+/** A boolean for which `[]` and `{}` mean true, as in `noApiServer: {}`, and null and `''` mean false. */
+export const presenceFlag = normalized((value) => (isEmpty(value) ? value !== null && value !== '' : value), boolean)
 
 /** Returns a schema for one of `words`, ignoring case and surrounding white space. */
-export function word<const Words extends readonly string[]>(words: Words): v.GenericSchema<unknown, Words[number]> {
-  const asWord = (value: unknown): unknown => {
-    const written = textIn(value)?.trim().toLowerCase()
-    return words.find((one) => one.toLowerCase() === written) ?? value
+export function keyword<const Words extends readonly string[]>(words: Words): v.GenericSchema<unknown, Words[number]> {
+  const asKeyword = (value: unknown): unknown => {
+    const written = scalarText(value)?.trim().toLowerCase()
+    return words.find((word) => word.toLowerCase() === written) ?? value
   }
-  return normalized(asWord, v.picklist(words))
+  return normalized(asKeyword, v.picklist(words))
 }
 
 /**
@@ -76,7 +76,7 @@ export function listOf<T>(item: v.GenericSchema<unknown, T>): v.GenericSchema<un
 }
 
 /** Parses like `text`, but its JSON Schema also allows numbers and booleans, so that editors do not flag them. */
-const anyScalar = normalized((value) => textIn(value) ?? value, scalar)
+const anyScalar = normalized((value) => scalarText(value) ?? value, scalar)
 
 export const texts = listOf(anyScalar)
 
@@ -117,18 +117,18 @@ type Entries = Record<string, v.GenericSchema>
  *
  * Keys listed in `assertions` are never dropped, because a dropped assertion would pass unnoticed.
  */
-export function settings<const Needed extends Entries, const Optional extends Entries>(
-  required: Needed,
+export function lenientMapping<const RequiredKeys extends Entries, const Optional extends Entries>(
+  required: RequiredKeys,
   optional: Optional,
   { assertions = [] }: { readonly assertions?: readonly string[] } = {},
-): ReturnType<typeof mapping<Needed, Optional>> {
+): ReturnType<typeof mapping<RequiredKeys, Optional>> {
   const schemas = new Map(Object.entries(optional).filter(([key]) => !assertions.includes(key)))
-  const isSet = ([key, value]: [string, unknown]): boolean => {
+  const isKept = ([key, value]: [string, unknown]): boolean => {
     const schema = schemas.get(key)
     return schema === undefined || !isBlank(value) || v.is(schema, value)
   }
   return normalized(
-    (value) => (isMapping(value) ? Object.fromEntries(Object.entries(value).filter(isSet)) : value),
+    (value) => (isMapping(value) ? Object.fromEntries(Object.entries(value).filter(isKept)) : value),
     mapping(required, optional),
   )
 }
@@ -141,6 +141,7 @@ export const textsByName = normalized(
 
 /** Like `textsByName`, for settings rather than assertions: a name whose value is null is dropped. */
 export const settingsByName = normalized(
-  (value) => (isMapping(value) ? Object.fromEntries(Object.entries(value).filter(([, one]) => one !== null)) : value),
+  (value) =>
+    isMapping(value) ? Object.fromEntries(Object.entries(value).filter(([, entry]) => entry !== null)) : value,
   textsByName,
 )

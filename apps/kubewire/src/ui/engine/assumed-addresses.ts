@@ -8,18 +8,29 @@ export function assumedAddresses(
   objects: readonly KubeObject[],
   { services, pods, endpointSlices, nodes }: ClusterSnapshot,
 ): ReadonlyMap<string, string> {
+  // Every string in the input that could be an IP address.
   const written = new Set(JSON.stringify(objects).match(/(?<=")[\da-f.:]+(?=")/g))
-  const named = (addresses: readonly (string | undefined)[], owner: string): readonly (readonly [string, string])[] =>
-    addresses.flatMap((address) =>
-      !address || address === 'None' || written.has(address) ? [] : [[address, `‹${owner}›`]],
-    )
+  const placeholdersOf = (
+    addresses: readonly (string | undefined)[],
+    owner: string,
+  ): readonly (readonly [string, string])[] =>
+    addresses.flatMap((address) => {
+      if (!address || address === 'None') return []
+      return written.has(address) ? [] : [[address, `‹${owner}›`]]
+    })
   return new Map([
-    ...[...services].flatMap((one) => named(one.spec?.clusterIPs ?? [one.spec?.clusterIP], `IP of ${keyOf(one)}`)),
-    ...[...pods].flatMap((one) => named([one.status?.podIP], `Pod ${one.metadata?.name}`)),
+    ...[...services].flatMap((service) =>
+      placeholdersOf(service.spec?.clusterIPs ?? [service.spec?.clusterIP], `IP of ${keyOf(service)}`),
+    ),
+    ...[...pods].flatMap((pod) => placeholdersOf([pod.status?.podIP], `Pod ${pod.metadata?.name}`)),
     ...[...endpointSlices]
       .flatMap(({ endpoints }) => endpoints ?? [])
-      .flatMap(({ addresses = [], targetRef }) => named(addresses, targetRef ? `Pod ${targetRef.name}` : 'a Pod')),
-    ...[...nodes].flatMap(({ status }) => named(status?.addresses?.map(({ address }) => address) ?? [], 'a node')),
+      .flatMap(({ addresses = [], targetRef }) =>
+        placeholdersOf(addresses, targetRef ? `Pod ${targetRef.name}` : 'a Pod'),
+      ),
+    ...[...nodes].flatMap(({ status }) =>
+      placeholdersOf(status?.addresses?.map(({ address }) => address) ?? [], 'a node'),
+    ),
   ])
 }
 
