@@ -23,7 +23,7 @@ export function explainPacket(trace: Trace): Explanation {
   const from = sourcePort === undefined ? source.text : joinHostPort(source.text, sourcePort)
   const to = destinationPort === undefined ? destination.text : joinHostPort(destination.text, destinationPort)
   // `isCut` means that the simulator stopped before it had followed every path, so other outcomes are possible.
-  const summary = [...verdictsOf(trace.outcomes), ...(trace.isCut ? ['something else'] : [])].join('; or ')
+  const summary = [...describeOutcomes(trace.outcomes), ...(trace.isCut ? ['something else'] : [])].join('; or ')
   return {
     where: `${protocol} ${from} → ${to}`,
     what: summary === '' ? 'nothing is known' : summary,
@@ -33,34 +33,41 @@ export function explainPacket(trace: Trace): Explanation {
 }
 
 /** Describes each distinct outcome, with the assumptions shared by all paths that lead to it. */
-function verdictsOf(outcomes: readonly Outcome[]): readonly string[] {
-  // Both maps are keyed by the outcome's description. `shared` has the assumptions common to all its paths, and
-  // `fewest` has those of the path that needs the fewest.
-  const shared = new Map<string, readonly string[]>()
-  const fewest = new Map<string, readonly string[]>()
-  for (const outcome of outcomes) {
-    const verdict = summarize(outcome)
-    const pathAssumptions = [...new Set(outcome.assumptions)]
-    if (pathAssumptions.length < (fewest.get(verdict)?.length ?? Infinity)) fewest.set(verdict, pathAssumptions)
-    const soFar = shared.get(verdict) ?? pathAssumptions
-    shared.set(
-      verdict,
-      soFar.filter((item) => outcome.assumptions.includes(item)),
-    )
-  }
-  const verdicts = [...shared].map(([verdict, commonAssumptions]) => {
-    const example = fewest.get(verdict) ?? []
-    if (commonAssumptions.length > 0) return `${verdict}, assuming ${commonAssumptions.join(' and ')}`
-    return example.length > 0 && shared.size > 1 ? `${verdict}, assuming for example ${example.join(' and ')}` : verdict
+function describeOutcomes(outcomes: readonly Outcome[]): readonly string[] {
+  const assumptionsByResult = groupAssumptions(outcomes)
+  const descriptions = [...assumptionsByResult].map(([result, { common, fewest }]) => {
+    if (common.length > 0) return `${result}, assuming ${common.join(' and ')}`
+    const needsExample = fewest.length > 0 && assumptionsByResult.size > 1
+    return needsExample ? `${result}, assuming for example ${fewest.join(' and ')}` : result
   })
   // A target that the simulator does not model could do anything, so mention it even if only some paths reach it.
-  const stated = new Set([...shared.values()].flat())
-  const targets = outcomes
+  const stated = new Set([...assumptionsByResult.values()].flatMap(({ common }) => common))
+  const unstatedTargets = outcomes
     .flatMap(({ assumptions }) => assumptions)
-    .filter((item) => item.startsWith(unmodelledTarget) && !stated.has(item))
-  return targets.length === 0
-    ? verdicts
-    : [...verdicts, `something else, unless ${[...new Set(targets)].join(' and ')}`]
+    .filter((assumption) => assumption.startsWith(unmodelledTarget) && !stated.has(assumption))
+  if (unstatedTargets.length === 0) return descriptions
+  return [...descriptions, `something else, unless ${[...new Set(unstatedTargets)].join(' and ')}`]
+}
+
+/** The assumptions of the paths that have the same result. */
+interface ResultAssumptions {
+  /** The assumptions that all these paths make. */
+  common: readonly string[]
+  /** The assumptions of the path that makes the fewest. */
+  fewest: readonly string[]
+}
+
+function groupAssumptions(outcomes: readonly Outcome[]): ReadonlyMap<string, ResultAssumptions> {
+  const byResult = new Map<string, ResultAssumptions>()
+  for (const outcome of outcomes) {
+    const result = summarize(outcome)
+    const assumptions = [...new Set(outcome.assumptions)]
+    const group = byResult.get(result) ?? { common: assumptions, fewest: assumptions }
+    group.common = group.common.filter((assumption) => assumptions.includes(assumption))
+    if (assumptions.length < group.fewest.length) group.fewest = assumptions
+    byResult.set(result, group)
+  }
+  return byResult
 }
 
 /** Describes the outcome as a predicate, such as "is dropped". */
@@ -69,12 +76,15 @@ function summarize({ verdict, packet, rejectsWith, path }: Outcome): string {
   if (verdict === 'reject') return `is rejected${rejectsWith ? ` with ${rejectsWith}` : ''}`
   const source = packet.isSnat ? `from ${packet.snatSource ?? 'an address of this node'}` : 'with its own source'
   if (packet.proxyPort !== undefined) return `is intercepted by the proxy on port ${packet.proxyPort} of this node`
-  if (packet.isRedirected)
-    return `is redirected to ${packet.destinationPort === undefined ? '' : `port ${packet.destinationPort} of `}this node ${source}`
-  if (!packet.isDnat && path === 'input') return `is delivered to this node ${source}`
-  if (!packet.isDnat && packet.snatSource !== undefined) return `continues with source ${packet.snatSource}`
-  if (!packet.isDnat && packet.isSnat) return 'continues, masqueraded to an address of this node'
-  return packet.isDnat ? `reaches ${endpointOf(packet)} ${source}` : `continues untranslated ${source}`
+  if (packet.isRedirected) {
+    const port = packet.destinationPort === undefined ? '' : `port ${packet.destinationPort} of `
+    return `is redirected to ${port}this node ${source}`
+  }
+  if (packet.isDnat) return `reaches ${endpointOf(packet)} ${source}`
+  if (path === 'input') return `is delivered to this node ${source}`
+  if (packet.snatSource !== undefined) return `continues with source ${packet.snatSource}`
+  if (packet.isSnat) return 'continues, masqueraded to an address of this node'
+  return `continues untranslated ${source}`
 }
 
 function endpointOf(packet: PacketState): string {
@@ -105,7 +115,7 @@ function forksAt(outcomes: readonly Outcome[], depth: number): Line[] {
   const groups = groupBy(outcomes, ({ steps }) => steps[depth])
   return [...groups].flatMap(([step, members]): Line[] => {
     // These paths have no more steps, so print their results.
-    if (step === undefined) return members.map((outcome) => ({ explanation: ending(outcome) }))
+    if (step === undefined) return members.map((outcome) => ({ explanation: explainResult(outcome) }))
     const rest = linesFrom(members, depth + 1)
     return [{ step, explanation: { ...explainStep(step), steps: nest(rest) } }]
   })
@@ -127,7 +137,7 @@ function nest(lines: Line[], belongs: (step: TraceStep | undefined) => boolean =
   return nested
 }
 
-function ending(outcome: Outcome): Explanation {
+function explainResult(outcome: Outcome): Explanation {
   const { assumptions, probability } = outcome
   // A probability is relative to the paths with the same assumptions, so the total over all paths can exceed 1.
   const why = assumptions.length === 0 ? {} : { why: `assuming ${[...new Set(assumptions)].join(' and ')}` }
@@ -135,13 +145,15 @@ function ending(outcome: Outcome): Explanation {
 }
 
 function explainStep(step: TraceStep): Explanation {
-  const where = `${step.table} ${step.hook === step.chain ? step.chain : `${step.hook} ${step.chain}`}`
+  const chains = step.hook === step.chain ? step.chain : `${step.hook} ${step.chain}`
+  const where = `${step.table} ${chains}`
   if (step.rule === undefined) return { where, what: 'the policy drops the packet' }
   const { rule } = step
   const what = rule.target === undefined ? 'counts the packet' : targetDefinition(rule.target).describe(rule.target)
   const conditions = conditionsOf(rule)
   const assumed = step.assumes?.length ? `assuming ${step.assumes.join(' and ')}` : ''
   const why = [conditions, assumed].filter((part) => part !== '').join('; ')
+  const origin = originOf(rule)
   const change = step.after === undefined ? undefined : describeChange(step.before, step.after)
   return {
     where: `${where} rule ${step.position}`,
@@ -149,7 +161,7 @@ function explainStep(step: TraceStep): Explanation {
     ...(why === '' ? {} : { why }),
     ...(change === undefined ? {} : { changed: change }),
     ...(step.probability === undefined ? {} : { probability: step.probability }),
-    ...originOf(rule),
+    ...(origin === undefined ? {} : { origin: [origin] }),
   }
 }
 
@@ -161,7 +173,7 @@ function conditionsOf(rule: Rule): string {
     .map((match) => matchDefinition(match).describe(match))
     .filter((text) => text !== '')
   const reason = others.join(', ')
-  if (comment === undefined || comment.kind !== 'comment') return reason
+  if (comment === undefined) return reason
   return reason === '' ? `"${comment.text}"` : `${reason}: "${comment.text}"`
 }
 
@@ -173,15 +185,14 @@ function describeChange(before: PacketState, after: PacketState): string | undef
   return undefined
 }
 
-function originOf(rule: Rule): { readonly origin: readonly ObjectRef[] } | Record<string, never> {
-  const origin = rule.origin ?? originOfComment(rule)
-  return origin === undefined ? {} : { origin: [origin] }
+function originOf(rule: Rule): ObjectRef | undefined {
+  return rule.origin ?? originOfComment(rule)
 }
 
 // Rules read from the kernel have no `origin`, but kube-proxy's comments name the Service as `namespace/name`.
 function originOfComment(rule: Rule): ObjectRef | undefined {
   const comment = rule.matches.find((match) => match.kind === 'comment')
-  if (comment === undefined || comment.kind !== 'comment') return undefined
+  if (comment === undefined) return undefined
   const match = /(?:^|for )([a-z0-9-]+)\/([a-z0-9-]+)(?::[a-z0-9-]+)?(?:$| )/.exec(comment.text)
   const [, namespace, name] = match ?? []
   return namespace === undefined || name === undefined ? undefined : { kind: 'Service', namespace, name }
@@ -189,8 +200,10 @@ function originOfComment(rule: Rule): ObjectRef | undefined {
 
 /** Returns the distinct objects whose rules appear in a trace, formatted like `Service shop/web`. */
 export function tracedObjects(trace: Trace): readonly string[] {
-  const refs = trace.outcomes.flatMap((outcome) =>
-    outcome.steps.flatMap((step) => (step.rule === undefined ? [] : (originOf(step.rule)['origin'] ?? []))),
-  )
-  return [...new Set(refs.map(printRef))]
+  const objects = new Set<string>()
+  for (const { rule } of trace.outcomes.flatMap(({ steps }) => steps)) {
+    const origin = rule && originOf(rule)
+    if (origin !== undefined) objects.add(printRef(origin))
+  }
+  return [...objects]
 }

@@ -104,10 +104,10 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     ...(clusterCidr && { detector: podNetwork(clusterCidr, family) }),
     ...keptOptions(rest, optionNames),
   })
-  const before = previous && previousState.get(previous)
+  const reusable = previous && previousState.get(previous)
   // `findProtections` lets `readObjects` detect a field that restricts access but would be lost, here a misspelt or
   // misplaced `loadBalancerSourceRanges`.
-  const input = readObjects(objects, options, { findProtections: findSourceRangeProblems }, before?.input)
+  const input = readObjects(objects, options, { findProtections: findSourceRangeProblems }, reusable?.input)
   const snapshot = indexObjects(input.objects)
   const serviceCidrs = [...snapshot.serviceCidrs]
     .flatMap(({ spec }) => spec?.cidrs ?? [])
@@ -115,7 +115,7 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     .filter((cidr) => cidr.family === family)
   const engineOptions = { ...proxy, serviceCidrs }
   const engine =
-    before && deepEqual(before.engine.options, engineOptions) ? before.engine : createRulesEngine(engineOptions)
+    reusable && deepEqual(reusable.engine.options, engineOptions) ? reusable.engine : createRulesEngine(engineOptions)
   const built = engine.build(snapshot)
   const printed = mode === 'nftables' ? forNftables(engine, built, installed) : forIptables(engine, built, installed)
   const problems = completeProblems(input, [
@@ -156,9 +156,10 @@ function findSourceRangeProblems(decoded: DecodedFields, given: Service): Protec
   const isProtected = service.spec?.[key] !== undefined
   // Instances of client-node's classes, and copies of them, have every key. Only in a plain object without a UID does
   // the key show that the user wrote it.
-  const isWritten = given.spec?.constructor === Object && key in given.spec && service.metadata?.uid === undefined
+  const isWrittenByUser = given.spec?.constructor === Object && key in given.spec && service.metadata?.uid === undefined
   // `misfits` are the fields that the decoder could not use. If there are any, they explain the missing value instead.
-  const isBlank = isWritten && !isProtected && service.spec?.type === 'LoadBalancer' && decoded.misfits.length === 0
+  const hasNoValue = !isProtected && decoded.misfits.length === 0
+  const isBlank = isWrittenByUser && hasNoValue && service.spec?.type === 'LoadBalancer'
   const warnings = isBlank ? [openToAll(refOf(withDefaultNamespace(service)), 'the list is blank', 'client')] : []
   return { isProtected, misplaced: lostProtections(decoded, ['spec'], [key]), warnings }
 }
@@ -190,7 +191,8 @@ function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot,
       const message = `pass its IPv${options.family} EndpointSlices too, labelled kubernetes.io/service-name=${service.name}`
       return [{ ...warning, message, fallback: 'connections are rejected' }]
     }
-    if (options.nodeName !== '' || !(isInternalLocal || isExternalLocal)) return []
+    const hasLocalPolicy = isInternalLocal || isExternalLocal
+    if (!hasLocalPolicy || options.nodeName !== '') return []
     return [
       {
         ...warning,
@@ -210,8 +212,8 @@ function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSn
   const loadBalancerPorts = ports.filter(({ facts }) => facts.vips.length > 0)
   return [...byService(loadBalancerPorts).values()].flatMap(({ service, sourceRanges }): Problem | [] => {
     const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
-    const hasOwnFamily = ranges.some((text) => text.includes(':') === (family === 6))
-    if (sourceRanges.length > 0 || ranges.length === 0 || hasOwnFamily) return []
+    const hasOnlyOtherFamily = ranges.length > 0 && ranges.every((text) => (text.includes(':') ? 6 : 4) !== family)
+    if (sourceRanges.length > 0 || !hasOnlyOtherFamily) return []
     return openToAll(service, `none of the ranges is IPv${family}`, `IPv${family} client`)
   })
 }

@@ -114,12 +114,16 @@ export function presuming(packet: PacketState, condition: Presumption, value: bo
   return packet.machine.presumes?.includes(condition) ? value : undefined
 }
 
+/** The default of net.ipv4.ip_local_port_range. */
+const ephemeralPorts = { first: 32768, last: 60999 }
+
 /** Reports whether the source port is in the inclusive range, or returns `undefined` if that is unknown. */
 export function hasSourcePortIn(packet: PacketState, first: number, last: number): boolean | undefined {
   if (packet.sourcePort !== undefined) return packet.sourcePort >= first && packet.sourcePort <= last
-  // 32768 to 60999 is the default of net.ipv4.ip_local_port_range.
-  if (last < 32768 || first > 60999) return presuming(packet, 'ephemeral-port', false)
-  return first <= 32768 && last >= 60999 ? presuming(packet, 'ephemeral-port', true) : undefined
+  const excludesEphemeralPorts = last < ephemeralPorts.first || first > ephemeralPorts.last
+  if (excludesEphemeralPorts) return presuming(packet, 'ephemeral-port', false)
+  const coversEphemeralPorts = first <= ephemeralPorts.first && last >= ephemeralPorts.last
+  return coversEphemeralPorts ? presuming(packet, 'ephemeral-port', true) : undefined
 }
 
 /** Reports whether the packet matches one state of `-m conntrack --ctstate`. */

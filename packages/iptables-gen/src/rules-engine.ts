@@ -29,7 +29,8 @@ export interface RulesEngine {
 export function createRulesEngine(options: NftOptions): RulesEngine {
   const { family } = options
   const builder = createRulesetBuilder()
-  const [tableOf, printLoad] = [createCachingTableBuilder(options), createCachingLoadPrinter(family)]
+  const tableOf = createCachingTableBuilder(options)
+  const printLoad = createCachingLoadPrinter(family)
   // Use `join`, because a string built by appending retains all its pieces in memory.
   const printChain = oncePer(({ name, rules }: Chain) =>
     [...rules.map((rule) => `-A ${name}${printRestoreArguments(rule, family)}`), ''].join('\n'),
@@ -49,7 +50,7 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
       const built = builder.build(snapshot, options)
       // Rebuild everything when the cluster crosses that threshold. Otherwise the rules of unchanged Services would
       // keep or omit their comments as before.
-      const rewritesAll = wasLarge === !built.isLargeCluster
+      const rewritesAll = wasLarge !== undefined && wasLarge !== built.isLargeCluster
       wasLarge = built.isLargeCluster
       return rewritesAll ? builder.build(snapshot, options, { rewritesAll }) : built
     },
@@ -60,7 +61,7 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
       const saved = parseSave(installed, { family })
       const tables = Object.entries(ruleset.tables).map(([name, table]) => [
         name,
-        table instanceof PartTable ? new PartTable(cachingMaker(table.maker), table.frame, table.parts) : table,
+        table instanceof PartTable ? new PartTable(cachingMaker(table.maker), table.staticChains, table.parts) : table,
       ])
       // The plan for iptables-legacy is a single transaction, which iptables-nft can load too.
       const [step] = planRestore(saved.value, { family, tables: Object.fromEntries(tables) }, { backend: 'legacy' })

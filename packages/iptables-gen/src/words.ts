@@ -10,19 +10,20 @@ export function splitWords(line: string): string[] {
   let hasArgument = false
   let isQuoted = false
   for (let i = 0; i < line.length; i++) {
-    const c = line[i] as string
+    const char = line[i] as string
     if (isQuoted) {
-      if (c === '"') isQuoted = false
-      else arg += c === '\\' && i + 1 < line.length ? (line[++i] as string) : c
-    } else if (c === '"') {
+      if (char === '"') isQuoted = false
+      else if (char === '\\' && i + 1 < line.length) arg += line[++i] as string
+      else arg += char
+    } else if (char === '"') {
       isQuoted = true
       hasArgument = true
-    } else if (c === ' ' || c === '\t') {
+    } else if (char === ' ' || char === '\t') {
       if (hasArgument) args.push(arg)
       arg = ''
       hasArgument = false
     } else {
-      arg += c
+      arg += char
       hasArgument = true
     }
   }

@@ -92,9 +92,9 @@ async function cleanUpUnreadable(
 const maxCopies = 100
 
 async function deleteJumps({ iptables, table, scope }: TableCleanup): Promise<void> {
-  for (const { from, words } of knownJumps(table, iptables.family, scope))
-    for (let deleted = 0; await iptables.hasRule(table, from, words); deleted++) {
-      if (deleted === maxCopies) throw new Error(`the jump from ${table} ${from} to ${words.at(-1)} was not deleted`)
-      await iptables.deleteRule(table, from, words)
+  for (const { from, args } of knownJumps(table, iptables.family, scope))
+    for (let deleted = 0; await iptables.hasRule(table, from, args); deleted++) {
+      if (deleted === maxCopies) throw new Error(`the jump from ${table} ${from} to ${args.at(-1)} was not deleted`)
+      await iptables.deleteRule(table, from, args)
     }
 }

@@ -45,16 +45,11 @@ export function toSaveForm(restoreText: string, family: 4 | 6): string {
 
 /** Converts one rule from iptables-restore form to the form that iptables-save prints. */
 export function ruleToSaveForm(table: string, line: string, family: 4 | 6): string {
-  const chains = new Set([
-    line.split(' ')[1] ?? '',
-    ...[...line.matchAll(/-j (KUBE-[A-Z0-9-]+)/g)].map((m) => m[1] ?? ''),
-  ])
-  const text = `*${table}\n${[...chains].map((name) => `:${name} - [0:0]\n`).join('')}${line}\nCOMMIT\n`
-  return (
-    toSaveForm(text, family)
-      .split('\n')
-      .find((found) => found.startsWith('-A ')) ?? line
-  )
+  const ownChain = line.split(' ')[1] ?? ''
+  const targetChains = [...line.matchAll(/-j (KUBE-[A-Z0-9-]+)/g)].map((match) => match[1] ?? '')
+  const declarations = [...new Set([ownChain, ...targetChains])].map((name) => `:${name} - [0:0]\n`).join('')
+  const saved = toSaveForm(`*${table}\n${declarations}${line}\nCOMMIT\n`, family)
+  return saved.split('\n').find((savedLine) => savedLine.startsWith('-A ')) ?? line
 }
 
 /**
@@ -64,34 +59,41 @@ export function ruleToSaveForm(table: string, line: string, family: 4 | 6): stri
 export function chainDifference(
   table: string,
   chain: string,
-  wanted: readonly string[] | undefined,
+  expected: readonly string[] | undefined,
   found: readonly string[] | undefined,
 ): string | undefined {
-  if (wanted === undefined || found === undefined) {
-    if (wanted === found) return undefined
-    return wanted === undefined ? `${table} ${chain} should not exist` : `${table} ${chain} does not exist`
+  if (expected === undefined || found === undefined) {
+    if (expected === found) return undefined
+    return expected === undefined ? `${table} ${chain} should not exist` : `${table} ${chain} does not exist`
   }
-  const inComparableOrder = (rules: readonly string[]): readonly string[] => {
-    if (!dispatchChains.has(`${table} ${chain}`)) return rules
-    // kube-proxy puts this text in the comment of its jumps to KUBE-NODEPORTS.
-    const isNodePortJump = (rule: string): boolean => rule.includes('this must be the last rule')
-    // The `(then)` marker only separates the two groups.
-    return [...rules.filter((rule) => !isNodePortJump(rule)).sort(), '(then)', ...rules.filter(isNodePortJump).sort()]
-  }
-  const hasNodePortJumpsLast = (rules: readonly string[]): boolean =>
-    chain !== 'KUBE-SERVICES' ||
-    rules.findIndex((rule) => rule.includes('this must be the last rule')) < 0 ||
-    rules
-      .slice(rules.findIndex((rule) => rule.includes('this must be the last rule')))
-      .every((rule) => rule.includes('this must be the last rule'))
-  if (!hasNodePortJumpsLast(found)) return `${table} ${chain}: the node-port jump is not last`
-  const [a, b] = [inComparableOrder(wanted), inComparableOrder(found)]
-  if (a.length === b.length && a.every((rule, i) => rule === b[i])) return undefined
-  const missing = a.filter((rule) => !b.includes(rule))
-  const extra = b.filter((rule) => !a.includes(rule))
+  if (chain === 'KUBE-SERVICES' && !hasNodePortJumpsLast(found))
+    return `${table} ${chain}: the node-port jump is not last`
+  const isUnordered = dispatchChains.has(`${table} ${chain}`)
+  const expectedRules = isUnordered ? sortDispatchRules(expected) : expected
+  const foundRules = isUnordered ? sortDispatchRules(found) : found
+  if (expectedRules.length === foundRules.length && expectedRules.every((rule, i) => rule === foundRules[i]))
+    return undefined
+  const missing = expectedRules.filter((rule) => !foundRules.includes(rule))
+  const extra = foundRules.filter((rule) => !expectedRules.includes(rule))
   const lines = [...missing.map((rule) => `- ${rule}`), ...extra.map((rule) => `+ ${rule}`)]
   // If no rule is missing or extra, only the order (or a repetition) differs, so print the installed rules.
-  return `${table} ${chain} differs:\n${(lines.length > 0 ? lines : ['order', ...b]).join('\n')}`
+  return `${table} ${chain} differs:\n${(lines.length > 0 ? lines : ['order', ...foundRules]).join('\n')}`
+}
+
+// kube-proxy puts this text in the comment of its jumps to KUBE-NODEPORTS.
+function isNodePortJump(rule: string): boolean {
+  return rule.includes('this must be the last rule')
+}
+
+function hasNodePortJumpsLast(rules: readonly string[]): boolean {
+  const firstJump = rules.findIndex(isNodePortJump)
+  return firstJump < 0 || rules.slice(firstJump).every(isNodePortJump)
+}
+
+/** Sorts the NodePort jumps and the other rules separately. In a report, the line `(then)` separates the groups. */
+function sortDispatchRules(rules: readonly string[]): readonly string[] {
+  const others = rules.filter((rule) => !isNodePortJump(rule))
+  return [...others.sort(), '(then)', ...rules.filter(isNodePortJump).sort()]
 }
 
 /**

@@ -6,15 +6,16 @@ import type { NftTables } from './proxy-case.ts'
 type Table = NftTables[string]
 
 /** Describes how two tables differ, or returns `undefined` if they match. */
-export function compareTables(wanted: Table, found: Table): string | undefined {
+export function compareTables(expected: Table, found: Table): string | undefined {
   const differences: string[] = []
   for (const part of ['chains', 'sets', 'maps']) {
-    const a = wanted[part] ?? {}
-    const b = found[part] ?? {}
-    for (const name of new Set([...Object.keys(a), ...Object.keys(b)])) {
-      const [left, right] = [a[name], b[name]]
-      if (JSON.stringify(normalize(left)) === JSON.stringify(normalize(right))) continue
-      differences.push(`${part} ${name}:\n- ${JSON.stringify(left)}\n+ ${JSON.stringify(right)}`)
+    const expectedByName = expected[part] ?? {}
+    const foundByName = found[part] ?? {}
+    for (const name of new Set([...Object.keys(expectedByName), ...Object.keys(foundByName)])) {
+      const expectedObject = expectedByName[name]
+      const foundObject = foundByName[name]
+      if (JSON.stringify(normalize(expectedObject)) === JSON.stringify(normalize(foundObject))) continue
+      differences.push(`${part} ${name}:\n- ${JSON.stringify(expectedObject)}\n+ ${JSON.stringify(foundObject)}`)
     }
   }
   return differences.length === 0 ? undefined : differences.join('\n')

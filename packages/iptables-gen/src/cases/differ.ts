@@ -2,16 +2,17 @@
 
 /** Returns a message that shows both values if they differ, or `undefined` if they are equal. */
 export function differ(wanted: unknown, found: unknown): string | undefined {
-  const [a, b] = [JSON.stringify(sorted(wanted)), JSON.stringify(sorted(found))]
-  return a === b ? undefined : `wanted ${a}\nfound  ${b}`
+  const wantedJson = JSON.stringify(withSortedKeys(wanted))
+  const foundJson = JSON.stringify(withSortedKeys(found))
+  return wantedJson === foundJson ? undefined : `wanted ${wantedJson}\nfound  ${foundJson}`
 }
 
-function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted)
+function withSortedKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedKeys)
   if (typeof value !== 'object' || value === null) return value
   return Object.fromEntries(
     Object.entries(value)
       .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([key, inner]) => [key, sorted(inner)]),
+      .map(([key, inner]) => [key, withSortedKeys(inner)]),
   )
 }

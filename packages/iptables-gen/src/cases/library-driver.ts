@@ -16,7 +16,7 @@ import { explainPacket } from '../explain.ts'
 import { buildNftTable } from '../nftables/build-table.ts'
 import { listNftTable } from '../nftables/list-table.ts'
 import type { NftLayout } from '../nftables/nft-options.ts'
-import { simulateNftPacket } from '../nftables/simulate.ts'
+import { type NftOutcome, simulateNftPacket } from '../nftables/simulate.ts'
 import type { NftTable } from '../nftables/table.ts'
 import type { Packet } from '../packet.ts'
 import { type BuiltRuleset, createRulesetBuilder, type RulesetBuilder } from '../proxy/build-ruleset.ts'
@@ -93,8 +93,8 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
     async flow(flow) {
       const family = flow.to.ip.includes(':') ? 6 : 4
       if (current().config.mode === 'nftables')
-        return followNftFlow(current(), nftTable(current(), family, layout), flow)
-      return followFlow(current(), built(family), flow)
+        return simulateNftFlow(current(), nftTable(current(), family, layout), flow)
+      return simulateIptablesFlow(current(), built(family), flow)
     },
     async rulesTotal(family) {
       const { tables } = built(family).ruleset
@@ -107,12 +107,12 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
       return built(4).isLargeCluster
     },
     async request({ port }) {
-      const check = [...healthChecks(built(4).ports).values()].find((one) => one.port === port)
+      const check = [...healthChecks(built(4).ports).values()].find((candidate) => candidate.port === port)
       if (check === undefined) throw new Error(`health check node port ${port} is not open`)
-      // The last argument says that the proxy itself is healthy, which always holds for this driver.
-      const { status, headers, body } = healthCheckAnswer(check, check.localEndpoints, true)
-      const lower = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value])
-      return { status, headers: Object.fromEntries(lower), text: body }
+      const isProxyHealthy = true
+      const { status, headers, body } = healthCheckAnswer(check, check.localEndpoints, isProxyHealthy)
+      const lowerCaseHeaders = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value])
+      return { status, headers: Object.fromEntries(lowerCaseHeaders), text: body }
     },
     async openPorts() {
       return [...healthChecks(built(4).ports).values()].map((check) => check.port).sort((a, b) => a - b)
@@ -122,13 +122,9 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
     },
     async remaining() {
       const { flows } = current()
-      const gone = new Set(
-        staleFlows(
-          flows,
-          [...current().built.values()].flatMap((one) => one.ports),
-        ).map((stale) => stale.flow.id),
-      )
-      return flows.filter((flow) => !gone.has(flow.id)).map((flow) => flow.id)
+      const ports = [...current().built.values()].flatMap((ruleset) => ruleset.ports)
+      const staleIds = new Set(staleFlows(flows, ports).map((stale) => stale.flow.id))
+      return flows.filter((flow) => !staleIds.has(flow.id)).map((flow) => flow.id)
     },
     async end() {
       state = undefined
@@ -145,8 +141,10 @@ function nftTable(state: State, family: 4 | 6, layout: NftLayout): NftTable {
   const built = state.built.get(family)
   const options = state.options.get(family)
   if (built === undefined || options === undefined) throw new Error(`the case does not look at family ${family}`)
-  const given = [...state.objects.values()].filter((object) => object.kind === 'ServiceCIDR')
-  const texts = given.flatMap((object) => (object['spec'] as { readonly cidrs?: readonly string[] }).cidrs ?? [])
+  const serviceCidrObjects = [...state.objects.values()].filter((object) => object.kind === 'ServiceCIDR')
+  const texts = serviceCidrObjects.flatMap(
+    (object) => (object['spec'] as { readonly cidrs?: readonly string[] }).cidrs ?? [],
+  )
   const cidrs = (texts.length > 0 ? texts : defaultServiceCidrs).flatMap((text) => parseCidr(text) ?? [])
   return buildNftTable(built.ports, {
     ...options,
@@ -190,27 +188,30 @@ function packetOf({ from, to }: CaseFlow): Packet {
   }
 }
 
-function followNftFlow(state: State, table: NftTable, flow: CaseFlow): FlowResult {
+function simulateNftFlow(state: State, table: NftTable, flow: CaseFlow): FlowResult {
   const outcomes = simulateNftPacket(table, packetOf(flow), machineOf(state.config))
+
+  const trace = outcomes.map(({ verdict, chains }) => `${chains.join(' > ')}: ${verdict}`).join('\n')
+  return { verdict: outcomes[0]?.verdict ?? 'accept', targets: dnatTargets(outcomes), trace }
+}
+
+function simulateIptablesFlow(state: State, { ruleset }: BuiltRuleset, flow: CaseFlow): FlowResult {
+  const trace = simulatePacket(ruleset, packetOf(flow), machineOf(state.config))
+  const verdicts = new Set(trace.outcomes.map((outcome) => outcome.verdict))
+
+  const [verdict = 'accept'] = verdicts
+  const text = printExplanation(explainPacket(trace))
+  if (verdicts.size > 1) throw new Error(`the verdict depends on chance:\n${text}`)
+  return { verdict, targets: dnatTargets(trace.outcomes), trace: text }
+}
+
+/** Maps each `ip:port` that an accepted packet is translated to, to whether the packet is masqueraded. */
+function dnatTargets(outcomes: readonly Pick<NftOutcome, 'packet' | 'verdict'>[]): FlowResult['targets'] {
   const targets = new Map<string, boolean>()
   for (const { packet, verdict } of outcomes)
     if (verdict === 'accept' && packet.isDnat)
       targets.set(joinHostPort(packet.destination.text, packet.destinationPort ?? 0), packet.isSnat)
-  const trace = outcomes.map(({ verdict, chains }) => `${chains.join(' > ')}: ${verdict}`).join('\n')
-  return { verdict: outcomes[0]?.verdict ?? 'accept', targets, trace }
-}
-
-function followFlow(state: State, { ruleset }: BuiltRuleset, flow: CaseFlow): FlowResult {
-  const trace = simulatePacket(ruleset, packetOf(flow), machineOf(state.config))
-  const verdicts = new Set(trace.outcomes.map((outcome) => outcome.verdict))
-  const targets = new Map<string, boolean>()
-  for (const { packet, verdict } of trace.outcomes)
-    if (verdict === 'accept' && packet.isDnat)
-      targets.set(joinHostPort(packet.destination.text, packet.destinationPort ?? 0), packet.isSnat)
-  const [verdict = 'accept'] = verdicts
-  const text = printExplanation(explainPacket(trace))
-  if (verdicts.size > 1) throw new Error(`the verdict depends on chance:\n${text}`)
-  return { verdict, targets, trace: text }
+  return targets
 }
 
 function manifestKey(object: {

@@ -3,7 +3,7 @@
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
-import type { CaseDriver, CaseTracked } from './case-driver.ts'
+import type { CaseDriver, CaseTracked, FlowResult } from './case-driver.ts'
 import { familiesOf, flowName } from './case-options.ts'
 import {
   chainDifference,
@@ -45,18 +45,18 @@ class Probes {
 }
 
 /** Runs a scenario, including its steps, and returns one result for each expectation. */
-export async function runProxyCase(driver: CaseDriver, data: ProxyCase): Promise<readonly ProbeResult[]> {
+export async function runProxyCase(driver: CaseDriver, scenario: ProxyCase): Promise<readonly ProbeResult[]> {
   const probes = new Probes()
   try {
-    await driver.begin(data.config, data.cluster ?? [])
-    await checkState(driver, data, probes)
-    // The expected iptables rules and nftables tables. Each step's changes apply to the result of the previous step.
-    let state = data.saved
-    let tables = data.tables
-    for (const [i, step] of (data.steps ?? []).entries()) {
-      state = step.savedChanges === undefined ? state : applyChanges(state ?? {}, step.savedChanges)
-      tables = step.tableChanges === undefined ? tables : applyTableChanges(tables ?? {}, step.tableChanges)
-      await runStep(driver, data, step, { name: `steps[${i}]`, state, tables, probes })
+    await driver.begin(scenario.config, scenario.cluster ?? [])
+    await checkInitialState(driver, scenario, probes)
+    // Each step's changes apply to the result of the previous step.
+    let expectedRules = scenario.saved
+    let expectedTables = scenario.tables
+    for (const [i, step] of (scenario.steps ?? []).entries()) {
+      if (step.savedChanges !== undefined) expectedRules = applySavedChanges(expectedRules ?? {}, step.savedChanges)
+      if (step.tableChanges !== undefined) expectedTables = applyTableChanges(expectedTables ?? {}, step.tableChanges)
+      await runStep(driver, scenario, step, { name: `steps[${i}]`, expectedRules, expectedTables, probes })
     }
   } finally {
     await driver.end()
@@ -65,85 +65,85 @@ export async function runProxyCase(driver: CaseDriver, data: ProxyCase): Promise
 }
 
 /** Checks the scenario's top-level expectations, which describe the state after the first sync. */
-async function checkState(driver: CaseDriver, data: ProxyCase, probes: Probes): Promise<void> {
-  await checkRules(driver, data, probes)
-  for (const [i, flow] of (data.flows ?? []).entries()) await checkFlow(driver, flow, `flows[${i}]`, probes)
-  if (data.saved !== undefined) await checkSaved(driver, data.saved, 'saved', probes)
-  if (data.tables !== undefined) await checkTables(driver, data.tables, 'tables', probes)
-  await checkHealth(driver, data, '', probes)
+async function checkInitialState(driver: CaseDriver, scenario: ProxyCase, probes: Probes): Promise<void> {
+  await checkRules(driver, scenario, probes)
+  for (const [i, flow] of (scenario.flows ?? []).entries()) await checkFlow(driver, flow, `flows[${i}]`, probes)
+  if (scenario.saved !== undefined) await checkSaved(driver, scenario.saved, 'saved', probes)
+  if (scenario.tables !== undefined) await checkTables(driver, scenario.tables, 'tables', probes)
+  await checkHealth(driver, scenario, '', probes)
 }
 
 /** Checks the health check node ports and the counts of Services without local endpoints. */
 async function checkHealth(
   driver: CaseDriver,
-  data: Pick<CaseStep, 'requests' | 'openPorts' | 'healthCounts' | 'noLocalEndpoints'>,
+  scenario: Pick<CaseStep, 'requests' | 'openPorts' | 'healthCounts' | 'noLocalEndpoints'>,
   prefix: string,
   probes: Probes,
 ): Promise<void> {
-  for (const [i, request] of (data.requests ?? []).entries())
+  for (const [i, request] of (scenario.requests ?? []).entries())
     await checkRequest(driver, request, `${prefix}requests[${i}]`, probes)
-  if (data.openPorts !== undefined)
-    await probes.check(`${prefix}openPorts`, async () => differ(data.openPorts, await driver.openPorts()))
-  for (const [port, count] of Object.entries(data.healthCounts ?? {}))
+  if (scenario.openPorts !== undefined)
+    await probes.check(`${prefix}openPorts`, async () => differ(scenario.openPorts, await driver.openPorts()))
+  for (const [port, count] of Object.entries(scenario.healthCounts ?? {}))
     await probes.check(`${prefix}healthCounts ${port}`, async () => {
       const answer = await driver.request({ port: Number(port), path: '/healthz' })
       return differ(String(count), answer.headers['x-load-balancing-endpoint-weight'])
     })
-  if (data.noLocalEndpoints !== undefined)
+  if (scenario.noLocalEndpoints !== undefined)
     await probes.check(`${prefix}noLocalEndpoints`, async () =>
-      differ(data.noLocalEndpoints, await driver.noLocalEndpoints(4)),
+      differ(scenario.noLocalEndpoints, await driver.noLocalEndpoints(4)),
     )
 }
 
 interface StepContext {
   readonly name: string
-  readonly state: SavedState | undefined
-  readonly tables: NftTables | undefined
+  readonly expectedRules: SavedState | undefined
+  readonly expectedTables: NftTables | undefined
   readonly probes: Probes
 }
 
-async function runStep(driver: CaseDriver, data: ProxyCase, step: CaseStep, context: StepContext): Promise<void> {
-  const { name, state, probes } = context
+async function runStep(driver: CaseDriver, scenario: ProxyCase, step: CaseStep, context: StepContext): Promise<void> {
+  const { name, expectedRules, expectedTables, probes } = context
   // Scenario files have two formats for the conntrack entries that exist before a step.
-  const flows = [...(step.seed ?? []).map(seededFlow), ...(step.conntrackTable ?? []).map(tableFlow)]
+  const flows = [...(step.seed ?? []).map(fromSeedEntry), ...(step.conntrackTable ?? []).map(fromConntrackTableEntry)]
   if (flows.length > 0) await driver.seed(flows)
   await driver.step(step)
   await checkRules(driver, step, probes, `${name}.`)
-  if ((step.conntrack ?? step.remaining) !== undefined) await checkConntrack(driver, step, name, probes)
+  if (step.conntrack !== undefined || step.remaining !== undefined) await checkConntrack(driver, step, name, probes)
   for (const [i, flow] of (step.flows ?? []).entries()) await checkFlow(driver, flow, `${name}.flows[${i}]`, probes)
-  if (state !== undefined && step.savedChanges !== undefined)
-    await checkSaved(driver, state, `${name}.savedChanges`, probes)
+  if (expectedRules !== undefined && step.savedChanges !== undefined)
+    await checkSaved(driver, expectedRules, `${name}.savedChanges`, probes)
   if (step.saved !== undefined) await checkSaved(driver, step.saved, `${name}.saved`, probes)
-  if (context.tables !== undefined && step.tableChanges !== undefined)
-    await checkTables(driver, context.tables, `${name}.tableChanges`, probes)
+  if (expectedTables !== undefined && step.tableChanges !== undefined)
+    await checkTables(driver, expectedTables, `${name}.tableChanges`, probes)
   if (step.tables !== undefined) await checkTables(driver, step.tables, `${name}.tables`, probes)
-  await checkSync(driver, step, data, context)
+  await checkSync(driver, step, scenario, context)
   await checkHealth(driver, step, `${name}.`, probes)
 }
 
 async function checkSync(
   driver: CaseDriver,
   step: CaseStep,
-  data: ProxyCase,
+  scenario: ProxyCase,
   { name, probes }: StepContext,
 ): Promise<void> {
-  for (const family of familiesOf(data.config)) {
-    const wanted = family === 4 ? step.sync : step.sync6
+  for (const family of familiesOf(scenario.config)) {
+    const expected = family === 4 ? step.sync : step.sync6
     const key = family === 4 ? 'sync' : 'sync6'
-    if (wanted?.rulesTotal !== undefined)
+    if (expected?.rulesTotal !== undefined)
       await probes.check(`${name}.${key}.rulesTotal`, async () =>
-        differ(wanted.rulesTotal, await driver.rulesTotal(family)),
+        differ(expected.rulesTotal, await driver.rulesTotal(family)),
       )
-    if (driver.sync === undefined || wanted === undefined) continue
+    if (driver.sync === undefined || expected === undefined) continue
     // These details apply only to upstream kube-proxy. kube-proxy-ts plans its writes differently, so only its
     // resulting state is checked.
     const found = await driver.sync(family)
     for (const part of ['mode', 'chainsWritten', 'chainsDeleted', 'rulesLastSync'] as const)
-      if (wanted[part] !== undefined)
-        await probes.check(`${name}.${key}.${part}`, () => differ(wanted[part], found[part]))
-    if (wanted.chainsWrittenCount !== undefined)
+      if (expected[part] !== undefined)
+        await probes.check(`${name}.${key}.${part}`, () => differ(expected[part], found[part]))
+    if (expected.chainsWrittenCount !== undefined)
       await probes.check(`${name}.${key}.chainsWrittenCount`, () =>
-        differ(wanted.chainsWrittenCount, found.chainsWritten?.length),
+        differ(expected.chainsWrittenCount, found.chainsWritten?.length),
       )
   }
   if (driver.sync !== undefined) {
@@ -161,62 +161,63 @@ async function checkSync(
 
 async function checkRules(
   driver: CaseDriver,
-  data: Pick<ProxyCase, 'chains' | 'rules' | 'absent' | 'ruleset'>,
+  scenario: Pick<ProxyCase, 'chains' | 'rules' | 'absent' | 'ruleset'>,
   probes: Probes,
   prefix = '',
 ): Promise<void> {
-  for (const [i, { table, chain, family, rules, saved }] of (data.chains ?? []).entries())
+  for (const [i, { table, chain, family, rules, saved }] of (scenario.chains ?? []).entries())
     await probes.check(`${prefix}chains[${i}] ${table} ${chain}`, async () => {
-      const number = family === 'IPv6' ? 6 : 4
-      const wanted = saved ?? rules.map((rule) => ruleToSaveForm(table, rule, number))
-      return chainDifference(table, chain, wanted, (await driver.saved(number)).get(table)?.get(chain))
+      const ipFamily = parseFamily(family)
+      const expected = saved ?? rules.map((rule) => ruleToSaveForm(table, rule, ipFamily))
+      const installed = await driver.saved(ipFamily)
+      return chainDifference(table, chain, expected, installed.get(table)?.get(chain))
     })
-  for (const [i, { table, family, rule, saved }] of (data.rules ?? []).entries())
+  for (const [i, { table, family, rule, saved }] of (scenario.rules ?? []).entries())
     await probes.check(`${prefix}rules[${i}] ${table}`, async () => {
-      const number = family === 'IPv6' ? 6 : 4
+      const ipFamily = parseFamily(family)
       // Accept the rule as written, in its recorded iptables-save form, or converted to that form.
-      const wanted = [rule, saved, ruleToSaveForm(table, rule, number)]
-      const found = linesOf(await driver.saved(number), table)
-      return found.some((line) => wanted.includes(line)) ? undefined : `missing: ${saved ?? rule}`
+      const expected = [rule, saved, ruleToSaveForm(table, rule, ipFamily)]
+      const found = linesOf(await driver.saved(ipFamily), table)
+      return found.some((line) => expected.includes(line)) ? undefined : `missing: ${saved ?? rule}`
     })
-  for (const [i, absence] of (data.absent ?? []).entries())
+  for (const [i, absence] of (scenario.absent ?? []).entries())
     await probes.check(`${prefix}absent[${i}]`, async () => {
-      const saved = await driver.saved(absence.family === 'IPv6' ? 6 : 4)
+      const saved = await driver.saved(parseFamily(absence.family))
       if (absence.chain !== undefined && saved.get(absence.table)?.has(absence.chain))
         return `${absence.table} ${absence.chain} exists`
       const text = absence.contains ?? absence.rule
       const hit = text === undefined ? undefined : linesOf(saved, absence.table).find((line) => line.includes(text))
       return hit === undefined ? undefined : `found ${hit}`
     })
-  for (const [family, text] of Object.entries(data.ruleset ?? {}))
+  for (const [family, text] of Object.entries(scenario.ruleset ?? {}))
     await probes.check(`ruleset ${family}`, async () => {
-      const number = family === 'IPv6' ? 6 : 4
-      return rulesetDifference(readSaved(toSaveForm(text, number)), await driver.saved(number))
+      const ipFamily = parseFamily(family)
+      return rulesetDifference(readSaved(toSaveForm(text, ipFamily)), await driver.saved(ipFamily))
     })
 }
 
 // Compares the KUBE-* chains of the first iptables-restore input with the installed ones, in both directions. It
 // ignores all other chains, the canary and the kubelet's chains. It also ignores an empty KUBE-FIREWALL that the input
 // omits, because the setup of the jumps creates it.
-function rulesetDifference(wanted: SavedTables, found: SavedTables): string | undefined {
+function rulesetDifference(expected: SavedTables, found: SavedTables): string | undefined {
   const differences: string[] = []
   for (const table of ['filter', 'nat']) {
-    const chains = new Set([...(wanted.get(table)?.keys() ?? []), ...(found.get(table)?.keys() ?? [])])
+    const chains = new Set([...(expected.get(table)?.keys() ?? []), ...(found.get(table)?.keys() ?? [])])
     for (const chain of chains) {
       const rules = found.get(table)?.get(chain)
       const isIgnored = !chain.startsWith('KUBE-') || !isListedChain(chain, rules ?? [])
       const isEmptyFirewall = chain === 'KUBE-FIREWALL' && (rules?.length ?? 0) === 0
-      if (isIgnored || (isEmptyFirewall && wanted.get(table)?.get(chain) === undefined)) continue
-      const difference = chainDifference(table, chain, wanted.get(table)?.get(chain), rules)
+      if (isIgnored || (isEmptyFirewall && expected.get(table)?.get(chain) === undefined)) continue
+      const difference = chainDifference(table, chain, expected.get(table)?.get(chain), rules)
       if (difference !== undefined) differences.push(difference)
     }
   }
   return differences.length === 0 ? undefined : differences.join('\n')
 }
 
-async function checkSaved(driver: CaseDriver, state: SavedState, name: string, probes: Probes): Promise<void> {
-  for (const [family, tables] of Object.entries(state)) {
-    const found = await driver.saved(family === 'IPv6' ? 6 : 4)
+async function checkSaved(driver: CaseDriver, expectedRules: SavedState, name: string, probes: Probes): Promise<void> {
+  for (const [family, tables] of Object.entries(expectedRules)) {
+    const found = await driver.saved(parseFamily(family))
     for (const [table, chains] of Object.entries(tables)) {
       await probes.check(`${name} ${family} ${table}`, () => {
         const present = [...(found.get(table) ?? [])].filter(([chain, rules]) => isListedChain(chain, rules))
@@ -237,11 +238,11 @@ async function checkTables(
   name: string,
   probes: Probes,
 ): Promise<void> {
-  for (const [family, wanted] of Object.entries(tables)) {
+  for (const [family, expected] of Object.entries(tables)) {
     if (driver.tables === undefined) probes.skip(`${name} ${family}`, 'nftables mode is not run by this driver')
     else
       await probes.check(`${name} ${family}`, async () =>
-        compareTables(wanted, (await driver.tables?.(family === 'IPv6' ? 6 : 4)) ?? {}),
+        compareTables(expected, (await driver.tables?.(parseFamily(family))) ?? {}),
       )
   }
 }
@@ -251,28 +252,33 @@ async function checkFlow(driver: CaseDriver, flow: CaseFlow, name: string, probe
     // Fail on a malformed `expect`, which would otherwise check less than its author intended.
     const malformed = expectProblem(flow.expect, expectKeys)
     if (malformed !== undefined) return malformed
-    const { verdict, targets, trace } = await driver.flow(flow)
-    const { expect } = flow
-    const wantedVerdict = expect.verdict ?? 'accept'
-    const wanted = [...(expect.dnat ?? [])].sort()
-    const found = [...targets.keys()].sort()
-    const problems = [
-      verdict === wantedVerdict ? '' : `wanted ${wantedVerdict}, found ${verdict}`,
-      expect.dnat === undefined || wanted.join(' ') === found.join(' ') ? '' : `wanted [${wanted}], found [${found}]`,
-      expect.masquerade === true && targets.size === 0 ? 'wanted masquerade true, found no endpoint' : '',
-      ...Object.keys(typeof expect.masquerade === 'object' ? expect.masquerade : {})
-        .filter((target) => !targets.has(target))
-        .map((target) => `${target}: found no such endpoint`),
-      ...[...targets].map(([target, isMasqueraded]) => {
-        const { masquerade } = expect
-        const wantedMasquerade = typeof masquerade === 'object' ? masquerade[target] : masquerade
-        return wantedMasquerade === undefined || wantedMasquerade === isMasqueraded
-          ? ''
-          : `${target}: wanted masquerade ${wantedMasquerade}, found ${isMasqueraded}`
-      }),
-    ].filter((problem) => problem !== '')
-    return problems.length === 0 ? undefined : `${problems.join('; ')}\n${trace}`
+    const result = await driver.flow(flow)
+    const mismatches = flowMismatches(flow.expect, result)
+    return mismatches.length === 0 ? undefined : `${mismatches.join('; ')}\n${result.trace}`
   })
+}
+
+function flowMismatches(expect: CaseFlow['expect'], { verdict, targets }: FlowResult): readonly string[] {
+  const { dnat, masquerade } = expect
+  const mismatches: string[] = []
+  const expectedVerdict = expect.verdict ?? 'accept'
+  if (verdict !== expectedVerdict) mismatches.push(`wanted ${expectedVerdict}, found ${verdict}`)
+
+  const expectedTargets = [...(dnat ?? [])].sort()
+  const foundTargets = [...targets.keys()].sort()
+  if (dnat !== undefined && expectedTargets.join(' ') !== foundTargets.join(' '))
+    mismatches.push(`wanted [${expectedTargets}], found [${foundTargets}]`)
+
+  if (masquerade === true && targets.size === 0) mismatches.push('wanted masquerade true, found no endpoint')
+  if (typeof masquerade === 'object')
+    for (const target of Object.keys(masquerade))
+      if (!targets.has(target)) mismatches.push(`${target}: found no such endpoint`)
+  for (const [target, isMasqueraded] of targets) {
+    const expectedMasquerade = typeof masquerade === 'object' ? masquerade[target] : masquerade
+    if (expectedMasquerade !== undefined && expectedMasquerade !== isMasqueraded)
+      mismatches.push(`${target}: wanted masquerade ${expectedMasquerade}, found ${isMasqueraded}`)
+  }
+  return mismatches
 }
 
 async function checkRequest(
@@ -283,10 +289,10 @@ async function checkRequest(
 ): Promise<void> {
   await probes.check(`${name} :${port}${path}`, async () => {
     const { status, headers, text } = await driver.request({ port, path })
-    const seen = Object.fromEntries(Object.keys(expect.headers).map((header) => [header, headers[header]]))
+    const foundHeaders = Object.fromEntries(Object.keys(expect.headers).map((header) => [header, headers[header]]))
     return differ(
       { status: expect.status, headers: expect.headers, text: expect.text, json: expect.json },
-      { status, headers: seen, text, json: JSON.parse(text) as unknown },
+      { status, headers: foundHeaders, text, json: JSON.parse(text) as unknown },
     )
   })
 }
@@ -297,19 +303,22 @@ async function checkConntrack(driver: CaseDriver, step: CaseStep, name: string, 
     await probes.check(`${name}.remaining`, () =>
       differ([...(step.remaining ?? [])].map(String).sort(), [...remaining].sort()),
     )
-  for (const [i, wanted] of (step.conntrack ?? []).entries()) {
+  for (const [i, expected] of (step.conntrack ?? []).entries()) {
     // An entry without an ID refers to a `seed` entry. The reply fields are placeholders, as the ID does not use them.
     const id =
-      wanted['id'] === undefined ? seededFlow({ replySrc: '', replySrcPort: 0, ...wanted }).id : String(wanted['id'])
-    await probes.check(`${name}.conntrack[${i}] ${String(wanted['op'])} ${id}`, () => {
+      expected['id'] === undefined
+        ? fromSeedEntry({ replySrc: '', replySrcPort: 0, ...expected }).id
+        : String(expected['id'])
+    await probes.check(`${name}.conntrack[${i}] ${String(expected['op'])} ${id}`, () => {
       const isKept = remaining.has(id)
-      return (wanted['op'] === 'keep') === isKept ? undefined : `the flow is ${isKept ? 'still there' : 'gone'}`
+      const mustBeKept = expected['op'] === 'keep'
+      return isKept === mustBeKept ? undefined : `the flow is ${isKept ? 'still there' : 'gone'}`
     })
   }
 }
 
 // Converts a `seed` entry. These entries have no ID, so the client's side of the connection serves as one.
-function seededFlow(entry: Readonly<Record<string, unknown>>): CaseTracked {
+function fromSeedEntry(entry: Readonly<Record<string, unknown>>): CaseTracked {
   const { protocol, src, srcPort, origDst, origDstPort, replySrc, replySrcPort } = entry as Readonly<
     Record<string, string & number>
   >
@@ -325,7 +334,7 @@ function seededFlow(entry: Readonly<Record<string, unknown>>): CaseTracked {
   }
 }
 
-function tableFlow(entry: NonNullable<CaseStep['conntrackTable']>[number]): CaseTracked {
+function fromConntrackTableEntry(entry: NonNullable<CaseStep['conntrackTable']>[number]): CaseTracked {
   return {
     id: String(entry.id),
     protocol: entry.protocol.toLowerCase(),
@@ -339,8 +348,10 @@ function tableFlow(entry: NonNullable<CaseStep['conntrackTable']>[number]): Case
 }
 
 /** Applies a step's `savedChanges` to a copy of the expected rules. `null` deletes a chain. */
-function applyChanges(state: SavedState, changes: SavedState): SavedState {
-  const next: Record<string, Record<string, Record<string, readonly string[] | null>>> = structuredClone(state) as never
+function applySavedChanges(expectedRules: SavedState, changes: SavedState): SavedState {
+  const next: Record<string, Record<string, Record<string, readonly string[] | null>>> = structuredClone(
+    expectedRules,
+  ) as never
   for (const [family, tables] of Object.entries(changes))
     for (const [table, chains] of Object.entries(tables)) {
       const inFamily = next[family] ?? {}
@@ -353,6 +364,10 @@ function applyChanges(state: SavedState, changes: SavedState): SavedState {
       }
     }
   return next
+}
+
+function parseFamily(name: string | undefined): 4 | 6 {
+  return name === 'IPv6' ? 6 : 4
 }
 
 function linesOf(saved: SavedTables, table: string): readonly string[] {

@@ -69,18 +69,19 @@ export function withDefaults(given: GivenValues, { isOfFlags = false }: Defaults
   for (const field of fields) {
     const value = given.get(field.path)
     const isZero = (value === 0 && !isOfFlags) || value === '' || value === null
-    values.set(field.path, value === undefined || (field.zeroIsDefault && isZero) ? field.default : value)
+    const selectsDefault = field.zeroIsDefault && isZero
+    values.set(field.path, value === undefined || selectsDefault ? field.default : value)
   }
   const text = (path: string): string => String(values.get(path) ?? '')
   // An IPv6 `bindAddress` selects IPv6 defaults for the health and metrics servers, but only if it comes from a file.
   const isIp6 = !isOfFlags && text('bindAddress').includes(':')
-  const addresses = [
-    ['healthzBindAddress', isIp6 ? '[::]:10256' : '0.0.0.0:10256', 10256],
-    ['metricsBindAddress', isIp6 ? '[::1]:10249' : '127.0.0.1:10249', 10249],
-  ] as const
-  // An address from a flag gets its port later, in load.ts, from `--healthz-port` or `--metrics-port`.
-  for (const [path, fallback, port] of addresses)
-    values.set(path, text(path) === '' ? fallback : isOfFlags ? text(path) : withPort(text(path), port))
+  const completeAddress = (path: string, defaultIp: string, defaultPort: number): void => {
+    if (text(path) === '') values.set(path, withPort(defaultIp, defaultPort))
+    // An address from a flag gets its port later, in load.ts, from `--healthz-port` or `--metrics-port`.
+    else if (!isOfFlags) values.set(path, withPort(text(path), defaultPort))
+  }
+  completeAddress('healthzBindAddress', isIp6 ? '::' : '0.0.0.0', 10256)
+  completeAddress('metricsBindAddress', isIp6 ? '::1' : '127.0.0.1', 10249)
   const isModeDefaulted = text('mode') === '' || given.get('mode') === undefined
   if (text('mode') === '') values.set('mode', 'iptables')
   const mode = text('mode')
@@ -96,23 +97,22 @@ export function withDefaults(given: GivenValues, { isOfFlags = false }: Defaults
 // section of the active mode, and prints them only in that section.
 function setActiveSection(mode: string, values: Map<string, FieldValue>, given: GivenValues, isOfFlags: boolean): void {
   const active = mode === 'nftables' || mode === 'ipvs' ? mode : 'iptables'
-  // There are no `--nftables-*` period flags, so with flags nftables mode reads the `iptables` section.
-  const source = !isOfFlags ? active : active === 'ipvs' ? 'ipvs' : 'iptables'
-  for (const [name, fallback] of [
-    ['syncPeriod', 30_000],
-    // In a configuration file, `minSyncPeriod` has no default in IPVS mode.
-    ['minSyncPeriod', active === 'ipvs' && !isOfFlags ? 0 : 1000],
-  ] as const) {
+  // There are no flags for the `nftables` section, so with flags nftables mode reads the `iptables` section.
+  const source = isOfFlags && active === 'nftables' ? 'iptables' : active
+  const setPeriod = (name: string, defaultMs: number): void => {
     const value = given.get(`${source}.${name}`)
-    const period = value === undefined || (value === 0 && !isOfFlags) ? fallback : value
-    for (const section of ['iptables', 'ipvs', 'nftables'])
-      values.set(`${section}.${name}`, section === active ? period : 0)
+    const isUnset = value === undefined || (value === 0 && !isOfFlags)
+    for (const section of ['iptables', 'ipvs', 'nftables']) values.set(`${section}.${name}`, 0)
+    values.set(`${active}.${name}`, isUnset ? defaultMs : value)
   }
-  const masqueradesAll =
-    values.get(`${!isOfFlags && active === 'nftables' ? 'nftables' : 'iptables'}.masqueradeAll`) === true
-  // Only one section keeps the value: `nftables` in nftables mode, and `iptables` in the other modes.
-  for (const section of ['iptables', 'nftables'])
-    values.set(`${section}.masqueradeAll`, masqueradesAll && (section === 'nftables') === (active === 'nftables'))
+  setPeriod('syncPeriod', 30_000)
+  // In a configuration file, `minSyncPeriod` has no default in IPVS mode.
+  setPeriod('minSyncPeriod', active === 'ipvs' && !isOfFlags ? 0 : 1000)
+  // The `ipvs` section has no `masqueradeAll`, so IPVS mode uses that of `iptables`.
+  const masqueradeSource = source === 'nftables' ? 'nftables' : 'iptables'
+  const masqueradesAll = values.get(`${masqueradeSource}.masqueradeAll`) === true
+  values.set('iptables.masqueradeAll', masqueradesAll && active !== 'nftables')
+  values.set('nftables.masqueradeAll', masqueradesAll && active === 'nftables')
 }
 
 /** Appends the port to a bare IP address. Any other text is returned unchanged. */
@@ -128,8 +128,8 @@ function configurationOf(values: ReadonlyMap<string, FieldValue>, isModeDefaulte
   const flag = (path: string): boolean => values.get(path) === true
   const mode = text('mode')
   // Each mode reads its own section, except that IPVS mode takes the masquerade settings from `iptables`.
-  const section = mode === 'nftables' ? 'nftables' : 'iptables'
-  const active = mode === 'ipvs' ? 'ipvs' : section
+  const masqueradeSection = mode === 'nftables' ? 'nftables' : 'iptables'
+  const periodSection = mode === 'ipvs' ? 'ipvs' : masqueradeSection
   const clusterCidr = text('clusterCIDR')
   return {
     bindAddress: text('bindAddress'),
@@ -144,11 +144,11 @@ function configurationOf(values: ReadonlyMap<string, FieldValue>, isModeDefaulte
     bridgeInterface: text('detectLocal.bridgeInterface'),
     interfaceNamePrefix: text('detectLocal.interfaceNamePrefix'),
     nodePortAddresses: (values.get('nodePortAddresses') as readonly string[] | null) ?? [],
-    masqueradeBit: number(`${section}.masqueradeBit`),
-    masqueradeAll: flag(`${section}.masqueradeAll`),
+    masqueradeBit: number(`${masqueradeSection}.masqueradeBit`),
+    masqueradeAll: flag(`${masqueradeSection}.masqueradeAll`),
     localhostNodePorts: flag('iptables.localhostNodePorts'),
-    syncPeriodMs: number(`${active}.syncPeriod`),
-    minSyncPeriodMs: number(`${active}.minSyncPeriod`),
+    syncPeriodMs: number(`${periodSection}.syncPeriod`),
+    minSyncPeriodMs: number(`${periodSection}.minSyncPeriod`),
     conntrack: {
       maxPerCore: number('conntrack.maxPerCore'),
       min: number('conntrack.min'),

@@ -89,10 +89,14 @@ const lockedOff: ReadonlySet<string> = new Set([
 
 /** Returns kube-proxy 1.37's error message for each gate that is unknown or locked to the other value. */
 export function gateErrors(gates: Readonly<Record<string, unknown>>): readonly string[] {
-  return Object.entries(gates).flatMap(([name, value]) => {
-    if (settable.has(name) || (value ? lockedOn : lockedOff).has(name)) return []
-    return lockedOn.has(name) || lockedOff.has(name)
-      ? `cannot set feature gate ${name} to ${value}, feature is locked to ${!value}`
-      : `unrecognized feature gate: ${name}`
-  })
+  const errors: string[] = []
+  for (const [name, value] of Object.entries(gates)) {
+    if (settable.has(name)) continue
+    const isLocked = lockedOn.has(name) || lockedOff.has(name)
+    const lockedValue = lockedOn.has(name)
+    if (!isLocked) errors.push(`unrecognized feature gate: ${name}`)
+    else if (Boolean(value) !== lockedValue)
+      errors.push(`cannot set feature gate ${name} to ${value}, feature is locked to ${lockedValue}`)
+  }
+  return errors
 }

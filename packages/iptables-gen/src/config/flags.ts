@@ -60,7 +60,7 @@ export interface ParsedCommandLine {
  */
 export const flagSyntax = { dialect: 'pflag', hasWordSeparators: true } as const
 
-const unbuffered = 'Ignored: log lines are written unbuffered, to one stream.'
+const ignoredBufferingHelp = 'Ignored: log lines are written unbuffered, to one stream.'
 
 /** The flags that are not generated from the table of configuration fields. */
 const nonFieldFlags = {
@@ -104,11 +104,11 @@ const nonFieldFlags = {
     default: '',
     help: 'Ignored: there is no per-file verbosity; use --v.',
   },
-  'log-flush-frequency': { kind: 'duration', default: 5000, help: unbuffered },
-  'log-json-info-buffer-size': { kind: 'string', default: '0', help: unbuffered },
-  'log-json-split-stream': { kind: 'bool', default: false, help: unbuffered },
-  'log-text-info-buffer-size': { kind: 'string', default: '0', help: unbuffered },
-  'log-text-split-stream': { kind: 'bool', default: false, help: unbuffered },
+  'log-flush-frequency': { kind: 'duration', default: 5000, help: ignoredBufferingHelp },
+  'log-json-info-buffer-size': { kind: 'string', default: '0', help: ignoredBufferingHelp },
+  'log-json-split-stream': { kind: 'bool', default: false, help: ignoredBufferingHelp },
+  'log-text-info-buffer-size': { kind: 'string', default: '0', help: ignoredBufferingHelp },
+  'log-text-split-stream': { kind: 'bool', default: false, help: ignoredBufferingHelp },
   'write-config-to': {
     kind: 'string',
     default: '',
@@ -123,22 +123,22 @@ export const flagTable: FlagTable = {
 }
 
 function flagOf(field: ConfigField): FlagTable[string] {
-  const { help = '', flagDefault: initial = field.default } = field
+  const { help = '', flagDefault: defaultValue = field.default } = field
   switch (field.kind) {
     case 'bool':
-      return { kind: 'bool', default: initial === true, help }
+      return { kind: 'bool', default: defaultValue === true, help }
     case 'int':
-      return { kind: 'int', default: Number(initial), help }
+      return { kind: 'int', default: Number(defaultValue), help }
     case 'float':
-      return { kind: 'float', default: Number(initial), help }
+      return { kind: 'float', default: Number(defaultValue), help }
     case 'duration':
-      return { kind: 'duration', default: Number(initial), help }
+      return { kind: 'duration', default: Number(defaultValue), help }
     case 'strings':
       return { kind: 'list', default: [], help }
     case 'gates':
       return { kind: 'map', default: {}, help }
     default:
-      return { kind: 'string', default: String(initial ?? ''), help }
+      return { kind: 'string', default: String(defaultValue ?? ''), help }
   }
 }
 
@@ -159,7 +159,7 @@ export function proxyFlagsOf(parsed: ParsedCommandLine): ProxyFlags {
   problems.push(...valueProblems(given))
   const hostname = given('hostname-override')
   // An empty value means no override. Only a value that consists of whitespace is an error.
-  if (typeof hostname === 'string' && hostname.trim() === '' && hostname !== '')
+  if (typeof hostname === 'string' && /^\s+$/.test(hostname))
     problems.push(flagProblem('hostname-override', 'empty hostname-override is invalid'))
   if (parsed.args.some((argument) => argument !== ''))
     problems.push(flagProblem('', `"kube-proxy" does not take any arguments, got ${JSON.stringify(parsed.args)}`))
@@ -185,34 +185,32 @@ export function proxyFlagsOf(parsed: ParsedCommandLine): ProxyFlags {
 
 // Validates the flag values that need more than the type check of `flagTable`.
 function valueProblems(given: (name: string) => unknown): readonly Problem[] {
-  const invalidFlag = (flag: string, value: string, why: string): Problem =>
-    flagProblem(flag, `invalid argument ${JSON.stringify(value)} for "--${flag}" flag: ${why}`)
-  const bindAddress = String(given('bind-address') ?? '')
-  const gates = Object.entries((given('feature-gates') ?? {}) as Readonly<Record<string, string>>)
-  const layout = String(given('nftables-layout') ?? 'kube-proxy')
+  const problems: Problem[] = []
+  const reject = (flag: string, value: string, reason: string): void => {
+    problems.push(flagProblem(flag, `invalid argument ${JSON.stringify(value)} for "--${flag}" flag: ${reason}`))
+  }
   const mode = String(given('proxy-mode-override') ?? '')
-  return [
-    ...(['', 'iptables', 'nftables'].includes(mode)
-      ? []
-      : [invalidFlag('proxy-mode-override', mode, 'must be iptables or nftables')]),
-    ...(nftLayouts.some((name) => name === layout)
-      ? []
-      : [invalidFlag('nftables-layout', layout, `must be ${nftLayouts.join(' or ')}`)]),
-    ...(bindAddress === '' || parseIpSloppy(bindAddress) !== undefined
-      ? []
-      : [invalidFlag('bind-address', bindAddress, `${JSON.stringify(bindAddress)} is not a valid IP address`)]),
-    ...gates
-      .filter(([, value]) => parseGoBool(value) === undefined)
-      .map(([name, value]) => {
-        const why = `err: strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`
-        return invalidFlag('feature-gates', `${name}=${value}`, `invalid value of ${name}: ${value}, ${why}`)
-      }),
-    ...vmodulePatterns(given)
-      .filter((pattern) => !/^[^=]+=[0-9]+$/.test(pattern))
-      .map((pattern) =>
-        invalidFlag('vmodule', pattern, `${JSON.stringify(pattern)} does not have the pattern=N format`),
-      ),
-  ]
+  if (!['', 'iptables', 'nftables'].includes(mode)) reject('proxy-mode-override', mode, 'must be iptables or nftables')
+
+  const layout = String(given('nftables-layout') ?? 'kube-proxy')
+  if (!nftLayouts.some((name) => name === layout))
+    reject('nftables-layout', layout, `must be ${nftLayouts.join(' or ')}`)
+
+  const bindAddress = String(given('bind-address') ?? '')
+  if (bindAddress !== '' && parseIpSloppy(bindAddress) === undefined)
+    reject('bind-address', bindAddress, `${JSON.stringify(bindAddress)} is not a valid IP address`)
+
+  const gates = (given('feature-gates') ?? {}) as Readonly<Record<string, string>>
+  for (const [name, value] of Object.entries(gates)) {
+    if (parseGoBool(value) !== undefined) continue
+    const goError = `err: strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`
+    reject('feature-gates', `${name}=${value}`, `invalid value of ${name}: ${value}, ${goError}`)
+  }
+
+  for (const pattern of vmodulePatterns(given))
+    if (!/^[^=]+=[0-9]+$/.test(pattern))
+      reject('vmodule', pattern, `${JSON.stringify(pattern)} does not have the pattern=N format`)
+  return problems
 }
 
 function vmodulePatterns(given: (name: string) => unknown): readonly string[] {
@@ -239,11 +237,12 @@ function flagProblem(name: string, message: string): Problem {
 
 function loggingOf(given: (name: string) => unknown): GivenValues {
   const values = new Map<string, FieldValue>()
-  const [verbosity, flush] = [given('v'), given('log-flush-frequency')]
+  const verbosity = given('v')
+  const flushMs = given('log-flush-frequency')
   const format = given('logging-format')
   if (typeof format === 'string') values.set('logging.format', format)
   if (typeof verbosity === 'number') values.set('logging.verbosity', verbosity)
-  if (typeof flush === 'number') values.set('logging.flushFrequency', flush)
+  if (typeof flushMs === 'number') values.set('logging.flushFrequency', flushMs)
   const patterns = vmodulePatterns(given)
   if (patterns.length > 0)
     values.set(

@@ -29,20 +29,22 @@ export function ipvsChanges(configuration: ProxyConfiguration, asIpvs?: ProxyCon
 
 /** Reports settings whose value changes because the new mode reads them from another section of the file. */
 function movedFields(before: ProxyConfiguration, after: ProxyConfiguration): readonly IpvsChange[] {
-  const settings: readonly (readonly [section: string, name: string, read: (one: ProxyConfiguration) => string])[] = [
-    ['iptables', 'masqueradeAll', ({ masqueradeAll }) => String(masqueradeAll)],
-    ['iptables', 'masqueradeBit', ({ masqueradeBit }) => String(masqueradeBit)],
-    ['ipvs', 'syncPeriod', ({ syncPeriodMs }) => printGoDuration(syncPeriodMs)],
-    // An unset `minSyncPeriod` is 0 in IPVS mode and one second in the other modes. That difference is not reported.
-    ['ipvs', 'minSyncPeriod', ({ minSyncPeriodMs }) => printGoDuration(minSyncPeriodMs || after.minSyncPeriodMs)],
-  ]
-  return settings
-    .filter(([, , read]) => read(before) !== read(after))
-    .map(([section, name, read]) => ({
-      field: `${section}.${name}`,
-      change: `${name} changes from ${read(before)} to ${read(after)}.`,
+  const changes: IpvsChange[] = []
+  const compare = (oldSection: string, name: string, oldValue: string, newValue: string): void => {
+    if (oldValue === newValue) return
+    changes.push({
+      field: `${oldSection}.${name}`,
+      change: `${name} changes from ${oldValue} to ${newValue}.`,
       action: `Set ${after.mode}.${name} to keep it.`,
-    }))
+    })
+  }
+  compare('iptables', 'masqueradeAll', String(before.masqueradeAll), String(after.masqueradeAll))
+  compare('iptables', 'masqueradeBit', String(before.masqueradeBit), String(after.masqueradeBit))
+  compare('ipvs', 'syncPeriod', printGoDuration(before.syncPeriodMs), printGoDuration(after.syncPeriodMs))
+  // An unset `minSyncPeriod` is 0 in IPVS mode and one second in the other modes. That difference is not reported.
+  if (before.minSyncPeriodMs !== 0)
+    compare('ipvs', 'minSyncPeriod', printGoDuration(before.minSyncPeriodMs), printGoDuration(after.minSyncPeriodMs))
+  return changes
 }
 
 function nodePortAddresses({ mode, nodePortAddresses: list }: ProxyConfiguration): readonly IpvsChange[] {
@@ -72,17 +74,20 @@ function localhost({ mode, localhostNodePorts, nodePortAddresses: list }: ProxyC
 
 /** Source hashing and Maglev hashing, which keep a client on one endpoint. */
 const hashingSchedulers = ['sh', 'mh']
+const roundRobinSchedulers = ['rr', 'wrr']
 
 function scheduler({ values }: ProxyConfiguration): readonly IpvsChange[] {
-  // `rr` (round robin) is the default scheduler, and `wrr` is its weighted form.
+  // `rr` (round robin) is the default scheduler.
   const name = String(values.get('ipvs.scheduler') || 'rr')
   const change = `Each connection goes to a random endpoint; the scheduler ${name} no longer applies.`
-  const action = hashingSchedulers.includes(name)
-    ? 'Clients lose their stickiness: set sessionAffinity: ClientIP on the Services that need it.'
-    : name === 'rr' || name === 'wrr'
-      ? 'Endpoints still get equal shares on average.'
-      : 'Long-lived connections may be spread less evenly: watch the load of your Pods.'
-  return [{ field: 'ipvs.scheduler', change, action }]
+  return [{ field: 'ipvs.scheduler', change, action: schedulerAdvice(name) }]
+}
+
+function schedulerAdvice(name: string): string {
+  if (hashingSchedulers.includes(name))
+    return 'Clients lose their stickiness: set sessionAffinity: ClientIP on the Services that need it.'
+  if (roundRobinSchedulers.includes(name)) return 'Endpoints still get equal shares on average.'
+  return 'Long-lived connections may be spread less evenly: watch the load of your Pods.'
 }
 
 function strictArp({ values }: ProxyConfiguration): readonly IpvsChange[] {

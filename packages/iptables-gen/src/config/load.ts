@@ -22,15 +22,10 @@ export async function loadConfiguration(
   readText: (path: string) => Promise<string>,
 ): Promise<LoadedConfiguration> {
   if (flags.problems.length > 0) return { configuration: undefined, problems: flags.problems }
-  if (flags.config === '')
-    return validateConfiguration(
-      withFlags(withDefaults(withMode(flags.values, flags), { isOfFlags: true }), flags),
-      [],
-      {
-        kind: 'Flag',
-        name: 'feature-gates',
-      },
-    )
+  if (flags.config === '') {
+    const fromFlags = withDefaults(withModeOverride(flags.values, flags), { isOfFlags: true })
+    return validateConfiguration(withFlags(fromFlags, flags), [], { kind: 'Flag', name: 'feature-gates' })
+  }
   let text: string
   try {
     text = await readText(flags.config)
@@ -39,14 +34,12 @@ export async function loadConfiguration(
   }
   const { values, problems } = parseConfiguration(text, flags.config)
   if (values === undefined) return { configuration: undefined, problems }
-  return validateConfiguration(withFlags(withDefaults(withMode(values, flags)), flags), problems, {
-    kind: 'File',
-    name: flags.config,
-  })
+  const fromFile = withDefaults(withModeOverride(values, flags))
+  return validateConfiguration(withFlags(fromFile, flags), problems, { kind: 'File', name: flags.config })
 }
 
 // Applies `--proxy-mode-override`. This must precede defaulting, because the defaults depend on the mode.
-function withMode(values: GivenValues, { modeOverride }: ProxyFlags): GivenValues {
+function withModeOverride(values: GivenValues, { modeOverride }: ProxyFlags): GivenValues {
   return modeOverride ? new Map([...values, ['mode', modeOverride]]) : values
 }
 
@@ -59,9 +52,9 @@ function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyC
   const values = new Map([...configuration.values, ...logging])
   if (hostnameOverride !== undefined && hostnameOverride !== '')
     values.set('hostnameOverride', hostnameOverride.trim().toLowerCase())
-  const addresses = { healthzBindAddress: healthzPort, metricsBindAddress: metricsPort } as const
-  for (const [path, port] of Object.entries(addresses))
-    if (config === '' && writeConfigTo === '')
+  const portByField = { healthzBindAddress: healthzPort, metricsBindAddress: metricsPort } as const
+  if (config === '' && writeConfigTo === '')
+    for (const [path, port] of Object.entries(portByField))
       values.set(path, port === 0 ? '' : withPort(String(values.get(path) ?? ''), port))
   return {
     ...configuration,
@@ -117,14 +110,12 @@ function gateWarning(source: ObjectRef, message: string, fallback: string): Prob
 function loggingErrors({ values }: ProxyConfiguration): readonly Problem[] {
   const format = values.get('logging.format') ?? 'text'
   const flushMs = Number(values.get('logging.flushFrequency') ?? 5000)
-  return [
-    ...(format === 'text' || format === 'json'
-      ? []
-      : [loggingError('format', JSON.stringify(format), 'Unsupported log format')]),
-    ...(flushMs > 0
-      ? []
-      : [loggingError('flushFrequency', JSON.stringify(printGoDuration(flushMs)), 'Must be greater than zero')]),
-  ]
+  const errors: Problem[] = []
+  if (format !== 'text' && format !== 'json')
+    errors.push(loggingError('format', JSON.stringify(format), 'Unsupported log format'))
+  if (flushMs <= 0)
+    errors.push(loggingError('flushFrequency', JSON.stringify(printGoDuration(flushMs)), 'Must be greater than zero'))
+  return errors
 }
 
 function loggingError(name: string, value: string, reason: string): Problem {

@@ -27,36 +27,36 @@ const kind = 'KubeProxyConfiguration'
  */
 export function parseConfiguration(text: string, fileName: string): ParsedConfiguration {
   const problems: Problem[] = []
-  const add = (code: string, severity: Problem['severity'], path: string, message: string): void => {
+  const addProblem = (code: string, severity: Problem['severity'], path: string, message: string): void => {
     const fallback = severity === 'warning' ? 'it has no effect' : 'the configuration is rejected'
     problems.push({ code, severity, object: { kind: 'File', name: fileName }, path, message, fallback })
   }
-  const root = readDocument(text, add)
-  if (root === undefined || !hasKind(root, text, add)) return { values: undefined, problems }
+  const root = readDocument(text, addProblem)
+  if (root === undefined || !checkKind(root, text, addProblem)) return { values: undefined, problems }
   const values = new Map<string, FieldValue>()
-  readSection(root, '', values, add)
+  readSection(root, '', values, addProblem)
   const hasErrors = problems.some((problem) => problem.severity === 'error')
   return { values: hasErrors ? undefined : values, problems }
 }
 
-type Add = (code: string, severity: Problem['severity'], path: string, message: string) => void
+type AddProblem = (code: string, severity: Problem['severity'], path: string, message: string) => void
 
-function readDocument(text: string, add: Add): Readonly<Record<string, unknown>> | undefined {
+function readDocument(text: string, addProblem: AddProblem): Readonly<Record<string, unknown>> | undefined {
   // kube-proxy reads the first document and ignores the rest.
   const [document = { value: null }] = decodeDocuments(text)
   if ('error' in document) {
-    add('IPT_CONFIG_TEXT', 'error', '', `expected YAML or JSON: ${document.error}`)
+    addProblem('IPT_CONFIG_TEXT', 'error', '', `expected YAML or JSON: ${document.error}`)
     return undefined
   }
   const root = document.value
-  if (typeof root !== 'object' || root === null || Array.isArray(root)) {
-    add('IPT_CONFIG_TEXT', 'error', '', `expected a mapping, found ${quoteFound(root)}`)
+  if (!isMapping(root)) {
+    addProblem('IPT_CONFIG_TEXT', 'error', '', `expected a mapping, found ${quoteFound(root)}`)
     return undefined
   }
   // The decoded value no longer shows duplicate keys, so parse the text again into a syntax tree.
   for (const key of duplicateKeys(parseDocument(text, { uniqueKeys: false }).contents))
-    add('IPT_CONFIG_FIELD', 'warning', key, `key ${quoteFound(key)} already set in map`)
-  return root as Readonly<Record<string, unknown>>
+    addProblem('IPT_CONFIG_FIELD', 'warning', key, `key ${quoteFound(key)} already set in map`)
+  return root
 }
 
 function duplicateKeys(contents: unknown): readonly string[] {
@@ -71,26 +71,22 @@ function duplicateKeys(contents: unknown): readonly string[] {
   })
 }
 
-function hasKind(root: Readonly<Record<string, unknown>>, text: string, add: Add): boolean {
-  if (!root['kind']) add('IPT_CONFIG_KIND', 'error', '', `Object 'Kind' is missing in ${quoteFound(text)}`)
-  else if (!root['apiVersion'])
-    add('IPT_CONFIG_KIND', 'error', '', `Object 'apiVersion' is missing in ${quoteFound(text)}`)
-  else if (root['apiVersion'] !== apiVersion || root['kind'] !== kind)
-    add(
-      'IPT_CONFIG_KIND',
-      'error',
-      '',
-      `no kind ${quoteFound(root['kind'])} is registered for version ${quoteFound(root['apiVersion'])}`,
-    )
-  else return true
-  return false
+function checkKind(root: Readonly<Record<string, unknown>>, text: string, addProblem: AddProblem): boolean {
+  const reject = (message: string): false => {
+    addProblem('IPT_CONFIG_KIND', 'error', '', message)
+    return false
+  }
+  if (!root['kind']) return reject(`Object 'Kind' is missing in ${quoteFound(text)}`)
+  if (!root['apiVersion']) return reject(`Object 'apiVersion' is missing in ${quoteFound(text)}`)
+  if (root['apiVersion'] === apiVersion && root['kind'] === kind) return true
+  return reject(`no kind ${quoteFound(root['kind'])} is registered for version ${quoteFound(root['apiVersion'])}`)
 }
 
 function readSection(
   section: Readonly<Record<string, unknown>>,
   prefix: string,
   values: Map<string, FieldValue>,
-  add: Add,
+  addProblem: AddProblem,
 ): void {
   for (const [name, value] of Object.entries(section)) {
     // Brackets keep a key that contains a dot from matching a nested field, so it is reported as unknown.
@@ -98,20 +94,32 @@ function readSection(
     const path = prefix === '' ? key : `${prefix}.${key}`
     if (path === 'apiVersion' || path === 'kind') continue
     const field = fieldAt(path)
+    if (field === undefined && !isSection(path)) {
+      addProblem('IPT_CONFIG_FIELD', 'warning', path, `unknown field ${quoteFound(path)}`)
+      continue
+    }
+    // A null value leaves the field or section unset.
+    if (value === null) continue
     if (field !== undefined) {
-      // A null value leaves the field unset. Any other value that `readValue` cannot read has the wrong type.
-      const parsed = value === null ? undefined : readValue(field, value)
+      const parsed = readValue(field, value)
       if (parsed !== undefined) values.set(path, parsed)
-      else if (value !== null)
-        add('IPT_CONFIG_TYPE', 'error', path, `expected ${kindDescriptions[field.kind]}, found ${quoteFound(value)}`)
-    } else if (isSection(path) && typeof value === 'object' && value !== null && !Array.isArray(value)) {
-      readSection(value as Readonly<Record<string, unknown>>, path, values, add)
-    } else if (isSection(path) && value !== null) {
-      add('IPT_CONFIG_TYPE', 'error', path, `expected a mapping, found ${quoteFound(value)}`)
-    } else if (!isSection(path)) {
-      add('IPT_CONFIG_FIELD', 'warning', path, `unknown field ${quoteFound(path)}`)
+      else
+        addProblem(
+          'IPT_CONFIG_TYPE',
+          'error',
+          path,
+          `expected ${kindDescriptions[field.kind]}, found ${quoteFound(value)}`,
+        )
+    } else if (isMapping(value)) {
+      readSection(value, path, values, addProblem)
+    } else {
+      addProblem('IPT_CONFIG_TYPE', 'error', path, `expected a mapping, found ${quoteFound(value)}`)
     }
   }
+}
+
+function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 const kindDescriptions: { readonly [kind in ConfigField['kind']]: string } = {
@@ -152,7 +160,7 @@ function readValue(field: ConfigField, value: unknown): FieldValue | undefined {
 
 // Reads the `featureGates` mapping. A null value counts as false, as in Go's decoder.
 function readGates(value: unknown): FieldValue | undefined {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined
+  if (!isMapping(value)) return undefined
   const gates = Object.entries(value).map(([name, gate]) => [name, gate ?? false] as const)
   return gates.every(([, gate]) => typeof gate === 'boolean') ? Object.fromEntries(gates) : undefined
 }

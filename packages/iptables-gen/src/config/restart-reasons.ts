@@ -52,8 +52,7 @@ export function untriedChanges(
   before: ProxyConfiguration,
   after: ProxyConfiguration,
 ): readonly (keyof ProxyConfiguration)[] {
-  const addresses = ['bindAddressHardFail', 'healthzBindAddress', 'metricsBindAddress'] as const
-  return (['conntrack', ...(after.bindAddressHardFail ? addresses : [])] as const).filter(
-    (field) => !deepEqual(before[field], after[field]),
-  )
+  const riskyFields: (keyof ProxyConfiguration)[] = ['conntrack']
+  if (after.bindAddressHardFail) riskyFields.push('bindAddressHardFail', 'healthzBindAddress', 'metricsBindAddress')
+  return riskyFields.filter((field) => !deepEqual(before[field], after[field]))
 }

@@ -34,7 +34,10 @@ export function checkStart(input: StartCheckInput): StartFindings {
   const otherFamily = `IPv${primaryFamily === 4 ? 6 : 4}`
   const warnings = [...nodePortWarnings(input)]
   const fatal: string[] = []
-  const report = (isFatal: boolean, text: string): void => void (isFatal ? fatal : warnings).push(text)
+  const report = (isFatal: boolean, text: string): void => {
+    if (isFatal) fatal.push(text)
+    else warnings.push(text)
+  }
   const hasOnlyOtherFamily = (cidrs: readonly string[]): boolean =>
     cidrs.length > 0 && familiesOf(cidrs).every((family) => family !== primaryFamily)
   // CIDRs of the wrong family are fatal only if `detectLocalMode` depends on them to recognize Pod traffic. For
@@ -48,9 +51,9 @@ export function checkStart(input: StartCheckInput): StartFindings {
     report(detectLocalMode === 'NodeCIDR', `${cluster} but node.spec.podCIDRs contains only ${otherFamily} addresses`)
   for (const [name, address] of Object.entries({ healthzBindAddress, metricsBindAddress })) {
     const ip = address === '' ? undefined : parseIpSloppy(splitHostPort(address).address)
-    // The value 0 is the wildcard address (`0.0.0.0` or `::`), which is accepted in either family.
-    if (!isDualStack && ip !== undefined && ip.value !== 0n && ip.family !== primaryFamily)
-      warnings.push(`${cluster} but ${name} is ${otherFamily}`)
+    const isWildcard = ip?.value === 0n
+    if (ip === undefined || isWildcard) continue
+    if (!isDualStack && ip.family !== primaryFamily) warnings.push(`${cluster} but ${name} is ${otherFamily}`)
   }
   return { warnings, fatal }
 }
@@ -66,8 +69,8 @@ function nodePortWarnings({ configuration, podCidrs, primaryFamily }: StartCheck
   if (nodePortAddresses.some((entry) => parseCidrSloppy(entry) === undefined)) return []
   const families = familiesOf(nodePortAddresses)
   const otherFamily = primaryFamily === 4 ? 6 : 4
-  const isDual = [clusterCidrs, podCidrs].some((cidrs) => new Set(familiesOf(cidrs)).size > 1)
-  if (isDual && families.every((family) => family === primaryFamily))
+  const looksDualStack = [clusterCidrs, podCidrs].some((cidrs) => new Set(familiesOf(cidrs)).size > 1)
+  if (looksDualStack && families.every((family) => family === primaryFamily))
     return [
       `cluster appears to be dual-stack but nodePortAddresses contains only IPv${primaryFamily} addresses; NodePort connections will be accepted on all local IPv${otherFamily} IPs`,
     ]

@@ -18,16 +18,14 @@ export function conntrackSettings(
     const scaled = configuration.maxPerCore * cpus
     settings['nf_conntrack_max'] = Math.max(Math.min(scaled, maxEntries), configuration.min)
   }
-  const timeouts = [
-    ['nf_conntrack_tcp_timeout_established', configuration.tcpEstablishedTimeoutMs],
-    ['nf_conntrack_tcp_timeout_close_wait', configuration.tcpCloseWaitTimeoutMs],
-  ] as const
-  for (const [name, ms] of timeouts) if (ms > 0) settings[name] = Math.floor(ms / 1000)
+  const setTimeoutSysctl = (name: string, ms: number): void => {
+    if (ms > 0) settings[name] = Math.floor(ms / 1000)
+  }
+  setTimeoutSysctl('nf_conntrack_tcp_timeout_established', configuration.tcpEstablishedTimeoutMs)
+  setTimeoutSysctl('nf_conntrack_tcp_timeout_close_wait', configuration.tcpCloseWaitTimeoutMs)
   if (configuration.tcpBeLiberal) settings['nf_conntrack_tcp_be_liberal'] = 1
-  if (configuration.udpTimeoutMs > 0)
-    settings['nf_conntrack_udp_timeout'] = Math.floor(configuration.udpTimeoutMs / 1000)
-  if (configuration.udpStreamTimeoutMs > 0)
-    settings['nf_conntrack_udp_timeout_stream'] = Math.floor(configuration.udpStreamTimeoutMs / 1000)
+  setTimeoutSysctl('nf_conntrack_udp_timeout', configuration.udpTimeoutMs)
+  setTimeoutSysctl('nf_conntrack_udp_timeout_stream', configuration.udpStreamTimeoutMs)
   return settings
 }
 
@@ -37,10 +35,10 @@ export function conntrackSettings(
  */
 export function planSysctls(
   settings: Readonly<Record<string, number>>,
-  presentMax = 0,
+  currentMax = 0,
 ): readonly (readonly [string, number])[] {
   return Object.entries(settings)
-    .filter(([name, value]) => name !== 'nf_conntrack_max' || value > presentMax)
+    .filter(([name, value]) => name !== 'nf_conntrack_max' || value > currentMax)
     .map(([name, value]) => [`net/netfilter/${name}`, value])
 }
 
@@ -68,12 +66,13 @@ export function needsRouteLocalnet(
 
 /** Counts the CPUs in a kernel CPU list: `0-3,5` gives 5. Returns `undefined` for an invalid list. */
 export function countCpus(list: string): number | undefined {
-  const ranges = list.trim().split(',')
-  const counts = ranges.map((range) => {
-    const [, first = '', last = first] = /^([0-9]+)(?:-([0-9]+))?$/.exec(range) ?? []
-    return first === '' ? Number.NaN : Number(last) - Number(first) + 1
-  })
-  const count = counts.reduce((sum, one) => sum + one, 0)
+  let count = 0
+  for (const range of list.trim().split(',')) {
+    const match = /^([0-9]+)(?:-([0-9]+))?$/.exec(range)
+    if (match === null) return undefined
+    const [, first, last = first] = match
+    count += Number(last) - Number(first) + 1
+  }
   return count > 0 ? count : undefined
 }
 
@@ -81,6 +80,6 @@ export function countCpus(list: string): number | undefined {
  * Returns the conntrack hash table size to set (a quarter of `maximum`), or `undefined` if the current size is
  * sufficient.
  */
-export function wantedHashSize(maximum: number, present: number): number | undefined {
-  return present < maximum / 4 ? Math.floor(maximum / 4) : undefined
+export function wantedHashSize(maximum: number, currentSize: number): number | undefined {
+  return currentSize < maximum / 4 ? Math.floor(maximum / 4) : undefined
 }

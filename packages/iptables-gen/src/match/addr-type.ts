@@ -1,6 +1,7 @@
 // Prints, parses and simulates the iptables match `-m addrtype`, which tests an address's type in the routing table,
 // such as LOCAL.
 
+import { type Cidr, contains, parseCidr } from '@kubewire/kube-model'
 import { isLocalAddress, type PacketState, presuming } from '../packet.ts'
 import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition, type MatchEvaluation, not } from './define.ts'
@@ -12,10 +13,12 @@ export interface AddrTypeMatch {
   readonly destination?: { readonly type: string; readonly negated?: boolean }
 }
 
+const multicastRanges = { 4: parseCidr('224.0.0.0/4') as Cidr, 6: parseCidr('ff00::/8') as Cidr }
+
 /** The definition of `-m addrtype`, for the match registry. */
 export const addrType: MatchDefinition<AddrTypeMatch> = defineMatch<AddrTypeMatch>({
   kind: 'addr-type',
-  place: 'module',
+  syntax: 'module',
   modules: ['addrtype'],
   options: { '--src-type': 1, '--dst-type': 1 },
   print: ({ source, destination }) => {
@@ -31,9 +34,9 @@ export const addrType: MatchDefinition<AddrTypeMatch> = defineMatch<AddrTypeMatc
     }
     return match
   },
-  holds: ({ source, destination }, packet) => {
-    const bySource = typeHolds(source, packet, 'source')
-    const byDestination = typeHolds(destination, packet, 'destination')
+  evaluate: ({ source, destination }, packet) => {
+    const bySource = evaluateSide(source, packet, 'source')
+    const byDestination = evaluateSide(destination, packet, 'destination')
     if (bySource === false || byDestination === false) return false
     return bySource === true && byDestination === true ? true : 'unknown'
   },
@@ -46,10 +49,15 @@ export const addrType: MatchDefinition<AddrTypeMatch> = defineMatch<AddrTypeMatc
       .join(', '),
 })
 
-function typeHolds(side: AddrTypeMatch['source'], packet: PacketState, end: 'source' | 'destination'): MatchEvaluation {
+function evaluateSide(
+  side: AddrTypeMatch['source'],
+  packet: PacketState,
+  end: 'source' | 'destination',
+): MatchEvaluation {
   if (side === undefined) return true
-  const holds = hasAddressType(packet, end, side.type)
-  return holds === undefined ? 'unknown' : holds !== (side.negated === true)
+  const hasType = hasAddressType(packet, end, side.type)
+  if (hasType === undefined) return 'unknown'
+  return side.negated ? !hasType : hasType
 }
 
 /**
@@ -59,17 +67,16 @@ function typeHolds(side: AddrTypeMatch['source'], packet: PacketState, end: 'sou
 export function hasAddressType(packet: PacketState, end: 'source' | 'destination', list: string): boolean | undefined {
   const types = list.toUpperCase().split(',')
   const ip = packet[end]
-  // The multicast ranges are 224.0.0.0/4 and ff00::/8.
-  if (ip.family === 4 ? ip.value >> 28n === 0xen : ip.value >> 120n === 0xffn) return types.includes('MULTICAST')
+  if (contains(multicastRanges[ip.family], ip)) return types.includes('MULTICAST')
   if (ip.text === '255.255.255.255' || ip.text === '0.0.0.0') return types.includes('BROADCAST')
   // In IPv6, UNICAST describes the address and not its route (xt_addrtype.c).
   if (ip.family === 6 && types.includes('UNICAST')) return types.length === 1 ? true : undefined
   if (isLocalAddress(packet.machine, ip) || (end === 'destination' && packet.isRedirected))
     return types.includes('LOCAL')
-  // `excluded` lists the types that the address cannot have. The checks above ruled out LOCAL and MULTICAST. BROADCAST
-  // needs the two lowest bits set, because the smallest subnet with a broadcast address is a /30.
-  const excluded = ['LOCAL', 'MULTICAST', ...((ip.value & 3n) === 3n ? [] : ['BROADCAST'])]
-  if (types.every((type) => excluded.includes(type))) return false
+  // A broadcast address has its two lowest bits set, because the smallest subnet that has one is a /30.
+  const mayBeBroadcast = (ip.value & 0b11n) === 0b11n
+  const impossibleTypes = mayBeBroadcast ? ['LOCAL', 'MULTICAST'] : ['LOCAL', 'MULTICAST', 'BROADCAST']
+  if (types.every((type) => impossibleTypes.includes(type))) return false
   // The remaining cases depend on the routes, unless the caller told the simulator to assume unicast addresses.
   return presuming(packet, 'unicast', types.includes('UNICAST'))
 }

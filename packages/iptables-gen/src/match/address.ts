@@ -29,23 +29,23 @@ export interface DestinationMatch {
 
 export const source: MatchDefinition<SourceMatch> = defineMatch<SourceMatch>({
   kind: 'source',
-  place: 'header',
+  syntax: 'header',
   modules: [],
   options: { '-s': 1 },
   print: (match, style) => `${not(match.negated)}-s ${printPrefix(match, style)}`,
   parse: ([option]) => parseAddressOption('source', option),
-  holds: (match, packet) => contains(match.cidr, packet.source) !== (match.negated === true),
+  evaluate: (match, packet) => contains(match.cidr, packet.source) !== (match.negated === true),
   describe: (match) => `source ${match.negated ? 'not ' : ''}${describePrefix(match)}`,
 })
 
 export const destination: MatchDefinition<DestinationMatch> = defineMatch<DestinationMatch>({
   kind: 'destination',
-  place: 'header',
+  syntax: 'header',
   modules: [],
   options: { '-d': 1 },
   print: (match, style) => `${not(match.negated)}-d ${printPrefix(match, style)}`,
   parse: ([option]) => parseAddressOption('destination', option),
-  holds: (match, packet) =>
+  evaluate: (match, packet) =>
     packet.isDestinationUnknown ? 'unknown' : contains(match.cidr, packet.destination) !== (match.negated === true),
   describe: (match) => `destination ${match.negated ? 'not ' : ''}${describePrefix(match)}`,
 })
@@ -75,6 +75,8 @@ function parseAddressOption<K extends 'source' | 'destination'>(
  * unchanged.
  */
 function prefixLengthOf(netmask: string): string {
-  const ones = /^(1*)0*$/.exec(parseIp(netmask)?.value.toString(2).padStart(32, '0') ?? netmask)?.[1]
+  const bits = parseIp(netmask)?.value.toString(2).padStart(32, '0')
+  if (bits === undefined) return netmask
+  const ones = /^(1*)0*$/.exec(bits)?.[1]
   return ones === undefined ? netmask : String(ones.length)
 }

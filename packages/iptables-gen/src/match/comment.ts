@@ -13,13 +13,16 @@ const bareText = /^[\w.:/-]+$/
 
 export const comment: MatchDefinition<CommentMatch> = defineMatch<CommentMatch>({
   kind: 'comment',
-  place: 'module',
+  syntax: 'module',
   modules: ['comment'],
   options: { '--comment': 1 },
-  // iptables-save quotes a comment with `/` or a space, as all of kube-proxy's have.
-  // kube-proxy itself omits the quotes around a single word, such as `shop/tea:http`.
-  print: ({ text }, { form }) => `--comment ${form === 'save' || !bareText.test(text) ? forceQuotes(text) : text}`,
+  print: ({ text }, { form }) => {
+    // iptables-save quotes a comment with `/` or a space, and all of kube-proxy's comments contain one.
+    // In iptables-restore input, kube-proxy omits the quotes around a single word, such as `shop/tea:http`.
+    const needsQuotes = form === 'save' || !bareText.test(text)
+    return `--comment ${needsQuotes ? forceQuotes(text) : text}`
+  },
   parse: ([option]) => (option?.negated === false ? { kind: 'comment', text: option.values[0] ?? '' } : undefined),
-  holds: () => true,
+  evaluate: () => true,
   describe: (match) => `"${match.text}"`,
 })

@@ -18,37 +18,36 @@ export interface StateMatch extends Omit<ConntrackStateMatch, 'kind'> {
 
 const plainStates = ['NEW', 'ESTABLISHED', 'RELATED', 'INVALID', 'UNTRACKED']
 
-export const conntrackState: MatchDefinition<ConntrackStateMatch> = defineStates('conntrack-state', 'conntrack', [
+export const conntrackState: MatchDefinition<ConntrackStateMatch> = defineStateMatch(
+  'conntrack-state',
+  'conntrack',
   '--ctstate',
-  ...plainStates,
-  'SNAT',
-  'DNAT',
-])
+  [...plainStates, 'SNAT', 'DNAT'],
+)
 
-export const state: MatchDefinition<StateMatch> = defineStates('state', 'state', ['--state', ...plainStates])
+export const state: MatchDefinition<StateMatch> = defineStateMatch('state', 'state', '--state', plainStates)
 
-/**
- * Builds the definition of one module. The tuple is the module's option name, followed by the states that it accepts.
- */
-function defineStates<K extends string>(
+function defineStateMatch<K extends string>(
   kind: K,
   module: string,
-  [name, ...known]: readonly [string, ...string[]],
+  optionName: string,
+  validStates: readonly string[],
 ): MatchDefinition<Omit<ConntrackStateMatch, 'kind'> & { readonly kind: K }> {
   return defineMatch({
     kind,
-    place: 'module',
+    syntax: 'module',
     modules: [module],
-    options: { [name]: 1 },
-    print: (match) => `${not(match.negated)}${name} ${match.states.join(',')}`,
+    options: { [optionName]: 1 },
+    print: (match) => `${not(match.negated)}${optionName} ${match.states.join(',')}`,
     parse: ([option, ...rest]) => {
       const states = option?.values[0]?.split(',') ?? []
-      if (option === undefined || rest.length > 0 || !states.every((one) => known.includes(one))) return undefined
+      if (option === undefined || rest.length > 0) return undefined
+      if (!states.every((stateName) => validStates.includes(stateName))) return undefined
       return option.negated ? { kind, negated: true, states } : { kind, states }
     },
-    holds: (match, packet) => {
-      const holds = match.states.some((one) => isInState(packet, one))
-      return holds !== (match.negated === true)
+    evaluate: (match, packet) => {
+      const isInAnyState = match.states.some((stateName) => isInState(packet, stateName))
+      return match.negated ? !isInAnyState : isInAnyState
     },
     describe: (match) => `connection is ${match.negated ? 'not ' : ''}${match.states.join(' or ')}`,
   })

@@ -30,7 +30,7 @@ export type MatchEvaluation = boolean | number | 'unknown'
 export interface MatchDefinition<M extends { readonly kind: string }> {
   readonly kind: M['kind']
   /** `header` for options that need no module (`-s`, `-p`), and `module` for matches loaded with `-m`. */
-  readonly place: 'header' | 'module'
+  readonly syntax: 'header' | 'module'
   /** The module names after `-m` that this definition parses. Empty for header matches. */
   readonly modules: readonly string[]
   /** The number of values that each option takes, by option name. */
@@ -40,7 +40,7 @@ export interface MatchDefinition<M extends { readonly kind: string }> {
   /** Builds the match from its options. Returns `undefined` if an option or value is not supported. */
   parse(options: readonly RuleOption[], module: string): M | undefined
   /** Evaluates the match against a simulated packet, including any negation. */
-  holds(match: M, packet: PacketState): MatchEvaluation
+  evaluate(match: M, packet: PacketState): MatchEvaluation
   /** Describes the condition in English, for traces. */
   describe(match: M): string
 }

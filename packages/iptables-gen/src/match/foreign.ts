@@ -35,7 +35,7 @@ const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
       states
         .toUpperCase()
         .split(',')
-        .some((one) => isInState(packet, one)),
+        .some((state) => isInState(packet, state)),
   ],
   ['conntrack --ctdir', ([direction = '']) => direction.toUpperCase() === 'ORIGINAL'],
   ['conntrack --ctorigdst', ([range], packet) => hasAddress(range, (packet.original ?? packet).destination)],
@@ -56,7 +56,7 @@ const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
     (args, packet) =>
       /--connlimit-(above|upto) 0\b/.test(args.join(' ')) ? undefined : isUnderLimit(args, packet, '--connlimit-above'),
   ],
-  ['recent', recentHolds],
+  ['recent', evaluateRecent],
   ['rpfilter', (args, packet) => presuming(packet, 'reverse-path', !args.includes('--invert'))],
   ['socket', (args, packet) => (args.includes('--transparent') ? presuming(packet, 'no-socket', false) : undefined)],
   ['policy', (args, packet) => presuming(packet, 'no-ipsec', valueAfter(args, '--pol') === 'none')],
@@ -67,7 +67,7 @@ const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
 ])
 
 /** Evaluates all options of a match against the packet. Returns `unknown` if they are not modelled. */
-export function foreignMatchHolds(module: string, args: readonly string[], packet: PacketState): MatchEvaluation {
+export function evaluateForeignMatch(module: string, args: readonly string[], packet: PacketState): MatchEvaluation {
   if (packet.connection !== 'NEW') return 'unknown'
   const moduleTest = moduleTests.get(module)
   if (moduleTest !== undefined) return moduleTest(args, packet) ?? 'unknown'
@@ -75,11 +75,14 @@ export function foreignMatchHolds(module: string, args: readonly string[], packe
   // Without a conntrack entry, these modules test only `--ctstate`, and never match if that option is absent.
   const lacksEntry = ['connmark', 'conntrack'].includes(module) && (packet.isUntracked || packet.isBeforeTracking)
   if (lacksEntry && !args.includes('--ctstate')) return false
-  const results = args.flatMap((arg, i) => {
-    if (!arg.startsWith('-') || (lacksEntry && arg !== '--ctstate')) return []
-    const holds = optionTests.get(`${module} ${arg}`)?.(args.slice(i + 1), packet)
-    return [holds === undefined ? undefined : holds !== (args[i - 1] === '!')]
-  })
+  const results: (boolean | undefined)[] = []
+  for (const [i, arg] of args.entries()) {
+    if (!arg.startsWith('-')) continue
+    if (lacksEntry && arg !== '--ctstate') continue
+    const result = optionTests.get(`${module} ${arg}`)?.(args.slice(i + 1), packet)
+    const isNegated = args[i - 1] === '!'
+    results.push(isNegated && result !== undefined ? !result : result)
+  }
   if (results.includes(false)) return false
   return results.length === 0 || results.includes(undefined) ? 'unknown' : true
 }
@@ -89,15 +92,17 @@ export function foreignMatchHolds(module: string, args: readonly string[], packe
  * named by `aboveOption` or a `!` inverts the test.
  */
 function isUnderLimit(args: readonly string[], packet: PacketState, aboveOption: string): boolean | undefined {
-  return presuming(packet, 'new-client', args.includes(aboveOption) === args.includes('!'))
+  const isInverted = args.includes(aboveOption) !== args.includes('!')
+  return presuming(packet, 'new-client', !isInverted)
 }
 
-function recentHolds(args: readonly string[], packet: PacketState): boolean | undefined {
+function evaluateRecent(args: readonly string[], packet: PacketState): boolean | undefined {
   const isNegated = args.includes('!')
   if (args.includes('--set')) return !isNegated
   const isListed = packet.machine.recentLists?.has(valueAfter(args, '--name') ?? 'DEFAULT') === true
   // A new client has at most one hit in a list, so it cannot reach a higher `--hitcount`.
-  return presuming(packet, 'new-client', (isListed && Number(valueAfter(args, '--hitcount') ?? 1) <= 1) !== isNegated)
+  const hasEnoughHits = isListed && Number(valueAfter(args, '--hitcount') ?? 1) <= 1
+  return presuming(packet, 'new-client', isNegated ? !hasEnoughHits : hasEnoughHits)
 }
 
 /**
@@ -105,9 +110,10 @@ function recentHolds(args: readonly string[], packet: PacketState): boolean | un
  * node is not local to any interface either.
  */
 function isLocalToInterface(args: readonly string[], packet: PacketState): boolean | undefined {
-  const [, not, side] = /^(! )?--(src|dst)-type LOCAL --limit-iface-(?:in|out)$/.exec(args.join(' ')) ?? []
-  if (side === undefined || hasAddressType(packet, side === 'src' ? 'source' : 'destination', 'LOCAL')) return undefined
-  return not !== undefined
+  const [, negation, side] = /^(! )?--(src|dst)-type LOCAL --limit-iface-(?:in|out)$/.exec(args.join(' ')) ?? []
+  if (side === undefined) return undefined
+  const isLocalToNode = hasAddressType(packet, side === 'src' ? 'source' : 'destination', 'LOCAL')
+  return isLocalToNode ? undefined : negation !== undefined
 }
 
 function hasPacketType(packet: PacketState, type: string): boolean | undefined {
@@ -137,6 +143,6 @@ function hasAddress(range: string | undefined, ip: Ip): boolean | undefined {
 }
 
 function hasMark(text: string, mark: number): boolean {
-  const [value, mask = -1] = text.split('/').map(Number)
+  const [value, mask = 0xffffffff] = text.split('/').map(Number)
   return (mark & mask) >>> 0 === value
 }

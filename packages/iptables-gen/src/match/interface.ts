@@ -22,14 +22,14 @@ export interface OutInterfaceMatch {
  */
 export const inInterface: MatchDefinition<InInterfaceMatch> = defineMatch<InInterfaceMatch>({
   kind: 'in-interface',
-  place: 'header',
+  syntax: 'header',
   modules: [],
   options: { '-i': 1 },
   print: (match) => `${not(match.negated)}-i ${match.name}`,
   parse: ([option]) => parseInterfaceOption('in-interface', option),
-  holds: (match, packet) => {
+  evaluate: (match, packet) => {
     const hasInput = packet.hook === 'PREROUTING' || packet.hook === 'INPUT' || packet.hook === 'FORWARD'
-    return interfaceHolds(match, hasInput ? packet.inInterface : '')
+    return evaluateInterface(match, hasInput ? packet.inInterface : '')
   },
   describe: (match) => `${match.negated ? 'not ' : ''}from interface ${match.name}`,
 })
@@ -37,23 +37,23 @@ export const inInterface: MatchDefinition<InInterfaceMatch> = defineMatch<InInte
 /** At hooks that have no output interface, the kernel compares `-o` with an empty name. */
 export const outInterface: MatchDefinition<OutInterfaceMatch> = defineMatch<OutInterfaceMatch>({
   kind: 'out-interface',
-  place: 'header',
+  syntax: 'header',
   modules: [],
   options: { '-o': 1 },
   print: (match) => `${not(match.negated)}-o ${match.name}`,
   parse: ([option]) => parseInterfaceOption('out-interface', option),
-  holds: (match, packet) => {
+  evaluate: (match, packet) => {
     const hasOutput = packet.hook === 'OUTPUT' || packet.hook === 'POSTROUTING' || packet.hook === 'FORWARD'
-    return interfaceHolds(match, hasOutput ? packet.outInterface : '')
+    return evaluateInterface(match, hasOutput ? packet.outInterface : '')
   },
   describe: (match) => `${match.negated ? 'not ' : ''}to interface ${match.name}`,
 })
 
-function interfaceHolds(match: InInterfaceMatch | OutInterfaceMatch, name: string | undefined): MatchEvaluation {
+function evaluateInterface(match: InInterfaceMatch | OutInterfaceMatch, name: string | undefined): MatchEvaluation {
   if (name === undefined) return 'unknown'
   const isPrefix = match.name.endsWith('+')
   const matches = isPrefix ? name.startsWith(match.name.slice(0, -1)) : name === match.name
-  return matches !== (match.negated === true)
+  return match.negated ? !matches : matches
 }
 
 function parseInterfaceOption<K extends 'in-interface' | 'out-interface'>(

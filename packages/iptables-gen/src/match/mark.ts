@@ -12,7 +12,7 @@ export interface MarkMatch {
 
 export const mark: MatchDefinition<MarkMatch> = defineMatch<MarkMatch>({
   kind: 'mark',
-  place: 'module',
+  syntax: 'module',
   modules: ['mark'],
   options: { '--mark': 1 },
   print: (match, { form }) => {
@@ -25,7 +25,10 @@ export const mark: MatchDefinition<MarkMatch> = defineMatch<MarkMatch>({
     if (parsed === undefined) return undefined
     return option?.negated ? { kind: 'mark', negated: true, ...parsed } : { kind: 'mark', ...parsed }
   },
-  holds: (match, packet) => ((packet.mark & match.mask) >>> 0 === match.value) !== (match.negated === true),
+  evaluate: (match, packet) => {
+    const isEqual = (packet.mark & match.mask) >>> 0 === match.value
+    return match.negated ? !isEqual : isEqual
+  },
   describe: (match) => `mark ${match.negated ? 'is not' : 'is'} ${printMark(match.value, match.mask)}`,
 })
 

@@ -14,6 +14,7 @@ export interface MultiportMatch {
 }
 
 const optionOf = { source: '--sports', destination: '--dports', either: '--ports' } as const
+const descriptionOf = { source: 'source port', destination: 'port', either: 'a port' } as const
 const sideOf: { readonly [option: string]: MultiportMatch['of'] } = {
   '--sports': 'source',
   '--source-ports': 'source',
@@ -25,7 +26,7 @@ const sideOf: { readonly [option: string]: MultiportMatch['of'] } = {
 /** `-m multiport [!] --dports 80,8000:8080`. */
 export const multiport: MatchDefinition<MultiportMatch> = defineMatch<MultiportMatch>({
   kind: 'multiport',
-  place: 'module',
+  syntax: 'module',
   modules: ['multiport'],
   options: Object.fromEntries(Object.keys(sideOf).map((name) => [name, 1])),
   print: ({ of, negated, ranges }) => `${not(negated)}${optionOf[of]} ${printRanges(ranges)}`,
@@ -37,18 +38,18 @@ export const multiport: MatchDefinition<MultiportMatch> = defineMatch<MultiportM
     if (validRanges.length < ranges.length) return undefined
     return { kind: 'multiport', of, ...(option.negated ? { negated: true } : {}), ranges: validRanges }
   },
-  holds: ({ of, negated, ranges }, packet) => {
+  evaluate: ({ of, negated, ranges }, packet) => {
     const port = packet.destinationPort
-    // Each entry is false for a port that the match does not test, and `undefined` if the packet's port is unknown.
-    const results = ranges.flatMap(([first, last]) => [
-      of !== 'destination' && hasSourcePortIn(packet, first, last),
-      of !== 'source' && (port === undefined ? undefined : port >= first && port <= last),
-    ])
+    // One result for each range and tested port. It is `undefined` if the packet's port is unknown.
+    const results: (boolean | undefined)[] = []
+    for (const [first, last] of ranges) {
+      if (of !== 'destination') results.push(hasSourcePortIn(packet, first, last))
+      if (of !== 'source') results.push(port === undefined ? undefined : port >= first && port <= last)
+    }
     if (results.includes(true)) return negated !== true
     return results.includes(undefined) ? 'unknown' : negated === true
   },
-  describe: ({ of, negated, ranges }) =>
-    `${of === 'either' ? 'a port' : of === 'source' ? 'source port' : 'port'} ${negated ? 'not ' : ''}in ${printRanges(ranges)}`,
+  describe: ({ of, negated, ranges }) => `${descriptionOf[of]} ${negated ? 'not ' : ''}in ${printRanges(ranges)}`,
 })
 
 function printRanges(ranges: MultiportMatch['ranges']): string {

@@ -11,12 +11,12 @@ export interface NfacctMatch {
 
 export const nfacct: MatchDefinition<NfacctMatch> = defineMatch<NfacctMatch>({
   kind: 'nfacct',
-  place: 'module',
+  syntax: 'module',
   modules: ['nfacct'],
   options: { '--nfacct-name': 1 },
   // iptables-save 1.8.9 prints two spaces before the name.
   print: (match, { form }) => `--nfacct-name ${form === 'save' ? ' ' : ''}${quoteArgument(match.name)}`,
   parse: ([option]) => (option?.values[0] ? { kind: 'nfacct', name: option.values[0] } : undefined),
-  holds: () => true,
+  evaluate: () => true,
   describe: (match) => `counted in ${match.name}`,
 })

@@ -3,7 +3,7 @@
 
 import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition } from './define.ts'
-import { foreignMatchHolds } from './foreign.ts'
+import { evaluateForeignMatch } from './foreign.ts'
 
 /**
  * The arguments of an unsupported match, without `-m NAME`. `module` is empty for an option that needs no module, such
@@ -18,11 +18,11 @@ export interface OpaqueMatch {
 /** The definition for every match that no other definition can parse. */
 export const opaque: MatchDefinition<OpaqueMatch> = defineMatch<OpaqueMatch>({
   kind: 'opaque',
-  place: 'module',
+  syntax: 'module',
   modules: [],
   options: {},
   print: (match) => match.words.map(quoteArgument).join(' '),
   parse: () => undefined,
-  holds: (match, packet) => foreignMatchHolds(match.module, match.words, packet),
+  evaluate: (match, packet) => evaluateForeignMatch(match.module, match.words, packet),
   describe: (match) => `unknown match ${match.module === '' ? '' : `${match.module} `}${match.words.join(' ')}`.trim(),
 })

@@ -12,7 +12,7 @@ export interface PhysdevMatch {
 
 export const physdev: MatchDefinition<PhysdevMatch> = defineMatch<PhysdevMatch>({
   kind: 'physdev',
-  place: 'module',
+  syntax: 'module',
   modules: ['physdev'],
   options: {
     '--physdev-in': 1,
@@ -26,6 +26,6 @@ export const physdev: MatchDefinition<PhysdevMatch> = defineMatch<PhysdevMatch>(
       .map(({ name, negated, values }) => `${not(negated)}${[name, ...values].map(quoteArgument).join(' ')}`)
       .join(' '),
   parse: (options) => ({ kind: 'physdev', options }),
-  holds: () => 'unknown',
+  evaluate: () => 'unknown',
   describe: (match) => `bridge port (${match.options.map((option) => option.name).join(' ')})`,
 })

@@ -22,7 +22,7 @@ export interface PortsMatch {
 /** `-m tcp|udp|sctp [--sport …] [--dport …]`. */
 export const ports: MatchDefinition<PortsMatch> = defineMatch<PortsMatch>({
   kind: 'ports',
-  place: 'module',
+  syntax: 'module',
   modules: ['tcp', 'udp', 'sctp'],
   options: { '--sport': 1, '--dport': 1, '--source-port': 1, '--destination-port': 1 },
   print: ({ source, destination }) => {
@@ -40,10 +40,10 @@ export const ports: MatchDefinition<PortsMatch> = defineMatch<PortsMatch>({
     }
     return match
   },
-  holds: (match, packet) => {
+  evaluate: (match, packet) => {
     if (packet.protocol !== match.protocol) return false
-    const bySource = sourceHolds(match.source, packet)
-    const byDestination = rangeHolds(match.destination, packet.destinationPort)
+    const bySource = evaluateSourcePort(match.source, packet)
+    const byDestination = evaluatePortRange(match.destination, packet.destinationPort)
     if (bySource === false || byDestination === false) return false
     return bySource === true && byDestination === true ? true : 'unknown'
   },
@@ -56,16 +56,18 @@ export const ports: MatchDefinition<PortsMatch> = defineMatch<PortsMatch>({
       .join(', '),
 })
 
-function sourceHolds(range: PortRange | undefined, packet: PacketState): boolean | 'unknown' {
+function evaluateSourcePort(range: PortRange | undefined, packet: PacketState): boolean | 'unknown' {
   if (range === undefined) return true
-  const isIn = hasSourcePortIn(packet, range.first, range.last)
-  return isIn === undefined ? 'unknown' : isIn !== (range.negated === true)
+  const isInRange = hasSourcePortIn(packet, range.first, range.last)
+  if (isInRange === undefined) return 'unknown'
+  return range.negated ? !isInRange : isInRange
 }
 
-function rangeHolds(range: PortRange | undefined, port: number | undefined): boolean | 'unknown' {
+function evaluatePortRange(range: PortRange | undefined, port: number | undefined): boolean | 'unknown' {
   if (range === undefined) return true
   if (port === undefined) return 'unknown'
-  return (port >= range.first && port <= range.last) !== (range.negated === true)
+  const isInRange = port >= range.first && port <= range.last
+  return range.negated ? !isInRange : isInRange
 }
 
 function printRange(option: string, { negated, first, last }: PortRange): string {
@@ -79,7 +81,9 @@ function describeRange(range: PortRange): string {
 function parseRange(option: RuleOption): PortRange | undefined {
   const match = /^([0-9]{0,5})(?::([0-9]{0,5}))?$/.exec(option.values[0] ?? '')
   if (match === null || option.values[0] === '') return undefined
-  const first = Number(match[1] === '' ? 0 : match[1])
-  const last = match[2] === undefined ? first : Number(match[2] === '' ? 65535 : match[2])
+  // In `FIRST:LAST`, either end may be omitted.
+  const [, firstText, lastText] = match
+  const first = Number(firstText || 0)
+  const last = lastText === undefined ? first : Number(lastText || 65535)
   return option.negated ? { first, last, negated: true } : { first, last }
 }

@@ -11,7 +11,7 @@ export interface ProtocolMatch {
 
 export const protocol: MatchDefinition<ProtocolMatch> = defineMatch<ProtocolMatch>({
   kind: 'protocol',
-  place: 'header',
+  syntax: 'header',
   modules: [],
   options: { '-p': 1 },
   print: (match) => `${not(match.negated)}-p ${match.protocol}`,
@@ -20,8 +20,11 @@ export const protocol: MatchDefinition<ProtocolMatch> = defineMatch<ProtocolMatc
     if (name === undefined) return undefined
     return option?.negated ? { kind: 'protocol', negated: true, protocol: name } : { kind: 'protocol', protocol: name }
   },
-  holds: (match, packet) =>
-    ['all', nameOf(packet.protocol)].includes(nameOf(match.protocol)) !== (match.negated === true),
+  evaluate: (match, packet) => {
+    const name = canonicalName(match.protocol)
+    const matches = name === 'all' || name === canonicalName(packet.protocol)
+    return match.negated ? !matches : matches
+  },
   describe: (match) => `${match.negated ? 'not ' : ''}${match.protocol}`,
 })
 
@@ -38,6 +41,6 @@ const aliases: ReadonlyMap<string, string> = new Map(
   }),
 )
 
-function nameOf(text: string): string {
+function canonicalName(text: string): string {
   return aliases.get(text) ?? text
 }

@@ -25,7 +25,7 @@ const masks: { readonly [family: number]: string } = {
  */
 export const recent: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
   kind: 'recent',
-  place: 'module',
+  syntax: 'module',
   modules: ['recent'],
   options: { '--name': 1, '--set': 0, '--rcheck': 0, '--seconds': 1, '--reap': 0, '--mask': 1, '--rsource': 0 },
   print: ({ name, action, seconds, reaps }, { form, family }) => {
@@ -38,8 +38,9 @@ export const recent: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
     const has = (name: string): boolean => options.some((option) => option.name === name)
     const mask = value('--mask')
     const hasFullMask = mask === undefined || Object.values(masks).includes(mask)
-    const isSupported = options.every((option) => !option.negated) && hasFullMask && has('--set') !== has('--rcheck')
-    if (!isSupported) return undefined
+    const hasOneAction = has('--set') !== has('--rcheck')
+    if (options.some((option) => option.negated)) return undefined
+    if (!hasFullMask || !hasOneAction) return undefined
     const seconds = value('--seconds')
     return {
       kind: 'recent',
@@ -50,7 +51,7 @@ export const recent: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
     }
   },
   // `--set` always matches. For `--rcheck`, `recentLists` names the lists that contain the packet's source.
-  holds: (match, packet) => match.action === 'set' || packet.machine.recentLists?.has(match.name) === true,
+  evaluate: (match, packet) => match.action === 'set' || packet.machine.recentLists?.has(match.name) === true,
   describe: (match) =>
     match.action === 'set'
       ? `remembers the source in ${match.name}`

@@ -99,7 +99,7 @@ describe('every match', () => {
     expect(printSaveRule(read(save), 4)).toBe(save)
     expect(printSaveRule(read(printRestoreRule(rule, 4)), 4)).toBe(save)
     const match = rule.matches[0] as Match
-    expect(matchDefinition(match).holds(match, state)).toBe(holds)
+    expect(matchDefinition(match).evaluate(match, state)).toBe(holds)
     expect(matchDefinition(match).describe(match).length).toBeGreaterThanOrEqual(0)
   })
 

@@ -65,7 +65,7 @@ const byKind = new Map(matches.map((definition) => [definition.kind, definition]
 const byModule = new Map(matches.flatMap((definition) => definition.modules.map((name) => [name, definition] as const)))
 const byHeaderOption = new Map(
   matches
-    .filter((definition) => definition.place === 'header')
+    .filter((definition) => definition.syntax === 'header')
     .flatMap((definition) => Object.keys(definition.options).map((name) => [name, definition] as const)),
 )
 

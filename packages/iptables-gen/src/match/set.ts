@@ -2,7 +2,7 @@
 // include the sets' contents, so the simulator follows both branches unless `Machine.ipSets` provides them.
 
 import { contains } from '@kubewire/kube-model'
-import type { PacketState } from '../packet.ts'
+import type { IpSetMember, PacketState } from '../packet.ts'
 import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition, type MatchEvaluation, not } from './define.ts'
 
@@ -17,7 +17,7 @@ export interface SetMatch {
 
 export const set: MatchDefinition<SetMatch> = defineMatch<SetMatch>({
   kind: 'set',
-  place: 'module',
+  syntax: 'module',
   modules: ['set'],
   options: { '--match-set': 2 },
   print: (match) => `${not(match.negated)}--match-set ${quoteArgument(match.name)} ${quoteArgument(match.directions)}`,
@@ -26,7 +26,7 @@ export const set: MatchDefinition<SetMatch> = defineMatch<SetMatch>({
     if (option === undefined || name === undefined || directions === undefined || rest.length > 0) return undefined
     return option.negated ? { kind: 'set', negated: true, name, directions } : { kind: 'set', name, directions }
   },
-  holds: setHolds,
+  evaluate: evaluateSet,
   describe: (match) => `${match.negated ? 'not ' : ''}in set ${match.name}`,
 })
 
@@ -35,20 +35,29 @@ export const set: MatchDefinition<SetMatch> = defineMatch<SetMatch>({
  * and matches if all its parts do. The result is `unknown` if the members were not provided, or if it depends on a part
  * that cannot be evaluated (`undefined`).
  */
-function setHolds(match: SetMatch, packet: PacketState): MatchEvaluation {
+function evaluateSet(match: SetMatch, packet: PacketState): MatchEvaluation {
   const directions = match.directions.split(',')
-  const members = packet.machine.ipSets?.get(match.name)?.map((member) =>
-    member.map((part, i) => {
-      if (directions[i] === undefined) return false
-      const [ip, port] =
-        directions[i] === 'src' ? [packet.source, packet.sourcePort] : [packet.destination, packet.destinationPort]
-      if (!('port' in part))
-        return directions[i] === 'dst' && packet.isDestinationUnknown ? undefined : contains(part, ip)
-      return port === undefined
-        ? undefined
-        : port === part.port && (part.protocol ?? packet.protocol) === packet.protocol
-    }),
-  )
-  if (members?.some((parts) => parts.every(Boolean))) return match.negated !== true
-  return members?.every((parts) => parts.includes(false)) ? match.negated === true : 'unknown'
+  const members = packet.machine.ipSets?.get(match.name)
+  if (members === undefined) return 'unknown'
+  const resultsByMember = members.map((member) => member.map((part, i) => matchesPart(part, directions[i], packet)))
+  const isInSet = resultsByMember.some((results) => results.every(Boolean))
+  if (isInSet) return !match.negated
+  const isOutsideSet = resultsByMember.every((results) => results.includes(false))
+  return isOutsideSet ? match.negated === true : 'unknown'
+}
+
+function matchesPart(
+  part: IpSetMember[number],
+  direction: string | undefined,
+  packet: PacketState,
+): boolean | undefined {
+  if (direction === undefined) return false
+  if ('port' in part) {
+    const port = direction === 'src' ? packet.sourcePort : packet.destinationPort
+    if (port === undefined) return undefined
+    const matchesProtocol = part.protocol === undefined || part.protocol === packet.protocol
+    return port === part.port && matchesProtocol
+  }
+  if (direction === 'dst' && packet.isDestinationUnknown) return undefined
+  return contains(part, direction === 'src' ? packet.source : packet.destination)
 }

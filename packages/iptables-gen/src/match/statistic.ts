@@ -9,33 +9,38 @@ export interface StatisticMatch {
   readonly probability: number
 }
 
-const steps = 0x80000000
+const kernelSteps = 2 ** 31
 
 // Precomputed text of 1/n, the probability of picking one of n endpoints, because `toFixed` is slow.
 const reciprocalTexts: readonly string[] = Array.from({ length: 33 }, (_, n) => (1 / n).toFixed(10))
 
-function printProbability(probability: number): string {
+function printRestoreProbability(probability: number): string {
   const n = Math.round(1 / probability)
-  return (1 / n === probability ? reciprocalTexts[n] : undefined) ?? probability.toFixed(10)
+  const precomputed = 1 / n === probability ? reciprocalTexts[n] : undefined
+  return precomputed ?? probability.toFixed(10)
+}
+
+function printSaveProbability(probability: number): string {
+  return (Math.round(probability * kernelSteps) / kernelSteps).toFixed(11)
 }
 
 /** The simulator draws no random number. It follows both branches, each with its probability. */
 export const statistic: MatchDefinition<StatisticMatch> = defineMatch<StatisticMatch>({
   kind: 'statistic',
-  place: 'module',
+  syntax: 'module',
   modules: ['statistic'],
   options: { '--mode': 1, '--probability': 1 },
-  print: ({ probability }, { form }) =>
-    `--mode random --probability ${
-      form === 'restore' ? printProbability(probability) : (Math.round(probability * steps) / steps).toFixed(11)
-    }`,
+  print: ({ probability }, { form }) => {
+    const text = form === 'restore' ? printRestoreProbability(probability) : printSaveProbability(probability)
+    return `--mode random --probability ${text}`
+  },
   parse: (options) => {
     const mode = options.find((option) => option.name === '--mode')?.values[0]
     const probability = options.find((option) => option.name === '--probability')
-    const value = Number(probability?.values[0] ?? Number.NaN)
-    if (mode !== 'random' || probability?.negated !== false || !(value >= 0 && value <= 1)) return undefined
-    return { kind: 'statistic', probability: value }
+    if (mode !== 'random' || probability === undefined || probability.negated) return undefined
+    const value = Number(probability.values[0])
+    return value >= 0 && value <= 1 ? { kind: 'statistic', probability: value } : undefined
   },
-  holds: (match) => match.probability,
+  evaluate: (match) => match.probability,
   describe: (match) => `picked at random with probability ${match.probability.toFixed(4)}`,
 })

@@ -10,7 +10,14 @@ import { oncePer } from '../once-per.ts'
 import { type BuiltRuleset, changedPorts, type PortsChange } from '../proxy/build-ruleset.ts'
 import type { ProxyOptions } from '../proxy/options.ts'
 import type { PortView } from '../proxy/sections/section.ts'
-import type { AnyElement, ElementChange, NewParts, NftChanges, NftContainer } from './changes.ts'
+import {
+  type AnyElement,
+  type ElementChange,
+  isEndpointMap,
+  type NewParts,
+  type NftChanges,
+  type NftContainer,
+} from './changes.ts'
 import { diffElements } from './diff-tables.ts'
 import { flatLayout } from './flat-layout.ts'
 import { kubeProxyLayout } from './kube-proxy-layout.ts'
@@ -19,7 +26,7 @@ import type { NftOptions } from './nft-options.ts'
 import { printNftElement } from './print-rule.ts'
 import { sharedMembers } from './service-chains.ts'
 import { type ContentChange, SharedContent } from './shared-content.ts'
-import type { NftChain, NftEndpointMap, NftMap, NftSet, NftTable } from './table.ts'
+import type { NftChain, NftMap, NftSet, NftTable } from './table.ts'
 
 /** An nftables table that also exposes its shared and per-port parts, so that it can be loaded incrementally. */
 export interface BuiltNftTable extends NftTable {
@@ -46,26 +53,44 @@ export interface NftTableBuilder {
   prepare(): void
 }
 
+/** The inputs and result of one build. */
+interface Build {
+  readonly built: BuiltRuleset
+  readonly options: NftOptions
+  readonly table: NftTable
+}
+
+/** The previous table of a builder, and the changes since then. */
+interface TableLink {
+  readonly from: NftTable
+  readonly changes: NftChanges
+}
+
 /** Creates an incremental table builder with empty caches. For a single table, use `buildNftTable`. */
 export function createNftTableBuilder(): NftTableBuilder {
-  // The inputs and result of the previous build.
-  let known: { readonly built: BuiltRuleset; readonly options: NftOptions; readonly table: NftTable } | undefined
+  let lastBuild: Build | undefined
   // Records which ports need each element of the shared sets and maps. It is created when first needed, and then
   // updated by each build.
   let content: SharedContent | undefined
-  const prepare = ({ built, options }: NonNullable<typeof known>): SharedContent => {
+  const sharedContentOf = ({ built, options }: Build): SharedContent => {
     content ??= new SharedContent(built.ports, (port) => layoutOf(options).elementGroups(port, options))
     return content
   }
   return {
-    prepare: () => void (known && prepare(known)),
+    prepare() {
+      if (lastBuild !== undefined) sharedContentOf(lastBuild)
+    },
     build(built, options) {
-      // With different options nothing can be reused, so the table is built as if it were the first.
-      const before = known !== undefined && deepEqual(known.options, options) ? known : undefined
-      const changes = before && computeTableChanges(changedPorts(before.built, built), prepare(before), options)
-      if (before === undefined) content = undefined
-      const table = tableOf(() => built.ports, options, before && changes && { from: before.table, changes })
-      known = { built, options, table }
+      let link: TableLink | undefined
+      if (lastBuild !== undefined && deepEqual(lastBuild.options, options)) {
+        const changes = computeTableChanges(changedPorts(lastBuild.built, built), sharedContentOf(lastBuild), options)
+        link = { from: lastBuild.table, changes }
+      } else {
+        // With different options nothing can be reused, so the table is built as if it were the first.
+        content = undefined
+      }
+      const table = tableOf(() => built.ports, options, link)
+      lastBuild = { built, options, table }
       return table
     },
   }
@@ -98,12 +123,8 @@ export function createCachingTableBuilder(options: NftOptions): (ports: readonly
   return (ports) => withOwnParts(buildSharedPart(ports, options, layout, membersOf), ports, options, layout)
 }
 
-/** Creates a table whose contents are computed lazily. `link` is the previous table and the changes since then. */
-function tableOf(
-  portsOf: () => readonly PortView[],
-  options: NftOptions,
-  link?: { readonly from: NftTable; readonly changes: NftChanges },
-): BuiltNftTable {
+/** Creates a table whose contents are computed lazily. */
+function tableOf(portsOf: () => readonly PortView[], options: NftOptions, link?: TableLink): BuiltNftTable {
   // These are computed on first access and held weakly, so they can be garbage-collected when no caller uses them.
   const sharedPart = weakMemo(() => buildSharedPart(portsOf(), options))
   const fullTable = weakMemo(() => withOwnParts(sharedPart(), portsOf(), options))
@@ -130,7 +151,7 @@ function tableOf(
     get lots() {
       return portsOf()
         .filter(layoutOf(options).hasOwnParts)
-        .map((port) => ownPartsOf([port], options))
+        .map((port) => lazyOwnParts([port], options))
     },
     changesSince: (before) => (from?.deref() === before ? changes : undefined),
   }
@@ -138,12 +159,12 @@ function tableOf(
 
 /** Memoizes `make` with a weak reference, and calls it again if the value has been garbage-collected. */
 function weakMemo<T extends object>(make: () => T): () => T {
-  let made: WeakRef<T> | undefined
+  let reference: WeakRef<T> | undefined
   return () => {
-    const known = made?.deref()
-    if (known !== undefined) return known
+    const cached = reference?.deref()
+    if (cached !== undefined) return cached
     const value = make()
-    made = new WeakRef(value)
+    reference = new WeakRef(value)
     return value
   }
 }
@@ -165,18 +186,21 @@ function buildSharedPart(
   const content = new Map<string, AnyElement[]>()
   for (const group of groups.values()) byContainer(group.entries(), content)
   for (const port of ports) byContainer(membersOf(port), content)
-  const containers = layout.containers(options).map((one) => {
-    const elements = content.get(one.name) ?? one.elements
-    return { ...one, elements: one.kind === 'set' ? [...new Set(elements)].sort() : elements } as NftContainer
+  const containers = layout.containers(options).map((container) => {
+    const elements = content.get(container.name) ?? container.elements
+    return {
+      ...container,
+      elements: container.kind === 'set' ? [...new Set(elements)].sort() : elements,
+    } as NftContainer
   })
   return {
     family: options.family,
     chains: byName(layout.chains(options)),
-    sets: byName(containers.filter((one) => one.kind === 'set')),
-    // Only endpoint maps have a `protocol`. They exist in the `flat` layout, an alternative to kube-proxy's chains per
-    // Service. The other maps are verdict maps.
-    maps: byName(containers.filter((one): one is NftMap => one.kind === 'map' && !('protocol' in one))),
-    endpointMaps: byName(containers.filter((one): one is NftEndpointMap => 'protocol' in one)),
+    sets: byName(containers.filter((container) => container.kind === 'set')),
+    maps: byName(
+      containers.filter((container): container is NftMap => container.kind === 'map' && !isEndpointMap(container)),
+    ),
+    endpointMaps: byName(containers.filter(isEndpointMap)),
   }
 }
 
@@ -195,30 +219,31 @@ function byContainer(
 
 /** Adds each port's own chains and affinity sets to the shared part of the table. */
 function withOwnParts(
-  frame: NftTable,
+  sharedPart: NftTable,
   ports: readonly PortView[],
   options: NftOptions,
   layout?: TableLayout,
 ): NftTable {
-  const { chains, sets } = ownPartsOf(ports, options, layout)()
+  const { chains, sets } = buildOwnParts(ports, options, layout)
   return {
-    ...frame,
-    chains: byName([...frame.chains.values(), ...chains]),
-    sets: byName([...frame.sets.values(), ...sets]),
+    ...sharedPart,
+    chains: byName([...sharedPart.chains.values(), ...chains]),
+    sets: byName([...sharedPart.sets.values(), ...sets]),
   }
 }
 
 function byName<T extends { readonly name: string }>(list: readonly T[]): ReadonlyMap<string, T> {
-  return new Map(list.map((one) => [one.name, one]))
+  return new Map(list.map((item) => [item.name, item]))
 }
 
-/** Returns a function that generates the chains and sets that belong to these ports alone. */
-function ownPartsOf(ports: readonly PortView[], options: NftOptions, layout = layoutOf(options)): () => NewParts {
-  return () => {
-    const { hasOwnParts, ownParts } = layout
-    const parts = ports.filter(hasOwnParts).map((port) => ownParts(port, options))
-    return { chains: parts.flatMap((part) => part.chains), sets: parts.flatMap((part) => part.sets) }
-  }
+/** Generates the chains and sets that belong to these ports alone. */
+function buildOwnParts(ports: readonly PortView[], options: NftOptions, layout = layoutOf(options)): NewParts {
+  const parts = ports.filter(layout.hasOwnParts).map((port) => layout.ownParts(port, options))
+  return { chains: parts.flatMap((part) => part.chains), sets: parts.flatMap((part) => part.sets) }
+}
+
+function lazyOwnParts(ports: readonly PortView[], options: NftOptions): () => NewParts {
+  return () => buildOwnParts(ports, options)
 }
 
 // Computes the table changes for the changed Services. Chains and affinity sets belong to a single port, so each
@@ -238,20 +263,22 @@ function computeTableChanges(
   for (const { before, after } of services) {
     // A new Service has nothing to compare with, so its chains are generated only when they are printed.
     if (before.length === 0) {
-      if (after.some(layoutOf(options).hasOwnParts)) fresh.push(ownPartsOf(after, options))
+      if (after.some(layoutOf(options).hasOwnParts)) fresh.push(lazyOwnParts(after, options))
       continue
     }
-    const [was, now] = [ownPartsOf(before, options)(), ownPartsOf(after, options)()]
-    const [oldChains, oldSets] = [new Map(byName(was.chains)), new Map(byName(was.sets))]
+    const oldParts = buildOwnParts(before, options)
+    const newParts = buildOwnParts(after, options)
+    const oldChains = new Map(byName(oldParts.chains))
+    const oldSets = new Map(byName(oldParts.sets))
     let hasChangedChain = false
-    for (const chain of now.chains) {
+    for (const chain of newParts.chains) {
       const old = oldChains.get(chain.name)
       oldChains.delete(chain.name)
       if (old !== undefined && deepEqual(old, chain)) continue
       draft.chains.push({ chain, isNew: old === undefined })
       hasChangedChain = true
     }
-    for (const set of now.sets) {
+    for (const set of newParts.sets) {
       // A transaction also declares the sets that its rules refer to. So if a chain has changed, all the Service's sets
       // are included, even unchanged ones.
       if (hasChangedChain || !deepEqual(oldSets.get(set.name), set)) draft.containers.set(set.name, set)
@@ -262,8 +289,8 @@ function computeTableChanges(
     draft.removedSets.push(...oldSets.keys())
   }
   const changed = content.replace(
-    services.flatMap((one) => one.before),
-    services.flatMap((one) => one.after),
+    services.flatMap((service) => service.before),
+    services.flatMap((service) => service.after),
   )
   return {
     isNewTable: false,
@@ -279,7 +306,11 @@ function elementChanges(change: ContentChange, options: NftOptions): readonly El
   return layoutOf(options)
     .containers(options)
     .filter(({ name }) => before.has(name) || after.has(name))
-    .flatMap((one) =>
-      diffElements(one, before.get(one.name)?.map(printNftElement), after.get(one.name)?.map(printNftElement)),
+    .flatMap((container) =>
+      diffElements(
+        container,
+        before.get(container.name)?.map(printNftElement),
+        after.get(container.name)?.map(printNftElement),
+      ),
     )
 }

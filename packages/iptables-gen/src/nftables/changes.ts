@@ -9,6 +9,11 @@ export type NftContainer = NftSet | NftMap | NftEndpointMap
 /** An element of a set or a map. */
 export type AnyElement = NftContainer['elements'][number]
 
+/** Reports whether a container is a map from slot numbers to endpoints, which only the `flat` layout has. */
+export function isEndpointMap(container: NftContainer): container is NftEndpointMap {
+  return 'protocol' in container
+}
+
 /** Returns all sets and maps of a table, by name. */
 export function containersOf({ sets, maps, endpointMaps }: NftTable): ReadonlyMap<string, NftContainer> {
   return new Map<string, NftContainer>([...sets, ...maps, ...(endpointMaps ?? [])])

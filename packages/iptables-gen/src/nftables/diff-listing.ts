@@ -7,7 +7,7 @@ import { containersOf } from './changes.ts'
 import { containersFor, diffElements, diffNftTables } from './diff-tables.ts'
 import { type ListedSet, type ListedTable, listDefinition, listNftChain } from './list-table.ts'
 import { printNftElement } from './print-rule.ts'
-import type { NftTable } from './table.ts'
+import type { NftChain, NftTable } from './table.ts'
 
 /**
  * Returns the changes that turn the listed table into `wanted`. Returns `undefined` if a base chain, set or map exists
@@ -21,9 +21,9 @@ export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChange
   )
   const containers = containersOf(wanted)
   // The sets and maps that must be declared, because they are missing or have a different timeout.
-  const toDeclare = [...containers.values()].filter((one) => {
-    const known = listedAs(listed, one)
-    return known === undefined || known.timeout !== listDefinition(one, family).timeout
+  const toDeclare = [...containers.values()].filter((container) => {
+    const installed = findListed(listed, container)
+    return installed === undefined || installed.timeout !== listDefinition(container, family).timeout
   })
   return {
     isNewTable: false,
@@ -32,15 +32,21 @@ export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChange
     chains: chains.map((chain) => ({ chain, isNew: listed.chains[chain.name] === undefined })),
     // Sets with a timeout are session affinity sets, which traffic fills, so their elements are not compared.
     elements: [...containers.values()]
-      .filter((one) => !('timeoutSeconds' in one))
-      .flatMap((one) => diffElements(one, listedAs(listed, one)?.elements, one.elements.map(printNftElement).sort())),
+      .filter((container) => !('timeoutSeconds' in container))
+      .flatMap((container) =>
+        diffElements(
+          container,
+          findListed(listed, container)?.elements,
+          container.elements.map(printNftElement).sort(),
+        ),
+      ),
     removedChains: Object.keys(listed.chains).filter((name) => !wanted.chains.has(name)),
     removedSets: Object.keys(listed.sets).filter((name) => !containers.has(name)),
     removedMaps: Object.keys(listed.maps).filter((name) => !containers.has(name)),
   }
 }
 
-function listedAs(listed: ListedTable, { kind, name }: NftContainer): ListedSet | undefined {
+function findListed(listed: ListedTable, { kind, name }: NftContainer): ListedSet | undefined {
   return (kind === 'set' ? listed.sets : listed.maps)[name]
 }
 
@@ -60,11 +66,12 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
   if (listed === undefined) return [certainDifference('the table is missing')]
   const changes = diffNftListing(listed, wanted)
   if (changes === undefined) return [textualDifference('a chain, set or map has a different type')]
-  const differencesOf = (one: NftContainer): readonly NftFault[] => {
-    const known = listedAs(listed, one)
-    if (known === undefined) return [certainDifference(`${one.kind} ${one.name} is missing`)]
-    const isSame = one.kind === 'map' || known.timeout === listDefinition(one, wanted.family).timeout
-    return isSame ? [] : [textualDifference(`set ${one.name} has a different timeout`)]
+  const differencesOf = (container: NftContainer): readonly NftFault[] => {
+    const installed = findListed(listed, container)
+    if (installed === undefined) return [certainDifference(`${container.kind} ${container.name} is missing`)]
+    const hasSameTimeout =
+      container.kind === 'map' || installed.timeout === listDefinition(container, wanted.family).timeout
+    return hasSameTimeout ? [] : [textualDifference(`set ${container.name} has a different timeout`)]
   }
   return [
     ...changes.chains.map(({ chain: { name }, isNew }) =>
@@ -82,10 +89,8 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
 }
 
 /** Returns the changes that create a table from scratch. The chains of each Service port are generated lazily. */
-export function diffFromNothing({ frame, lots }: BuiltNftTable): NftChanges {
-  // `frame` is the part that all ports share. `lots` has a function for each port with chains of its own, which
-  // generates them.
-  return { ...diffNftTables(undefined, frame), fresh: lots }
+export function diffFromNothing({ frame: sharedPart, lots: partsOfPorts }: BuiltNftTable): NftChanges {
+  return { ...diffNftTables(undefined, sharedPart), fresh: partsOfPorts }
 }
 
 /**
@@ -93,22 +98,22 @@ export function diffFromNothing({ frame, lots }: BuiltNftTable): NftChanges {
  */
 function hasIncompatibleDefinition(listed: ListedTable, wanted: NftTable): boolean {
   const { family } = wanted
-  const differs = (known: ListedSet | undefined, one: Omit<ListedSet, 'elements'>): boolean =>
-    known !== undefined && (known.type !== one.type || known.flags !== one.flags)
-  return (
-    [...wanted.chains.values()].some((chain) => {
-      const [head] = listed.chains[chain.name] ?? []
-      if (head === undefined && listed.chains[chain.name] === undefined) return false
-      // If either version is a base chain, their first lines, which declare the hook, must be equal.
-      return isHookDeclaration(head) || chain.hook !== undefined ? head !== listNftChain(chain, family)[0] : false
-    }) ||
-    [...containersOf(wanted).values()].some((one) =>
-      differs(listed.sets[one.name] ?? listed.maps[one.name], listDefinition(one, family)),
-    )
-  )
+  const hasOtherHook = (chain: NftChain): boolean => {
+    const lines = listed.chains[chain.name]
+    if (lines === undefined) return false
+    // The first line of a base chain declares its hook.
+    const involvesBaseChain = isHookDeclaration(lines[0]) || chain.hook !== undefined
+    return involvesBaseChain && lines[0] !== listNftChain(chain, family)[0]
+  }
+  const hasOtherType = (container: NftContainer): boolean => {
+    const installed = listed.sets[container.name] ?? listed.maps[container.name]
+    if (installed === undefined) return false
+    const { type, flags } = listDefinition(container, family)
+    return installed.type !== type || installed.flags !== flags
+  }
+  return [...wanted.chains.values()].some(hasOtherHook) || [...containersOf(wanted).values()].some(hasOtherType)
 }
 
-/** Reports whether a line is the hook declaration with which a base chain starts. */
 function isHookDeclaration(line: string | undefined): boolean {
   return line !== undefined && /^type \w+ hook /.test(line)
 }

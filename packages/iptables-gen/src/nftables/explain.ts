@@ -32,7 +32,9 @@ export function traceNftPacket(table: TraceableTable, packet: Packet, machine: M
   const summarize = (selectedPaths: readonly NftPath[]): Explanation =>
     explainPacket(traceOf(selectedPaths.map((path) => ({ ...path, assumptions: [] }))))
   const { where, what } = summarize(paths)
-  const assumptions = [...new Set(paths.flatMap((path) => path.assumptions))].map((one) => `assuming that ${one}`)
+  const assumptions = [...new Set(paths.flatMap((path) => path.assumptions))].map(
+    (assumption) => `assuming that ${assumption}`,
+  )
   const lines = paths.map((path) => [
     ...path.steps,
     { where: 'result', what: summarize([path]).what, probability: path.probability },

@@ -86,30 +86,33 @@ function endpointElements(port: PortView): readonly ElementGroup[] {
   const { cluster, local, hasEndpoints, hasInternal } = port.endpoints
   if (!hasEndpoints) return []
   const external = externalDestinations(port).map(
-    (to): ElementGroup => ({
-      id: `service-${to.addressing} ${to.key}`,
+    (destination): ElementGroup => ({
+      id: `service-${destination.addressing} ${destination.key}`,
       entries: () => [
-        [traitSet(isExternalLocal ? 'external-local' : 'external', to.addressing), to.key],
+        [traitSet(isExternalLocal ? 'external-local' : 'external', destination.addressing), destination.key],
         // Under the Local policy, traffic from Pods and from the node may still use all endpoints. So store two pools
         // of endpoints: all of them, and those on this node.
-        ...slotEntries(to, cluster, isExternalLocal ? local : []),
+        ...slotEntries(destination, cluster, isExternalLocal ? local : []),
       ],
     }),
   )
   if (!hasInternal) return external
-  const to = ipDestination(port, clusterIp.text)
+  const destination = ipDestination(port, clusterIp.text)
   return [
-    { id: `service-ips ${to.key}`, entries: () => slotEntries(to, isInternalLocal ? local : cluster, []) },
+    {
+      id: `service-ips ${destination.key}`,
+      entries: () => slotEntries(destination, isInternalLocal ? local : cluster, []),
+    },
     ...external,
   ]
 }
 
 function slotEntries(
-  to: Destination,
+  destination: Destination,
   endpoints: readonly EndpointInfo[],
   local: readonly EndpointInfo[],
 ): readonly ContainerEntry[] {
-  return [...slotsOf(to, 'endpoints', endpoints), ...slotsOf(to, 'local', local)]
+  return [...slotsOf(destination, 'endpoints', endpoints), ...slotsOf(destination, 'local', local)]
 }
 
 /**
@@ -117,16 +120,16 @@ function slotEntries(
  * With more than four endpoints, the destination also has a size class, a number that says roughly how many slots are
  * filled. It is stored in binary, as membership in one set for each bit.
  */
-function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointInfo[]): readonly ContainerEntry[] {
-  const map = endpointMap(pool, to.addressing, to.protocol)
+function slotsOf(destination: Destination, pool: Pool, endpoints: readonly EndpointInfo[]): readonly ContainerEntry[] {
+  const map = endpointMap(pool, destination.addressing, destination.protocol)
   const entries = inSlotOrder(endpoints).map(
-    ({ ip, port }, slot): ContainerEntry => [map, { key: `${to.shortKey} . ${slot}`, address: ip.text, port }],
+    ({ ip, port }, slot): ContainerEntry => [map, { key: `${destination.shortKey} . ${slot}`, address: ip.text, port }],
   )
   const sizeClass = sizeClassOf(endpoints.length)
-  if (sizeClass !== undefined)
-    // `undefined` selects the set of all destinations that have a size class.
-    for (const bit of [undefined, ...sizeBits.filter((one) => sizeClass & one)])
-      entries.push([sizeSet(pool, to.addressing, bit), to.key])
+  if (sizeClass === undefined) return entries
+  entries.push([sizeSet(pool, destination.addressing), destination.key])
+  for (const bit of sizeBits)
+    if (sizeClass & bit) entries.push([sizeSet(pool, destination.addressing, bit), destination.key])
   return entries
 }
 

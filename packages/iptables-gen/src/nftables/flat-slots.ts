@@ -14,8 +14,8 @@ const orders = new WeakMap<readonly EndpointInfo[], readonly EndpointInfo[]>()
  */
 export function inSlotOrder(endpoints: readonly EndpointInfo[]): readonly EndpointInfo[] {
   if (endpoints.length <= exactSlots) return endpoints
-  const known = orders.get(endpoints)
-  if (known !== undefined) return known
+  const cached = orders.get(endpoints)
+  if (cached !== undefined) return cached
   const slots = new Array<EndpointInfo>(endpoints.length)
   for (const endpoint of endpoints) {
     let key = hashText(endpoint.text)
@@ -42,10 +42,16 @@ function consistentSlot(key: number, count: number): number {
   // the key gets the slot that it had then.
   for (let bits = 32 - Math.clz32(count - 1); bits > 0; bits--) {
     let slot = count
-    for (let round = 0; slot >= count; round++) slot = mix(seed + bits + (round << 5)) >>> (32 - bits)
-    if (slot >= 1 << (bits - 1)) return slot
+    for (let round = 0; slot >= count; round++) slot = drawSlot(seed, bits, round)
+    const isInUpperHalf = slot >= 1 << (bits - 1)
+    if (isInUpperHalf) return slot
   }
   return 0
+}
+
+/** Returns a pseudo-random number of `bits` bits. Each pair of `bits` and `round` gives an independent draw. */
+function drawSlot(seed: number, bits: number, round: number): number {
+  return mix(seed + bits + round * 32) >>> (32 - bits)
 }
 
 // FNV-1a.

@@ -82,8 +82,8 @@ export function flatContainers(): readonly NftContainer[] {
     ...addressings.flatMap((addressing) => [
       ...traits.map((trait) => set(traitSet(trait, addressing), keyFields[addressing])),
       ...pools.flatMap((pool) => [
-        // `undefined` gives the set of all destinations that have a size class.
-        ...[undefined, ...sizeBits].map((bit) => set(sizeSet(pool, addressing, bit), keyFields[addressing])),
+        set(sizeSet(pool, addressing), keyFields[addressing]),
+        ...sizeBits.map((bit) => set(sizeSet(pool, addressing, bit), keyFields[addressing])),
         ...maps(pool, addressing),
       ]),
     ]),
@@ -107,10 +107,11 @@ export function flatChains(options: NftOptions): readonly NftChain[] {
     })),
     sourceRangeChain,
     ...addressings.flatMap((addressing) => {
-      const [all, local] = [pickChain('endpoints', addressing), pickChain('local', addressing)]
+      const clusterChain = pickChainName('endpoints', addressing)
+      const localChain = pickChainName('local', addressing)
       return [
-        { name: `flat/cluster-policy-${addressing}`, rules: clusterPolicyRules(all, options) },
-        { name: `flat/local-policy-${addressing}`, rules: localPolicyRules(all, local, options) },
+        { name: `flat/cluster-policy-${addressing}`, rules: clusterPolicyRules(clusterChain, options) },
+        { name: `flat/local-policy-${addressing}`, rules: localPolicyRules(clusterChain, localChain, options) },
         ...pools.flatMap((pool) => pickChains(pool, addressing)),
       ]
     }),
@@ -127,11 +128,12 @@ function setLookups({ when, action }: NftRule): readonly NftRule[] {
     gotoRule(`flat/cluster-policy-${addressing}`, ...when, hasTrait('external', addressing)),
     gotoRule(`flat/local-policy-${addressing}`, ...when, hasTrait('external-local', addressing)),
   ]
-  switch (action.kind === 'vmap' && action.map) {
+  if (action.kind !== 'vmap') return []
+  switch (action.map) {
     case 'service-ips':
       return [
         ...external('ips'),
-        jump(pickChain('endpoints', 'ips'), { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }),
+        jump(pickChainName('endpoints', 'ips'), { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }),
       ]
     case 'service-nodeports':
       return external('nodeports')
@@ -150,7 +152,7 @@ function hasTrait(trait: (typeof traits)[number], addressing: Addressing): NftCo
   return { kind: 'in-set', fields: keyFields[addressing], set: traitSet(trait, addressing) }
 }
 
-function pickChain(pool: Pool, addressing: Addressing): string {
+function pickChainName(pool: Pool, addressing: Addressing): string {
   return `flat/pick-${pool}-${addressing}`
 }
 
@@ -158,7 +160,7 @@ function pickChain(pool: Pool, addressing: Addressing): string {
  * Returns the chains that pick a random endpoint: they dispatch by protocol, then by size class, and then draw a slot.
  */
 function pickChains(pool: Pool, addressing: Addressing): readonly NftChain[] {
-  const name = pickChain(pool, addressing)
+  const name = pickChainName(pool, addressing)
   const hasSize = (bit?: number): NftCondition => ({
     kind: 'in-set',
     fields: keyFields[addressing],

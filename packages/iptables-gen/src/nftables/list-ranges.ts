@@ -22,8 +22,10 @@ export function listRanges(cidrs: readonly Cidr[]): string {
 export function listDisjointPrefixes(cidrs: readonly Cidr[]): readonly string[] {
   const kept: Cidr[] = []
   // Sorted by start and then widest first, a prefix is covered exactly if it starts inside the last one kept.
-  for (const cidr of cidrs.toSorted((a, b) => Number(a.first - b.first) || a.bits - b.bits))
-    if (cidr.first > (kept.at(-1)?.last ?? -1n)) kept.push(cidr)
+  for (const cidr of cidrs.toSorted((a, b) => Number(a.first - b.first) || a.bits - b.bits)) {
+    const previous = kept.at(-1)
+    if (previous === undefined || cidr.first > previous.last) kept.push(cidr)
+  }
   return kept.map((cidr) => printRange(cidr, cidr.family))
 }
 
@@ -33,9 +35,9 @@ function mergeRanges(cidrs: readonly Cidr[]): readonly Range[] {
     compareIp({ ...a.address, value: a.first }, { ...b.address, value: b.first }),
   )
   for (const { first, last } of ordered) {
-    const before = merged.at(-1)
-    if (before === undefined || first > before.last + 1n) merged.push({ first, last })
-    else if (last > before.last) merged[merged.length - 1] = { first: before.first, last }
+    const previous = merged.at(-1)
+    if (previous === undefined || first > previous.last + 1n) merged.push({ first, last })
+    else if (last > previous.last) merged[merged.length - 1] = { first: previous.first, last }
   }
   return merged
 }
@@ -46,6 +48,6 @@ function printRange({ first, last }: Range, family: IpFamily): string {
   const isPrefix = (size & (size - 1n)) === 0n && first % size === 0n
   const start = ipOf(family, first).text
   if (!isPrefix) return `${start}-${ipOf(family, last).text}`
-  const bits = familyBits(family) - (size.toString(2).length - 1)
-  return size === 1n ? start : `${start}/${bits}`
+  const hostBits = size.toString(2).length - 1
+  return hostBits === 0 ? start : `${start}/${familyBits(family) - hostBits}`
 }

@@ -28,9 +28,9 @@ export function listNftTable(table: NftTable): ListedTable {
   const chains = [...table.chains.values()].map((chain) => [chain.name, listNftChain(chain, family)] as const)
   const list = (containers: readonly NftContainer[]): ListedTable['sets'] =>
     Object.fromEntries(
-      containers.map((one) => [
-        one.name,
-        { ...listDefinition(one, family), elements: one.elements.map(printNftElement).sort() },
+      containers.map((container) => [
+        container.name,
+        { ...listDefinition(container, family), elements: container.elements.map(printNftElement).sort() },
       ]),
     )
   return {
@@ -48,13 +48,13 @@ export function listNftChain({ hook, rules }: NftChain, family: NftTable['family
 }
 
 /** Returns the type, flags and timeout of a set or map, as nft lists them. */
-export function listDefinition(one: NftContainer, family: NftTable['family']): Omit<ListedSet, 'elements'> {
-  const type = printContainerType(one, family)
-  if (one.kind === 'map') return { type }
-  if (one.hasRanges) return { type, flags: 'interval' }
-  return one.timeoutSeconds === undefined
+export function listDefinition(container: NftContainer, family: NftTable['family']): Omit<ListedSet, 'elements'> {
+  const type = printContainerType(container, family)
+  if (container.kind === 'map') return { type }
+  if (container.hasRanges) return { type, flags: 'interval' }
+  return container.timeoutSeconds === undefined
     ? { type }
-    : { type, flags: 'dynamic,timeout', timeout: printNftSeconds(one.timeoutSeconds) }
+    : { type, flags: 'dynamic,timeout', timeout: printNftSeconds(container.timeoutSeconds) }
 }
 
 /** Formats seconds as nft prints a timeout, such as `1d`, `3h` or `1m30s`. */

@@ -27,7 +27,8 @@ export function matchesCondition(table: TraceableTable, condition: TraceableCond
       const pattern = condition.name
       const matches = pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern
       // A locally generated packet has no input interface.
-      return (matches && packet.hook !== 'OUTPUT') !== (condition.isNegated === true)
+      const isFromInterface = matches && packet.hook !== 'OUTPUT'
+      return condition.isNegated ? !isFromInterface : isFromInterface
     }
     case 'not':
       return !matchesCondition(table, condition.condition, packet)
@@ -37,9 +38,9 @@ export function matchesCondition(table: TraceableTable, condition: TraceableCond
       return condition.ranges.some((range) => covers(range, address(condition.field)))
     case 'source-not-in': {
       // The set's elements are `address . port . source range`. Find one for this destination that covers the source.
-      const start = `${keyOf(['daddr', 'dport'], packet)} . `
+      const keyPrefix = `${keyOf(['daddr', 'dport'], packet)} . `
       const allows = (element: string): boolean =>
-        element.startsWith(start) && covers(parseRange(element.slice(start.length)), packet.source)
+        element.startsWith(keyPrefix) && covers(parseRange(element.slice(keyPrefix.length)), packet.source)
       return packet.protocol === condition.protocol && !table.sets.get(condition.set)?.elements.some(allows)
     }
     case 'marked':

@@ -11,8 +11,8 @@ const names = new WeakMap<ServicePortInfo, string>()
 
 /** Returns `HASH-namespace/service/protocol/portName`. */
 export function nftServiceName(port: ServicePortInfo): string {
-  const known = names.get(port)
-  if (known !== undefined) return known
+  const cached = names.get(port)
+  if (cached !== undefined) return cached
   const name = withHashPrefix(baseName(port))
   names.set(port, name)
   return name

@@ -11,16 +11,15 @@ import { allDefined, parseFields, parseTranslation, parseVerdict, protocolName }
  * name packet fields, so `fields` is then empty and the rules that use the set supply them.
  */
 export function parseContainer(name: string, lines: readonly string[]): NftContainer | undefined {
-  if (!lines.every((line) => knownLine.test(line))) return undefined
+  if (!lines.every((line) => supportedLine.test(line))) return undefined
   // Returns the rest of the first line that starts with the pattern, or an empty string.
   const textAfter = (start: RegExp): string => lines.find((line) => start.test(line))?.replace(start, '') ?? ''
   // A map's type is `KEY : VALUE`, so a missing value type means a set.
   const [keyType = '', valueType] = textAfter(/^type(?:of)? /).split(' : ')
   const hasRanges = valueType === undefined && textAfter(/^flags /).includes('interval')
   const types = keyType.split(' . ')
-  const items = allDefined(
-    splitElements(textAfter(/^elements = \{/).slice(0, -1)).map((text) => parseElement(text, types, hasRanges)),
-  )
+  const elementList = textAfter(/^elements = \{/).replace(/\}$/, '')
+  const items = allDefined(splitElements(elementList).map((text) => parseElement(text, types, hasRanges)))
   if (items === undefined) return undefined
   const fields = parseFields(keyType)
   if (valueType === undefined) {
@@ -40,8 +39,8 @@ export function parseContainer(name: string, lines: readonly string[]): NftConta
   // Any other map is taken to be an endpoint map of `--nftables-layout=flat`, whose values are DNAT targets.
   const elements = allDefined(
     items.map(({ key, value }) => {
-      const to = parseTranslation(value)
-      return to && { key, ...to }
+      const target = parseTranslation(value)
+      return target && { key, ...target }
     }),
   )
   return elements && { kind: 'map', name, protocol: /(\w+) dport/.exec(keyType)?.[1] ?? '', fields, elements }
@@ -54,7 +53,8 @@ function secondsOf(text: string): number {
   return ((Number(days) * 24 + Number(hours)) * 60 + Number(minutes)) * 60 + Number(seconds)
 }
 
-const knownLine = /^(?:(?:type|typeof|flags|size|timeout|gc-interval|policy) .*|counter|auto-merge|elements = \{.*\})$/
+const supportedLine =
+  /^(?:(?:type|typeof|flags|size|timeout|gc-interval|policy) .*|counter|auto-merge|elements = \{.*\})$/
 /** Matches the comment, timeout and counters that nft may print after an element's key. They do not affect matching. */
 const annotations = / (?:comment "[^"]*"|(?:timeout|expires) \w+|counter packets \d+ bytes \d+)/g
 
@@ -76,7 +76,10 @@ function parseElement(text: string, types: readonly string[], hasRanges: boolean
 
 /** Validates and normalizes one field of an element's key. Returns `undefined` if its form is unsupported. */
 function keyPart(text: string, type: string, mayBeRange: boolean): string | undefined {
-  if (type.endsWith('addr')) return mayBeRange ? parseRange(text) && text : parseIp(text)?.text
+  if (type.endsWith('addr')) {
+    if (!mayBeRange) return parseIp(text)?.text
+    return parseRange(text) === undefined ? undefined : text
+  }
   if (type.endsWith('proto')) return /^\w+$/.test(text) ? protocolName(text) : undefined
   return /^\d+$/.test(text) ? text : undefined
 }

@@ -8,7 +8,7 @@ export function parseNftListing(text: string): ListedTable {
   const chains: Record<string, readonly string[]> = {}
   const sets: Record<string, ListedSet> = {}
   const maps: Record<string, ListedSet> = {}
-  for (const [, kind = '', name = '', body = ''] of text.matchAll(block)) {
+  for (const [, kind = '', name = '', body = ''] of text.matchAll(blockPattern)) {
     if (kind === 'chain') chains[name] = readChain(body)
     else if (kind === 'set') sets[name] = readSet(body)
     else maps[name] = readSet(body)
@@ -16,7 +16,7 @@ export function parseNftListing(text: string): ListedTable {
   return { chains, sets, maps }
 }
 
-const block = /^\t(chain|set|map) (\S+) \{\n([\s\S]*?)^\t\}/gm
+const blockPattern = /^\t(chain|set|map) (\S+) \{\n([\s\S]*?)^\t\}/gm
 
 function readChain(body: string): readonly string[] {
   return body
@@ -26,11 +26,11 @@ function readChain(body: string): readonly string[] {
 }
 
 function readSet(body: string): ListedSet {
-  const flat = collapseSpaces(body.replaceAll('\n', ' '))
+  const line = collapseSpaces(body.replaceAll('\n', ' '))
   // A field's value ends at the next keyword, or at the end of the body.
   const field = (name: string): string | undefined =>
-    new RegExp(`(?:^| )${name} ([^=]*?)(?= (?:size|flags|timeout|comment|elements)\\b|$)`).exec(flat)?.[1]?.trim()
-  const elements = /elements = \{ (.*) \}$/.exec(flat)?.[1]
+    new RegExp(`(?:^| )${name} ([^=]*?)(?= (?:size|flags|timeout|comment|elements)\\b|$)`).exec(line)?.[1]?.trim()
+  const elements = /elements = \{ (.*) \}$/.exec(line)?.[1]
   const [flags, timeout] = [field('flags'), field('timeout')]
   return {
     type: field('type(?:of)?') ?? '',

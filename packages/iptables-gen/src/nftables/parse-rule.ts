@@ -19,9 +19,9 @@ export function parseNftRule(text: string, containers: Containers): ParsedRule {
   let rest = `${text.replace(/ ?\bcomment ".*"$/, '')} `.replace(counters, '')
   const when: TraceableCondition[] = []
   for (;;) {
-    const action = readStart(rest.trim(), statements, containers)
+    const action = parsePrefix(rest.trim(), statements, containers)
     if (action !== undefined) return { when, action: action.value, text }
-    const condition = readStart(rest, conditions, containers)
+    const condition = parsePrefix(rest, conditions, containers)
     if (condition === undefined) return { when, action: { kind: 'unread' }, text }
     when.push(condition.value)
     rest = rest.slice(condition.length)
@@ -65,18 +65,18 @@ const protocolNames = new Map([
 const counters = /(?<=^| )counter (?:packets \d+ bytes \d+ |name \S+ )?/g
 
 /** One supported syntax: a pattern, and a function that builds the value from its capture groups or rejects them. */
-type Form<T> = readonly [pattern: RegExp, read: (groups: readonly string[], containers: Containers) => T | undefined]
+type Syntax<T> = readonly [pattern: RegExp, read: (groups: readonly string[], containers: Containers) => T | undefined]
 
 /**
- * Parses the start of `text` with the first form that accepts it, and returns the value and the number of characters
+ * Parses the start of `text` with the first syntax that accepts it, and returns the value and the number of characters
  * consumed.
  */
-function readStart<T>(
+function parsePrefix<T>(
   text: string,
-  forms: readonly Form<T>[],
+  syntaxes: readonly Syntax<T>[],
   containers: Containers,
 ): { readonly value: T; readonly length: number } | undefined {
-  for (const [pattern, read] of forms) {
+  for (const [pattern, read] of syntaxes) {
     const match = pattern.exec(text)
     const value = match && read(match.slice(1), containers)
     if (match && value) return { value, length: match[0].length }
@@ -88,25 +88,24 @@ const field = '(?:ip6? [sd]addr|meta l4proto|th dport)'
 const key = `(${field}(?: \\. ${field})*)`
 
 // The numeric alternatives, such as `0x8` for `new`, are what nft prints in its numeric output.
-const conditions: readonly Form<TraceableCondition>[] = [
+const conditions: readonly Syntax<TraceableCondition>[] = [
   [/^ct state (?:new|0x8) /, () => ({ kind: 'new-connection' })],
   [/^ct status (?:dnat|0x20) /, () => ({ kind: 'translated' })],
   [
     /^fib ([sd]addr) type (!= )?(?:local|2) /,
-    ([name, not]) => negatedIf(not, { kind: 'local-address', field: addressField(name) }),
+    ([name, notEquals]) => negatedIf(notEquals !== undefined, { kind: 'local-address', field: addressField(name) }),
   ],
   [
     /^iif(?:name)? (!= )?"([^"]+)" /,
-    ([not, name = '']) => ({ kind: 'in-interface', name, isNegated: not !== undefined }),
+    ([notEquals, name = '']) => ({ kind: 'in-interface', name, isNegated: notEquals !== undefined }),
   ],
   [
-    /^meta mark & (0x[\da-f]+) (?:(==)|!=) 0x0+ /,
-    // `mark & BIT == 0` is the negation of the condition `marked`.
-    ([mark, isZero]) => negatedIf(isZero, { kind: 'marked', mark: Number(mark) }),
+    /^meta mark & (0x[\da-f]+) (==|!=) 0x0+ /,
+    ([mark, operator]) => negatedIf(operator === '==', { kind: 'marked', mark: Number(mark) }),
   ],
   // nft lists a test of the highest bit as a prefix: `0x00000000/1` means that the bit is clear, and `!=` that it is
   // set.
-  [/^meta mark (!= )?0x0+\/1 /, ([not]) => negatedIf(not ? undefined : '==', { kind: 'marked', mark: 2 ** 31 })],
+  [/^meta mark (!= )?0x0+\/1 /, ([notEquals]) => negatedIf(notEquals === undefined, { kind: 'marked', mark: 2 ** 31 })],
   [/^meta l4proto (\w+) (?<!vmap )/, ([name = '']) => ({ kind: 'protocol', protocol: protocolName(name) })],
   [/^(tcp|udp|sctp) dport (\d+) /, ([protocol = '', port]) => ({ kind: 'port', protocol, port: Number(port) })],
   [
@@ -115,21 +114,21 @@ const conditions: readonly Form<TraceableCondition>[] = [
   ],
   [
     new RegExp(`^${key} (!= )?@(\\S+) `),
-    ([fields = '', not, set = ''], { sets }) =>
+    ([fields = '', notEquals, set = ''], { sets }) =>
       sets.get(set)?.hasRanges === false
-        ? negatedIf(not, { kind: 'in-set', fields: parseFields(fields), set })
+        ? negatedIf(notEquals !== undefined, { kind: 'in-set', fields: parseFields(fields), set })
         : undefined,
   ],
   [
     /^ip6? ([sd]addr) (!= )?(?:\{ ([^}]+) \}|(\S+)) /,
-    ([name, not, list, single = '']) => {
+    ([name, notEquals, list, single = '']) => {
       const ranges = allDefined((list ?? single).split(', ').map(parseRange))
-      return ranges && negatedIf(not, { kind: 'in-ranges', field: addressField(name), ranges })
+      return ranges && negatedIf(notEquals !== undefined, { kind: 'in-ranges', field: addressField(name), ranges })
     },
   ],
 ]
 
-const statements: readonly Form<TraceableStatement>[] = [
+const statements: readonly Syntax<TraceableStatement>[] = [
   [/^(?:continue|meta nftrace set 1|log(?: prefix "[^"]*")?)?$/, () => ({ kind: 'continue' })],
   [/^return$/, () => ({ kind: 'return' })],
   [/^accept$/, () => ({ kind: 'accept' })],
@@ -179,9 +178,8 @@ function addressField(name: string | undefined): 'saddr' | 'daddr' {
   return name === 'saddr' ? 'saddr' : 'daddr'
 }
 
-/** Negates the condition if the optional capture group `operator` matched. */
-function negatedIf(operator: string | undefined, condition: TraceableCondition): TraceableCondition {
-  return operator === undefined ? condition : { kind: 'not', condition }
+function negatedIf(isNegated: boolean, condition: TraceableCondition): TraceableCondition {
+  return isNegated ? { kind: 'not', condition } : condition
 }
 
 /**

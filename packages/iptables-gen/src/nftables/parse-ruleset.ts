@@ -2,6 +2,7 @@
 // trace packets through it. Anything that the parser skips is reported as an assumption.
 
 import { type IpFamily, quoteFound } from '@kubewire/kube-model'
+import { isEndpointMap } from './changes.ts'
 import { parseContainer } from './parse-container.ts'
 import { type Containers, parseNftRule } from './parse-rule.ts'
 import { type NftEndpointMap, type NftHook, type NftMap, type NftSet, nftTableName } from './table.ts'
@@ -36,15 +37,16 @@ export function parseNftRuleset(text: string, family: IpFamily): ParsedNftRulese
     .filter(({ head }) => head.startsWith('chain '))
     .map((block) => parseChain(block, containers, assumptions))
   const otherTableNames = tables
-    .filter((one) => one !== proxyTable && one.blocks.length > 0)
+    .filter((table) => table !== proxyTable && table.blocks.length > 0)
     .map(({ head }) => head.replace('table ', ''))
   if (otherTableNames.length > 0) assumptions.push(`the other tables (${otherTableNames.join(', ')}) have no effect`)
   if (!proxyTable.isClosed) assumptions.push('the missing end of the table has no effect')
   if (!chains.some(({ hook }) => hook?.type === 'nat')) assumptions.push('the table really has no nat base chain')
   if (!text.includes('elements = {'))
     assumptions.push('the sets and maps really are empty (nft --terse omits their elements)')
-  const stray = proxyTable.lines.find((line) => !line.startsWith('flags '))
-  if (stray !== undefined) assumptions.push(`lines outside of chains, such as ${quoteFound(stray)}, have no effect`)
+  const strayLine = proxyTable.lines.find((line) => !line.startsWith('flags '))
+  if (strayLine !== undefined)
+    assumptions.push(`lines outside of chains, such as ${quoteFound(strayLine)}, have no effect`)
   const isDormant = proxyTable.lines.some((line) => /^flags .*dormant/.test(line))
   return {
     // The kernel does not run the chains of a dormant table.
@@ -71,10 +73,14 @@ function blocksOf(text: string): readonly Block[] {
     if (line.endsWith(' {')) {
       const block: Block = { head: line.slice(0, -2).replaceAll('"', ''), lines: [], blocks: [], isClosed: false }
       const isTable = line.startsWith('table ')
-      ;(isTable ? tables : parent?.blocks)?.push(block)
-      // A block nested in a chain or set is also recorded there as a line, which is later treated as unsupported.
-      if (!isTable && openBlocks.length > 1) parent?.lines.push(line)
-      if (isTable) openBlocks = []
+      if (isTable) {
+        tables.push(block)
+        openBlocks = []
+      } else {
+        parent?.blocks.push(block)
+        // A block nested in a chain or set is also recorded there as a line, which is later treated as unsupported.
+        if (openBlocks.length > 1) parent?.lines.push(line)
+      }
       openBlocks.push(block)
     } else if (line === '}' && parent !== undefined) {
       parent.isClosed = true
@@ -108,23 +114,22 @@ function containersIn({ blocks }: Block, family: IpFamily): Containers {
   const endpointMaps = new Map<string, NftEndpointMap>()
   for (const { head, lines } of blocks) {
     const [kind, name = ''] = head.split(' ')
-    const one = kind === 'set' || kind === 'map' ? parseContainer(name, lines) : undefined
-    if (one === undefined) continue
-    if (one.kind === 'set') sets.set(name, one)
-    // Only maps to endpoints have a `protocol`. They are used by `--nftables-layout flat`.
-    else if ('protocol' in one) endpointMaps.set(name, one)
-    else maps.set(name, one)
+    const container = kind === 'set' || kind === 'map' ? parseContainer(name, lines) : undefined
+    if (container === undefined) continue
+    if (container.kind === 'set') sets.set(name, container)
+    else if (isEndpointMap(container)) endpointMaps.set(name, container)
+    else maps.set(name, container)
   }
   return { family, sets, maps, endpointMaps }
 }
 
 function parseChain({ head, lines }: Block, containers: Containers, assumptions: string[]): TraceableChain {
   const name = head.replace('chain ', '')
-  const base = lines.find((line) => line.startsWith('type '))
-  const rules = lines.filter((line) => line !== base).map((line) => parseNftRule(line, containers))
-  if (base === undefined) return { name, rules }
-  const hook = parseHook(base)
-  if (hook !== undefined) return { name, rules, hook, hasDropPolicy: base.includes('policy drop') }
+  const hookLine = lines.find((line) => line.startsWith('type '))
+  const rules = lines.filter((line) => line !== hookLine).map((line) => parseNftRule(line, containers))
+  if (hookLine === undefined) return { name, rules }
+  const hook = parseHook(hookLine)
+  if (hook !== undefined) return { name, rules, hook, hasDropPolicy: hookLine.includes('policy drop') }
   assumptions.push(`the unsupported base chain ${name} has no effect`)
   return { name, rules }
 }
@@ -138,9 +143,8 @@ const hooks = ['prerouting', 'input', 'forward', 'output', 'postrouting'] as con
 function parseHook(line: string): NftHook | undefined {
   const [, type, name, base = '', offset = '0'] =
     /^type (\w+) hook (\w+) priority (-?\w+)(?: ([+-] \d+))?;/.exec(line) ?? []
-  const hook = hooks.find((one) => one === name)
+  const hook = hooks.find((candidate) => candidate === name)
   const priority = (priorities.get(base) ?? Number(base)) + Number(offset.replace(' ', ''))
-  return hook === undefined || Number.isNaN(priority)
-    ? undefined
-    : { type: type === 'nat' ? 'nat' : 'filter', hook, priority }
+  if (hook === undefined || Number.isNaN(priority)) return undefined
+  return { type: type === 'nat' ? 'nat' : 'filter', hook, priority }
 }

@@ -6,7 +6,7 @@
 // deletes what is no longer needed.
 
 import { oncePer } from '../once-per.ts'
-import type { ElementChange, NewParts, NftChanges, NftContainer } from './changes.ts'
+import { type ElementChange, isEndpointMap, type NewParts, type NftChanges, type NftContainer } from './changes.ts'
 import { diffNftTables } from './diff-tables.ts'
 import { printContainerType, printNftRule } from './print-rule.ts'
 import { type NftChain, type NftTable, nftTableName } from './table.ts'
@@ -47,7 +47,7 @@ export interface NftPlanOptions {
  * differs.
  */
 export function planNft(changes: NftChanges, options: NftPlanOptions): readonly NftStep[] {
-  const { fresh, isNewTable } = changes
+  const { fresh: newGroups, isNewTable } = changes
   const {
     takesRulesInChains,
     batchPorts = takesRulesInChains ? 500 : 2500,
@@ -57,29 +57,29 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
   const printer = createPrinter(options)
   const head = isNewTable || replaces ? printer.newTable(replaces) : ''
   if (head === '' && isEmpty(changes)) return []
-  // `fresh` has the new chains in groups, which `batchPorts` counts. If they fit into one batch, or the table is
-  // replaced, the final transaction creates them too.
-  const isSmall = replaces || fresh.length <= batchPorts
-  // The large endpoint maps (those with a `protocol`) of a new table are filled in earlier batches. That is safe
-  // because no packet reaches them before the last transaction.
-  const isEarly = ({ container, added }: ElementChange): boolean =>
-    isNewTable && !replaces && 'protocol' in container && added.length > batchSlots
-  const finalChanges = { ...changes, elements: changes.elements.filter((one) => !isEarly(one)) }
-  const texts = [
-    ...inBatches(isSmall ? [] : fresh, batchPorts).map(
-      (groups) => () => groups.map((make) => printer.newParts(make())).join(''),
-    ),
-    ...changes.elements
-      .filter(isEarly)
-      .flatMap(({ container, added }) =>
-        inBatches(added, batchSlots).map(
-          (slots) => () => printer.container(container) + printer.elements(container, slots),
-        ),
-      ),
-    () => printSwitch(finalChanges, isSmall ? fresh : [], printer, keepsChains),
-  ]
-  return texts.map((text, i) => ({
-    kind: i < texts.length - 1 ? 'create' : 'switch',
+  // Each group has the new chains of one Service or Service port.
+  const createsChainsEarly = !replaces && newGroups.length > batchPorts
+  // The large endpoint maps of a new table are filled in earlier batches. That is safe because no packet reaches them
+  // before the last transaction.
+  const fillsMapsEarly = isNewTable && !replaces
+  const isFilledEarly = ({ container, added }: ElementChange): boolean =>
+    fillsMapsEarly && isEndpointMap(container) && added.length > batchSlots
+
+  const transactions: (() => string)[] = []
+  if (createsChainsEarly)
+    for (const batch of inBatches(newGroups, batchPorts))
+      transactions.push(() => batch.map((make) => printer.newParts(make())).join(''))
+  for (const { container, added } of changes.elements.filter(isFilledEarly))
+    for (const batch of inBatches(added, batchSlots))
+      transactions.push(() => printer.container(container) + printer.elements(container, batch))
+  const finalChanges = {
+    ...changes,
+    fresh: createsChainsEarly ? [] : newGroups,
+    elements: changes.elements.filter((change) => !isFilledEarly(change)),
+  }
+  transactions.push(() => printSwitch(finalChanges, printer, keepsChains))
+  return transactions.map((text, i) => ({
+    kind: i < transactions.length - 1 ? 'create' : 'switch',
     text: () => (i === 0 ? head : '') + text(),
   }))
 }
@@ -91,7 +91,7 @@ const batchSlots = 10_000
 /** Prints a transaction that deletes chains which an earlier transaction flushed because of `keepsChains`. */
 export function printNftRemoval(chains: readonly string[], family: NftTable['family']): string {
   const printer = createPrinter({ family, takesRulesInChains: false })
-  return chains.map((name) => printer.removed('chain', name)).join('')
+  return chains.map((name) => printer.deletion('chain', name)).join('')
 }
 
 /**
@@ -112,21 +112,13 @@ export function planNftLoad(installed: NftTable | undefined, wanted: NftTable): 
 export function createCachingLoadPrinter(family: NftTable['family']): (wanted: NftTable) => string {
   const basePrinter = createPrinter({ family, takesRulesInChains: false })
   const printer = { ...basePrinter, rules: oncePer(basePrinter.rules) }
-  return (wanted) => printer.newTable(true) + printSwitch(diffNftTables(undefined, wanted), [], printer, false)
+  return (wanted) => printer.newTable(true) + printSwitch(diffNftTables(undefined, wanted), printer, false)
 }
 
-function isEmpty({
-  fresh,
-  chains,
-  elements,
-  containers,
-  removedChains,
-  removedSets,
-  removedMaps = [],
-}: NftChanges): boolean {
-  return [fresh, chains, elements, containers, removedChains, removedSets, removedMaps].every(
-    (list) => list.length === 0,
-  )
+function isEmpty(changes: NftChanges): boolean {
+  const { fresh, chains, elements, containers, removedChains, removedSets, removedMaps = [] } = changes
+  const lists = [fresh, chains, elements, containers, removedChains, removedSets, removedMaps]
+  return lists.every((list) => list.length === 0)
 }
 
 function inBatches<T>(list: readonly T[], size: number): readonly (readonly T[])[] {
@@ -135,64 +127,71 @@ function inBatches<T>(list: readonly T[], size: number): readonly (readonly T[])
 
 // Prints the final transaction. Sets, maps and chains are declared first, because rules and elements may refer to any
 // of them.
-function printSwitch(changes: NftChanges, fresh: NftChanges['fresh'], printer: Printer, keepsChains: boolean): string {
-  const { containers, chains, elements, removedChains, removedSets, removedMaps = [] } = changes
+function printSwitch(changes: NftChanges, printer: Printer, keepsChains: boolean): string {
+  const { fresh, containers, chains, elements, removedChains, removedSets, removedMaps = [] } = changes
   return [
     ...containers.map(printer.container),
     ...chains.filter(({ isNew }) => isNew).map(({ chain }) => printer.chain(chain)),
     ...fresh.map((make) => printer.newParts(make())),
     ...chains.map(({ chain, isNew }) => (isNew ? '' : printer.flush(chain.name)) + printer.rules(chain)),
-    ...elements.flatMap(({ container, gone }) => gone.map((key) => printer.removed('element', container.name, key))),
+    ...elements.flatMap(({ container, gone }) => gone.map((key) => printer.deletion('element', container.name, key))),
     ...elements.map(({ container, added }) => printer.elements(container, added)),
     ...removedChains.map(printer.flush),
-    ...removedMaps.map((name) => printer.removed('map', name)),
-    ...(keepsChains ? [] : removedChains.map((name) => printer.removed('chain', name))),
-    ...removedSets.map((name) => printer.removed('set', name)),
+    ...removedMaps.map((name) => printer.deletion('map', name)),
+    ...(keepsChains ? [] : removedChains.map((name) => printer.deletion('chain', name))),
+    ...removedSets.map((name) => printer.deletion('set', name)),
   ].join('')
 }
 
 type Printer = ReturnType<typeof createPrinter>
 
 function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
-  const target = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}`
+  const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}`
   const hookOf = ({ hook }: NftChain): string =>
     hook === undefined ? '' : `type ${hook.type} hook ${hook.hook} priority ${hook.priority}; `
-  const chain = (one: NftChain): string =>
-    `add chain ${target} ${one.name}${one.hook === undefined ? '' : ` { ${hookOf(one)}}`}\n`
-  const rules = ({ name, rules: list }: NftChain, hook = ''): string => {
-    if (list.length === 0) return ''
-    const lines = list.map((rule) => printNftRule(rule, family, 'load'))
+  const declareChain = (chain: NftChain): string => {
+    const body = chain.hook === undefined ? '' : ` { ${hookOf(chain)}}`
+    return `add chain ${table} ${chain.name}${body}\n`
+  }
+  const addRules = ({ name, rules }: NftChain, hook = ''): string => {
+    if (rules.length === 0) return ''
+    const lines = rules.map((rule) => printNftRule(rule, family, 'load'))
     return takesRulesInChains
-      ? `add chain ${target} ${name} { ${hook}${lines.join('; ')}; }\n`
-      : lines.map((line) => `add rule ${target} ${name} ${line}\n`).join('')
+      ? `add chain ${table} ${name} { ${hook}${lines.join('; ')}; }\n`
+      : lines.map((line) => `add rule ${table} ${name} ${line}\n`).join('')
   }
-  const container = (one: NftContainer, content = ''): string => {
-    const timeoutSeconds = one.kind === 'set' ? one.timeoutSeconds : undefined
+  const declareContainer = (container: NftContainer, content = ''): string => {
+    const timeoutSeconds = container.kind === 'set' ? container.timeoutSeconds : undefined
     const flags = timeoutSeconds === undefined ? '' : ` flags dynamic,timeout; timeout ${timeoutSeconds}s;`
-    const type = `${'protocol' in one ? 'typeof' : 'type'} ${printContainerType(one, family)}`
-    const interval = one.kind === 'set' && one.hasRanges ? ' flags interval;' : ''
-    return `add ${one.kind} ${target} ${one.name} { ${type};${flags}${interval}${content} }\n`
+    const type = `${isEndpointMap(container) ? 'typeof' : 'type'} ${printContainerType(container, family)}`
+    const interval = container.kind === 'set' && container.hasRanges ? ' flags interval;' : ''
+    return `add ${container.kind} ${table} ${container.name} { ${type};${flags}${interval}${content} }\n`
   }
-  // If nft supports it, a single command creates the chain with its rules.
-  const newChain = (one: NftChain): string =>
-    takesRulesInChains && one.rules.length > 0 ? rules(one, hookOf(one)) : chain(one) + rules(one)
+  const newChain = (chain: NftChain): string => {
+    // If nft supports it, a single command creates the chain with its rules.
+    if (takesRulesInChains && chain.rules.length > 0) return addRules(chain, hookOf(chain))
+    return declareChain(chain) + addRules(chain)
+  }
   return {
-    newTable: (replaces: boolean): string =>
+    newTable: (replaces: boolean): string => {
       // Adding the table first makes the deletion succeed even if the table does not exist.
-      `${replaces ? `add table ${target}\ndelete table ${target}\n` : ''}add table ${target} { comment "rules for kube-proxy"; }\n`,
-    container: (one: NftContainer): string => container(one),
-    chain,
-    rules: (one: NftChain): string => rules(one),
+      const deletion = replaces ? `add table ${table}\ndelete table ${table}\n` : ''
+      return `${deletion}add table ${table} { comment "rules for kube-proxy"; }\n`
+    },
+    container: (container: NftContainer): string => declareContainer(container),
+    chain: declareChain,
+    rules: (chain: NftChain): string => addRules(chain),
     newParts: ({ sets, chains }: NewParts): string =>
-      sets.map((set) => container(set)).join('') + chains.map(newChain).join(''),
-    flush: (name: string): string => `flush chain ${target} ${name}\n`,
+      sets.map((set) => declareContainer(set)).join('') + chains.map(newChain).join(''),
+    flush: (name: string): string => `flush chain ${table} ${name}\n`,
     // With `takesRulesInChains`, elements are added inside the set's definition, because `add element` makes nft read
     // all sets first.
-    elements: (one: NftContainer, added: readonly string[]): string => {
-      if (!takesRulesInChains) return added.map((text) => `add element ${target} ${one.name} { ${text} }\n`).join('')
-      return added.length === 0 ? '' : container(one, ` elements = { ${added.join(', ')} };`)
+    elements: (container: NftContainer, added: readonly string[]): string => {
+      if (!takesRulesInChains)
+        return added.map((text) => `add element ${table} ${container.name} { ${text} }\n`).join('')
+      return added.length === 0 ? '' : declareContainer(container, ` elements = { ${added.join(', ')} };`)
     },
-    removed: (what: 'element' | 'chain' | 'set' | 'map', name: string, key?: string): string =>
-      `delete ${what} ${target} ${name}${key === undefined ? '' : ` { ${key} }`}\n`,
+    deletion: (kind: 'element' | 'chain' | 'set' | 'map', name: string, key?: string): string =>
+      `delete ${kind} ${table} ${name}${key === undefined ? '' : ` { ${key} }`}\n`,
   }
 }

@@ -3,7 +3,7 @@
 // its own output.
 
 import { type Cidr, joinHostPort } from '@kubewire/kube-model'
-import type { AnyElement, NftContainer } from './changes.ts'
+import { type AnyElement, isEndpointMap, type NftContainer } from './changes.ts'
 import { listRanges } from './list-ranges.ts'
 import type { NftCondition, NftRule, NftStatement, NftTable, NftVerdict, PacketField } from './table.ts'
 
@@ -33,9 +33,14 @@ export function printNftElement(element: AnyElement): string {
 }
 
 /** Prints packet fields as a key expression, such as `ip daddr . meta l4proto . th dport`. */
-function printFields(fields: readonly PacketField[], family: NftTable['family'], header = 'th'): string {
+function printFields(fields: readonly PacketField[], family: NftTable['family'], transportHeader = 'th'): string {
   const ip = family === 4 ? 'ip' : 'ip6'
-  const names = { saddr: `${ip} saddr`, daddr: `${ip} daddr`, l4proto: 'meta l4proto', dport: `${header} dport` }
+  const names = {
+    saddr: `${ip} saddr`,
+    daddr: `${ip} daddr`,
+    l4proto: 'meta l4proto',
+    dport: `${transportHeader} dport`,
+  }
   return fields.map((field) => names[field]).join(' . ')
 }
 
@@ -43,11 +48,13 @@ function printFields(fields: readonly PacketField[], family: NftTable['family'],
  * Prints the type in a set or map definition. An endpoint map leads from packet fields and a random slot number to an
  * endpoint. It is declared with `typeof` and expressions, because nft has no name for the type of that number.
  */
-export function printContainerType(one: NftContainer, family: NftTable['family']): string {
-  // Only endpoint maps have a `protocol`. In their type, `mod 2` is arbitrary, since only the expression's type
-  // matters.
-  if (!('protocol' in one)) return `${printTypes(one.fields, family)}${one.kind === 'map' ? ' : verdict' : ''}`
-  return `${printFields(one.fields, family, one.protocol)} . numgen random mod 2 : ${printFields(['daddr', 'dport'], family, one.protocol)}`
+export function printContainerType(container: NftContainer, family: NftTable['family']): string {
+  if (!isEndpointMap(container))
+    return `${printTypes(container.fields, family)}${container.kind === 'map' ? ' : verdict' : ''}`
+  const key = printFields(container.fields, family, container.protocol)
+  const endpoint = printFields(['daddr', 'dport'], family, container.protocol)
+  // `mod 2` is arbitrary, since only the expression's type matters.
+  return `${key} . numgen random mod 2 : ${endpoint}`
 }
 
 /** Prints the data types of fields, such as `ipv4_addr . inet_proto . inet_service`. */

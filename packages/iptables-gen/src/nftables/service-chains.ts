@@ -1,7 +1,7 @@
 // Generates what one Service port adds to the nftables table: its own chains and affinity sets, and its elements in the
 // shared sets and verdict maps. Used by both values of `--nftables-layout`: `kube-proxy` and `flat`.
 
-import { type Cidr, cidrOf, contains, familyBits } from '@kubewire/kube-model'
+import { type Cidr, cidrOf, contains, familyBits, type Ip } from '@kubewire/kube-model'
 import { isExternallyAccessible, usesClusterEndpoints, usesLocalEndpoints } from '../proxy/categorize-endpoints.ts'
 import type { EndpointInfo } from '../proxy/endpoint.ts'
 import type { PortView } from '../proxy/sections/section.ts'
@@ -37,7 +37,7 @@ export function sharedElements(port: PortView): readonly VerdictMapEntry[] {
 export function sharedMembers(port: PortView): readonly (readonly [set: string, member: string])[] {
   const members: (readonly [string, string])[] = [['cluster-ips', port.facts.clusterIp.text]]
   for (const endpoint of port.endpoints.reachable)
-    if (endpoint.isLocal) members.push(['hairpin-connections', hairpin(port, endpoint)])
+    if (endpoint.isLocal) members.push(['hairpin-connections', hairpinKey(port, endpoint)])
   return members
 }
 
@@ -45,12 +45,17 @@ export function sharedMembers(port: PortView): readonly (readonly [set: string, 
  * Returns the key of a connection from an endpoint to itself. Such a connection must be masqueraded, or its reply would
  * bypass the NAT.
  */
-function hairpin({ facts }: PortView, { ip, port }: EndpointInfo): string {
+function hairpinKey({ facts }: PortView, { ip, port }: EndpointInfo): string {
   return `${ip.text} . ${ip.text} . ${facts.protocol.toLowerCase()} . ${port}`
 }
 
 function protocolOf({ facts }: PortView): string {
   return facts.protocol.toLowerCase()
+}
+
+/** Returns the verdict map key for one IP of a Service port, such as `10.96.0.1 . tcp . 80`. */
+function ipKey(port: PortView, ip: Ip): string {
+  return `${ip.text} . ${protocolOf(port)} . ${port.facts.port}`
 }
 
 function goto(chain: string): NftVerdict {
@@ -61,27 +66,25 @@ function goto(chain: string): NftVerdict {
 function dispatchChains(port: PortView): readonly NftChain[] {
   const name = nftServiceName(port.facts)
   const { cluster, local } = port.endpoints
-  return [
-    ...(usesClusterEndpoints(port.facts) && cluster.length > 0
-      ? [{ name: `service-${name}`, rules: dispatch(port, cluster) }]
-      : []),
-    ...(usesLocalEndpoints(port.facts) && local.length > 0
-      ? [{ name: `local-${name}`, rules: dispatch(port, local) }]
-      : []),
-  ]
+  const chains: NftChain[] = []
+  if (usesClusterEndpoints(port.facts) && cluster.length > 0)
+    chains.push({ name: `service-${name}`, rules: dispatchRules(port, cluster) })
+  if (usesLocalEndpoints(port.facts) && local.length > 0)
+    chains.push({ name: `local-${name}`, rules: dispatchRules(port, local) })
+  return chains
 }
 
 /**
  * Returns the rules that pick an endpoint. With session affinity, a known client is first sent to its previous
  * endpoint.
  */
-function dispatch(port: PortView, endpoints: readonly EndpointInfo[]): readonly NftRule[] {
+function dispatchRules(port: PortView, endpoints: readonly EndpointInfo[]): readonly NftRule[] {
   const { facts } = port
   if (facts.affinitySeconds === undefined) {
-    const to = endpoints.map(({ ip, port: number }) => ({ address: ip.text, port: number }))
+    const to = endpoints.map((endpoint) => ({ address: endpoint.ip.text, port: endpoint.port }))
     return [{ when: [{ kind: 'protocol', protocol: protocolOf(port) }], action: { kind: 'translate', to } }]
   }
-  const names = endpoints.map(({ ip, port: number }) => nftEndpointName(facts, ip.text, number))
+  const names = endpoints.map((endpoint) => nftEndpointName(facts, endpoint.ip.text, endpoint.port))
   const sticky = names.map(
     (name): NftRule => ({
       when: [{ kind: 'in-set', fields: ['saddr'], set: `affinity-${name}` }],
@@ -166,11 +169,11 @@ export function firewallChain(port: PortView, options: NftOptions): readonly Nft
  */
 function endpointChains(port: PortView): readonly NftChain[] {
   if (port.facts.affinitySeconds === undefined) return []
-  return port.endpoints.reachable.map(({ ip, port: number }) => {
-    const name = nftEndpointName(port.facts, ip.text, number)
+  return port.endpoints.reachable.map(({ ip, port: endpointPort }) => {
+    const name = nftEndpointName(port.facts, ip.text, endpointPort)
     const translate: NftRule = {
       when: [{ kind: 'protocol', protocol: protocolOf(port) }],
-      action: { kind: 'translate', to: [{ address: ip.text, port: number }] },
+      action: { kind: 'translate', to: [{ address: ip.text, port: endpointPort }] },
     }
     return {
       name: `endpoint-${name}`,
@@ -196,34 +199,22 @@ export function dispatchElements(port: PortView): readonly VerdictMapEntry[] {
   const { facts, endpoints } = port
   const name = nftServiceName(facts)
   const protocol = protocolOf(port)
-  const entry = (map: string, key: string, chain: string): VerdictMapEntry => ({
-    map,
-    element: { key, verdict: goto(chain) },
-  })
-  // `hasInternal` means that this node has an endpoint for the cluster IP. `vips` are the load balancer IPs.
-  const internal = endpoints.hasInternal
-    ? [
-        entry(
-          'service-ips',
-          `${facts.clusterIp.text} . ${protocol} . ${facts.port}`,
-          `${facts.isInternalLocal ? 'local' : 'service'}-${name}`,
-        ),
-      ]
-    : []
-  const external = endpoints.hasEndpoints
-    ? [...facts.externalIps, ...facts.vips].map((ip) =>
-        entry('service-ips', `${ip.text} . ${protocol} . ${facts.port}`, `external-${name}`),
-      )
-    : []
-  const nodePorts =
-    endpoints.hasEndpoints && facts.nodePort !== undefined
-      ? [entry('service-nodeports', `${protocol} . ${facts.nodePort}`, `external-${name}`)]
-      : []
-  const firewalls =
-    facts.sourceRanges.length === 0
-      ? []
-      : facts.vips.map((ip) => entry('firewall-ips', `${ip.text} . ${protocol} . ${facts.port}`, `firewall-${name}`))
-  return [...internal, ...external, ...nodePorts, ...firewalls]
+  const entries: VerdictMapEntry[] = []
+  const add = (map: string, key: string, chain: string): void => {
+    entries.push({ map, element: { key, verdict: goto(chain) } })
+  }
+  // `hasInternal` means that an endpoint is usable for traffic to the cluster IP. `vips` are the load balancer IPs.
+  if (endpoints.hasInternal) {
+    const chain = facts.isInternalLocal ? `local-${name}` : `service-${name}`
+    add('service-ips', ipKey(port, facts.clusterIp), chain)
+  }
+  if (endpoints.hasEndpoints) {
+    for (const ip of [...facts.externalIps, ...facts.vips]) add('service-ips', ipKey(port, ip), `external-${name}`)
+    if (facts.nodePort !== undefined) add('service-nodeports', `${protocol} . ${facts.nodePort}`, `external-${name}`)
+  }
+  if (facts.sourceRanges.length > 0)
+    for (const ip of facts.vips) add('firewall-ips', ipKey(port, ip), `firewall-${name}`)
+  return entries
 }
 
 /**
@@ -235,14 +226,9 @@ export function noEndpointEntries(port: PortView): readonly VerdictMapEntry[] {
   const protocol = protocolOf(port)
   const verdict: NftVerdict = endpoints.hasEndpoints ? { kind: 'drop' } : goto('reject-chain')
   const entry = (map: string, key: string): VerdictMapEntry => ({ map, element: { key, verdict, comment: facts.id } })
-  const internal = endpoints.hasInternal
-    ? []
-    : [entry('no-endpoint-services', `${facts.clusterIp.text} . ${protocol} . ${facts.port}`)]
-  if (endpoints.hasExternal) return internal
-  const external = [...facts.externalIps, ...facts.vips].map((ip) =>
-    entry('no-endpoint-services', `${ip.text} . ${protocol} . ${facts.port}`),
-  )
-  const nodePorts =
-    facts.nodePort === undefined ? [] : [entry('no-endpoint-nodeports', `${protocol} . ${facts.nodePort}`)]
-  return [...internal, ...external, ...nodePorts]
+  const entries = endpoints.hasInternal ? [] : [entry('no-endpoint-services', ipKey(port, facts.clusterIp))]
+  if (endpoints.hasExternal) return entries
+  for (const ip of [...facts.externalIps, ...facts.vips]) entries.push(entry('no-endpoint-services', ipKey(port, ip)))
+  if (facts.nodePort !== undefined) entries.push(entry('no-endpoint-nodeports', `${protocol} . ${facts.nodePort}`))
+  return entries
 }

@@ -21,21 +21,21 @@ export interface ContentChange {
  * - A member of the set `cluster-ips` or `hairpin-connections` is installed as long as any port needs it.
  */
 export class SharedContent {
-  readonly #claimsOf: (port: PortView) => readonly ElementGroup[]
+  readonly #groupsOf: (port: PortView) => readonly ElementGroup[]
   // The ports that have an element group, by the group's ID. The winner is last.
   readonly #owners = new Map<string, readonly PortView[]>()
   // The number of ports that need a set member. The key is the set's name, a space and the member.
   readonly #counts = new Map<string, number>()
 
   constructor(ports: readonly PortView[], groupsOf: (port: PortView) => readonly ElementGroup[]) {
-    this.#claimsOf = groupsOf
+    this.#groupsOf = groupsOf
     for (const port of ports) this.#add(port)
   }
 
   /** Removes the ports in `removed`, adds those in `added`, and returns the affected elements. */
   replace(removed: readonly PortView[], added: readonly PortView[]): ContentChange {
     const ports = [...removed, ...added]
-    const ids = [...new Set(ports.flatMap((port) => this.#claimsOf(port).map(({ id }) => id)))]
+    const ids = [...new Set(ports.flatMap((port) => this.#groupsOf(port).map(({ id }) => id)))]
     const members = ports.flatMap(sharedMembers)
     const entries = (): readonly ContainerEntry[] => [
       ...ids.flatMap((id) => this.#winner(id)?.entries() ?? []),
@@ -48,33 +48,33 @@ export class SharedContent {
   }
 
   #add(port: PortView): void {
-    for (const { id } of this.#claimsOf(port)) this.#own(id, port)
+    for (const { id } of this.#groupsOf(port)) this.#addOwner(id, port)
     for (const [set, member] of sharedMembers(port)) this.#count(`${set} ${member}`, 1)
   }
 
   #remove(port: PortView): void {
-    for (const { id } of this.#claimsOf(port)) this.#disown(id, port)
+    for (const { id } of this.#groupsOf(port)) this.#removeOwner(id, port)
     for (const [set, member] of sharedMembers(port)) this.#count(`${set} ${member}`, -1)
   }
 
   #winner(id: string): ElementGroup | undefined {
     const owner = this.#owners.get(id)?.at(-1)
-    return owner && this.#claimsOf(owner).findLast((group) => group.id === id)
+    return owner && this.#groupsOf(owner).findLast((group) => group.id === id)
   }
 
-  #own(id: string, port: PortView): void {
+  #addOwner(id: string, port: PortView): void {
     const owners = this.#owners.get(id)
     this.#owners.set(id, owners === undefined ? [port] : [...owners, port].sort(compareInRuleOrder))
   }
 
-  #disown(id: string, port: PortView): void {
-    const owners = this.#owners.get(id)?.filter((one) => one !== port) ?? []
+  #removeOwner(id: string, port: PortView): void {
+    const owners = this.#owners.get(id)?.filter((owner) => owner !== port) ?? []
     if (owners.length === 0) this.#owners.delete(id)
     else this.#owners.set(id, owners)
   }
 
-  #count(id: string, by: 1 | -1): void {
-    const count = (this.#counts.get(id) ?? 0) + by
+  #count(id: string, delta: 1 | -1): void {
+    const count = (this.#counts.get(id) ?? 0) + delta
     if (count === 0) this.#counts.delete(id)
     else this.#counts.set(id, count)
   }

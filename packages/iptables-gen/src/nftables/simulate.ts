@@ -45,15 +45,15 @@ export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine
   }
   const blockedPaths: EndedPath[] = []
   const run = (hooks: readonly NftHook['hook'][], branches: readonly NftBranch[]): readonly NftBranch[] =>
-    hooks.reduce((open, hook) => runHook(table, hook, open, blockedPaths), branches)
+    hooks.reduce((active, hook) => runHook(table, hook, active, blockedPaths), branches)
   const isLocal = (branch: NftBranch): boolean => isLocalAddress(machine, branch.packet.destination)
   const isLocallyGenerated = packet.entry === 'local'
   // Run the hooks up to the point where the possibly translated destination decides between delivery and forwarding.
-  const routed = run(isLocallyGenerated ? ['output', 'postrouting'] : ['prerouting'], [start])
-  const leaving = routed.filter((branch) => !isLocal(branch))
+  const afterNat = run(isLocallyGenerated ? ['output', 'postrouting'] : ['prerouting'], [start])
+  const leaving = afterNat.filter((branch) => !isLocal(branch))
   const accepted = [
     ...run(isLocallyGenerated ? [] : ['forward', 'postrouting'], leaving),
-    ...run(['input'], routed.filter(isLocal)),
+    ...run(['input'], afterNat.filter(isLocal)),
   ]
   return [...blockedPaths, ...accepted.map((branch): EndedPath => ({ ...branch, verdict: 'accept' }))].map(withChains)
 }
@@ -67,7 +67,7 @@ function withChains(path: EndedPath): NftPath {
   return { chains: chains.reverse(), ...path }
 }
 
-const baseChains = oncePer(({ chains }: TraceableTable) =>
+const baseChainsOf = oncePer(({ chains }: TraceableTable) =>
   [...chains.values()].filter(({ hook }) => hook !== undefined),
 )
 
@@ -81,22 +81,22 @@ function runHook(
   start: readonly NftBranch[],
   blockedPaths: EndedPath[],
 ): readonly NftBranch[] {
-  const bases = baseChains(table).filter((chain) => chain.hook?.hook === hook)
-  bases.sort((a, b) => (a.hook?.priority ?? 0) - (b.hook?.priority ?? 0))
-  let open = start.map((branch) => ({ ...branch, packet: { ...branch.packet, hook: hook.toUpperCase() } }))
-  for (const base of bases) {
-    const results = open.flatMap((branch) => runChain(table, base, branch))
-    open = []
+  const hookChains = baseChainsOf(table).filter((chain) => chain.hook?.hook === hook)
+  hookChains.sort((a, b) => (a.hook?.priority ?? 0) - (b.hook?.priority ?? 0))
+  let active = start.map((branch) => ({ ...branch, packet: { ...branch.packet, hook: hook.toUpperCase() } }))
+  for (const base of hookChains) {
+    const results = active.flatMap((branch) => runChain(table, base, branch))
+    active = []
     for (const { branch, end } of results) {
       if (end === 'drop' || end === 'reject') blockedPaths.push({ ...branch, verdict: end })
-      else if (end === 'through' && base.hasDropPolicy)
+      else if (end === 'fall-through' && base.hasDropPolicy)
         blockedPaths.push({
           ...branch,
           steps: [...branch.steps, { where: base.name, what: 'policy drop' }],
           verdict: 'drop',
         })
-      else open.push(branch)
+      else active.push(branch)
     }
   }
-  return open
+  return active
 }

@@ -18,7 +18,7 @@ export function staticChains(options: NftOptions): readonly NftChain[] {
   return [...baseChains(), ...checkChains(options), ...natChains(options, 2 ** options.masqueradeBit)]
 }
 
-function base(name: string, hook: NftHook, ...rules: readonly NftRule[]): NftChain {
+function baseChain(name: string, hook: NftHook, ...rules: readonly NftRule[]): NftChain {
   return { name, hook, rules }
 }
 
@@ -36,14 +36,14 @@ function baseChains(): readonly NftChain[] {
   const clusterIps = jump('cluster-ips-check', isNew)
   return [
     // Source ranges are checked before DNAT, while the destination is still the load balancer IP.
-    base('filter-prerouting-pre-dnat', filter('prerouting', -110), jump('firewall-check', isNew)),
-    base('filter-output-pre-dnat', filter('output', -110), jump('firewall-check', isNew)),
-    base('filter-input', filter('input'), jump('nodeport-endpoints-check', isNew), services),
-    base('filter-forward', filter('forward'), services, clusterIps),
-    base('filter-output', filter('output'), services, clusterIps),
-    base('nat-prerouting', nat('prerouting', -100), jump('services')),
-    base('nat-output', nat('output', -100), jump('services')),
-    base('nat-postrouting', nat('postrouting', 100), jump('masquerading')),
+    baseChain('filter-prerouting-pre-dnat', filter('prerouting', -110), jump('firewall-check', isNew)),
+    baseChain('filter-output-pre-dnat', filter('output', -110), jump('firewall-check', isNew)),
+    baseChain('filter-input', filter('input'), jump('nodeport-endpoints-check', isNew), services),
+    baseChain('filter-forward', filter('forward'), services, clusterIps),
+    baseChain('filter-output', filter('output'), services, clusterIps),
+    baseChain('nat-prerouting', nat('prerouting', -100), jump('services')),
+    baseChain('nat-output', nat('output', -100), jump('services')),
+    baseChain('nat-postrouting', nat('postrouting', 100), jump('masquerading')),
   ]
 }
 

@@ -29,17 +29,19 @@ interface EnteredChain {
 }
 
 /**
- * How a path left a rule or chain. With `through`, the next rule runs. With `returned`, evaluation resumes after the
- * last jump.
+ * How a path left a rule or chain. With `fall-through`, the next rule runs. With `returned`, evaluation resumes after
+ * the last jump.
  */
 export interface Result {
   readonly branch: NftBranch
-  readonly end: 'through' | 'returned' | 'accept' | 'drop' | 'reject'
+  readonly end: 'fall-through' | 'returned' | 'accept' | 'drop' | 'reject'
   /** The endpoint map element that a `draw` statement selected. */
   readonly slot?: NftSlot
 }
 
-const [maxDepth, maxChainsOnPath, maxPaths] = [500, 100_000, 200_000]
+const maxDepth = 500
+const maxChainsOnPath = 100_000
+const maxPaths = 200_000
 
 /**
  * Runs a chain and returns the result of every path through it. `callers` names the chains on the stack, for loop and
@@ -62,13 +64,13 @@ export function runChain(
   for (const [i, rule] of chain.rules.entries()) {
     const after = activeBranches.flatMap((branch) => runRule(rule, `${chain.name} rule ${i + 1}`, branch, walk))
     if (after.length > maxPaths) throw new LimitError(`the packet can take more than ${maxPaths} paths`)
-    activeBranches = after.filter(({ end }) => end === 'through').map(({ branch }) => branch)
-    for (const result of after) if (result.end !== 'through') results.push(result)
+    activeBranches = after.filter(({ end }) => end === 'fall-through').map(({ branch }) => branch)
+    for (const result of after) if (result.end !== 'fall-through') results.push(result)
   }
   return [
     // For the caller, a chain that returned is the same as one that reached its end.
-    ...mergeDraws(results).map((result) => (result.end === 'returned' ? through(result.branch) : result)),
-    ...activeBranches.map(through),
+    ...mergeDraws(results).map((result) => (result.end === 'returned' ? fallThrough(result.branch) : result)),
+    ...activeBranches.map(fallThrough),
   ]
 }
 
@@ -77,8 +79,8 @@ interface Walk {
   readonly callers: readonly string[]
 }
 
-function through(branch: NftBranch): Result {
-  return { branch, end: 'through' }
+function fallThrough(branch: NftBranch): Result {
+  return { branch, end: 'fall-through' }
 }
 
 function withStep(branch: NftBranch, step: Explanation): NftBranch {
@@ -97,19 +99,20 @@ function runRule(
 ): readonly Result[] {
   const { table } = walk
   const { packet } = start
+  const isInterfaceUnknown = packet.inInterface === undefined && packet.hook !== 'OUTPUT'
   let branch = start
   for (const condition of rule.when) {
-    if (condition.kind === 'in-interface' && packet.inInterface === undefined && packet.hook !== 'OUTPUT')
+    if (condition.kind === 'in-interface' && isInterfaceUnknown)
       branch = assuming(branch, `the input interface is not ${condition.name}`)
-    if (!matchesCondition(table, condition, packet)) return [through(branch)]
+    if (!matchesCondition(table, condition, packet)) return [fallThrough(branch)]
   }
   const what = 'text' in rule ? rule.text : printNftRule(rule, table.family, 'list')
   const results = runAction(rule.action, { where, what }, branch, walk)
   // Omit the steps of a rule that neither changed the packet nor ended the path, such as a jump to a chain where
   // nothing matched.
   return results.map((result) =>
-    result.end === 'through' && result.branch.packet === packet
-      ? through({ ...result.branch, steps: branch.steps })
+    result.end === 'fall-through' && result.branch.packet === packet
+      ? fallThrough({ ...result.branch, steps: branch.steps })
       : result,
   )
 }
@@ -129,7 +132,7 @@ function runAction(action: TraceableStatement, step: Explanation, before: NftBra
     case 'vmap': {
       const key = keyOf(action.fields, packet)
       const element = elementsByKey(walk.table.maps.get(action.map)?.elements ?? []).get(key)?.[0]
-      if (element === undefined) return [through(before)]
+      if (element === undefined) return [fallThrough(before)]
       return follow(element.verdict, withStep(before, { ...step, why: printNftElement(element) }), walk)
     }
     case 'pick': {
@@ -141,17 +144,17 @@ function runAction(action: TraceableStatement, step: Explanation, before: NftBra
     case 'draw':
       return draw(action, before, walk.table)
     case 'mark':
-      return [through(changed({ mark: (packet.mark | action.mark) >>> 0 }))]
+      return [fallThrough(changed({ mark: (packet.mark | action.mark) >>> 0 }))]
     case 'toggle-mark':
-      return [through(changed({ mark: (packet.mark ^ action.mark) >>> 0 }))]
+      return [fallThrough(changed({ mark: (packet.mark ^ action.mark) >>> 0 }))]
     case 'masquerade':
       return [{ branch: changed({ mark: (packet.mark ^ (action.clears ?? 0)) >>> 0, isSnat: true }), end: 'accept' }]
     // `unread` stands for a part of the rule that the parser does not support.
     case 'unread':
-      return [through(assuming(before, `the unsupported ${step.where} (${step.what}) has no effect`))]
+      return [fallThrough(assuming(before, `the unsupported ${step.where} (${step.what}) has no effect`))]
     case 'remember':
     case 'continue':
-      return [through(before)]
+      return [fallThrough(before)]
   }
 }
 
@@ -162,11 +165,11 @@ function follow(verdict: NftVerdict, branch: NftBranch, { table, callers }: Walk
   const chain = table.chains.get(verdict.chain)
   const results =
     chain === undefined || callers.includes(chain.name)
-      ? [through(assuming(branch, `the ${chain ? 'looping' : 'missing'} chain ${verdict.chain} has no effect`))]
+      ? [fallThrough(assuming(branch, `the ${chain ? 'looping' : 'missing'} chain ${verdict.chain} has no effect`))]
       : runChain(table, chain, branch, callers)
   if (verdict.kind === 'jump') return results
   // After a `goto`, evaluation does not continue with the next rule of this chain.
-  return results.map((result) => (result.end === 'through' ? { ...result, end: 'returned' } : result))
+  return results.map((result) => (result.end === 'fall-through' ? { ...result, end: 'returned' } : result))
 }
 
 function translate({ address, port }: DnatAddress, choices: number, where: string, before: NftBranch): Result {
@@ -185,13 +188,13 @@ function draw(
   branch: NftBranch,
   table: TraceableTable,
 ): readonly Result[] {
-  if (branch.packet.protocol !== protocol) return [through(branch)]
-  const start = `${keyOf(fields, branch.packet)} . `
+  if (branch.packet.protocol !== protocol) return [fallThrough(branch)]
+  const keyPrefix = `${keyOf(fields, branch.packet)} . `
   const hits = (table.endpointMaps?.get(map)?.elements ?? [])
-    .filter(({ key }) => key.startsWith(start) && Number(key.slice(start.length)) < slots)
+    .filter(({ key }) => key.startsWith(keyPrefix) && Number(key.slice(keyPrefix.length)) < slots)
     .map((slot) => ({ ...translate(slot, slots, `map ${map} element ${slot.key}`, branch), slot }))
   const probability = branch.probability * (1 - hits.length / slots)
-  return probability > 0 ? [...hits, through({ ...branch, probability })] : hits
+  return probability > 0 ? [...hits, fallThrough({ ...branch, probability })] : hits
 }
 
 // Merges the paths on which different `draw` rules of a chain selected the same slot, and adds up their probabilities.
@@ -202,12 +205,12 @@ function mergeDraws(results: readonly Result[]): readonly Result[] {
     const { slot, branch } = result
     const id = slot === undefined ? result : `${printNftElement(slot)} ${branch.packet.mark} ${branch.assumptions}`
     const first = merged.get(id)
-    merged.set(
-      id,
-      first === undefined
-        ? result
-        : { ...first, branch: { ...first.branch, probability: first.branch.probability + branch.probability } },
-    )
+    if (first === undefined) {
+      merged.set(id, result)
+      continue
+    }
+    const probability = first.branch.probability + branch.probability
+    merged.set(id, { ...first, branch: { ...first.branch, probability } })
   }
   return [...merged.values()]
 }

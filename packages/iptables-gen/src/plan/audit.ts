@@ -36,21 +36,20 @@ const smallClusterServices = 500
 export function auditTurn(installed: Ruleset, startIndex: number, count: number): AuditTurn {
   const due: AuditedChain[] = []
   const { filter, nat } = installed.tables
-  // Only a generated table (a `PartTable`) can be audited. It has one part for each Service, and its "frame" consists
-  // of the shared chains.
+  // Only a generated table (a `PartTable`) can be audited. It has one part for each Service.
   if (!(nat instanceof PartTable) || !(filter instanceof PartTable)) return { due, next: 0 }
   if (startIndex === 0 || nat.parts.length <= smallClusterServices) {
-    for (const chain of filter.frameChains().values()) due.push({ table: 'filter', chain })
-    for (const chain of nat.frameChains().values()) due.push({ table: 'nat', chain })
+    for (const chain of filter.generateStaticChains().values()) due.push({ table: 'filter', chain })
+    for (const chain of nat.generateStaticChains().values()) due.push({ table: 'nat', chain })
   }
   let next = startIndex
-  let left = count
-  for (; next < nat.parts.length && left > 0; next++) {
+  let remaining = count
+  for (; next < nat.parts.length && remaining > 0; next++) {
     const part = nat.parts[next]
     if (part === undefined) break
     for (const chain of nat.ownChains(part)) {
       due.push({ table: 'nat', chain })
-      left -= 1
+      remaining -= 1
     }
   }
   return { due, next: next < nat.parts.length ? next : 0 }
@@ -77,23 +76,25 @@ export function auditChain(
   const foreign = found.find((rule) => !wanted.includes(rule))
   if (foreign !== undefined) return `unexpected rule: ${foreign}`
   if (found.length !== wanted.length) return 'a rule is duplicated'
-  return found.every((rule, i) => rule === wanted[i]) || isUnordered(chain.name)
-    ? undefined
-    : 'the rules are out of order'
+  // Incremental updates insert rules at the head of shared chains such as KUBE-SERVICES, so order is checked only in
+  // per-Service chains.
+  if (!perServiceChain.test(chain.name)) return undefined
+  return found.every((rule, i) => rule === wanted[i]) ? undefined : 'the rules are out of order'
 }
 
-// Incremental updates insert rules at the head of shared chains such as KUBE-SERVICES, so order is checked only in
-// per-Service chains.
-function isUnordered(name: string): boolean {
-  return !/^KUBE-(?:SVC|SVL|EXT|FW|SEP)-/.test(name)
-}
+const perServiceChain = /^KUBE-(?:SVC|SVL|EXT|FW|SEP)-/
 
-function readListing(listing: string, table: string, chain: string, family: IpFamily): readonly string[] {
+function readListing(
+  listing: string,
+  table: AuditedChain['table'],
+  chain: string,
+  family: IpFamily,
+): readonly string[] {
   const rules = listing.split('\n').filter((line) => line.startsWith('-A '))
   // Declare the jump targets, because the parser treats an undeclared target as an extension and not as a chain.
   const targets = rules.flatMap((rule) => / -[jg] (KUBE-\S+)/.exec(rule)?.[1] ?? [])
-  const heads = [...new Set([chain, ...targets])].map((name) => `:${name} - [0:0]\n`)
-  const text = `*${table}\n${heads.join('')}${rules.map((rule) => `${rule}\n`).join('')}COMMIT\n`
+  const declarations = [...new Set([chain, ...targets])].map((name) => `:${name} - [0:0]\n`)
+  const text = `*${table}\n${declarations.join('')}${rules.map((rule) => `${rule}\n`).join('')}COMMIT\n`
   const { value } = parseSave(text, { family })
-  return (value.tables[table as 'nat']?.get(chain)?.rules ?? []).map((rule) => printSaveRule(rule, family))
+  return (value.tables[table]?.get(chain)?.rules ?? []).map((rule) => printSaveRule(rule, family))
 }

@@ -41,10 +41,10 @@ export const obsoleteChains: ReadonlyMap<string, readonly string[]> = new Map([
 
 /** Reports whether a cleanup with this scope removes the chain. */
 export function isRemovedChain(table: string, name: string, scope: CleanupScope): boolean {
-  const obsolete = obsoleteChains.get(table)
-  if (obsolete?.includes(name)) return true
-  // In tables other than nat and filter, kube-proxy has only its canary, an empty chain that reveals a flush.
-  return scope === 'all' && (obsolete === undefined ? name === chainNames.canary : isProxyChain(name))
+  if (obsoleteChains.get(table)?.includes(name)) return true
+  if (scope === 'obsolete') return false
+  // In other tables, kube-proxy has only its canary, an empty chain that reveals a flush.
+  return table === 'nat' || table === 'filter' ? isProxyChain(name) : name === chainNames.canary
 }
 
 /**

@@ -1,6 +1,6 @@
 // Computes the difference between an installed and a desired iptables table, for `planRestore`.
 //
-// A generated table is a `PartTable`: it has static chains (its "frame") and one part for each Service, and creates
+// A generated table is a `PartTable`: it has static chains and one part for each Service, and creates its
 // rules only on demand. Two such tables are compared part by part, and the rules of new chains are not generated until
 // their transaction is printed. Dispatch chains are the shared chains, such as KUBE-SERVICES, to which every Service
 // adds rules.
@@ -83,48 +83,48 @@ function diffParts<P extends TablePart>(installed: PartTable<P>, wanted: PartTab
   // The old and new rules that the changed Services have in each dispatch chain.
   const rulesByChain = new Map<string, RuleLists>()
   for (const { before, after } of wanted.changesSince(installed)) {
-    for (const { name, rules } of (before && installed.maker.shared(before)) ?? [])
-      listsOf(rulesByChain, name).old.push(...rules)
-    for (const { name, rules } of (after && wanted.maker.shared(after)) ?? [])
-      listsOf(rulesByChain, name).now.push(...rules)
+    if (before !== undefined)
+      for (const { name, rules } of installed.maker.shared(before)) listsOf(rulesByChain, name).old.push(...rules)
+    if (after !== undefined)
+      for (const { name, rules } of wanted.maker.shared(after)) listsOf(rulesByChain, name).current.push(...rules)
     if (before === undefined && after !== undefined) {
-      createLater(after, wanted, draft)
+      pushNewPart(after, wanted, draft)
       continue
     }
     // The Service's installed chains. Those that remain in this map after the loop are removed.
     const unmatched = new Map((before ? installed.ownChains(before) : []).map((chain) => [chain.name, chain]))
-    const fresh: Chain[] = []
+    const newChains: Chain[] = []
     for (const chain of after ? wanted.ownChains(after) : []) {
       const old = unmatched.get(chain.name)
       unmatched.delete(chain.name)
-      if (old === undefined) fresh.push(chain)
+      if (old === undefined) newChains.push(chain)
       else if (!deepEqual(old.rules, chain.rules)) draft.rewrites.push(rewritten(chain))
     }
-    if (fresh.length > 0) draft.creates.push({ ruleCount: countOf(fresh), make: () => fresh })
+    if (newChains.length > 0) draft.creates.push({ ruleCount: ruleCountOf(newChains), make: () => newChains })
     draft.removes.push(...unmatched.keys())
   }
-  for (const [name, frame] of wanted.frame) {
-    const { old, now } = rulesByChain.get(name) ?? { old: [], now: [] }
+  for (const [name, staticChain] of wanted.staticChains) {
+    const { old, current } = rulesByChain.get(name) ?? { old: [], current: [] }
     // If the chain's static rules changed, compare the whole chain. Otherwise only the Services' rules can differ.
-    if (!deepEqual(installed.frame.get(name), frame)) {
-      const chain = wanted.frameChain(name)
-      if (chain !== undefined) diffChain(installed.frameChain(name), chain, context)
-    } else editDispatchChain(name, diffRules(old, now, context.family), wanted, context)
+    if (!deepEqual(installed.staticChains.get(name), staticChain)) {
+      const chain = wanted.generateStaticChain(name)
+      if (chain !== undefined) diffChain(installed.generateStaticChain(name), chain, context)
+    } else editDispatchChain(name, diffRules(old, current, context.family), wanted, context)
   }
 }
 
-function createLater<P extends TablePart>(part: P, wanted: PartTable<P>, draft: Draft): void {
+function pushNewPart<P extends TablePart>(part: P, wanted: PartTable<P>, draft: Draft): void {
   const ruleCount = wanted.maker.estimate(part)
   if (ruleCount > 0) draft.creates.push({ ruleCount, make: () => wanted.ownChains(part) })
 }
 
 interface RuleLists {
   readonly old: Rule[]
-  readonly now: Rule[]
+  readonly current: Rule[]
 }
 
 function listsOf(rulesByChain: Map<string, RuleLists>, name: string): RuleLists {
-  const lists = rulesByChain.get(name) ?? { old: [], now: [] }
+  const lists = rulesByChain.get(name) ?? { old: [], current: [] }
   rulesByChain.set(name, lists)
   return lists
 }
@@ -138,7 +138,7 @@ function diffWithSaved(installed: Table, wanted: PartTable, context: Context): v
   const stale = new Set(table === 'nat' ? [...installed.keys()].filter(isHashedChain) : [])
   if (stale.size === 0) createInGroups(wanted, draft)
   else diffOwnChains(installed, wanted, stale, context)
-  removeStale(stale, installed, wanted.frame, draft)
+  removeStale(stale, installed, wanted.staticChains, draft)
 }
 
 // The kernel does not delete a chain that another program's rule jumps to, so such a chain is only flushed.
@@ -148,9 +148,9 @@ function removeStale(
   wanted: ReadonlyMap<string, unknown>,
   draft: Draft,
 ): void {
-  const foreign = [...installed.values()].filter(
-    ({ name, policy }) => policy !== undefined || !(isHashedChain(name) || wanted.has(name)),
-  )
+  const isProxyOwned = ({ name }: Chain): boolean => isHashedChain(name) || wanted.has(name)
+  // Only built-in chains have a policy.
+  const foreign = [...installed.values()].filter((chain) => chain.policy !== undefined || !isProxyOwned(chain))
   const stillReferenced = new Set(
     foreign.flatMap(({ rules }) => rules.flatMap(({ target }) => (target?.kind === 'jump' ? target.chain : []))),
   )
@@ -165,14 +165,14 @@ function removeStale(
  */
 function diffOwnChains(installed: Table, wanted: PartTable, stale: Set<string>, { draft, family }: Context): void {
   for (const part of wanted.parts) {
-    const fresh: Chain[] = []
+    const newChains: Chain[] = []
     for (const chain of wanted.ownChains(part)) {
       const old = installed.get(chain.name)
       stale.delete(chain.name)
-      if (old === undefined) fresh.push(chain)
+      if (old === undefined) newChains.push(chain)
       else if (printSaveChain(old, family) !== printSaveChain(chain, family)) draft.rewrites.push(rewritten(chain))
     }
-    if (fresh.length > 0) draft.creates.push({ ruleCount: countOf(fresh), make: () => fresh })
+    if (newChains.length > 0) draft.creates.push({ ruleCount: ruleCountOf(newChains), make: () => newChains })
   }
 }
 
@@ -186,7 +186,8 @@ function createInGroups<P extends TablePart>(wanted: PartTable<P>, draft: Draft)
     if (ruleCount === 0) return
     draft.creates.push({ ruleCount, make: () => parts.slice(from, to).flatMap((part) => wanted.ownChains(part)) })
   }
-  let [from, count] = [0, 0]
+  let from = 0
+  let count = 0
   for (let i = 0; i < parts.length; i++) {
     count += maker.estimate(parts[i] as P)
     if (count < groupRules) continue
@@ -201,16 +202,19 @@ function createInGroups<P extends TablePart>(wanted: PartTable<P>, draft: Draft)
 // rules is deferred to the last transaction, so that the kernel can start on the earlier ones.
 function diffStaticChains(installed: Table, wanted: PartTable, context: Context): void {
   const { draft, table } = context
-  const fresh = new Set<string>()
-  const known = new Set<string>()
-  for (const name of wanted.frame.keys()) {
+  const missingDispatch = new Set<string>()
+  const existingDispatch = new Set<string>()
+  for (const name of wanted.staticChains.keys()) {
     const before = installed.get(name)
     if (!isDispatchChain(table, name)) diffChain(before, wanted.plainChain(name), context)
-    else (before === undefined ? fresh : known).add(name)
+    else if (before === undefined) missingDispatch.add(name)
+    else existingDispatch.add(name)
   }
-  if (known.size > 0)
-    for (const [name, chain] of wanted.frameChains(known)) diffChain(installed.get(name), chain, context)
-  if (fresh.size > 0) draft.rewrites.push({ names: [...fresh], make: () => wanted.framePieces(fresh) })
+  if (existingDispatch.size > 0)
+    for (const [name, chain] of wanted.generateStaticChains(existingDispatch))
+      diffChain(installed.get(name), chain, context)
+  if (missingDispatch.size > 0)
+    draft.rewrites.push({ names: [...missingDispatch], make: () => wanted.generateStaticPieces(missingDispatch) })
 }
 
 function rewritten(chain: Chain): RewrittenChains {
@@ -220,7 +224,7 @@ function rewritten(chain: Chain): RewrittenChains {
 // Compares two plain tables chain by chain.
 function diffChains(installed: Table, wanted: Table, context: Context): void {
   const { draft, table } = context
-  for (const chain of jumpedToFirst([...wanted.values()])) diffChain(installed.get(chain.name), chain, context)
+  for (const chain of sortTargetsFirst([...wanted.values()])) diffChain(installed.get(chain.name), chain, context)
   if (table !== 'nat') return
   removeStale(
     [...installed.keys()].filter((name) => isHashedChain(name) && !wanted.has(name)),
@@ -230,33 +234,40 @@ function diffChains(installed: Table, wanted: Table, context: Context): void {
   )
 }
 
-function diffChain(before: Chain | undefined, chain: Chain, { draft, table, family }: Context): void {
+function diffChain(before: Chain | undefined, chain: Chain, context: Context): void {
   if (before === chain) return
-  const isDispatch = isDispatchChain(table, chain.name)
-  // Only built-in chains have a policy. They also hold other programs' rules, so only the jumps are managed.
+  const { draft, table, family } = context
   if (chain.policy !== undefined) {
+    // Only built-in chains have a policy. They also contain other programs' rules, so only the jumps are managed.
     draft.inserts.push(...missingJumps(chain, before, family))
     draft.deletes.push(...repeatedJumps(chain, before, family))
-  } else if (isKubeletOnlyFirewall(chain)) draft.ensures.push(...(before === undefined ? [chain.name] : []))
-  else if (before === undefined && isDispatch) draft.rewrites.push(rewritten(chain))
-  else if (before === undefined) draft.creates.push({ ruleCount: chain.rules.length, make: () => [chain] })
-  else if (isDispatch) {
-    const edits = diffRules(before.rules, chain.rules, family)
-    const changesNodePortJump = [...edits.added, ...edits.removed].some(
-      (rule) => rule.origin === undefined && isNodePortJump(rule),
-    )
-    if (edits.added.length + edits.removed.length === 0) return
-    if (!changesNodePortJump && isEditable(chain.rules.length, edits)) pushEdits(chain.name, edits, draft)
-    else draft.rewrites.push(rewritten(chain))
-  } else if (printSaveChain(before, family) !== printSaveChain(chain, family)) draft.rewrites.push(rewritten(chain))
+  } else if (isKubeletOnlyFirewall(chain)) {
+    if (before === undefined) draft.ensures.push(chain.name)
+  } else if (isDispatchChain(table, chain.name)) {
+    if (before === undefined) draft.rewrites.push(rewritten(chain))
+    else diffDispatchChain(before, chain, context)
+  } else if (before === undefined) {
+    draft.creates.push({ ruleCount: chain.rules.length, make: () => [chain] })
+  } else if (printSaveChain(before, family) !== printSaveChain(chain, family)) {
+    draft.rewrites.push(rewritten(chain))
+  }
+}
+
+function diffDispatchChain(before: Chain, chain: Chain, { draft, family }: Context): void {
+  const edits = diffRules(before.rules, chain.rules, family)
+  const changedRules = [...edits.added, ...edits.removed]
+  if (changedRules.length === 0) return
+  const changesNodePortJump = changedRules.some((rule) => rule.origin === undefined && isNodePortJump(rule))
+  if (!changesNodePortJump && isCheaperToEdit(chain.rules.length, edits)) pushEdits(chain.name, edits, draft)
+  else draft.rewrites.push(rewritten(chain))
 }
 
 // Applies the changed Service rules to a dispatch chain whose static rules are unchanged, by editing or rewriting it.
 function editDispatchChain(name: string, edits: RuleEdits, wanted: PartTable, { draft }: Context): void {
   if (edits.added.length + edits.removed.length === 0) return
   // The number of Services serves as an estimate of the chain's size.
-  if (isEditable(wanted.parts.length, edits)) pushEdits(name, edits, draft)
-  else draft.rewrites.push({ names: [name], make: () => wanted.framePieces(new Set([name])) })
+  if (isCheaperToEdit(wanted.parts.length, edits)) pushEdits(name, edits, draft)
+  else draft.rewrites.push({ names: [name], make: () => wanted.generateStaticPieces(new Set([name])) })
 }
 
 // Reports whether the chain is KUBE-FIREWALL with no rules from the proxy. It must exist, but must not be flushed,
@@ -281,8 +292,8 @@ function repeatedJumps(chain: Chain, before: Chain | undefined, family: IpFamily
   const present = before?.rules.map((rule) => printSaveRule(rule, family)) ?? []
   return chain.rules.flatMap((rule) => {
     const text = printSaveRule(rule, family)
-    const copies = present.filter((one) => one === text).slice(1)
-    return copies.map(() => ({ chain: chain.name, rule }))
+    const duplicates = present.filter((presentText) => presentText === text).slice(1)
+    return duplicates.map(() => ({ chain: chain.name, rule }))
   })
 }
 
@@ -296,7 +307,7 @@ interface RuleEdits {
 const smallChain = 100
 const maxEdits = 64
 
-function isEditable(size: number, { added, removed }: RuleEdits): boolean {
+function isCheaperToEdit(size: number, { added, removed }: RuleEdits): boolean {
   return size > smallChain && added.length + removed.length <= maxEdits
 }
 
@@ -315,17 +326,21 @@ function diffRules(before: readonly Rule[], after: readonly Rule[], family: IpFa
   const unmatched = new Map<string, Rule[]>()
   for (const rule of before) {
     const text = printSaveRule(rule, family)
-    const same = unmatched.get(text)
-    if (same === undefined) unmatched.set(text, [rule])
-    else same.push(rule)
+    const equalRules = unmatched.get(text)
+    if (equalRules === undefined) unmatched.set(text, [rule])
+    else equalRules.push(rule)
   }
-  const added = after.filter((rule) => unmatched.get(printSaveRule(rule, family))?.pop() === undefined)
+  const added: Rule[] = []
+  for (const rule of after) {
+    const counterpart = unmatched.get(printSaveRule(rule, family))?.pop()
+    if (counterpart === undefined) added.push(rule)
+  }
   return { added, removed: [...unmatched.values()].flat() }
 }
 
 // Sorts chains so that each follows the chains that it jumps to. iptables-restore requires a jump's target to exist,
 // and this order ensures that even across transactions.
-function jumpedToFirst(chains: readonly Chain[]): readonly Chain[] {
+function sortTargetsFirst(chains: readonly Chain[]): readonly Chain[] {
   const byName = new Map(chains.map((chain) => [chain.name, chain]))
   const ordered = new Set<Chain>()
   const visit = (chain: Chain): void => {
@@ -341,6 +356,6 @@ function jumpedToFirst(chains: readonly Chain[]): readonly Chain[] {
   return [...ordered]
 }
 
-function countOf(chains: readonly Chain[]): number {
+function ruleCountOf(chains: readonly Chain[]): number {
   return chains.reduce((sum, chain) => sum + chain.rules.length, 0)
 }

@@ -8,32 +8,32 @@ import { printRestoreRule } from '../text/print-rule.ts'
 import { splitWords } from '../words.ts'
 import { type CleanupScope, isRemovedChain, obsoleteChains } from './cleanup.ts'
 
-/** A jump from the built-in chain `from`. `words` are the rule's arguments for `iptables -D`. */
+/** A jump from the built-in chain `from`. `args` are the rule's arguments for `iptables -D`. */
 export interface KnownJump {
   readonly from: string
-  readonly words: readonly string[]
+  readonly args: readonly string[]
 }
 
-// The filter table jumps that only IPVS mode installs, as source chain, comment and target.
+// The filter table jumps that only IPVS mode installs.
 const ipvsJumps = [
-  ['INPUT', 'kubernetes health check rules', 'KUBE-NODE-PORT'],
-  ['INPUT', 'kube-proxy firewall rules', chainNames.proxyFirewall],
-  ['FORWARD', 'kube-proxy firewall rules', chainNames.proxyFirewall],
-  ['INPUT', 'kubernetes ipvs access filter', 'KUBE-IPVS-FILTER'],
-  ['OUTPUT', 'kubernetes ipvs access filter', 'KUBE-IPVS-OUT-FILTER'],
-] as const
+  { from: 'INPUT', to: 'KUBE-NODE-PORT', comment: 'kubernetes health check rules' },
+  { from: 'INPUT', to: chainNames.proxyFirewall, comment: 'kube-proxy firewall rules' },
+  { from: 'FORWARD', to: chainNames.proxyFirewall, comment: 'kube-proxy firewall rules' },
+  { from: 'INPUT', to: 'KUBE-IPVS-FILTER', comment: 'kubernetes ipvs access filter' },
+  { from: 'OUTPUT', to: 'KUBE-IPVS-OUT-FILTER', comment: 'kubernetes ipvs access filter' },
+]
 
 /** Returns the jumps that a cleanup deletes from a table. Jumps to the kubelet's KUBE-FIREWALL are kept. */
 export function knownJumps(table: string, family: IpFamily, scope: CleanupScope): readonly KnownJump[] {
-  const ofIptables = jumpHooks
+  const iptablesModeJumps = jumpHooks
     .filter((hook) => hook.table === table)
-    .map(({ from, to, rule }) => ({ from, to, words: splitWords(printRestoreRule(rule, family)) }))
-  const ofIpvs = (table === 'filter' ? ipvsJumps : []).map(([from, comment, to]) => ({
+    .map(({ from, to, rule }) => ({ from, to, args: splitWords(printRestoreRule(rule, family)) }))
+  const ipvsModeJumps = (table === 'filter' ? ipvsJumps : []).map(({ from, to, comment }) => ({
     from,
     to,
-    words: ['-m', 'comment', '--comment', comment, '-j', to],
+    args: ['-m', 'comment', '--comment', comment, '-j', to],
   }))
-  return [...ofIptables, ...ofIpvs].filter(({ to }) => isRemovedChain(table, to, scope))
+  return [...iptablesModeJumps, ...ipvsModeJumps].filter(({ to }) => isRemovedChain(table, to, scope))
 }
 
 /**

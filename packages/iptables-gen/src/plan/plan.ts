@@ -67,48 +67,47 @@ export function planRestore(installed: Ruleset, wanted: Ruleset, options: PlanOp
     .flatMap((table) => diffTable(table, installed.tables[table], wanted.tables[table], { family }) ?? [])
   if (diffs.length === 0) return []
   const { batchRules = 2000 } = options
-  const created = diffs.flatMap(({ table, creates }) => creates.map((chains) => ({ table, chains })))
-  const isSmall = options.backend === 'legacy' || sizeOf(created) <= batchRules
+  const groups = diffs.flatMap(({ table, creates }) => creates.map((chains) => ({ table, chains })))
+  const createsInSwitch = options.backend === 'legacy' || ruleCountOf(groups) <= batchRules
   const removedCount = diffs.reduce((sum, diff) => sum + diff.removes.length, 0)
   // Each removal takes two lines, one to flush the chain and one to delete it.
-  const removesTogether = options.backend === 'legacy' || removedCount <= batchRules / 2
+  const removesInSwitch = options.backend === 'legacy' || removedCount <= batchRules / 2
   return [
-    ...(isSmall ? [] : inBatches(created, batchRules).map((batch) => createStep(batch, family))),
-    switchStep(diffs, family, { withCreates: isSmall, withRemoves: removesTogether }),
-    ...(removesTogether ? [] : [removeStep(diffs, family)]),
+    ...(createsInSwitch ? [] : inBatches(groups, batchRules).map((batch) => createStep(batch, family))),
+    switchStep(diffs, family, { withCreates: createsInSwitch, withRemoves: removesInSwitch }),
+    ...(removesInSwitch ? [] : [removeStep(diffs, family)]),
   ]
 }
 
-interface Created {
+interface ChainGroup {
   readonly table: TableName
   readonly chains: NewChains
 }
 
-function sizeOf(created: readonly Created[]): number {
-  return created.reduce((sum, { chains }) => sum + chains.ruleCount, 0)
+function ruleCountOf(groups: readonly ChainGroup[]): number {
+  return groups.reduce((sum, { chains }) => sum + chains.ruleCount, 0)
 }
 
-function inBatches(created: readonly Created[], batchRules: number): readonly (readonly Created[])[] {
-  const batches: Created[][] = []
-  // Starting at infinity makes the first group open a batch.
-  let rules = Number.POSITIVE_INFINITY
-  for (const one of created) {
-    if (rules > batchRules) {
+function inBatches(groups: readonly ChainGroup[], batchRules: number): readonly (readonly ChainGroup[])[] {
+  const batches: ChainGroup[][] = []
+  let rules = 0
+  for (const group of groups) {
+    if (batches.length === 0 || rules > batchRules) {
       batches.push([])
       rules = 0
     }
-    batches.at(-1)?.push(one)
-    rules += one.chains.ruleCount
+    batches.at(-1)?.push(group)
+    rules += group.chains.ruleCount
   }
   return batches
 }
 
 const noEdits = { creates: [], rewrites: [], ensures: [], inserts: [], deletes: [], removes: [] } as const
 
-function createStep(batch: readonly Created[], family: IpFamily): RestoreStep {
+function createStep(batch: readonly ChainGroup[], family: IpFamily): RestoreStep {
   const tables = [...new Set(batch.map(({ table }) => table))]
   const createsOf = (table: TableName): readonly NewChains[] =>
-    batch.filter((one) => one.table === table).map(({ chains }) => chains)
+    batch.filter((group) => group.table === table).map(({ chains }) => chains)
   return { kind: 'create', family, edits: tables.map((table) => ({ ...noEdits, table, creates: createsOf(table) })) }
 }
 

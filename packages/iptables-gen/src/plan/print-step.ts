@@ -40,18 +40,18 @@ export function* printEdit(
   printChain: typeof printRestoreChain = printRestoreChain,
 ): Generator<StepPart> {
   const { table, creates, rewrites, ensures, inserts, deletes, removes } = edit
-  let opening = `*${table}\n`
+  let tableHeader = `*${table}\n`
   // Declaring a chain creates or flushes it. These chains are declared in the first chunk, because the new chains may
   // jump to them.
   let declared = [...ensures, ...removes, ...rewrites.flatMap(({ names }) => names)]
   let lines: string[] = []
-  let rules = 0
+  let ruleCount = 0
   const flushChunk = (): string => {
     // The default sort gives the same order as `compareText`, in a third of the time.
-    const heads = declared.length === 0 ? '' : `:${declared.sort().join(' - [0:0]\n:')} - [0:0]\n`
+    const declarations = declared.length === 0 ? '' : `:${declared.sort().join(' - [0:0]\n:')} - [0:0]\n`
     // Join each chunk separately, because a string built by appending retains all its pieces in memory.
-    const text = opening + heads + lines.join('')
-    opening = ''
+    const text = tableHeader + declarations + lines.join('')
+    tableHeader = ''
     declared = []
     lines = []
     return text
@@ -60,26 +60,26 @@ export function* printEdit(
     for (const chain of make()) {
       declared.push(chain.name)
       lines.push(printChain(chain, family))
-      rules += chain.rules.length
+      ruleCount += chain.rules.length
     }
-    if (rules < partRules) continue
-    yield { table, text: flushChunk(), rules }
-    rules = 0
+    if (ruleCount < partRules) continue
+    yield { table, text: flushChunk(), rules: ruleCount }
+    ruleCount = 0
   }
   // All chains have been declared by now, so the remaining chunks consist only of commands.
   let commands = [flushChunk()]
   for (const { make } of rewrites)
     for (const chain of make()) {
       commands.push(printChain(chain, family))
-      rules += chain.rules.length
-      if (rules < partRules) continue
-      yield { table, text: commands.join(''), rules }
+      ruleCount += chain.rules.length
+      if (ruleCount < partRules) continue
+      yield { table, text: commands.join(''), rules: ruleCount }
       commands = []
-      rules = 0
+      ruleCount = 0
     }
   // Insert before deleting, so that a Service address whose rule changes is never without one.
   for (const { chain, rule } of inserts) commands.push(`-I ${chain} ${printRestoreRule(rule, family)}\n`)
   for (const { chain, rule } of deletes) commands.push(`-D ${chain} ${printRestoreRule(rule, family)}\n`)
   for (const name of removes.toSorted(compareText)) commands.push(`-X ${name}\n`)
-  yield { table, text: `${commands.join('')}COMMIT\n`, rules: rules + inserts.length }
+  yield { table, text: `${commands.join('')}COMMIT\n`, rules: ruleCount + inserts.length }
 }

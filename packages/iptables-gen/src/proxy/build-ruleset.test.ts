@@ -68,7 +68,7 @@ describe('the incremental ruleset builder', () => {
     expect(now.changesSince(old).map(({ before: was, after: is }) => [was?.key, is?.key])).toEqual([
       ['shop/s3', 'shop/s3'],
     ])
-    expect(now.frame).toBe(old.frame)
+    expect(now.staticChains).toBe(old.staticChains)
   })
 })
 

@@ -100,23 +100,25 @@ export function changedPorts(before: BuiltRuleset, after: BuiltRuleset): readonl
 
 /** Returns the Services that were added, removed or recomputed between two results of one builder. */
 export function changedServices(before: BuiltRuleset, after: BuiltRuleset): readonly PartChange<ServiceRules>[] {
-  const [old, now] = [before, after].map(({ ruleset }) => ruleset.tables.nat as PartTable<ServiceRules>)
-  return now === undefined || old === undefined ? [] : now.changesSince(old)
+  const natOf = ({ ruleset }: BuiltRuleset) => ruleset.tables.nat as PartTable<ServiceRules> | undefined
+  const oldTable = natOf(before)
+  const newTable = natOf(after)
+  return oldTable === undefined || newTable === undefined ? [] : newTable.changesSince(oldTable)
 }
 
 /** Creates an incremental ruleset builder with empty caches. Most programs should call `generateRules`. */
 export function createRulesetBuilder(): RulesetBuilder {
-  // The state after the previous build.
-  let known: BuilderState | undefined
+  let state: BuilderState | undefined
   return {
     build(snapshot, options, { rewritesAll = false, changed } = {}) {
-      const before = !rewritesAll && known !== undefined && affectSameChains(known.options, options) ? known : undefined
-      const current =
-        changed === undefined || before === undefined
-          ? findChanges(snapshot, options, before)
-          : namedChanges(changed, snapshot)
-      known = advance(before, current, options)
-      return resultOf(known)
+      const hasSameOptions = state !== undefined && giveSameServiceChains(state.options, options)
+      const reusableState = hasSameOptions && !rewritesAll ? state : undefined
+      const changes =
+        changed === undefined || reusableState === undefined
+          ? findChanges(snapshot, options, reusableState)
+          : lookUpReportedChanges(changed, snapshot)
+      state = nextState(reusableState, changes, options)
+      return resultOf(state)
     },
   }
 }
@@ -129,7 +131,7 @@ interface BuilderState {
   readonly endpointCount: number
   readonly isLargeCluster: boolean
   /** The static chains of each table, which do not depend on any Service. */
-  readonly frames: StaticTables
+  readonly staticTables: StaticTables
   readonly tables: { readonly filter: PartTable<ServiceRules>; readonly nat: PartTable<ServiceRules> }
   readonly tally: Tally
 }
@@ -138,7 +140,7 @@ type ServiceChange = PartChange<ServiceRules>
 
 // Reports whether two sets of options give each Service the same chains. `nodePortAddresses` and the large-cluster
 // threshold do not affect those.
-function affectSameChains(a: ProxyOptions, b: ProxyOptions): boolean {
+function giveSameServiceChains(a: ProxyOptions, b: ProxyOptions): boolean {
   return deepEqual(
     { ...a, nodePortAddresses: undefined, largeClusterEndpoints: 0 },
     { ...b, nodePortAddresses: undefined, largeClusterEndpoints: 0 },
@@ -155,7 +157,7 @@ interface ChangedService {
 const noSlices: readonly EndpointSlice[] = []
 
 /** Looks up the current objects of the Services that the caller reported as changed. */
-function namedChanges(changed: ServicesChanged, { services }: ProxySnapshot): readonly ChangedService[] {
+function lookUpReportedChanges(changed: ServicesChanged, { services }: ProxySnapshot): readonly ChangedService[] {
   return [...new Set(changed.services)].map((key) => {
     const slash = key.indexOf('/')
     const service = services.get(key.slice(slash + 1), key.slice(0, slash))
@@ -170,21 +172,22 @@ function findChanges(
   options: ProxyOptions,
   before: BuilderState | undefined,
 ): readonly ChangedService[] {
-  const groups = new Map<string, EndpointSlice[]>()
+  const slicesByKey = new Map<string, EndpointSlice[]>()
   for (const slice of snapshot.endpointSlices) {
     const key = sliceServiceKey(slice, options.family)
-    if (key !== undefined) addTo(groups, key, slice)
+    if (key !== undefined) addTo(slicesByKey, key, slice)
   }
   // The Services of the previous build. Those that remain in this map after the loop were deleted.
-  const missing = new Map(before?.services.map((known) => [known.key, known] as const))
+  const missing = new Map(before?.services.map((previous) => [previous.key, previous] as const))
   const changes: ChangedService[] = []
   for (const service of snapshot.services) {
     if (!isProxiedService(service)) continue
     const key = keyOf(service)
-    const slices = groups.get(key) ?? noSlices
-    const known = missing.get(key)
+    const slices = slicesByKey.get(key) ?? noSlices
+    const previous = missing.get(key)
     missing.delete(key)
-    if (known?.service !== service || !haveSameSlices(known.slices, slices)) changes.push({ key, service, slices })
+    if (previous?.service !== service || !haveSameSlices(previous.slices, slices))
+      changes.push({ key, service, slices })
   }
   for (const key of missing.keys()) changes.push({ key, slices: noSlices })
   return changes
@@ -197,50 +200,54 @@ function addTo<T>(groups: Map<string, T[]>, key: string, item: T): void {
 }
 
 /** Applies the changed Services to the previous state, and returns the new state. */
-function advance(
+function nextState(
   before: BuilderState | undefined,
   changed: readonly ChangedService[],
   options: ProxyOptions,
 ): BuilderState {
-  const old = before?.services ?? []
+  const previousServices = before?.services ?? []
   let endpointCount = before?.endpointCount ?? 0
   // Resolve all changed Services first, because whether their rules get comments depends on the total of endpoints.
   const resolvedServices = changed.map(({ key, service, slices }) => {
-    const was = findService(old, key)
+    const previous = findService(previousServices, key)
     const resolved = service && readService(key, service, slices, options)
-    endpointCount += (resolved?.endpointCount ?? 0) - (was?.endpointCount ?? 0)
-    return { was, reading: resolved }
+    endpointCount += (resolved?.endpointCount ?? 0) - (previous?.endpointCount ?? 0)
+    return { previous, resolved }
   })
   const isLargeCluster = endpointCount > options.largeClusterEndpoints
   const changes: ServiceChange[] = []
-  for (const { was, reading: resolved } of resolvedServices) {
-    const after = resolved && withCommentSetting(was, resolved, isLargeCluster)
-    if (after !== undefined) changes.push(was === undefined ? { after } : { before: was, after })
-    else if (was !== undefined) changes.push({ before: was })
+  for (const { previous, resolved } of resolvedServices) {
+    const after = resolved && withCommentSetting(previous, resolved, isLargeCluster)
+    if (after !== undefined) changes.push(previous === undefined ? { after } : { before: previous, after })
+    else if (previous !== undefined) changes.push({ before: previous })
   }
-  const services = mergeServices(old, changes)
-  const frames = buildStaticTables({ options, mark: 2 ** options.masqueradeBit, isLargeCluster }, before?.frames)
+  const services = mergeServices(previousServices, changes)
+  const staticTables = buildStaticTables(
+    { options, mark: 2 ** options.masqueradeBit, isLargeCluster },
+    before?.staticTables,
+  )
   const tableOf = (name: 'filter' | 'nat'): PartTable<ServiceRules> => {
     const table = before?.tables[name]
-    if (table === undefined) return new PartTable(serviceMaker(name, options), frames[name], services)
-    if (table.parts === services && table.frame === frames[name]) return table
-    return table.with(frames[name], services, changes)
+    if (table === undefined) return new PartTable(serviceMaker(name, options), staticTables[name], services)
+    if (table.parts === services && table.staticChains === staticTables[name]) return table
+    return table.with(staticTables[name], services, changes)
   }
   const tables = { filter: tableOf('filter'), nat: tableOf('nat') }
   const tally = changedTally(before?.tally ?? emptyTally, changes)
-  return { options, services, endpointCount, isLargeCluster, frames, tables, tally }
+  return { options, services, endpointCount, isLargeCluster, staticTables, tables, tally }
 }
 
 // Decides whether a Service's rules get comments. A Service whose ports and slices are unchanged keeps its previous
 // setting, so crossing the large-cluster threshold rewrites no rules.
 function withCommentSetting(
   before: ServiceRules | undefined,
-  now: ServiceRulesDraft,
+  draft: ServiceRulesDraft,
   isLargeCluster: boolean,
 ): ServiceRules {
-  const isSame = before !== undefined && haveSameSlices(before.slices, now.slices) && deepEqual(before.ports, now.ports)
-  now.isLargeCluster = isSame ? before.isLargeCluster : isLargeCluster
-  return now
+  const isUnchanged =
+    before !== undefined && haveSameSlices(before.slices, draft.slices) && deepEqual(before.ports, draft.ports)
+  draft.isLargeCluster = isUnchanged ? before.isLargeCluster : isLargeCluster
+  return draft
 }
 
 /** Applies the changes to the sorted list of Services, and returns a new list. */
@@ -252,9 +259,14 @@ function mergeServices(before: readonly ServiceRules[], changes: readonly Servic
     return before.toSpliced(sortedIndexOf(before, first.after.key), 0, first.after)
   const merged = [...before]
   const added: ServiceRules[] = []
-  for (const { before: was, after } of changes) {
-    if (was === undefined) added.push(...(after === undefined ? [] : [after]))
-    else merged.splice(sortedIndexOf(merged, was.key), 1, ...(after === undefined ? [] : [after]))
+  for (const { before: previous, after } of changes) {
+    if (previous === undefined) {
+      if (after !== undefined) added.push(after)
+      continue
+    }
+    const index = sortedIndexOf(merged, previous.key)
+    if (after === undefined) merged.splice(index, 1)
+    else merged[index] = after
   }
   // Insert a few new Services one by one. For many, as at startup, sorting is faster.
   if (added.length > 32) return merged.concat(added).sort((a, b) => compareText(a.key, b.key))

@@ -2,6 +2,7 @@
 // fallback to terminating endpoints. Both proxy modes use the result. Source: kube-proxy 1.36 pkg/proxy/topology.go;
 // KEP-1669 (terminating), KEP-2433 and KEP-3015 (hints).
 
+import { compareText } from '@kubewire/kube-model'
 import type { EndpointInfo } from './endpoint.ts'
 import type { ServicePortInfo } from './service-port.ts'
 
@@ -47,20 +48,29 @@ export function categorizeEndpoints(
   const usesCluster = usesClusterEndpoints(port)
   const usesLocal = usesLocalEndpoints(port)
   const mode = usesCluster ? topologyMode(endpoints, node) : 'none'
-  const cluster = usesCluster ? readyOrTerminating(endpoints, (e) => isAdmitted(e, mode, node)) : none
-  const localReady = usesLocal ? endpoints.filter((e) => e.isLocal && e.isReady) : none
+  const cluster = usesCluster ? readyOrTerminating(endpoints, (endpoint) => matchesHints(endpoint, mode, node)) : none
+  const localReady = usesLocal ? endpoints.filter((endpoint) => endpoint.isLocal && endpoint.isReady) : none
   const isLocalFallback = usesLocal && localReady.length === 0
-  const local = isLocalFallback ? endpoints.filter((e) => e.isLocal && e.isServing && e.isTerminating) : localReady
-  const hasEndpoints =
-    cluster.length > 0 || (usesLocal && endpoints.some((e) => e.isReady || (e.isServing && e.isTerminating)))
+  const local = isLocalFallback ? endpoints.filter((endpoint) => endpoint.isLocal && isDraining(endpoint)) : localReady
+  const hasEndpoints = cluster.length > 0 || (usesLocal && endpoints.some(isUsable))
+  const hasLocal = local.length > 0
   return {
     cluster,
     local,
     reachable: reachableEndpoints(cluster, local, { usesCluster, mode, isLocalFallback }),
     hasEndpoints,
-    hasInternal: hasEndpoints && !(port.isInternalLocal && local.length === 0),
-    hasExternal: hasEndpoints && !(port.isExternalLocal && local.length === 0),
+    hasInternal: port.isInternalLocal ? hasLocal : hasEndpoints,
+    hasExternal: port.isExternalLocal ? hasLocal : hasEndpoints,
   }
+}
+
+/** Reports whether an endpoint is terminating but still serving. It gets traffic only if no endpoint is ready. */
+function isDraining(endpoint: EndpointInfo): boolean {
+  return endpoint.isServing && endpoint.isTerminating
+}
+
+function isUsable(endpoint: EndpointInfo): boolean {
+  return endpoint.isReady || isDraining(endpoint)
 }
 
 /** Which hints restrict the endpoints: those for this node, those for its zone, or none. */
@@ -71,22 +81,31 @@ function topologyMode(
   endpoints: readonly EndpointInfo[],
   { nodeName, zone }: { readonly nodeName: string; readonly zone?: string | undefined },
 ): TopologyMode {
-  if (endpoints.every((e) => e.zoneHints.length + e.nodeHints.length === 0)) return 'none'
+  if (endpoints.every((endpoint) => endpoint.zoneHints.length + endpoint.nodeHints.length === 0)) return 'none'
   const ready = endpoints.filter((endpoint) => endpoint.isReady)
   if (ready.length === 0) return 'none'
-  if (ready.every((e) => e.nodeHints.length > 0) && ready.some((e) => e.nodeHints.includes(nodeName))) return 'node'
+  if (
+    ready.every((endpoint) => endpoint.nodeHints.length > 0) &&
+    ready.some((endpoint) => endpoint.nodeHints.includes(nodeName))
+  )
+    return 'node'
   if (zone === undefined || zone === '') return 'none'
-  if (ready.every((e) => e.zoneHints.length > 0) && ready.some((e) => e.zoneHints.includes(zone))) return 'zone'
+  if (
+    ready.every((endpoint) => endpoint.zoneHints.length > 0) &&
+    ready.some((endpoint) => endpoint.zoneHints.includes(zone))
+  )
+    return 'zone'
   return 'none'
 }
 
-function isAdmitted(
+function matchesHints(
   endpoint: EndpointInfo,
   mode: TopologyMode,
   { nodeName, zone }: { readonly nodeName: string; readonly zone?: string | undefined },
 ): boolean {
   if (mode === 'node') return endpoint.nodeHints.includes(nodeName)
-  return mode === 'none' || (zone !== undefined && endpoint.zoneHints.includes(zone))
+  if (mode === 'zone') return zone !== undefined && endpoint.zoneHints.includes(zone)
+  return true
 }
 
 /**
@@ -95,12 +114,12 @@ function isAdmitted(
  */
 function readyOrTerminating(
   endpoints: readonly EndpointInfo[],
-  isAdmittedHere: (endpoint: EndpointInfo) => boolean,
+  isAllowedByHints: (endpoint: EndpointInfo) => boolean,
 ): readonly EndpointInfo[] {
-  const isUsed = (endpoint: EndpointInfo): boolean => endpoint.isReady && isAdmittedHere(endpoint)
+  const isUsed = (endpoint: EndpointInfo): boolean => endpoint.isReady && isAllowedByHints(endpoint)
   // Usually all endpoints qualify, and the list can be reused without copying.
   const ready = endpoints.every(isUsed) ? endpoints : endpoints.filter(isUsed)
-  return ready.length > 0 ? ready : endpoints.filter((endpoint) => endpoint.isServing && endpoint.isTerminating)
+  return ready.length > 0 ? ready : endpoints.filter(isDraining)
 }
 
 function reachableEndpoints(
@@ -112,5 +131,5 @@ function reachableEndpoints(
   // Without hints or the fallback to terminating endpoints, `local` is a subset of `cluster`.
   if (selection.mode === 'none' && !selection.isLocalFallback) return cluster
   const union = new Map([...cluster, ...local].map((endpoint) => [endpoint.text, endpoint]))
-  return [...union.values()].sort((a, b) => (a.text < b.text ? -1 : a.text > b.text ? 1 : 0))
+  return [...union.values()].sort((a, b) => compareText(a.text, b.text))
 }

@@ -81,8 +81,8 @@ export function endpointNamer(
   protocol: string,
   digest?: TextDigest,
 ): (endpoint: string) => string {
-  const start = servicePort + protocol.toLowerCase()
-  return (endpoint) => `KUBE-SEP-${hashName(start + endpoint, 16, digest)}`
+  const prefix = servicePort + protocol.toLowerCase()
+  return (endpoint) => `KUBE-SEP-${hashName(prefix + endpoint, 16, digest)}`
 }
 
 // kube-proxy wrote KUBE-XLB chains before 1.24.
@@ -100,7 +100,7 @@ export function isProxyChain(name: string): boolean {
   return isHashedChain(name) || (fixedNames.has(name) && name !== chainNames.firewall)
 }
 
-const dispatch: ReadonlySet<string> = new Set([
+const dispatchChains: ReadonlySet<string> = new Set([
   `nat ${chainNames.services}`,
   `nat ${chainNames.nodePorts}`,
   `filter ${chainNames.services}`,
@@ -114,5 +114,5 @@ const dispatch: ReadonlySet<string> = new Set([
  * Services does not matter.
  */
 export function isDispatchChain(table: string, name: string): boolean {
-  return dispatch.has(`${table} ${name}`)
+  return dispatchChains.has(`${table} ${name}`)
 }

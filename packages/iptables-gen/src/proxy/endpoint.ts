@@ -30,7 +30,7 @@ export function toEndpointInfo(endpoint: Endpoint, ip: Ip, port: number, nodeNam
     text: joinHostPort(ip.text, port),
     ip,
     port,
-    isLocal: endpoint.nodeName !== undefined && endpoint.nodeName !== '' && endpoint.nodeName === nodeName,
+    isLocal: nodeName !== '' && endpoint.nodeName === nodeName,
     isReady: conditions?.ready ?? true,
     isServing: conditions?.serving ?? true,
     isTerminating: conditions?.terminating ?? false,

@@ -20,12 +20,13 @@ export function hashName(text: string, length: number, digestOf: TextDigest = po
 // Encodes the first ten bytes as sixteen base32 characters. The loop is unrolled because most names are computed at
 // startup, before the JIT compiler has optimized this code.
 function base32(bytes: string): string {
-  const at = (i: number): number => bytes.charCodeAt(i)
-  // Work on twenty bits at a time, because bitwise operators are limited to 32 bits.
-  const a = (at(0) << 12) | (at(1) << 4) | (at(2) >> 4)
-  const b = ((at(2) & 15) << 16) | (at(3) << 8) | at(4)
-  const c = (at(5) << 12) | (at(6) << 4) | (at(7) >> 4)
-  const d = ((at(7) & 15) << 16) | (at(8) << 8) | at(9)
+  const byte = (i: number): number => bytes.charCodeAt(i)
+  // Split the 80 bits into four groups of 20, because bitwise operators are limited to 32 bits. Each group gives four
+  // letters of five bits.
+  const a = (byte(0) << 12) | (byte(1) << 4) | (byte(2) >> 4)
+  const b = ((byte(2) & 15) << 16) | (byte(3) << 8) | byte(4)
+  const c = (byte(5) << 12) | (byte(6) << 4) | (byte(7) >> 4)
+  const d = ((byte(7) & 15) << 16) | (byte(8) << 8) | byte(9)
   return String.fromCharCode(
     letter(a >> 15),
     letter(a >> 10),

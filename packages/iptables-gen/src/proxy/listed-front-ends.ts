@@ -28,18 +28,17 @@ const endpointPattern = /(?:--to-destination|dnat to|\d :) \[?([\da-f.:]+?)\]?(?
  * destination, so all destinations share one set of endpoints.
  */
 export function listedFrontEnds(listing: string): FrontEnds {
-  const keys = [
-    ...addressPatterns.flatMap((pattern) => [...listing.matchAll(pattern)]).map(addressKey),
-    ...nodePortPatterns.flatMap((pattern) => [...listing.matchAll(pattern)]).map(([, port]) => Number(port)),
-    ...[...listing.matchAll(flatMaps)]
-      .flatMap(([map]) => [...map.matchAll(flatElements)])
-      .map((match) => (match[1] === undefined ? Number(match[2]) : addressKey(match))),
-  ]
+  // A key is `address:port`, or the number of a NodePort.
+  const keys: (string | number)[] = []
+  for (const pattern of addressPatterns) for (const match of listing.matchAll(pattern)) keys.push(addressKey(match))
+  for (const pattern of nodePortPatterns) for (const [, port] of listing.matchAll(pattern)) keys.push(Number(port))
+  for (const [map] of listing.matchAll(flatMaps))
+    for (const [, address, port] of map.matchAll(flatElements))
+      keys.push(address === undefined ? Number(port) : joinHostPort(address, Number(port)))
   // Endpoints are needed only for NodePorts, and most clusters have no UDP NodePort.
   const endpoints = keys.some((key) => typeof key === 'number') ? [...listing.matchAll(endpointPattern)] : []
   const serving = new Set(endpoints.map(addressKey))
-  // The result is keyed by `address:port`, or by the number of a NodePort. The Service's name is unknown, so the key
-  // stands in for it.
+  // The Service's name is unknown, so the key is used instead.
   return new Map(keys.map((key) => [key, [{ servicePort: String(key), serving }]]))
 }
 

@@ -30,8 +30,8 @@ const headlessLabel = 'service.kubernetes.io/headless'
 export function sliceServiceKey(slice: EndpointSlice, family: IpFamily): string | undefined {
   const labels = slice.metadata?.labels
   const service = labels?.[serviceNameLabel]
-  if (slice.addressType !== (family === 4 ? 'IPv4' : 'IPv6') || !service || labels?.[headlessLabel] !== undefined)
-    return undefined
+  if (slice.addressType !== (family === 4 ? 'IPv4' : 'IPv6')) return undefined
+  if (!service || labels?.[headlessLabel] !== undefined) return undefined
   return `${slice.metadata?.namespace ?? ''}/${service}`
 }
 
@@ -82,11 +82,11 @@ function addSlice(
   byPort: Map<string, EndpointInfo[]>,
   problems: Problem[],
 ): void {
-  const list = slice.endpoints ?? none
+  const sliceEndpoints = slice.endpoints ?? none
   const addresses: (Ip | undefined)[] = []
-  for (let i = 0; i < list.length; i++) {
+  for (let i = 0; i < sliceEndpoints.length; i++) {
     // Like kube-proxy, use only the first address of an endpoint.
-    const text = list[i]?.addresses?.[0]
+    const text = sliceEndpoints[i]?.addresses?.[0]
     const ip = text === undefined ? undefined : parseIpSloppy(text)
     const isOfFamily = ip?.family === family
     addresses.push(isOfFamily ? ip : undefined)
@@ -113,9 +113,9 @@ function addSlice(
     const key = endpointsKey(name, protocol)
     const endpoints = byPort.get(key) ?? []
     byPort.set(key, endpoints)
-    for (let j = 0; j < list.length; j++) {
+    for (let j = 0; j < sliceEndpoints.length; j++) {
       const ip = addresses[j]
-      if (ip !== undefined) endpoints.push(toEndpointInfo(list[j] as Endpoint, ip, port, nodeName))
+      if (ip !== undefined) endpoints.push(toEndpointInfo(sliceEndpoints[j] as Endpoint, ip, port, nodeName))
     }
   }
 }

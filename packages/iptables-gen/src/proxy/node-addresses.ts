@@ -33,8 +33,10 @@ export function nodePortAddresses(
   localAddresses: readonly Ip[],
 ): ResolvedNodePorts {
   const cidrs = expandKeywords(list, nodeIps).filter((cidr) => cidr.family === family)
-  const effective = cidrs.length > 0 ? cidrs : [parsed(all[family])]
-  const includesLoopback = effective.some((cidr) => cidr.bits === 0 || contains(parsed(loopback[family]), cidr.address))
+  const effective = cidrs.length > 0 ? cidrs : [mustParseCidr(all[family])]
+  const includesLoopback = effective.some(
+    (cidr) => cidr.bits === 0 || contains(mustParseCidr(loopback[family]), cidr.address),
+  )
   if (effective.some((cidr) => cidr.bits === 0)) return { addresses: { kind: 'all' }, includesLoopback }
   const addresses = localAddresses.filter((ip) => effective.some((cidr) => contains(cidr, ip)))
   return { addresses: { kind: 'some', addresses }, includesLoopback }
@@ -42,18 +44,20 @@ export function nodePortAddresses(
 
 /** Reports whether an address is in 127.0.0.0/8 or is ::1. */
 export function isLoopback(ip: Ip): boolean {
-  return contains(parsed(loopback[ip.family]), ip)
+  return contains(mustParseCidr(loopback[ip.family]), ip)
 }
 
 function expandKeywords(list: readonly string[], nodeIps: readonly Ip[]): readonly Cidr[] {
   return list.flatMap((entry) => {
     switch (entry) {
       case 'primary':
-        return nodeIps.filter((ip) => !isLoopback(ip)).map((ip) => parsed(`${ip.text}/${ip.family === 4 ? 32 : 128}`))
+        return nodeIps
+          .filter((ip) => !isLoopback(ip))
+          .map((ip) => mustParseCidr(`${ip.text}/${ip.family === 4 ? 32 : 128}`))
       case 'localhost':
-        return [parsed(loopback[4]), parsed(loopback[6])]
+        return [mustParseCidr(loopback[4]), mustParseCidr(loopback[6])]
       case 'all':
-        return [parsed(all[4]), parsed(all[6])]
+        return [mustParseCidr(all[4]), mustParseCidr(all[6])]
       default: {
         const cidr = parseCidrSloppy(entry)
         return cidr === undefined ? [] : [cidr]
@@ -62,7 +66,7 @@ function expandKeywords(list: readonly string[], nodeIps: readonly Ip[]): readon
   })
 }
 
-function parsed(text: string): Cidr {
+function mustParseCidr(text: string): Cidr {
   const cidr = parseCidr(text)
   if (cidr === undefined) throw new Error(`not a prefix: ${text}`)
   return cidr

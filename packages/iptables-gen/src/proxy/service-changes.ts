@@ -35,17 +35,17 @@ export function createServiceChanges(family: IpFamily): ServiceChanges {
   return {
     update(service, isDeleted = false) {
       const key = keyOf(service)
-      const now = isDeleted ? undefined : service
-      if (deepEqual(portsOf(applied.get(key)), portsOf(now))) pending.delete(key)
-      else pending.set(key, now)
+      const current = isDeleted ? undefined : service
+      if (deepEqual(portsOf(applied.get(key)), portsOf(current))) pending.delete(key)
+      else pending.set(key, current)
       return pending.size > 0
     },
     get pending() {
       return pending.size
     },
     ports() {
-      const now = new Map<string, Service | undefined>([...applied, ...pending])
-      return [...now.values()].flatMap((service) => portsOf(service).map((port) => port.key))
+      const current = new Map<string, Service | undefined>([...applied, ...pending])
+      return [...current.values()].flatMap((service) => portsOf(service).map((port) => port.key))
     },
     accept() {
       const names = [...pending.keys()]

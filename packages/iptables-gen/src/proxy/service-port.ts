@@ -55,7 +55,7 @@ export interface ServicePortOptions {
 }
 
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name'
-const legalName = /^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/
+const dnsLabel = /^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/
 
 /**
  * Reports whether kube-proxy handles a Service. It skips headless and ExternalName Services, and those labelled for
@@ -80,7 +80,7 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
   if (clusterIpText === undefined) return withProblems(none)
   const parser = new AddressParser(service)
   const { namespace = '', name = '' } = service.metadata ?? {}
-  if (!legalName.test(name) || !legalName.test(namespace)) {
+  if (!dnsLabel.test(name) || !dnsLabel.test(namespace)) {
     parser.problem(
       'IPT_SERVICE_NAME',
       'metadata.name',
@@ -94,7 +94,7 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
   const shared = serviceInfo(service, clusterIp, parser, options)
   const info: ServicePortInfo[] = []
   for (const [i, port] of (service.spec?.ports ?? []).entries()) {
-    if (isLegalPort(port)) info.push(portInfo(port, shared))
+    if (isValidServicePort(port)) info.push(portInfo(port, shared))
     else
       parser.problem(
         'IPT_SERVICE_PORT',
@@ -106,8 +106,8 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
   return withProblems(info, parser.problems)
 }
 
-function isLegalPort({ port, protocol = 'TCP', name = '' }: ServicePort): boolean {
-  return isPort(port) && protocols.includes(protocol) && (name === '' || legalName.test(name))
+function isValidServicePort({ port, protocol = 'TCP', name = '' }: ServicePort): boolean {
+  return isPort(port) && protocols.includes(protocol) && (name === '' || dnsLabel.test(name))
 }
 
 const protocols: readonly string[] = ['TCP', 'UDP', 'SCTP']
@@ -149,15 +149,11 @@ function serviceInfo(
   { family, allowsExternalIps = true }: ServicePortOptions,
 ): ServiceInfo {
   const spec = service.spec ?? {}
-  const vips = (service.status?.loadBalancer?.ingress ?? none).flatMap(({ ip, ipMode }) =>
-    ip !== undefined && ip !== '' && (ipMode ?? 'VIP') === 'VIP' ? [ip] : [],
-  )
-  // COMPAT: `externalTrafficPolicy` applies to a ClusterIP Service only if it has external IPs.
-  const hasExternalPolicy =
-    spec.type === 'LoadBalancer' ||
-    spec.type === 'NodePort' ||
-    ((spec.type ?? 'ClusterIP') === 'ClusterIP' && (spec.externalIPs ?? none).length > 0)
-  const isExternalLocal = spec.externalTrafficPolicy === 'Local' && hasExternalPolicy
+  const vips = (service.status?.loadBalancer?.ingress ?? none).flatMap(({ ip, ipMode }) => {
+    const isVip = (ipMode ?? 'VIP') === 'VIP'
+    return ip && isVip ? [ip] : []
+  })
+  const isExternalLocal = spec.externalTrafficPolicy === 'Local' && usesExternalPolicy(spec)
   const info: { -readonly [field in keyof ServiceInfo]: ServiceInfo[field] } = {
     service: refOf(service, 'Service'),
     namespace: service.metadata?.namespace ?? '',
@@ -177,10 +173,21 @@ function serviceInfo(
 
 const none: readonly never[] = []
 
+// COMPAT: `externalTrafficPolicy` applies to a ClusterIP Service only if it has external IPs.
+function usesExternalPolicy(spec: NonNullable<Service['spec']>): boolean {
+  const type = spec.type ?? 'ClusterIP'
+  if (type === 'ClusterIP') return (spec.externalIPs ?? none).length > 0
+  return type === 'LoadBalancer' || type === 'NodePort'
+}
+
+// The API server's default and maximum for the timeout of session affinity.
+const defaultAffinitySeconds = 3 * 3600
+const maxAffinitySeconds = 24 * 3600
+
 function affinitySeconds(service: Service): number {
   const seconds = service.spec?.sessionAffinityConfig?.clientIP?.timeoutSeconds
-  // The API server's default is 3 hours, and its maximum 1 day.
-  return seconds !== undefined && Number.isInteger(seconds) && seconds > 0 && seconds <= 86_400 ? seconds : 10_800
+  if (seconds === undefined || !Number.isInteger(seconds)) return defaultAffinitySeconds
+  return seconds > 0 && seconds <= maxAffinitySeconds ? seconds : defaultAffinitySeconds
 }
 
 /** Returns the unparsed cluster IP of a family, or `undefined` if the Service has none in that family. */
@@ -188,11 +195,12 @@ function clusterIpOf(service: Service, family: IpFamily): string | undefined {
   const { clusterIP = '', clusterIPs = none, ipFamilies = none } = service.spec ?? {}
   const wanted = family === 4 ? 'IPv4' : 'IPv6'
   if (ipFamilies.length > 0) {
-    const text = clusterIPs[ipFamilies.indexOf(wanted)]
-    return ipFamilies.includes(wanted) ? text : undefined
+    const index = ipFamilies.indexOf(wanted)
+    return index < 0 ? undefined : clusterIPs[index]
   }
   // Without `ipFamilies`, the Service is single-stack, and the form of its address gives the family.
-  return (family === 6) === clusterIP.includes(':') ? clusterIP : undefined
+  const addressFamily = clusterIP.includes(':') ? 6 : 4
+  return addressFamily === family ? clusterIP : undefined
 }
 
 function isPort(value: number): boolean {
@@ -200,7 +208,7 @@ function isPort(value: number): boolean {
 }
 
 /** Returns a range that matches no client: the unspecified address. */
-function noClient(family: IpFamily): Cidr {
+function emptyRange(family: IpFamily): Cidr {
   return parseCidrSloppy(family === 4 ? '0.0.0.0/32' : '::/128') as Cidr
 }
 
@@ -253,7 +261,7 @@ class AddressParser {
         )
       } else if (cidr.family === family) ranges.push(cidr)
     }
-    if (hasInvalid && ranges.length === 0) return [noClient(family)]
+    if (hasInvalid && ranges.length === 0) return [emptyRange(family)]
     return ranges.some((range) => range.bits === 0) ? [] : ranges
   }
 }

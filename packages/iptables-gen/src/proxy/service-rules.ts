@@ -44,10 +44,10 @@ export function readService(
   slices: readonly EndpointSlice[],
   options: ProxyOptions,
 ): ServiceRulesDraft {
-  const facts = servicePorts(service, options)
+  const parsed = servicePorts(service, options)
   const endpoints = mergeSlices(slices, options)
   let endpointCount = 0
-  const ports = facts.value.map((info): PortView => {
+  const ports = parsed.value.map((info): PortView => {
     const all = endpoints.value.get(endpointsKey(info.portName, info.protocol)) ?? noEndpoints
     endpointCount += all.length
     const hash = servicePortHash(info.id, info.protocol, options.digest)
@@ -56,7 +56,7 @@ export function readService(
   })
   if (ports.length > 1) ports.sort((a, b) => compareText(a.facts.key, b.facts.key))
   const problems =
-    facts.problems.length + endpoints.problems.length === 0 ? noProblems : [...facts.problems, ...endpoints.problems]
+    parsed.problems.length + endpoints.problems.length === 0 ? noProblems : [...parsed.problems, ...endpoints.problems]
   return { key, service, slices, ports, endpointCount, problems, isLargeCluster: false }
 }
 
@@ -80,9 +80,9 @@ export function haveSameSlices(a: readonly EndpointSlice[], b: readonly Endpoint
  */
 export function serviceMaker(table: 'filter' | 'nat', options: ProxyOptions): PartMaker<ServiceRules> {
   const mark = 2 ** options.masqueradeBit
-  const small: SectionContext = { options, mark, isLargeCluster: false }
-  const large: SectionContext = { options, mark, isLargeCluster: true }
-  const contextOf = (service: ServiceRules): SectionContext => (service.isLargeCluster ? large : small)
+  const withComments: SectionContext = { options, mark, isLargeCluster: false }
+  const withoutComments: SectionContext = { options, mark, isLargeCluster: true }
+  const contextOf = (service: ServiceRules): SectionContext => (service.isLargeCluster ? withoutComments : withComments)
   return {
     own: (service) => (table === 'nat' ? ownChains(service, contextOf(service)) : []),
     shared: (service) => sharedRules(service, table, contextOf(service)),
@@ -100,7 +100,7 @@ function estimateOwn({ ports }: ServiceRules): number {
 function ownChains({ ports }: ServiceRules, context: SectionContext): readonly Chain[] {
   const chains: Chain[] = []
   for (const view of ports) {
-    const port = nameChains(view, context)
+    const port = withChainNames(view, context)
     const first = chains.length
     for (const section of ownSections) for (const chain of section(port, context)) addChain(chains, chain, first)
     for (const section of endpointSections) for (const chain of section(port, context)) chains.push(chain)
@@ -112,9 +112,9 @@ function ownChains({ ports }: ServiceRules, context: SectionContext): readonly C
 // chains, which start at `first`.
 function addChain(chains: Chain[], chain: Chain, first: number): void {
   for (let i = first; i < chains.length; i++) {
-    const known = chains[i] as Chain
-    if (known.name !== chain.name) continue
-    chains[i] = { name: chain.name, rules: [...known.rules, ...chain.rules] }
+    const existing = chains[i] as Chain
+    if (existing.name !== chain.name) continue
+    chains[i] = { name: chain.name, rules: [...existing.rules, ...chain.rules] }
     return
   }
   chains.push(chain)
@@ -125,19 +125,19 @@ function sharedRules(
   table: 'filter' | 'nat',
   context: SectionContext,
 ): readonly SharedChainRules[] {
-  let all: readonly SharedChainRules[] = nothing
+  let all: readonly SharedChainRules[] = noRules
   for (const port of ports)
     for (const section of sharedSections[table]) {
       const rules = section(port, context)
       if (rules.length > 0) all = all.length === 0 ? rules : [...all, ...rules]
     }
   // `loadBalancerSection` returns rules for both tables.
-  return all.every((one) => one.table === table) ? all : all.filter((one) => one.table === table)
+  return all.every((entry) => entry.table === table) ? all : all.filter((entry) => entry.table === table)
 }
 
-const nothing: readonly SharedChainRules[] = []
+const noRules: readonly SharedChainRules[] = []
 
-function nameChains({ facts, endpoints, all, hash }: PortView, { options }: SectionContext): PortWithChainNames {
+function withChainNames({ facts, endpoints, all, hash }: PortView, { options }: SectionContext): PortWithChainNames {
   return { facts, endpoints, all, hash, chainsOf: chainsNamer(facts, options) }
 }
 
@@ -145,11 +145,11 @@ function nameChains({ facts, endpoints, all, hash }: PortView, { options }: Sect
 // because hashing is slow, and the dispatch rules and the endpoint chains usually need the same list.
 function chainsNamer({ id, protocol }: ServicePortInfo, { digest }: ProxyOptions): PortWithChainNames['chainsOf'] {
   const nameOf = endpointNamer(id, protocol, digest)
-  let known: readonly EndpointInfo[] | undefined
+  let cachedEndpoints: readonly EndpointInfo[] | undefined
   let names: readonly string[] = []
   return (endpoints) => {
-    if (endpoints !== known) names = endpoints.map(({ text }) => nameOf(text))
-    known = endpoints
+    if (endpoints !== cachedEndpoints) names = endpoints.map(({ text }) => nameOf(text))
+    cachedEndpoints = endpoints
     return names
   }
 }

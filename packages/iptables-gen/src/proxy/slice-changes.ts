@@ -39,8 +39,9 @@ export function createSliceChanges(family: IpFamily): SliceChanges {
       if (service === undefined) return false
       const name = keyOf(slice)
       const changes = pending.get(service) ?? new Map<string, EndpointSlice | undefined>()
-      const known = changes.has(name) ? changes.get(name) : applied.get(service)?.find((one) => keyOf(one) === name)
-      if (isDeleted ? known === undefined : deepEqual(known, slice)) return false
+      const previous = changes.has(name) ? changes.get(name) : applied.get(service)?.find((old) => keyOf(old) === name)
+      const isUnchanged = isDeleted ? previous === undefined : deepEqual(previous, slice)
+      if (isUnchanged) return false
       pending.set(service, changes.set(name, isDeleted ? undefined : slice))
       return true
     },

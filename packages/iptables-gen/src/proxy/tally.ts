@@ -29,11 +29,12 @@ export function changedTally(before: Tally, changes: readonly PartChange<Service
   for (const change of changes) {
     countNoLocal(change.before, -1, noLocalEndpoints)
     countNoLocal(change.after, 1, noLocalEndpoints)
-    const [gone, now] = [checksOf(change.before), checksOf(change.after)]
-    if (gone.size + now.size === 0) continue
+    const oldChecks = checksOf(change.before)
+    const newChecks = checksOf(change.after)
+    if (oldChecks.size + newChecks.size === 0) continue
     checks ??= new Map(before.healthChecks)
-    for (const key of gone.keys()) checks.delete(key)
-    for (const [key, check] of now) checks.set(key, check)
+    for (const key of oldChecks.keys()) checks.delete(key)
+    for (const [key, check] of newChecks) checks.set(key, check)
   }
   return { noLocalEndpoints, healthChecks: checks ?? before.healthChecks }
 }

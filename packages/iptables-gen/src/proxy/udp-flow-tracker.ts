@@ -48,7 +48,7 @@ const maxRemoved = 10_000
 export function createUdpFlowTracker(): UdpFlowTracker {
   // Destinations that earlier rules had. One that the installed rules have again is not treated as removed.
   const removedDestinations = new Map<string | number, readonly UdpFrontEnd[]>()
-  let last: BuiltRuleset | undefined
+  let lastInstalled: BuiltRuleset | undefined
   const remember = (key: string | number, frontEnds: readonly UdpFrontEnd[]): void => {
     removedDestinations.set(key, frontEnds)
     for (const oldest of removedDestinations.keys()) {
@@ -62,23 +62,24 @@ export function createUdpFlowTracker(): UdpFlowTracker {
     },
     installed(built, isFull) {
       const changes =
-        isFull || last === undefined ? [{ before: last?.ports ?? [], after: built.ports }] : changedPorts(last, built)
-      last = built
+        isFull || lastInstalled === undefined
+          ? [{ before: lastInstalled?.ports ?? [], after: built.ports }]
+          : changedPorts(lastInstalled, built)
+      lastInstalled = built
       const before = changes.flatMap((change) => change.before.filter(isUdp))
       const after = changes.flatMap((change) => change.after.filter(isUdp))
       const kept = frontEndsOf(after)
       for (const [key, frontEnds] of frontEndsOf(before)) if (!kept.has(key)) remember(key, frontEnds)
-      // A full sync requests a cleanup if there is any current or removed destination. A partial sync does so only if a
-      // changed port has or had endpoints (`all` lists them). A Service that arrives before its EndpointSlices is thus
-      // checked once they arrive.
-      return (
-        (isFull && removedDestinations.size > 0) || [...before, ...after].some(({ all }) => isFull || all.length > 0)
-      )
+      const changedUdpPorts = [...before, ...after]
+      if (isFull) return changedUdpPorts.length > 0 || removedDestinations.size > 0
+      // A partial sync needs a cleanup only if a changed port has or had endpoints. A Service that arrives before its
+      // EndpointSlices is thus checked once they arrive.
+      return changedUdpPorts.some(({ all: allEndpoints }) => allEndpoints.length > 0)
     },
     staleFinder(isNodePortAddress) {
-      const ports = last?.ports.filter(isUdp) ?? []
+      const ports = lastInstalled?.ports.filter(isUdp) ?? []
       const current = frontEndsOf(ports)
-      // COMPAT: the entries of a NodePort that still exists but has lost its endpoints are kept.
+
       const nodePorts = new Set(ports.map(({ facts }) => facts.nodePort))
       return (flow) => {
         const currentFrontEnds = frontEndsAt(flow, current, isNodePortAddress)
@@ -90,17 +91,19 @@ export function createUdpFlowTracker(): UdpFlowTracker {
         if (flow.protocol !== 'udp' || joinHostPort(flow.replySource, flow.replySourcePort) === destination)
           return undefined
         const byAddress = removedDestinations.get(destination)
-        if (byAddress !== undefined || nodePorts.has(flow.destinationPort)) return byAddress?.[0]?.servicePort
+        if (byAddress !== undefined) return byAddress[0]?.servicePort
+        // COMPAT: the entries of a NodePort that still exists but has lost its endpoints are kept.
+        if (nodePorts.has(flow.destinationPort)) return undefined
         // Another program may DNAT the same port number, so delete only entries that point to a former endpoint.
         const byNodePort = frontEndsAt(flow, removedDestinations, isNodePortAddress)
-        return byNodePort.find((one) => isServed(flow, [one]))?.servicePort
+        return byNodePort.find((frontEnd) => isServed(flow, [frontEnd]))?.servicePort
       }
     },
     beginCleanUp() {
-      const known = [...removedDestinations]
+      const removedAtStart = [...removedDestinations]
       return () => {
         // Keep a destination that was removed again during the cleanup.
-        for (const [key, frontEnds] of known)
+        for (const [key, frontEnds] of removedAtStart)
           if (removedDestinations.get(key) === frontEnds) removedDestinations.delete(key)
       }
     },

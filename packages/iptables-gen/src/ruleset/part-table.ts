@@ -1,5 +1,5 @@
-// `PartTable`, the lazy representation of an iptables table that the ruleset builder produces. It consists of a "frame"
-// (the static chains) and a sorted list of "parts", one for each Service.
+// `PartTable`, the lazy representation of an iptables table that the ruleset builder produces. It consists of the
+// static chains and a sorted list of "parts", one for each Service.
 //
 // A part's rules are generated on demand and normally not stored, so 160,000 rules take no more memory than the Service
 // data behind them. The planner compares two tables part by part. The class implements `ReadonlyMap`, so other code can
@@ -56,21 +56,21 @@ const identityTokenOf = oncePer((_: readonly TablePart[]) => Symbol())
 /** An immutable map from chain name to chain, generated from the static chains and the parts. */
 export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<string, Chain> {
   readonly maker: PartMaker<P>
-  readonly frame: StaticChains
+  readonly staticChains: StaticChains
   readonly parts: readonly P[]
   // The number of rules in each part's own chains, recorded when they are generated so that counting need not generate
   // them again.
   #ownCounts: WeakMap<P, number>
   #ruleCount: number | undefined
   /** The number of rules in each static chain, recorded when it is generated. */
-  readonly #frameCounts = new Map<string, number>()
+  readonly #staticCounts = new Map<string, number>()
   #chains: ReadonlyMap<string, Chain> | undefined
   // The changes from the previous table. `from` identifies that table's list of parts without retaining it.
   #change: { readonly from: symbol; readonly parts: readonly PartChange<P>[] } | undefined
 
-  constructor(maker: PartMaker<P>, frame: StaticChains, parts: readonly P[]) {
+  constructor(maker: PartMaker<P>, staticChains: StaticChains, parts: readonly P[]) {
     this.maker = maker
-    this.frame = frame
+    this.staticChains = staticChains
     this.parts = parts
     this.#ownCounts = new WeakMap<P, number>()
   }
@@ -79,13 +79,13 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
    * Returns the table after a change, in time proportional to `changes`. They must be the complete difference between
    * the two lists of parts.
    */
-  with(frame: StaticChains, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
-    const after = new PartTable(this.maker, frame, parts)
+  with(staticChains: StaticChains, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
+    const after = new PartTable(this.maker, staticChains, parts)
     after.#ownCounts = this.#ownCounts
     after.#change = { from: identityTokenOf(this.parts), parts: changes }
     // If this table's rules have been counted, derive the new count from the changes. Otherwise count on demand.
     if (this.#ruleCount === undefined) return after
-    let count = this.#ruleCount + countStaticRules(frame) - countStaticRules(this.frame)
+    let count = this.#ruleCount + countStaticRules(staticChains) - countStaticRules(this.staticChains)
     for (const change of changes) {
       if (change.after !== undefined) count += this.#countPart(change.after)
       if (change.before !== undefined) count -= this.#countPart(change.before)
@@ -105,11 +105,11 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   /** The number of rules outside the built-in chains. */
   get ruleCount(): number {
     if (this.#ruleCount !== undefined) return this.#ruleCount
-    const names = [...this.frame.values()].filter(({ policy }) => policy === undefined).map(({ name }) => name)
-    const missing = new Set(names.filter((name) => !this.#frameCounts.has(name)))
+    const names = [...this.staticChains.values()].filter(({ policy }) => policy === undefined).map(({ name }) => name)
+    const missing = new Set(names.filter((name) => !this.#staticCounts.has(name)))
     // Called for its side effect: generating the chains records their rule counts.
-    if (missing.size > 0) this.frameChains(missing)
-    const shared = names.reduce((sum, name) => sum + (this.#frameCounts.get(name) ?? 0), 0)
+    if (missing.size > 0) this.generateStaticChains(missing)
+    const shared = names.reduce((sum, name) => sum + (this.#staticCounts.get(name) ?? 0), 0)
     this.#ruleCount = this.parts.reduce((sum, part) => sum + this.#countOwn(part), shared)
     return this.#ruleCount
   }
@@ -122,34 +122,34 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   }
 
   /** Generates one static chain, including the rules of all parts. Returns `undefined` if there is no such chain. */
-  frameChain(name: string): Chain | undefined {
-    return this.frameChains(new Set([name])).get(name)
+  generateStaticChain(name: string): Chain | undefined {
+    return this.generateStaticChains(new Set([name])).get(name)
   }
 
   /** Generates the static chains, including the rules of all parts. `names` limits the result to those chains. */
-  frameChains(names?: ReadonlySet<string>): ReadonlyMap<string, Chain> {
-    const wanted = names ?? new Set(this.frame.keys())
+  generateStaticChains(names?: ReadonlySet<string>): ReadonlyMap<string, Chain> {
+    const wanted = names ?? new Set(this.staticChains.keys())
     const rulesOf = new Map<string, Rule[]>()
-    for (const name of this.frame.keys()) if (wanted.has(name)) rulesOf.set(name, [])
-    for (const { name, rules } of this.framePieces(wanted)) {
+    for (const name of this.staticChains.keys()) if (wanted.has(name)) rulesOf.set(name, [])
+    for (const { name, rules } of this.generateStaticPieces(wanted)) {
       const all = rulesOf.get(name) as Rule[]
       for (const rule of rules) all.push(rule)
     }
     const chains = new Map<string, Chain>()
     for (const [name, rules] of rulesOf) {
-      const policy = this.frame.get(name)?.policy
+      const policy = this.staticChains.get(name)?.policy
       chains.set(name, policy === undefined ? { name, rules } : { name, rules, policy })
     }
     return chains
   }
 
   /**
-   * Like `frameChains`, but yields the rules in pieces. The pieces of one chain are in order, and those of different
-   * chains are interleaved.
+   * Like `generateStaticChains`, but yields the rules in pieces. The pieces of one chain are in order, and those of
+   * different chains are interleaved.
    */
-  *framePieces(names: ReadonlySet<string>): Generator<Chain> {
+  *generateStaticPieces(names: ReadonlySet<string>): Generator<Chain> {
     const counts = new Map<string, number>()
-    for (const [name, { first }] of this.frame) {
+    for (const [name, { first }] of this.staticChains) {
       if (!names.has(name)) continue
       counts.set(name, first.length)
       if (first.length > 0) yield { name, rules: first }
@@ -162,46 +162,46 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
         yield piece
       }
     for (const [name, count] of counts) {
-      const { last } = this.frame.get(name) as StaticChain
-      this.#frameCounts.set(name, count + last.length)
+      const { last } = this.staticChains.get(name) as StaticChain
+      this.#staticCounts.set(name, count + last.length)
       if (last.length > 0) yield { name, rules: last }
     }
   }
 
   /** Returns a static chain to which no part adds rules, without visiting the parts. */
   plainChain(name: string): Chain {
-    const frame = this.frame.get(name)
-    if (frame === undefined) throw new Error(`${name} is no chain of the frame`)
-    const { policy, first, last } = frame
+    const chain = this.staticChains.get(name)
+    if (chain === undefined) throw new Error(`${name} is no chain of the frame`)
+    const { policy, first, last } = chain
     const rules = [...first, ...last]
-    this.#frameCounts.set(name, rules.length)
+    this.#staticCounts.set(name, rules.length)
     return policy === undefined ? { name, rules } : { name, rules, policy }
   }
 
   get size(): number {
-    return this.#opened().size
+    return this.#allChains().size
   }
 
   get(name: string): Chain | undefined {
-    return this.#opened().get(name)
+    return this.#allChains().get(name)
   }
 
   has(name: string): boolean {
-    return this.#opened().has(name)
+    return this.#allChains().has(name)
   }
 
   // These return types are derived from `ReadonlyMap`, because their name, `MapIterator`, exists only since TypeScript
   // 5.6.
   entries(): ReturnType<ReadonlyMap<string, Chain>['entries']> {
-    return this.#opened().entries()
+    return this.#allChains().entries()
   }
 
   keys(): ReturnType<ReadonlyMap<string, Chain>['keys']> {
-    return this.#opened().keys()
+    return this.#allChains().keys()
   }
 
   values(): ReturnType<ReadonlyMap<string, Chain>['values']> {
-    return this.#opened().values()
+    return this.#allChains().values()
   }
 
   [Symbol.iterator](): ReturnType<ReadonlyMap<string, Chain>['entries']> {
@@ -223,37 +223,35 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   }
 
   // The first use of a `Map` method, as by the simulator or a printer, generates all chains and caches them.
-  #opened(): ReadonlyMap<string, Chain> {
-    this.#chains ??= this.#open()
+  #allChains(): ReadonlyMap<string, Chain> {
+    this.#chains ??= this.#generateAllChains()
     return this.#chains
   }
 
-  #open(): ReadonlyMap<string, Chain> {
-    const chains = new Map(this.frameChains())
+  #generateAllChains(): ReadonlyMap<string, Chain> {
+    const chains = new Map(this.generateStaticChains())
     for (const part of this.parts) for (const chain of this.ownChains(part)) chains.set(chain.name, chain)
     return chains
   }
 }
 
 /** Compares two sorted lists of parts by identity, in a single merge pass. */
-function diffParts<P extends TablePart>(old: readonly P[], now: readonly P[]): readonly PartChange<P>[] {
+function diffParts<P extends TablePart>(oldParts: readonly P[], newParts: readonly P[]): readonly PartChange<P>[] {
   const changes: PartChange<P>[] = []
-  for (let i = 0, j = 0; i < old.length || j < now.length; ) {
-    const [a, b] = [old[i], now[j]]
-    if (a === b && a !== undefined) {
-      i += 1
-      j += 1
-      continue
-    }
-    // Negative if `a` was removed, positive if `b` was added, and 0 if `b` replaces `a`.
-    const order = a === undefined ? 1 : b === undefined ? -1 : compareText(a.key, b.key)
-    changes.push({
-      ...(a !== undefined && order <= 0 ? { before: a } : {}),
-      ...(b !== undefined && order >= 0 ? { after: b } : {}),
-    })
+  let i = 0
+  let j = 0
+  while (i < oldParts.length && j < newParts.length) {
+    const before = oldParts[i] as P
+    const after = newParts[j] as P
+    const order = before === after ? 0 : compareText(before.key, after.key)
+    if (order < 0) changes.push({ before })
+    else if (order > 0) changes.push({ after })
+    else if (before !== after) changes.push({ before, after })
     if (order <= 0) i += 1
     if (order >= 0) j += 1
   }
+  for (const before of oldParts.slice(i)) changes.push({ before })
+  for (const after of newParts.slice(j)) changes.push({ after })
   return changes
 }
 
@@ -261,8 +259,9 @@ function countRulesOf(chains: readonly Chain[]): number {
   return chains.reduce((sum, chain) => sum + chain.rules.length, 0)
 }
 
-function countStaticRules(frame: StaticChains): number {
+function countStaticRules(staticChains: StaticChains): number {
   let count = 0
-  for (const { policy, first, last } of frame.values()) if (policy === undefined) count += first.length + last.length
+  for (const { policy, first, last } of staticChains.values())
+    if (policy === undefined) count += first.length + last.length
   return count
 }

@@ -15,7 +15,9 @@ export interface Rule {
 
 /** Builds a rule. `undefined` entries in `matches` are dropped, so that optional matches can be written inline. */
 export function rule(matches: readonly (Match | undefined)[], target?: Target, origin?: ObjectRef): Rule {
-  const present = matches.includes(undefined) ? matches.filter((m) => m !== undefined) : (matches as readonly Match[])
+  const present = matches.includes(undefined)
+    ? matches.filter((match) => match !== undefined)
+    : (matches as readonly Match[])
   if (target === undefined) return origin === undefined ? { matches: present } : { matches: present, origin }
   return origin === undefined ? { matches: present, target } : { matches: present, target, origin }
 }

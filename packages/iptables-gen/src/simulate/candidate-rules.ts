@@ -7,7 +7,7 @@ import type { PacketState } from '../packet.ts'
 import type { Rule } from '../ruleset/rule.ts'
 
 /** Chains with at most this many rules are not worth indexing. */
-const shortChain = 32
+const maxUnindexedRules = 32
 
 /**
  * Returns the rules that could match the packet, with their indexes, in chain order. One lookup per chain is enough,
@@ -15,13 +15,14 @@ const shortChain = 32
  */
 export function candidateRules(rules: readonly Rule[], packet: PacketState): Iterable<readonly [number, Rule]> {
   const { destination, destinationPort, isDestinationUnknown } = packet
-  if (rules.length <= shortChain || isDestinationUnknown || destinationPort === undefined) return rules.entries()
-  const index = indexOf(rules)
+  if (rules.length <= maxUnindexedRules || isDestinationUnknown || destinationPort === undefined) return rules.entries()
+  const index = rulesByDestination(rules)
   // The key `undefined` holds the rules that require neither a single address nor a single port.
-  return [undefined, destination.text, destinationPort].flatMap((key) => index.get(key) ?? []).sort(([a], [b]) => a - b)
+  const candidates = [undefined, destination.text, destinationPort].flatMap((key) => index.get(key) ?? [])
+  return candidates.sort(([indexA], [indexB]) => indexA - indexB)
 }
 
-const indexOf = oncePer((rules: readonly Rule[]) =>
+const rulesByDestination = oncePer((rules: readonly Rule[]) =>
   groupBy(rules.entries(), ([, rule]) => soleDestination(rule).address ?? soleDestination(rule).port),
 )
 

@@ -56,10 +56,10 @@ function runArriving(run: Run, start: PacketBranch): void {
 }
 
 function runOutgoing(run: Run, start: PacketBranch): void {
-  const routed = runStages(run, output, [withOutInterface(start, start)], 'output').map((branch) =>
+  const afterOutput = runStages(run, output, [withOutInterface(start, start)], 'output').map((branch) =>
     withOutInterface(branch, start),
   )
-  for (const branch of runStages(run, postrouting, routed, 'output')) {
+  for (const branch of runStages(run, postrouting, afterOutput, 'output')) {
     if (!isForThisMachine(branch.packet)) {
       finish(run, branch, 'output')
       continue
@@ -88,32 +88,33 @@ function runStages(
   start: readonly PacketBranch[],
   path: Outcome['path'],
 ): readonly PacketBranch[] {
-  let open = start
+  let active = start
   for (const stage of stages) {
     const next: PacketBranch[] = []
-    for (const branch of open) {
+    for (const branch of active) {
       for (const result of runStage(run, stage, branch)) {
         if (result.end === 'drop' || result.end === 'reject') finishDenied(run, result, path)
         else next.push(result.branch)
       }
     }
-    open = next
+    active = next
   }
-  return open
+  return active
 }
 
 function runStage(run: Run, stage: HookStage, branch: PacketBranch): readonly ChainResult[] {
   const table = run.ruleset.tables[stage.table]
   const chain = table?.get(stage.hook)
   // The nat table sees only the first packet of a connection.
-  const isSkipped = stage.table === 'nat' && (branch.packet.connection !== 'NEW' || branch.packet.isUntracked === true)
-  if (table === undefined || chain === undefined || isSkipped) return [{ branch, end: 'through' }]
+  const startsConnection = branch.packet.connection === 'NEW' && !branch.packet.isUntracked
+  const isSkipped = stage.table === 'nat' && !startsConnection
+  if (table === undefined || chain === undefined || isSkipped) return [{ branch, end: 'fall-through' }]
   const { isBeforeTracking: _, ...rest } = branch.packet
   // The raw table runs before conntrack, except for a packet that comes back over loopback and is already tracked.
   const precedesConntrack = stage.table === 'raw' && !loopback.includes(stage)
   const packet: PacketState = { ...rest, hook: stage.hook, ...(precedesConntrack ? { isBeforeTracking: true } : {}) }
   return walkChain(table, chain, { ...branch, packet }, stage, run.limits).map((result) => {
-    if (result.end !== 'through' || chain.policy !== 'DROP') return result
+    if (result.end !== 'fall-through' || chain.policy !== 'DROP') return result
     const step: TraceStep = {
       table: stage.table,
       hook: stage.hook,
@@ -142,6 +143,6 @@ function outcome(branch: PacketBranch, path: Outcome['path'], verdict: Outcome['
 
 function toArray(list: StepList | undefined): readonly TraceStep[] {
   const steps: TraceStep[] = []
-  for (let at = list; at !== undefined; at = at.previous) steps.push(at.step)
+  for (let entry = list; entry !== undefined; entry = entry.previous) steps.push(entry.step)
   return steps.reverse()
 }

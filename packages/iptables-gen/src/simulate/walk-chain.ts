@@ -33,10 +33,10 @@ export interface PacketBranch {
 export interface ChainResult {
   readonly branch: PacketBranch
   /**
-   * `through` means no verdict, so the next rule runs. `returned` leaves the current chain, after RETURN or after the
-   * target chain of a goto has ended.
+   * `fall-through` means no verdict, so the next rule runs. `returned` leaves the current chain, after RETURN or after
+   * the target chain of a goto has ended.
    */
-  readonly end: 'through' | 'returned' | 'accept' | 'drop' | 'reject'
+  readonly end: 'fall-through' | 'returned' | 'accept' | 'drop' | 'reject'
   readonly rejectsWith?: string
 }
 
@@ -77,13 +77,9 @@ export function walkChain(
         continue
       }
       if (++limits.matches > maxMatches) throw new LimitError(`the packet matches more than ${maxMatches} rules`)
-      for (const result of runRule(
-        rule,
-        branch,
-        { chain, position: i + 1, stage, match },
-        { table, stage, limits, depth },
-      )) {
-        if (result.end === 'through') next.push(result.branch)
+      const location = { chain, position: i + 1, stage, match }
+      for (const result of runRule(rule, branch, location, { table, stage, limits, depth })) {
+        if (result.end === 'fall-through') next.push(result.branch)
         else results.push(result)
       }
     }
@@ -91,8 +87,8 @@ export function walkChain(
   }
   // The calling chain continues both when the packet reaches the end of this chain and when it returns early.
   return [
-    ...results.map((result) => (result.end === 'returned' ? { ...result, end: 'through' as const } : result)),
-    ...activeBranches.map((branch) => ({ branch, end: 'through' as const })),
+    ...results.map((result) => (result.end === 'returned' ? { ...result, end: 'fall-through' as const } : result)),
+    ...activeBranches.map((branch) => ({ branch, end: 'fall-through' as const })),
   ]
 }
 
@@ -117,31 +113,31 @@ interface Walk {
 }
 
 // Returns the paths through a rule that may match. The path on which it does not match comes first.
-function runRule(rule: Rule, branch: PacketBranch, at: RuleLocation, walk: Walk): readonly ChainResult[] {
-  const { match, stage } = at
+function runRule(rule: Rule, branch: PacketBranch, location: RuleLocation, walk: Walk): readonly ChainResult[] {
+  const { match, stage } = location
   const skipped = (changes: Partial<PacketBranch>): ChainResult => ({
     branch: { ...branch, ...changes },
-    end: 'through',
+    end: 'fall-through',
   })
   const enter = (assumed: Assumed): readonly ChainResult[] => [
     ...(match.probability < 1 ? [skipped({ assumed, probability: branch.probability * (1 - match.probability) })] : []),
-    ...applyTarget(rule, enterRule({ ...branch, assumed }, rule, at), walk),
+    ...applyTarget(rule, enterRule({ ...branch, assumed }, rule, location), walk),
   ]
   if (match.unknown.length === 0) return enter(branch.assumed)
-  const ruleId = `${stage.table} ${stage.hook} ${at.chain.name} ${at.position}`
-  const assumptions = match.unknown.map((one) => assumptionOf(one, branch.packet, ruleId))
+  const ruleId = `${stage.table} ${stage.hook} ${location.chain.name} ${location.position}`
+  const assumptions = match.unknown.map((condition) => assumptionOf(condition, branch.packet, ruleId))
   // The path's assumptions if the rule matches, and if it does not. `undefined` means that an earlier assumption rules
   // that case out.
-  const hit = assumeAll(branch.assumed, assumptions)
-  const miss = assumeNotAll(branch.assumed, assumptions)
-  if (hit === undefined) return [skipped({})]
-  if (miss === undefined) return enter(hit)
-  const results = mayBranch(walk.limits) ? enter(hit) : []
+  const assumedIfMatched = assumeAll(branch.assumed, assumptions)
+  const assumedIfMissed = assumeNotAll(branch.assumed, assumptions)
+  if (assumedIfMatched === undefined) return [skipped({})]
+  if (assumedIfMissed === undefined) return enter(assumedIfMatched)
+  const results = mayBranch(walk.limits) ? enter(assumedIfMatched) : []
   // Do not fork the path for a rule without an effect, such as one that only logs or counts. `results` is empty past
   // the fork limit, which also skips the rule.
-  if (results.every((result) => result.end === 'through' && result.branch.packet === branch.packet))
+  if (results.every((result) => result.end === 'fall-through' && result.branch.packet === branch.packet))
     return [skipped({})]
-  return [skipped({ assumed: miss }), ...results]
+  return [skipped({ assumed: assumedIfMissed }), ...results]
 }
 
 function matchRule(rule: Rule, packet: PacketState): RuleMatch {
@@ -149,10 +145,10 @@ function matchRule(rule: Rule, packet: PacketState): RuleMatch {
   let unknown: Match[] | undefined
   for (const match of rule.matches) {
     const definition = matchDefinition(match)
-    const holds = definition.holds(match, packet)
-    if (holds === false) return { probability: 0, unknown: [] }
-    if (holds === 'unknown') unknown = [...(unknown ?? []), match]
-    else if (holds !== true) probability *= holds
+    const result = definition.evaluate(match, packet)
+    if (result === false) return { probability: 0, unknown: [] }
+    if (result === 'unknown') unknown = [...(unknown ?? []), match]
+    else if (result !== true) probability *= result
   }
   return { probability, unknown: unknown ?? [] }
 }
@@ -166,8 +162,8 @@ function mayBranch(limits: WalkLimits): boolean {
   return false
 }
 
-function enterRule(branch: PacketBranch, rule: Rule, at: RuleLocation): PacketBranch {
-  const { chain, position, stage, match } = at
+function enterRule(branch: PacketBranch, rule: Rule, location: RuleLocation): PacketBranch {
+  const { chain, position, stage, match } = location
   const step: TraceStep = {
     table: stage.table,
     hook: stage.hook,
@@ -176,7 +172,9 @@ function enterRule(branch: PacketBranch, rule: Rule, at: RuleLocation): PacketBr
     rule,
     before: branch.packet,
     ...(match.probability < 1 ? { probability: match.probability } : {}),
-    ...(match.unknown.length > 0 ? { assumes: match.unknown.map((one) => matchDefinition(one).describe(one)) } : {}),
+    ...(match.unknown.length > 0
+      ? { assumes: match.unknown.map((condition) => matchDefinition(condition).describe(condition)) }
+      : {}),
   }
   return {
     ...branch,
@@ -186,12 +184,12 @@ function enterRule(branch: PacketBranch, rule: Rule, at: RuleLocation): PacketBr
   }
 }
 
-function applyTarget(rule: Rule, branch: PacketBranch, context: Walk): readonly ChainResult[] {
-  if (rule.target === undefined) return [{ branch, end: 'through' }]
-  const effect = targetDefinition(rule.target).act(rule.target, branch.packet)
+function applyTarget(rule: Rule, branch: PacketBranch, walk: Walk): readonly ChainResult[] {
+  if (rule.target === undefined) return [{ branch, end: 'fall-through' }]
+  const effect = targetDefinition(rule.target).simulate(rule.target, branch.packet)
   switch (effect.kind) {
     case 'continue':
-      return [{ branch: withPacket(branch, effect.packet), end: 'through' }]
+      return [{ branch: withPacket(branch, effect.packet), end: 'fall-through' }]
     case 'accept':
       return [{ branch: withPacket(assuming(branch, effect.assumes), effect.packet), end: 'accept' }]
     case 'drop':
@@ -199,7 +197,7 @@ function applyTarget(rule: Rule, branch: PacketBranch, context: Walk): readonly 
     case 'reject':
       return [{ branch, end: 'reject', rejectsWith: effect.with }]
     case 'jump':
-      return jumpTo(effect, branch, context)
+      return jumpTo(effect, branch, walk)
     case 'return':
       return [{ branch, end: 'returned' }]
     case 'unknown':
@@ -211,7 +209,7 @@ function applyTarget(rule: Rule, branch: PacketBranch, context: Walk): readonly 
 function pastUnknownTarget(entered: PacketBranch, name: string): readonly ChainResult[] {
   const branch = assuming(entered, `${unmodelledTarget} ${name} neither changes nor drops the packet`)
   return [
-    { branch, end: 'through' },
+    { branch, end: 'fall-through' },
     { branch, end: 'accept' },
   ]
 }
@@ -219,14 +217,14 @@ function pastUnknownTarget(entered: PacketBranch, name: string): readonly ChainR
 function jumpTo(
   effect: Extract<TargetEffect, { readonly kind: 'jump' }>,
   branch: PacketBranch,
-  context: Walk,
+  walk: Walk,
 ): readonly ChainResult[] {
-  const chain = context.table.get(effect.chain)
-  if (chain === undefined) return [{ branch, end: 'through' }]
-  const results = walkChain(context.table, chain, branch, context.stage, context.limits, context.depth + 1)
+  const chain = walk.table.get(effect.chain)
+  if (chain === undefined) return [{ branch, end: 'fall-through' }]
+  const results = walkChain(walk.table, chain, branch, walk.stage, walk.limits, walk.depth + 1)
   // After a goto, reaching the end of the target chain also ends the current chain.
   if (effect.returns) return results
-  return results.map((result) => (result.end === 'through' ? { ...result, end: 'returned' as const } : result))
+  return results.map((result) => (result.end === 'fall-through' ? { ...result, end: 'returned' as const } : result))
 }
 
 function assuming(branch: PacketBranch, text: string | undefined): PacketBranch {

@@ -27,7 +27,7 @@ export interface TargetDefinition<T extends { readonly kind: string }> {
   print(target: T, style: PrintStyle): string
   /** Builds the target from its options. Returns `undefined` if an option or value is not supported. */
   parse(options: readonly RuleOption[], name: string): T | undefined
-  act(target: T, packet: PacketState): TargetEffect
+  simulate(target: T, packet: PacketState): TargetEffect
   /** Describes what happens to the packet, such as "is dropped", for traces. */
   describe(target: T): string
 }

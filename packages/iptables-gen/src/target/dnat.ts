@@ -20,16 +20,17 @@ export const dnat: TargetDefinition<DnatTarget> = defineTarget<DnatTarget>({
   options: { '--to-destination': 1 },
   print: ({ address, port }) => `DNAT --to-destination ${port === undefined ? address : joinHostPort(address, port)}`,
   parse: ([option, ...rest]) => {
-    const match = /^\[?([0-9a-fA-F.:]+?)\]?(?::([0-9]{1,5}))?$/.exec(option?.values[0] ?? '')
-    // Try the whole value as an address first, because the end of a bare IPv6 address can look like a port.
-    const whole = parseIp(option?.values[0] ?? '')
     if (rest.length > 0) return undefined
-    if (whole !== undefined) return { kind: 'dnat', address: whole.text }
-    const address = parseIp(match?.[1] ?? '')
-    if (address === undefined || match?.[2] === undefined) return undefined
-    return { kind: 'dnat', address: address.text, port: Number(match[2]) }
+    const value = option?.values[0] ?? ''
+    // Try the whole value as an address first, because the end of a bare IPv6 address can look like a port.
+    const bareAddress = parseIp(value)
+    if (bareAddress !== undefined) return { kind: 'dnat', address: bareAddress.text }
+    const [, host = '', port] = /^\[?([0-9a-fA-F.:]+?)\]?(?::([0-9]{1,5}))?$/.exec(value) ?? []
+    const address = parseIp(host)
+    if (address === undefined || port === undefined) return undefined
+    return { kind: 'dnat', address: address.text, port: Number(port) }
   },
-  act: ({ address, port }, packet) => {
+  simulate: ({ address, port }, packet) => {
     const destination = parseIp(address)
     if (destination === undefined) return { kind: 'unknown' }
     const destinationPort = port ?? packet.destinationPort

@@ -11,15 +11,15 @@ import { markTarget } from './mark.ts'
 type TargetSimulation = (args: readonly string[], packet: PacketState) => TargetEffect
 
 /** Targets that change nothing that the simulator tracks. */
-const passive = [
+const passiveTargets = [
   ...['LOG', 'NFLOG', 'ULOG', 'TRACE', 'AUDIT', 'TEE', 'IDLETIMER', 'RATEEST', 'SECMARK', 'CONNSECMARK'],
   ...['TCPMSS', 'TCPOPTSTRIP', 'TOS', 'DSCP', 'ECN', 'CLASSIFY', 'CHECKSUM'],
 ]
-const pass: TargetSimulation = (_, packet) => ({ kind: 'continue', packet })
+const leaveUnchanged: TargetSimulation = (_, packet) => ({ kind: 'continue', packet })
 
 /** The simulation of each target, by name. */
 export const foreignTargets: ReadonlyMap<string, TargetSimulation> = new Map<string, TargetSimulation>([
-  ...passive.map((name) => [name, pass] as const),
+  ...passiveTargets.map((name) => [name, leaveUnchanged] as const),
   ['NOTRACK', (_, packet) => decideTracking(packet, false)],
   ['CT', (args, packet) => decideTracking(packet, !args.includes('--notrack'))],
   ['MASQUERADE', (_, packet) => ({ kind: 'accept', packet: { ...packet, isSnat: true } })],
@@ -54,10 +54,14 @@ function dnatWithOptions(args: readonly string[], packet: PacketState): TargetEf
   const [, v6, v4, first, last = first] = /^(?:\[(.+)\]|([\d.]*))(?::(\d+)(?:-(\d+))?)?$/.exec(to) ?? []
   // An empty address, as in `--to-destination :8080`, changes only the port.
   const destination = v4 === '' ? packet.destination : parseIp(v6 ?? v4 ?? to)
-  const destinationPort = first !== undefined && first === last ? Number(first) : packet.destinationPort
-  const keepsPort =
-    !args.includes('--random') && Number(first) <= Number(destinationPort) && Number(destinationPort) <= Number(last)
-  if (destination === undefined || (first !== last && !keepsPort)) return { kind: 'unknown' }
+  if (destination === undefined) return { kind: 'unknown' }
+  const isPortRange = first !== last
+  if (isPortRange) {
+    const port = Number(packet.destinationPort)
+    const isInRange = Number(first) <= port && port <= Number(last)
+    if (!isInRange || args.includes('--random')) return { kind: 'unknown' }
+  }
+  const destinationPort = first === undefined || isPortRange ? packet.destinationPort : Number(first)
   return { kind: 'accept', packet: { ...packet, destination, destinationPort, isDnat: true } }
 }
 
@@ -68,7 +72,8 @@ function dnatWithOptions(args: readonly string[], packet: PacketState): TargetEf
 function netmap(args: readonly string[], packet: PacketState): TargetEffect {
   const network = parseCidr(valueAfter(args, '--to') ?? '')
   if (network === undefined) return { kind: 'unknown' }
-  const mapped = (ip: Ip): Ip => ipOf(ip.family, network.first | (ip.value & (network.last - network.first)))
+  const hostMask = network.last - network.first
+  const mapped = (ip: Ip): Ip => ipOf(ip.family, network.first | (ip.value & hostMask))
   return packet.hook === 'PREROUTING' || packet.hook === 'OUTPUT'
     ? { kind: 'accept', packet: { ...packet, destination: mapped(packet.destination), isDnat: true } }
     : { kind: 'accept', packet: { ...packet, snatSource: mapped(packet.source).text, isSnat: true } }
@@ -99,22 +104,22 @@ function redirect(args: readonly string[], packet: PacketState): TargetEffect {
   const ports = valueAfter(args, '--to-ports') ?? valueAfter(args, '--to-port') ?? valueAfter(args, '--to')
   const destinationPort = ports === undefined ? packet.destinationPort : Number(ports)
   if (Number.isNaN(destinationPort)) return { kind: 'unknown' }
-  const loopback = ipOf(packet.family, packet.family === 4 ? 0x7f000001n : 1n)
+  const loopback = parseIp(packet.family === 4 ? '127.0.0.1' : '::1') as Ip
   const hostAddresses = packet.machine.localAddresses.filter(
     (cidr) => cidr.family === packet.family && !contains(cidr, loopback),
   )
-  const [destination, secondAddress] =
-    packet.hook === 'OUTPUT' ? [loopback] : hostAddresses.map(({ address }) => address)
-  const address =
-    destination === undefined || secondAddress !== undefined ? { isDestinationUnknown: true } : { destination }
+  const candidates = packet.hook === 'OUTPUT' ? [loopback] : hostAddresses.map(({ address }) => address)
+  const destination = candidates.length === 1 ? candidates[0] : undefined
+  const address = destination === undefined ? { isDestinationUnknown: true } : { destination }
   return { kind: 'accept', packet: { ...packet, ...address, destinationPort, isDnat: true, isRedirected: true } }
 }
 
 function connmark(args: readonly string[], packet: PacketState): TargetEffect {
   if (packet.isUntracked || packet.isBeforeTracking) return { kind: 'continue', packet }
   const { mark, connectionMark = 0 } = packet
-  // The default, -1, has all bits set.
-  const maskOf = (option: string): number => Number(valueAfter(args, option) ?? valueAfter(args, '--mask') ?? -1)
+
+  const maskOf = (option: string): number =>
+    Number(valueAfter(args, option) ?? valueAfter(args, '--mask') ?? 0xffffffff)
   const set = (field: 'mark' | 'connectionMark', cleared: number, bits: number): TargetEffect => {
     const old = packet[field] ?? 0
     const value = ((old & ~cleared) ^ bits) >>> 0

@@ -16,6 +16,6 @@ export const jump: TargetDefinition<JumpTarget> = defineTarget<JumpTarget>({
   options: {},
   print: (target) => quoteArgument(target.chain),
   parse: (options, name) => (options.length === 0 ? { kind: 'jump', chain: name } : undefined),
-  act: (target) => ({ kind: 'jump', chain: target.chain, returns: target.isGoto !== true }),
+  simulate: (target) => ({ kind: 'jump', chain: target.chain, returns: target.isGoto !== true }),
   describe: (target) => `${target.isGoto ? 'goes' : 'jumps'} to ${target.chain}`,
 })

@@ -41,7 +41,7 @@ export const markTarget: TargetDefinition<MarkTarget> = defineTarget<MarkTarget>
         return { kind: 'mark', value: 0, mask: ~value >>> 0 }
     }
   },
-  act: ({ value, mask }, packet) => ({
+  simulate: ({ value, mask }, packet) => ({
     kind: 'continue',
     packet: { ...packet, mark: ((packet.mark & ~mask) ^ value) >>> 0 },
   }),

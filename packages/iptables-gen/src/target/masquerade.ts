@@ -14,6 +14,6 @@ export const masquerade: TargetDefinition<MasqueradeTarget> = defineTarget<Masqu
   options: { '--random-fully': 0 },
   print: (target) => (target.randomFully ? 'MASQUERADE --random-fully' : 'MASQUERADE'),
   parse: (options) => (options.length > 0 ? { kind: 'masquerade', randomFully: true } : { kind: 'masquerade' }),
-  act: (_, packet) => ({ kind: 'accept', packet: { ...packet, isSnat: true } }),
+  simulate: (_, packet) => ({ kind: 'accept', packet: { ...packet, isSnat: true } }),
   describe: () => 'is masqueraded',
 })

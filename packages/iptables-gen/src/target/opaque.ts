@@ -19,7 +19,7 @@ export const opaqueTarget: TargetDefinition<OpaqueTarget> = defineTarget<OpaqueT
   options: {},
   print: (target) => [target.name, ...target.words].map(quoteArgument).join(' '),
   parse: () => undefined,
-  act: (target, packet) => foreignTargets.get(target.name)?.(target.words, packet) ?? { kind: 'unknown' },
+  simulate: (target, packet) => foreignTargets.get(target.name)?.(target.words, packet) ?? { kind: 'unknown' },
   describe: (target) =>
     `meets the ${foreignTargets.has(target.name) ? '' : 'unknown '}target ${[target.name, ...target.words].join(' ')}`,
 })

@@ -85,7 +85,7 @@ describe('every target', () => {
     expect(printSaveRule(read(save), 4)).toBe(save)
     expect(printSaveRule(read(printRestoreRule(rule, 4)), 4)).toBe(save)
     const target = rule.target as Target
-    expect(targetDefinition(target).act(target, packet)).toMatchObject(effect)
+    expect(targetDefinition(target).simulate(target, packet)).toMatchObject(effect)
     expect(targetDefinition(target).describe(target)).not.toBe('')
   })
 

@@ -20,13 +20,13 @@ export const reject: TargetDefinition<RejectTarget> = defineTarget<RejectTarget>
   names: ['REJECT'],
   options: { '--reject-with': 1 },
   print: (target, { form, family }) => {
-    const answer = target.with ?? (form === 'save' ? portUnreachable[family] : undefined)
-    return answer === undefined ? 'REJECT' : `REJECT --reject-with ${quoteArgument(answer)}`
+    const rejectType = target.with ?? (form === 'save' ? portUnreachable[family] : undefined)
+    return rejectType === undefined ? 'REJECT' : `REJECT --reject-with ${quoteArgument(rejectType)}`
   },
   parse: ([option]) => {
-    const answer = option?.values[0]
-    return answer === undefined ? { kind: 'reject' } : { kind: 'reject', with: answer }
+    const rejectType = option?.values[0]
+    return rejectType === undefined ? { kind: 'reject' } : { kind: 'reject', with: rejectType }
   },
-  act: (target, packet) => ({ kind: 'reject', with: target.with ?? portUnreachable[packet.family] ?? '' }),
+  simulate: (target, packet) => ({ kind: 'reject', with: target.with ?? portUnreachable[packet.family] ?? '' }),
   describe: (target) => (target.with === undefined ? 'is rejected' : `is rejected with ${target.with}`),
 })

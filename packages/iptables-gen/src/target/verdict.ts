@@ -23,7 +23,7 @@ export const accept: TargetDefinition<AcceptTarget> = defineTarget<AcceptTarget>
   options: {},
   print: () => 'ACCEPT',
   parse: () => ({ kind: 'accept' }),
-  act: (_, packet) => ({ kind: 'accept', packet }),
+  simulate: (_, packet) => ({ kind: 'accept', packet }),
   describe: () => 'is accepted',
 })
 
@@ -33,7 +33,7 @@ export const drop: TargetDefinition<DropTarget> = defineTarget<DropTarget>({
   options: {},
   print: () => 'DROP',
   parse: () => ({ kind: 'drop' }),
-  act: () => ({ kind: 'drop' }),
+  simulate: () => ({ kind: 'drop' }),
   describe: () => 'is dropped',
 })
 
@@ -43,6 +43,6 @@ export const returnTarget: TargetDefinition<ReturnTarget> = defineTarget<ReturnT
   options: {},
   print: () => 'RETURN',
   parse: () => ({ kind: 'return' }),
-  act: () => ({ kind: 'return' }),
+  simulate: () => ({ kind: 'return' }),
   describe: () => 'returns',
 })

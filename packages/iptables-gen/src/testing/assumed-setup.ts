@@ -46,7 +46,8 @@ export function isPodAddress(client: Ip, setup: PacketSetup, { nodes, pods }: Cl
     texts.flatMap((text) => parseCidr(text) ?? []).some((network) => contains(network, client))
   if (podNetworks(setup).some((network) => contains(network, client))) return true
   if (setup.podCidr !== undefined) return false
-  if (isIn([...nodes].flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR ?? []))) return true
+  const nodePodCidrs = [...nodes].flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR ?? [])
+  if (isIn(nodePodCidrs)) return true
   if ([...pods].some(({ spec, status }) => !spec?.hostNetwork && status?.podIP === client.text)) return true
   // An address in a possible Pod network may or may not be a Pod. The IPv6 documentation range counts as external.
   return isIn(possiblePodNetworks) && !isIn(['2001:db8::/32']) ? undefined : false
@@ -79,13 +80,15 @@ export function whyNotKnown(
 ): string | undefined {
   const name = printRef(refOf(service, 'Service'))
   // `CLI_NO_PODS` reports a Service for which the objects contain no matching Pod or workload.
-  if (isComplete === false && problems.some(({ code, object }) => code === 'CLI_NO_PODS' && printRef(object) === name))
+  const hasNoPods = problems.some(({ code, object }) => code === 'CLI_NO_PODS' && printRef(object) === name)
+  if (hasNoPods && isComplete === false)
     return `the Pods of ${name} are not in the files; pass isComplete if there are none`
   // Under a Local policy, a Pod whose node is not known may well run on the node under test.
-  const hasPodWithoutNode = [...endpointSlices].some(
-    ({ metadata, endpoints = [] }) =>
-      `${metadata?.namespace}/${metadata?.labels?.[serviceNameLabel]}` === keyOf(service) &&
-      endpoints.some(({ nodeName, targetRef }) => nodeName === undefined && targetRef !== undefined),
+  const slices = [...endpointSlices].filter(
+    ({ metadata }) => `${metadata?.namespace}/${metadata?.labels?.[serviceNameLabel]}` === keyOf(service),
+  )
+  const hasPodWithoutNode = slices.some(({ endpoints = [] }) =>
+    endpoints.some(({ nodeName, targetRef }) => nodeName === undefined && targetRef !== undefined),
   )
   const field = isExternal ? 'externalTrafficPolicy' : 'internalTrafficPolicy'
   return hasPodWithoutNode && service.spec?.[field] === 'Local'

@@ -26,8 +26,8 @@ export interface ServiceMutation {
 export const changeCount: number = serviceCount * 4 * 3 * 8 * 512
 
 /** Decodes an integer into a change, so that a test can generate changes from random numbers. */
-export function changeOf(number: number): ServiceMutation {
-  let rest = number
+export function changeOf(code: number): ServiceMutation {
+  let rest = code
   // Takes one choice from the number: the remainder is the choice, and the quotient is left for the later ones.
   const take = (choices: number): number => {
     const choice = rest % choices
@@ -58,7 +58,7 @@ export class ChangingCluster {
   apply({ index, kind, ...shape }: ServiceMutation): string {
     const key = `shop/s${index}`
     if (kind === 'gone') this.services.delete(key)
-    if (kind === 'service') this.services.set(key, randomService(key, index, shape))
+    if (kind === 'service') this.services.set(key, serviceOfShape(key, index, shape))
     if (kind === 'endpoints')
       this.slices.set(
         key,
@@ -81,7 +81,7 @@ export class ChangingCluster {
   }
 }
 
-function randomService(key: string, index: number, shape: Omit<ServiceMutation, 'index' | 'kind'>): Service {
+function serviceOfShape(key: string, index: number, shape: Omit<ServiceMutation, 'index' | 'kind'>): Service {
   const nodePort = shape.type === 'ClusterIP' ? {} : { nodePort: 30_000 + index }
   return service(
     key,

@@ -43,7 +43,8 @@ export function createDescribePackets(
   return (title, setup, rows) => {
     runner.describe(title, () => {
       for (const row of rows) {
-        runner.test(`${row[4]}: ${row[0]} → ${row[1]}`, () => {
+        const [from, to, , , because] = row
+        runner.test(`${because}: ${from} → ${to}`, () => {
           const problem = checkPacket(setup, row)
           if (problem !== undefined) throw new Error(problem)
         })

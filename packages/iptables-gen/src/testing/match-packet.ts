@@ -30,8 +30,9 @@ import { explainPacket } from '../explain.ts'
 import { buildRuleset } from '../proxy/build-ruleset.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { simulatePacket } from '../simulate/run.ts'
+import type { Outcome } from '../simulate/trace.ts'
 import { isPodAddress, whyNotKnown, withNode, withPlaceholderLoadBalancer } from './assumed-setup.ts'
-import { localPrefixes, optionsOf, type PacketSetup, podNetworks } from './packet-setup.ts'
+import { defaultNodeAddress, localPrefixes, optionsOf, type PacketSetup, podNetworks } from './packet-setup.ts'
 
 /**
  * The arguments of `toDeliver`: the client, the destination, the expected results (`landsOn`), and optionally whether
@@ -55,6 +56,8 @@ interface Objects {
   readonly objects: readonly KubeObject[]
   readonly snapshot: ClusterSnapshot
 }
+
+const serviceReference = /^(?:svc|services?)\//i
 
 /** The matcher `toDeliver`, for `expect.extend` of jest or vitest. */
 export const packetMatchers: { readonly toDeliver: typeof toDeliver } = { toDeliver }
@@ -87,8 +90,9 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   const { snapshot, problems } = manifestSnapshot(objects)
   const input = { objects, snapshot }
   // `from` may be `node` or `node ADDRESS`, for a packet that the node itself sends.
-  const source = endpointOf(from.replace(/^node( +|$)/, '') || (setup.nodeAddresses?.[0] ?? '192.0.2.11'), input).ip
-  if (/^(?:svc|services?)\//i.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
+  const nodeAddress = setup.nodeAddresses?.[0] ?? defaultNodeAddress
+  const source = endpointOf(from.replace(/^node( +|$)/, '') || nodeAddress, input).ip
+  if (serviceReference.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
   const match = (client: Client): MatchResult => matchFrom(client, setup, { ...input, problems }, expectation, rules)
   if (parseIp(from) === undefined) return match({ source, isPod: !from.startsWith('node'), usesBalancer: false })
   const isPod = isPodAddress(source, setup, snapshot)
@@ -97,7 +101,9 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   // If that fails but the expectation holds for a Pod, or for an external client that uses the load balancer, throw,
   // because the result is inconclusive.
   const result = match({ source, isPod: false, usesBalancer: false })
-  if (!result.pass && [true, false].some((isPod) => match({ source, isPod, usesBalancer: !isPod }).pass))
+  if (result.pass) return result
+  const passesAsPod = match({ source, isPod: true, usesBalancer: false }).pass
+  if (passesAsPod || match({ source, isPod: false, usesBalancer: true }).pass)
     throw new Error(`where ${from} → ${to} lands is not known: it depends on whether ${from} is a Pod; pass podCidr`)
   return result
 }
@@ -115,20 +121,20 @@ function matchFrom(
   const endpoint = endpointOf(target, input)
   const service = [...snapshot.services].find(({ spec }) => spec?.clusterIPs?.includes(endpoint.ip.text))
   const viaLoadBalancer =
-    /^(?:svc|services?)\//i.test(target) && usesBalancer ? withPlaceholderLoadBalancer(service, source) : undefined
+    serviceReference.test(target) && usesBalancer ? withPlaceholderLoadBalancer(service, source) : undefined
   const destination = viaLoadBalancer ? { ...endpoint, ip: viaLoadBalancer.ip } : endpoint
   const { services } = viaLoadBalancer ? snapshotOf([...snapshot.services, viaLoadBalancer.service]) : snapshot
   if (destination.port === undefined) throw new Error(`expected a destination with a port, found ${quoteFound(to)}`)
   if (destination.ip.family !== source.family)
     throw new Error(`expected two addresses of one family, found ${source.text} and ${destination.ip.text}`)
-  const wanted = landsOn
+  const expectedResults = landsOn
     .trim()
     .split(/\s+/)
     .map((token) => parseExpectedResult(token, input))
   // A client that is known to be a Pod is treated as inside the Pod network, whatever its address.
-  const isPodElsewhere =
+  const isPodOutsidePodCidr =
     isPod && setup.podCidr !== '' && !podNetworks(setup).some((network) => contains(network, source))
-  const podCidr = isPodElsewhere ? { podCidr: `${source.text}/${familyBits(source.family)}` } : {}
+  const podCidr = isPodOutsidePodCidr ? { podCidr: `${source.text}/${familyBits(source.family)}` } : {}
   const trace = simulatePacket(
     rules ?? buildRuleset({ ...snapshot, services }, optionsOf({ ...setup, ...podCidr }, source.family)).ruleset,
     {
@@ -143,17 +149,12 @@ function matchFrom(
     },
     { localAddresses: localPrefixes(withNodeAddresses(setup, snapshot)) },
   )
-  const pathResults = trace.outcomes.map(({ verdict, packet }) => {
-    if (verdict !== 'accept') return verdict === 'drop' ? 'dropped' : 'rejected'
-    return packet.isDnat ? joinHostPort(packet.destination.text, packet.destinationPort ?? 0) : 'untouched'
-  })
-  const found = [...new Set(pathResults)].sort()
-  const rewritten = trace.outcomes.some(({ packet, verdict }) => packet.isSnat && verdict === 'accept')
-  // Every result must be expected, and every expected result must occur.
-  const pass =
-    found.every((end) => wanted.some((fits) => fits(end))) &&
-    wanted.every((fits) => found.some(fits)) &&
-    rewritten === (isSourceRewritten ?? rewritten)
+  const found = [...new Set(trace.outcomes.map(resultOf))].sort()
+  const isMasqueraded = trace.outcomes.some(({ packet, verdict }) => packet.isSnat && verdict === 'accept')
+  const areAllExpected = found.every((result) => expectedResults.some((matches) => matches(result)))
+  const areAllFound = expectedResults.every((matches) => found.some(matches))
+  const isSourceAsExpected = isSourceRewritten === undefined || isSourceRewritten === isMasqueraded
+  const pass = areAllExpected && areAllFound && isSourceAsExpected
   // A dropped or rejected packet may only mean that the manifests lack something, such as the Service's Pods. A test
   // that expects `rejected` and passes is conclusive, because it asserts that the Service has no Pods.
   const mayBeInconclusive = found.includes('dropped') || (found.includes('rejected') && !pass)
@@ -166,9 +167,9 @@ function matchFrom(
   const message = (): string => {
     const steps = serviceSteps(explainPacket(trace))
     const tracedServices = new Set(steps.flatMap(({ origin = [] }) => origin.map(printRef)))
-    const named = found.map((end) => withPodName(end, snapshot)).join(' ')
+    const named = found.map((result) => withPodName(result, snapshot)).join(' ')
     return [
-      `wanted ${pass ? 'anything but ' : ''}${landsOn}, found ${named} with its ${rewritten ? 'source rewritten' : 'own source'}\n`,
+      `wanted ${pass ? 'anything but ' : ''}${landsOn}, found ${named} with its ${isMasqueraded ? 'source rewritten' : 'own source'}\n`,
       ...steps.slice(-2).map((step) => printExplanation({ ...step, steps: [] }, 1)),
       ...problems
         .filter(({ code, object }) => code === 'CLI_NO_PODS' && tracedServices.has(printRef(object)))
@@ -180,6 +181,12 @@ function matchFrom(
   return { pass, message }
 }
 
+/** Returns where a path ends: `ip:port`, `untouched`, `rejected` or `dropped`. */
+function resultOf({ verdict, packet }: Outcome): string {
+  if (verdict !== 'accept') return verdict === 'drop' ? 'dropped' : 'rejected'
+  return packet.isDnat ? joinHostPort(packet.destination.text, packet.destinationPort ?? 0) : 'untouched'
+}
+
 function endpointOf(text: string, input: Objects): ConnectionEnd {
   const resolved = resolveConnectionEnd(text, input)
   return parsePlace(resolved.text, resolved.snapshot)
@@ -187,15 +194,12 @@ function endpointOf(text: string, input: Objects): ConnectionEnd {
 
 function withNodeAddresses(setup: PacketSetup, { nodes }: ClusterSnapshot): PacketSetup {
   const statusAddresses = (nodes.get(setup.node)?.status?.addresses ?? []).map(({ address }) => address ?? '')
-  return { ...setup, nodeAddresses: setup.nodeAddresses ?? ['192.0.2.11', ...statusAddresses] }
+  return { ...setup, nodeAddresses: setup.nodeAddresses ?? [defaultNodeAddress, ...statusAddresses] }
 }
 
-/**
- * Parses one item of `landsOn` into a predicate on a path's result, which is `ip:port`, `untouched`, `rejected` or
- * `dropped`.
- */
-function parseExpectedResult(token: string, input: Objects): (end: string) => boolean {
-  if (['untouched', 'rejected', 'dropped'].includes(token)) return (end) => end === token
+/** Parses one item of `landsOn` into a predicate on the text that `resultOf` returns. */
+function parseExpectedResult(token: string, input: Objects): (result: string) => boolean {
+  if (['untouched', 'rejected', 'dropped'].includes(token)) return (result) => result === token
   const resolved = resolveConnectionEnd(token, input)
   const isAddress = /^[^/]+:\d+$/.test(token)
   if (resolved.pods === undefined && !isAddress)
@@ -203,20 +207,21 @@ function parseExpectedResult(token: string, input: Objects): (end: string) => bo
       `expected untouched, rejected, dropped, ADDRESS:PORT or a workload such as deploy/shop/api:8080, found ${quoteFound(token)}`,
     )
   const { ip, port } = parsePlace(resolved.text, resolved.snapshot)
-  const addresses = [ip.text, ...(resolved.pods ?? []).flatMap(({ status }) => status?.podIPs?.map((one) => one.ip))]
-  return (end) => {
-    const [, address, number] = /^\[?(.*?)\]?:(\d+)$/.exec(end) ?? []
-    return address !== undefined && addresses.includes(address) && (port === undefined || port === Number(number))
+  const podIps = (resolved.pods ?? []).flatMap(({ status }) => status?.podIPs ?? [])
+  const addresses = [ip.text, ...podIps.map((podIp) => podIp.ip)]
+  return (result) => {
+    const [, address, portText] = /^\[?(.*?)\]?:(\d+)$/.exec(result) ?? []
+    if (address === undefined || !addresses.includes(address)) return false
+    return port === undefined || port === Number(portText)
   }
 }
 
 // Appends the Pod's name to an `ip:port` result, if an EndpointSlice names one.
-function withPodName(end: string, { endpointSlices }: ClusterSnapshot): string {
-  const address = end.replace(/^\[|\]?:\d+$/g, '')
-  const { name, namespace } =
-    [...endpointSlices].flatMap(({ endpoints = [] }) => endpoints).find(({ addresses }) => addresses?.includes(address))
-      ?.targetRef ?? {}
-  return name === undefined ? end : `${end} (pod/${namespace}/${name})`
+function withPodName(result: string, { endpointSlices }: ClusterSnapshot): string {
+  const address = result.replace(/^\[|\]?:\d+$/g, '')
+  const allEndpoints = [...endpointSlices].flatMap(({ endpoints = [] }) => endpoints)
+  const { name, namespace } = allEndpoints.find(({ addresses }) => addresses?.includes(address))?.targetRef ?? {}
+  return name === undefined ? result : `${result} (pod/${namespace}/${name})`
 }
 
 /** Returns the steps of an explanation, at any depth, that belong to a Service. */

@@ -20,9 +20,10 @@ export function applyNftLoad(model: NftLoadModel, text: string): void {
   for (const line of text.split('\n')) if (line !== '') applyLine(model, line)
   // At the end of the transaction, every chain, set or map that a rule or element refers to must exist.
   for (const [name, { rules }] of model.chains)
-    for (const rule of rules) for (const to of namesIn(rule)) requireName(model, to, `chain ${name}`)
+    for (const rule of rules) for (const referenced of namesIn(rule)) requireName(model, referenced, `chain ${name}`)
   for (const [name, { elements }] of model.containers)
-    for (const element of elements.values()) for (const to of namesIn(element)) requireName(model, to, `map ${name}`)
+    for (const element of elements.values())
+      for (const referenced of namesIn(element)) requireName(model, referenced, `map ${name}`)
 }
 
 /** Prints the model in a canonical order, for comparison. */
@@ -43,14 +44,17 @@ function applyLine(model: NftLoadModel, line: string): void {
   if (command === 'add chain') addChain(model, name, body)
   else if (command === 'add rule') addRules(model, name, [body])
   else if (command === 'add set' || command === 'add map') addContainer(model, name, body)
-  // `slice(2, -2)` removes the `{ ` and ` }` around the elements.
-  else if (command === 'add element') addElements(model, name, body.slice(2, -2))
-  else if (command === 'delete element') deleteElement(model, name, body.slice(2, -2))
+  else if (command === 'add element') addElements(model, name, withoutBraces(body))
+  else if (command === 'delete element') deleteElement(model, name, withoutBraces(body))
   else if (command === 'flush chain') setRules(model, name, [])
   else if (command === 'delete chain') deleteChain(model, name)
   else if (command === 'delete set' || command === 'delete map') model.containers.delete(name)
   else if (command === 'delete table') for (const map of Object.values(model)) map.clear()
   else if (command !== 'add table') throw new Error(`not known: ${line}`)
+}
+
+function withoutBraces(text: string): string {
+  return text.slice('{ '.length, -' }'.length)
 }
 
 function addChain(model: NftLoadModel, name: string, body: string): void {
@@ -77,14 +81,15 @@ function deleteChain(model: NftLoadModel, name: string): void {
 
 function addContainer(model: NftLoadModel, name: string, body: string): void {
   const [, type = '', elements] = /^\{ (.*?;) ?(?:elements = \{ (.*) \}; )?\}$/.exec(body) ?? []
-  const known = model.containers.get(name)
-  if (known !== undefined && shapeOf(known.head) !== shapeOf(type)) throw new Error(`${name} is another one`)
-  model.containers.set(name, { head: type, elements: known?.elements ?? new Map() })
+  const existing = model.containers.get(name)
+  if (existing !== undefined && withoutTimeout(existing.head) !== withoutTimeout(type))
+    throw new Error(`${name} is another one`)
+  model.containers.set(name, { head: type, elements: existing?.elements ?? new Map() })
   if (elements !== undefined) addElements(model, name, elements)
 }
 
 // Removes the timeout, the only part of a definition that may change when a set is added again.
-function shapeOf(head: string): string {
+function withoutTimeout(head: string): string {
   return head.replace(/ timeout \w+;/, '')
 }
 
@@ -93,8 +98,8 @@ function addElements(model: NftLoadModel, name: string, list: string): void {
   if (container === undefined) throw new Error(`no set or map ${name}`)
   for (const element of list.split(', ')) {
     const key = keyOf(element)
-    const known = container.elements.get(key)
-    if (known !== undefined && known !== element) throw new Error(`${key} is in ${name} with another value`)
+    const existing = container.elements.get(key)
+    if (existing !== undefined && existing !== element) throw new Error(`${key} is in ${name} with another value`)
     container.elements.set(key, element)
   }
 }

@@ -34,6 +34,8 @@ export interface PacketSetup {
   readonly options?: Partial<ProxyOptions>
 }
 
+export const defaultNodeAddress = '192.0.2.11'
+
 /** Parses `podCidr` into one CIDR for each IP family. */
 export function podNetworks({ podCidr = '10.244.0.0/16,2001:db8:244::/48' }: PacketSetup): readonly Cidr[] {
   return (podCidr === '' ? [] : podCidr.split(',')).map((text) => {
@@ -50,7 +52,7 @@ export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
     | Node
     | undefined
   const zone = node?.metadata?.labels?.[zoneLabel]
-  const nodeIp = (setup.nodeAddresses ?? ['192.0.2.11'])
+  const nodeIp = (setup.nodeAddresses ?? [defaultNodeAddress])
     .flatMap((text) => parseIp(text) ?? [])
     .find((ip) => ip.family === family)
   return proxyOptions({
@@ -65,7 +67,7 @@ export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
 
 /** Returns the node's local addresses, including loopback. */
 export function localPrefixes(setup: PacketSetup): readonly Cidr[] {
-  const texts = [...(setup.nodeAddresses ?? ['192.0.2.11']), '::1']
+  const texts = [...(setup.nodeAddresses ?? [defaultNodeAddress]), '::1']
   const addresses = texts.flatMap((text) => parseIp(text) ?? []).map((ip) => `${ip.text}/${familyBits(ip.family)}`)
   return [...addresses, '127.0.0.0/8'].flatMap((text) => parseCidr(text) ?? [])
 }

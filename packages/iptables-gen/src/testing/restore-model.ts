@@ -49,9 +49,9 @@ function applyLine(chains: Map<string, string[]>, line: string): void {
   if (command === '-A') rules.push(rule)
   else if (command === '-I') rules.unshift(rule)
   else if (command === '-D') {
-    const at = rules.indexOf(rule)
-    if (at < 0) reject(line, 'no such rule')
-    rules.splice(at, 1)
+    const index = rules.indexOf(rule)
+    if (index < 0) reject(line, 'no such rule')
+    rules.splice(index, 1)
   } else if (command === '-X') {
     if (rules.length > 0) reject(line, 'the chain is not empty')
     chains.delete(name)
@@ -69,6 +69,6 @@ function checkReferences(chains: ReadonlyMap<string, readonly string[]>): void {
   }
 }
 
-function reject(line: string, why: string): never {
-  throw new Error(`iptables-restore would reject "${line}": ${why}`)
+function reject(line: string, reason: string): never {
+  throw new Error(`iptables-restore would reject "${line}": ${reason}`)
 }

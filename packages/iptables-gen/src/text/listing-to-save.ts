@@ -1,12 +1,20 @@
 // Converts `iptables -S` output to the iptables-save format that `parseSave` reads. That output does not name its
 // table, so the table is inferred from its built-in chains.
 
-const tables: ReadonlyMap<string, string> = new Map([
+const tableByBuiltInChains: ReadonlyMap<string, string> = new Map([
   ['INPUT FORWARD OUTPUT', 'filter'],
   ['PREROUTING INPUT OUTPUT POSTROUTING', 'nat'],
   ['PREROUTING INPUT FORWARD OUTPUT POSTROUTING', 'mangle'],
   ['PREROUTING OUTPUT', 'raw'],
 ])
+
+// A table starts at `-P PREROUTING`, or at a `-P INPUT` that does not directly follow such a line.
+const tableStart = /^(?=-P PREROUTING )|(?<!^-P PREROUTING .*\r?\n)^(?=-P INPUT )/m
+
+function tableNameOf(listing: string): string | undefined {
+  const builtInChains = [...listing.matchAll(/^-P (\w+)/gm)].map(([, chain]) => chain)
+  return tableByBuiltInChains.get(builtInChains.join(' '))
+}
 
 /**
  * Converts the output of `iptables -S`, for one table or several concatenated, to the format of iptables-save.
@@ -14,17 +22,14 @@ const tables: ReadonlyMap<string, string> = new Map([
  * @returns `undefined` unless the text consists of complete tables, each appearing once
  */
 export function listingToSave(text: string): string | undefined {
-  // A table starts at `-P PREROUTING`, or at a `-P INPUT` that does not directly follow such a line.
-  const listings = text
-    .split(/^(?=-P PREROUTING )|(?<!^-P PREROUTING .*\r?\n)^(?=-P INPUT )/m)
-    .filter((part) => /^-[PNA] /m.test(part))
-  const names = listings.map((part) =>
-    tables.get([...part.matchAll(/^-P (\w+)/gm)].map(([, chain]) => chain).join(' ')),
-  )
+  const listings = text.split(tableStart).filter((part) => /^-[PNA] /m.test(part))
+  const names = listings.map(tableNameOf)
   // The security table has the same built-in chains as the filter table, so a second such listing is taken to be it.
   if (names.indexOf('filter') !== names.lastIndexOf('filter')) names[names.lastIndexOf('filter')] = 'security'
-  if (names.length === 0 || names.includes(undefined) || new Set(names).size < names.length) return undefined
-  const declared = (part: string): string =>
+  if (names.length === 0 || names.includes(undefined)) return undefined
+  const hasDuplicates = new Set(names).size < names.length
+  if (hasDuplicates) return undefined
+  const convertDeclarations = (part: string): string =>
     part.replace(/^-P (\S+) (\S+)/gm, ':$1 $2 [0:0]').replace(/^-N (\S+)/gm, ':$1 - [0:0]')
-  return listings.map((part, i) => `*${names[i]}\n${declared(part)}\nCOMMIT\n`).join('')
+  return listings.map((part, i) => `*${names[i]}\n${convertDeclarations(part)}\nCOMMIT\n`).join('')
 }

@@ -3,7 +3,7 @@
 import { parseCidr } from '@kubewire/kube-model'
 import type { IpSetMember } from '../packet.ts'
 
-const knownTypes = /^(hash|bitmap):(ip|net|port)(,(ip|net|port))*$/
+const supportedTypes = /^(hash|bitmap):(ip|net|port)(,(ip|net|port))*$/
 
 /**
  * Parses ipsets of addresses, CIDRs and ports, for `Machine.ipSets`. A set with any other type or member is omitted, so
@@ -15,11 +15,11 @@ export function parseIpSets(text: string): ReadonlyMap<string, readonly IpSetMem
     // `value` is the set's type in a `create` line, and a member in an `add` line.
     const [command, name = '', value = '', ...options] = line.trim().split(/\s+/)
     // These options change how members match, which the simulator does not model.
-    const isPlain = !options.some((word) => ['netmask', 'bitmask', 'nomatch'].includes(word))
-    if (command === 'create' && isPlain && knownTypes.test(value)) sets.set(name, [])
+    const hasSupportedOptions = !options.some((option) => ['netmask', 'bitmask', 'nomatch'].includes(option))
+    if (command === 'create' && hasSupportedOptions && supportedTypes.test(value)) sets.set(name, [])
     if (command !== 'add') continue
     const parts = value.split(',').map(parsePart)
-    if (isPlain && parts.every((part) => part !== undefined)) sets.get(name)?.push(parts)
+    if (hasSupportedOptions && parts.every((part) => part !== undefined)) sets.get(name)?.push(parts)
     else sets.delete(name)
   }
   return sets

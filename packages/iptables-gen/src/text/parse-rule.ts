@@ -35,7 +35,7 @@ interface PendingTarget {
   readonly name: string
   readonly isGoto: boolean
   /** The number of `-m` modules that precede the target. */
-  readonly after: number
+  readonly modulesBefore: number
   readonly options: RuleOption[]
 }
 
@@ -60,15 +60,15 @@ const longNames: { readonly [name: string]: string } = {
   '--goto': '-g',
 }
 
-/** Parses the option at index `at` into `state`, and returns the index of the next option. */
+/** Parses the option at index `index` into `state`, and returns the index of the next option. */
 function readOption(
   args: readonly string[],
-  at: number,
+  index: number,
   state: ParserState,
   isChain: (name: string) => boolean,
 ): number {
-  const negated = args[at] === '!'
-  const start = negated ? at + 1 : at
+  const negated = args[index] === '!'
+  const start = negated ? index + 1 : index
   const arg = args[start] ?? ''
   const name = longNames[arg] ?? arg
   if (name === '-m') {
@@ -77,7 +77,12 @@ function readOption(
     return start + 2
   }
   if (name === '-j' || name === '-g') {
-    state.target = { name: args[start + 1] ?? '', isGoto: name === '-g', after: state.modules.length, options: [] }
+    state.target = {
+      name: args[start + 1] ?? '',
+      isGoto: name === '-g',
+      modulesBefore: state.modules.length,
+      options: [],
+    }
     return start + 2
   }
   const header = matchOfHeaderOption(name)
@@ -104,7 +109,9 @@ function readModuleOption(
   // An option that follows the target belongs to the target, unless a match module knows it: handwritten rules may put
   // match options last. The exception is `--mask`, which both CONNMARK and `-m recent` have, and which goes to the
   // target.
-  if (target?.after === state.modules.length && (knownModule === undefined || name === '--mask')) {
+  const followsTarget = target !== undefined && target.modulesBefore === state.modules.length
+  const isMatchOption = knownModule !== undefined && name !== '--mask'
+  if (followsTarget && !isMatchOption) {
     const arity = isChain(target.name) ? undefined : targetOfName(target.name)?.options[name]
     return takeOption(args, start, negated, arity, target.options)
   }
@@ -124,8 +131,8 @@ const transportOptions = new Set(['--dport', '--sport', '--destination-port', '-
  * After `-m multiport`, `--dport` is instead short for `--dports`.
  */
 function transportModule(option: string, { header, modules }: ParserState): Module | undefined {
-  if (!transportOptions.has(option) || (modules.at(-1)?.name === 'multiport' && option.endsWith('port')))
-    return undefined
+  if (!transportOptions.has(option)) return undefined
+  if (modules.at(-1)?.name === 'multiport' && option.endsWith('port')) return undefined
   const name = header.find((match) => match.kind === 'protocol')?.protocol ?? ''
   const definition = matchOfModule(name)
   if (definition?.kind !== 'ports') return undefined
@@ -143,24 +150,29 @@ function takeOption(
 ): number {
   let end = start + 1
   if (arity !== undefined) end += arity
-  else while (end < args.length && args[end] !== '!' && !/^-{1,2}[a-zA-Z]/.test(args[end] ?? '')) end++
+  else while (end < args.length && !startsOption(args[end] ?? '')) end++
   options.push({ name: args[start] ?? '', negated, values: args.slice(start + 1, end) })
   return end
 }
 
+function startsOption(arg: string): boolean {
+  return arg === '!' || /^-{1,2}[a-zA-Z]/.test(arg)
+}
+
 function finishModule({ name, definition, options }: Module): Match {
-  const isKnown = options.every((option) => definition?.options[option.name] !== undefined)
-  const match = isKnown ? definition?.parse(options, name) : undefined
+  const hasKnownOptions = options.every((option) => definition?.options[option.name] !== undefined)
+  const match = hasKnownOptions ? definition?.parse(options, name) : undefined
   return match ?? { kind: 'opaque', module: name, words: argumentsOf(options) }
 }
 
 function finishTarget({ name, isGoto, options }: PendingTarget, isChain: (name: string) => boolean): Target {
   const definition = isGoto || isChain(name) ? undefined : targetOfName(name)
-  const isKnown = definition !== undefined && options.every((option) => definition.options[option.name] !== undefined)
-  const target = isKnown ? definition.parse(options, name) : undefined
+  const hasKnownOptions =
+    definition !== undefined && options.every((option) => definition.options[option.name] !== undefined)
+  const target = hasKnownOptions ? definition.parse(options, name) : undefined
   if (target !== undefined) return target
   if (isGoto) return { kind: 'jump', chain: name, isGoto: true }
-  if (options.length === 0 && definition === undefined && isChain(name)) return { kind: 'jump', chain: name }
+  if (options.length === 0 && isChain(name)) return { kind: 'jump', chain: name }
   return { kind: 'opaque', name, words: argumentsOf(options) }
 }
 

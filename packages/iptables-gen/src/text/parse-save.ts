@@ -17,7 +17,7 @@ export interface ParseSaveOptions {
 }
 
 /** A chain whose rules are still being read. */
-interface OpenChain {
+interface ChainDraft {
   readonly policy: Policy | undefined
   readonly rules: Rule[]
 }
@@ -32,8 +32,8 @@ interface OpenChain {
 export function parseSave(text: string, options: ParseSaveOptions = {}): WithProblems<Ruleset> {
   const { family = 4, fileName = 'iptables-save' } = options
   const problems: Problem[] = []
-  const tables: { [name in TableName]?: Map<string, OpenChain> } = {}
-  let chains: Map<string, OpenChain> | undefined
+  const tables: { [name in TableName]?: Map<string, ChainDraft> } = {}
+  let chains: Map<string, ChainDraft> | undefined
   const lines = text.split('\n').map((line) => line.trim())
   const declared = declaredChains(lines)
   lines.forEach((line, i) => {
@@ -52,16 +52,15 @@ export function parseSave(text: string, options: ParseSaveOptions = {}): WithPro
     if (line === '' || line.startsWith('#') || line === 'COMMIT') return
     if (line.startsWith('*')) {
       const name = line.slice(1).trim() as TableName
-      chains = tableNames.includes(name) ? (tables[name] ?? new Map<string, OpenChain>()) : undefined
+      chains = tableNames.includes(name) ? (tables[name] ?? new Map<string, ChainDraft>()) : undefined
       if (chains !== undefined) tables[name] = chains
-      if (chains === undefined)
-        report('IPT_SAVE_TABLE', `expected a table name, found ${quoteFound(line)}`, 'this table is skipped')
+      else report('IPT_SAVE_TABLE', `expected a table name, found ${quoteFound(line)}`, 'this table is skipped')
       return
     }
     if (chains !== undefined && !readLine(line, chains, declared))
       report('IPT_SAVE_LINE', `expected a chain or a rule, found ${quoteFound(line)}`, 'this line is skipped')
   })
-  return withProblems({ family, tables: closeTables(tables) }, problems)
+  return withProblems({ family, tables: finishTables(tables) }, problems)
 }
 
 // Collects all chain names first, because a rule may jump to a chain that is declared later in the text.
@@ -71,7 +70,7 @@ function declaredChains(lines: readonly string[]): ReadonlySet<string> {
 }
 
 /** Applies one line to the table's chains. Returns false if the line is invalid. */
-function readLine(line: string, chains: Map<string, OpenChain>, declared: ReadonlySet<string>): boolean {
+function readLine(line: string, chains: Map<string, ChainDraft>, declared: ReadonlySet<string>): boolean {
   if (line.startsWith(':')) {
     const [name = '', policy = ''] = line.slice(1).split(' ')
     if (!isName(name)) return false
@@ -82,7 +81,8 @@ function readLine(line: string, chains: Map<string, OpenChain>, declared: Readon
   const [command, name = ''] = args
   // These commands are accepted, but do not create, flush or delete a chain in the result.
   if (command === '-X' || command === '-F' || command === '-N') return name !== ''
-  if ((command !== '-A' && command !== '-I') || !isName(name) || !hasValidNames(args)) return false
+  if (command !== '-A' && command !== '-I') return false
+  if (!isName(name) || !hasValidNames(args)) return false
   const chain = chains.get(name) ?? { policy: undefined, rules: [] }
   if (!chains.has(name)) chains.set(name, chain)
   const hasPosition = command === '-I' && /^[1-9]\d*$/.test(args[2] ?? '')
@@ -101,7 +101,7 @@ function hasValidNames(args: readonly string[]): boolean {
   return args.every((arg, i) => !['-m', '-j', '-g'].includes(arg) || isName(args[i + 1] ?? ''))
 }
 
-function closeTables(tables: { readonly [name in TableName]?: Map<string, OpenChain> }): Ruleset['tables'] {
+function finishTables(tables: { readonly [name in TableName]?: Map<string, ChainDraft> }): Ruleset['tables'] {
   const entries = Object.entries(tables).map(([table, chains]) => [
     table,
     new Map(

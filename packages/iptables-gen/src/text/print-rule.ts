@@ -26,22 +26,24 @@ export function printRestoreRule(rule: Rule, family: IpFamily): string {
  */
 export function printRestoreArguments({ matches, target }: Rule, family: IpFamily): string {
   const style = restoreStyles[family]
-  let [protocol, destination, others] = ['', '', '']
-  // After this loop, `header` is the number of header matches, and so the index of the first module.
-  let header = 0
-  for (; header < matches.length; header++) {
-    const match = matches[header] as Match
+  let protocol = ''
+  let destination = ''
+  let others = ''
+  // After this loop, `headerCount` is also the index of the first module.
+  let headerCount = 0
+  for (; headerCount < matches.length; headerCount++) {
+    const match = matches[headerCount] as Match
     const definition = matchDefinition(match)
-    if (definition.place !== 'header') break
+    if (definition.syntax !== 'header') break
     const args = ` ${definition.print(match, style)}`
     if (match.kind === 'protocol') protocol += args
     else if (match.kind === 'destination') destination += args
     else others += args
   }
-  const headerModule = header === 0 ? -1 : headerModuleIndex(matches, header)
-  // The header matches are printed with the module at index `headerModule`. If that is -1, they come first.
-  let text = headerModule < header ? protocol + destination + others : ''
-  for (let i = header; i < matches.length; i++) {
+  const headerModule = headerCount === 0 ? undefined : headerModuleIndex(matches, headerCount)
+  // The header matches are printed with the module at index `headerModule`. Without such a module, they come first.
+  let text = headerModule === undefined ? protocol + destination + others : ''
+  for (let i = headerCount; i < matches.length; i++) {
     const match = matches[i] as Match
     const definition = matchDefinition(match)
     const module = moduleName(match, definition)
@@ -59,16 +61,20 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
 export function printSaveRule(rule: Rule, family: IpFamily): string {
   const style = saveStyles[family]
   const { matches } = rule
-  const header = headerLength(matches)
+  const headerCount = headerLength(matches)
   let text = ''
-  for (const kind of headerOrder) text = addWhere(text, matches, header, style, (match) => match.kind === kind)
-  for (let i = header; i < matches.length; i++) text = add(text, printMatch(matches[i] as Match, style))
-  return rule.target === undefined ? text : add(text, printTarget(rule.target, style).slice(1))
+  for (const kind of headerOrder)
+    for (let i = 0; i < headerCount; i++) {
+      const match = matches[i] as Match
+      if (match.kind === kind) text = joinArguments(text, printMatch(match, style))
+    }
+  for (let i = headerCount; i < matches.length; i++) text = joinArguments(text, printMatch(matches[i] as Match, style))
+  return rule.target === undefined ? text : joinArguments(text, printTarget(rule.target, style).slice(1))
 }
 
 const headerOrder = ['source', 'destination', 'in-interface', 'out-interface', 'protocol']
 
-function add(text: string, args: string): string {
+function joinArguments(text: string, args: string): string {
   if (args === '') return text
   return text === '' ? args : `${text} ${args}`
 }
@@ -76,16 +82,16 @@ function add(text: string, args: string): string {
 /** Counts the header matches at the start of a rule. */
 function headerLength(matches: readonly Match[]): number {
   let length = 0
-  while (length < matches.length && matchDefinition(matches[length] as Match).place === 'header') length += 1
+  while (length < matches.length && matchDefinition(matches[length] as Match).syntax === 'header') length += 1
   return length
 }
 
 /**
- * Returns the index of the module with which the protocol and addresses are printed, or -1 if they precede all modules.
+ * Returns the index of the module with which the protocol and addresses are printed, if there is one.
  */
-function headerModuleIndex(matches: readonly Match[], header: number): number {
-  let headerModule = -1
-  for (let i = header; i < matches.length; i++) {
+function headerModuleIndex(matches: readonly Match[], headerCount: number): number | undefined {
+  let headerModule: number | undefined
+  for (let i = headerCount; i < matches.length; i++) {
     const kind = matches[i]?.kind
     if (kind === 'ports') return i
     if (kind === 'comment' || kind === 'addr-type') headerModule = i
@@ -93,28 +99,12 @@ function headerModuleIndex(matches: readonly Match[], header: number): number {
   return headerModule
 }
 
-/** Appends those of the first `header` matches that `isWanted` selects. */
-function addWhere(
-  text: string,
-  matches: readonly Match[],
-  header: number,
-  style: PrintStyle,
-  isWanted: (match: Match) => boolean,
-): string {
-  let out = text
-  for (let i = 0; i < header; i++) {
-    const match = matches[i] as Match
-    if (isWanted(match)) out = add(out, printMatch(match, style))
-  }
-  return out
-}
-
 function printMatch(match: Match, style: PrintStyle): string {
   const definition = matchDefinition(match)
   const text = definition.print(match, style)
-  if (definition.place === 'header') return text
+  if (definition.syntax === 'header') return text
   const module = moduleName(match, definition)
-  return module === '' ? text : add(`-m ${module}`, text)
+  return module === '' ? text : joinArguments(`-m ${module}`, text)
 }
 
 function moduleName(match: Match, { modules }: MatchDefinition<Match>): string {

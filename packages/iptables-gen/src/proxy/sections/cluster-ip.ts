@@ -3,20 +3,20 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, clusterChain, localChain } from '../chain-names.ts'
-import { commentOf, inChain, originOf, type PortSection, toAddress, transport } from './section.ts'
+import { commentOf, inChain, originOf, type PortSection, toAddress, transportMatches } from './section.ts'
 
 /** Sends traffic for the cluster IP to KUBE-SVC, or to KUBE-SVL under `internalTrafficPolicy: Local`. */
 export const clusterIpSection: PortSection = (port) => {
   const { facts, endpoints, hash } = port
   // Without an endpoint that this node can use for the cluster IP, no-endpoints.ts blocks the traffic instead.
   if (!endpoints.hasInternal) return []
-  const { header, module } = transport(facts.protocol, facts.port)
+  const { protocolMatch, portMatch } = transportMatches(facts.protocol, facts.port)
   const chain = facts.isInternalLocal ? localChain(hash) : clusterChain(hash)
   return inChain(
     'nat',
     chainNames.services,
     rule(
-      [toAddress(facts.clusterIp), header, commentOf(`${facts.id} cluster IP`), module],
+      [toAddress(facts.clusterIp), protocolMatch, commentOf(`${facts.id} cluster IP`), portMatch],
       { kind: 'jump', chain },
       originOf(port),
     ),

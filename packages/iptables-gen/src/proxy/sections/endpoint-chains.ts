@@ -15,7 +15,7 @@ import {
   type PortWithChainNames,
   type SectionContext,
   toMarkMasq,
-  transport,
+  transportMatches,
 } from './section.ts'
 import { affinityCheck, affinitySet } from './session-affinity.ts'
 
@@ -24,25 +24,28 @@ const none: readonly Match[] = []
 /** Generates the KUBE-SVC rules, which pick an endpoint under the Cluster traffic policy. */
 export const clusterDispatchSection: OwnSection = (port, context) =>
   usesClusterEndpoints(port.facts)
-    ? ownChain(clusterChain(port.hash), dispatch(port, port.endpoints.cluster, context))
+    ? ownChain(clusterChain(port.hash), dispatchRules(port, port.endpoints.cluster, context))
     : []
 
 /** Generates the KUBE-SVL rules, which pick an endpoint on this node. */
 export const localDispatchSection: OwnSection = (port, context) =>
-  usesLocalEndpoints(port.facts) ? ownChain(localChain(port.hash), dispatch(port, port.endpoints.local, context)) : []
+  usesLocalEndpoints(port.facts)
+    ? ownChain(localChain(port.hash), dispatchRules(port, port.endpoints.local, context))
+    : []
 
 /** Generates a KUBE-SEP chain for each endpoint in use. */
 export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
   const { facts, endpoints } = port
   const origin = originOf(port)
-  const { header, module } = transport(facts.protocol)
+  const { protocolMatch, portMatch } = transportMatches(facts.protocol)
   const comment = isLargeCluster ? none : [commentOf(facts.id)]
-  const leadingMatches = [header, ...comment]
-  const plain: readonly Match[] = [...leadingMatches, module]
+  const leadingMatches = [protocolMatch, ...comment]
+  const matchesWithoutAffinity: readonly Match[] = [...leadingMatches, portMatch]
   const names = port.chainsOf(endpoints.reachable)
   return endpoints.reachable.map((endpoint, i) => {
     const name = names[i] as string
-    const matches = facts.affinitySeconds === undefined ? plain : [...leadingMatches, affinitySet(name), module]
+    const matches =
+      facts.affinitySeconds === undefined ? matchesWithoutAffinity : [...leadingMatches, affinitySet(name), portMatch]
     return {
       name,
       rules: [
@@ -56,7 +59,7 @@ export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
 }
 
 /** Returns the rules that pick one of the endpoints: first any session affinity checks, then a random choice. */
-function dispatch(
+function dispatchRules(
   port: PortWithChainNames,
   endpoints: readonly EndpointInfo[],
   context: SectionContext,
@@ -64,32 +67,34 @@ function dispatch(
   const { facts } = port
   const { affinitySeconds } = facts
   const origin = originOf(port)
-  const rows = port.chainsOf(endpoints).map((chain, i) => ({
+  const jumps = port.chainsOf(endpoints).map((chain, i) => ({
     target: { kind: 'jump', chain } as const,
     comment: context.isLargeCluster ? none : [commentOf(`${facts.id} -> ${endpoints[i]?.text}`)],
   }))
-  const randomChoiceRules = rows.map(({ target, comment }, i): Rule => {
-    const share = shareOf(rows.length - i)
-    return { matches: comment.length === 0 ? share : [...comment, ...share], target, origin }
+  const randomChoiceRules = jumps.map(({ target, comment }, i): Rule => {
+    const randomMatch = randomMatchFor(jumps.length - i)
+    return { matches: comment.length === 0 ? randomMatch : [...comment, ...randomMatch], target, origin }
   })
   if (affinitySeconds === undefined) return randomChoiceRules
-  const affinityRules = rows.map(({ target, comment }): Rule => {
+  const affinityRules = jumps.map(({ target, comment }): Rule => {
     return { matches: [...comment, affinityCheck(target.chain, affinitySeconds)], target, origin }
   })
   return [...affinityRules, ...randomChoiceRules]
 }
 
 // Matches are immutable, so all Services share these precomputed ones.
-const shares: readonly (readonly Match[])[] = Array.from({ length: 33 }, (_, left) => makeShare(left))
+const randomMatches: readonly (readonly Match[])[] = Array.from({ length: 33 }, (_, remaining) =>
+  makeRandomMatch(remaining),
+)
 
 /**
- * Returns the match that selects one of the `left` remaining endpoints with equal probability. The last endpoint needs
+ * Returns the match that selects one of the `remaining` endpoints with equal probability. The last endpoint needs
  * no match.
  */
-function shareOf(left: number): readonly Match[] {
-  return shares[left] ?? makeShare(left)
+function randomMatchFor(remaining: number): readonly Match[] {
+  return randomMatches[remaining] ?? makeRandomMatch(remaining)
 }
 
-function makeShare(left: number): readonly Match[] {
-  return left < 2 ? none : [{ kind: 'statistic', probability: 1 / left }]
+function makeRandomMatch(remaining: number): readonly Match[] {
+  return remaining < 2 ? none : [{ kind: 'statistic', probability: 1 / remaining }]
 }

@@ -3,19 +3,19 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChain } from '../chain-names.ts'
-import { commentOf, inChain, originOf, type PortSection, toAddress, transport } from './section.ts'
+import { commentOf, inChain, originOf, type PortSection, toAddress, transportMatches } from './section.ts'
 
 /** Sends traffic for each external IP to the port's KUBE-EXT chain. */
 export const externalIpSection: PortSection = (port) => {
   const { facts, endpoints, hash } = port
   if (!endpoints.hasEndpoints || facts.externalIps.length === 0) return []
-  const { header, module } = transport(facts.protocol, facts.port)
+  const { protocolMatch, portMatch } = transportMatches(facts.protocol, facts.port)
   return facts.externalIps.flatMap((ip) =>
     inChain(
       'nat',
       chainNames.services,
       rule(
-        [toAddress(ip), header, commentOf(`${facts.id} external IP`), module],
+        [toAddress(ip), protocolMatch, commentOf(`${facts.id} external IP`), portMatch],
         { kind: 'jump', chain: externalChain(hash) },
         originOf(port),
       ),

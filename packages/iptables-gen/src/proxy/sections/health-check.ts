@@ -3,16 +3,20 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
-import { commentOf, inChain, originOf, type PortSection, transport } from './section.ts'
+import { commentOf, inChain, originOf, type PortSection, transportMatches } from './section.ts'
 
 /** Accepts the health check node port. The rule is repeated for each port of the Service. */
 export const healthCheckSection: PortSection = (port) => {
   const { facts } = port
   if (facts.healthCheckNodePort === undefined) return []
-  const { header, module } = transport('TCP', facts.healthCheckNodePort)
+  const { protocolMatch, portMatch } = transportMatches('TCP', facts.healthCheckNodePort)
   return inChain(
     'filter',
     chainNames.nodePorts,
-    rule([header, commentOf(`${facts.id} health check node port`), module], { kind: 'accept' }, originOf(port)),
+    rule(
+      [protocolMatch, commentOf(`${facts.id} health check node port`), portMatch],
+      { kind: 'accept' },
+      originOf(port),
+    ),
   )
 }

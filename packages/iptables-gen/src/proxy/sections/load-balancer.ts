@@ -4,35 +4,27 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChain, firewallChain } from '../chain-names.ts'
-import { commentOf, inChain, originOf, type PortSection, toAddress, transport } from './section.ts'
+import { commentOf, inChain, originOf, type PortSection, toAddress, transportMatches } from './section.ts'
 
 /** Sends traffic for each load balancer IP to KUBE-EXT, or to KUBE-FW if the Service has source ranges. */
 export const loadBalancerSection: PortSection = (port) => {
   const { facts, endpoints, hash } = port
   // `vips` are the load balancer IPs that the node must handle (`ipMode: VIP`).
   if (!endpoints.hasEndpoints || facts.vips.length === 0) return []
-  const { header, module } = transport(facts.protocol, facts.port)
+  const { protocolMatch, portMatch } = transportMatches(facts.protocol, facts.port)
   const hasSourceRanges = facts.sourceRanges.length > 0
-  return facts.vips.flatMap((ip) => [
-    ...inChain(
-      'nat',
-      chainNames.services,
-      rule(
-        [toAddress(ip), header, commentOf(`${facts.id} loadbalancer IP`), module],
-        { kind: 'jump', chain: hasSourceRanges ? firewallChain(hash) : externalChain(hash) },
-        originOf(port),
-      ),
-    ),
-    ...(hasSourceRanges
-      ? inChain(
-          'filter',
-          chainNames.proxyFirewall,
-          rule(
-            [toAddress(ip), header, commentOf(`${facts.id} traffic not accepted by ${firewallChain(hash)}`), module],
-            { kind: 'drop' },
-            originOf(port),
-          ),
-        )
-      : []),
-  ])
+  const chain = hasSourceRanges ? firewallChain(hash) : externalChain(hash)
+  return facts.vips.flatMap((ip) => {
+    const jumpMatches = [toAddress(ip), protocolMatch, commentOf(`${facts.id} loadbalancer IP`), portMatch]
+    const natRules = inChain('nat', chainNames.services, rule(jumpMatches, { kind: 'jump', chain }, originOf(port)))
+    if (!hasSourceRanges) return natRules
+    const dropMatches = [
+      toAddress(ip),
+      protocolMatch,
+      commentOf(`${facts.id} traffic not accepted by ${chain}`),
+      portMatch,
+    ]
+    const filterRules = inChain('filter', chainNames.proxyFirewall, rule(dropMatches, { kind: 'drop' }, originOf(port)))
+    return [...natRules, ...filterRules]
+  })
 }

@@ -5,7 +5,15 @@
 import type { Match } from '../../match/registry.ts'
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
-import { commentOf, inChain, originOf, type PortSection, type PortView, toAddress, transport } from './section.ts'
+import {
+  commentOf,
+  inChain,
+  originOf,
+  type PortSection,
+  type PortView,
+  toAddress,
+  transportMatches,
+} from './section.ts'
 
 /** Generates the REJECT or DROP rules of one Service port. */
 export const noEndpointsSection: PortSection = (port) => {
@@ -32,14 +40,14 @@ export const noEndpointsSection: PortSection = (port) => {
  * Builds the REJECT or DROP rule for one destination. Without `destination`, it matches any local address, for a
  * NodePort.
  */
-function blockingRule(port: PortView, number: number, destination: Match | undefined) {
+function blockingRule(port: PortView, portNumber: number, destination: Match | undefined) {
   const { facts, endpoints } = port
-  const { header, module } = transport(facts.protocol, number)
-  const why = endpoints.hasEndpoints ? 'has no local endpoints' : 'has no endpoints'
-  const isLocal: Match | undefined =
+  const { protocolMatch, portMatch } = transportMatches(facts.protocol, portNumber)
+  const reason = endpoints.hasEndpoints ? 'has no local endpoints' : 'has no endpoints'
+  const toLocalAddress: Match | undefined =
     destination === undefined ? { kind: 'addr-type', destination: { type: 'LOCAL' } } : undefined
   return rule(
-    [destination, header, commentOf(`${facts.id} ${why}`), isLocal, module],
+    [destination, protocolMatch, commentOf(`${facts.id} ${reason}`), toLocalAddress, portMatch],
     endpoints.hasEndpoints ? { kind: 'drop' } : { kind: 'reject' },
     originOf(port),
   )

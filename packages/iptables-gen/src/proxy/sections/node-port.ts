@@ -7,7 +7,15 @@ import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChain } from '../chain-names.ts'
 import { isLoopback } from '../node-addresses.ts'
 import { localnet } from './localnet-guard.ts'
-import { commentOf, hostPrefix, inChain, originOf, type PortSection, type StaticSection, transport } from './section.ts'
+import {
+  commentOf,
+  hostPrefix,
+  inChain,
+  originOf,
+  type PortSection,
+  type StaticSection,
+  transportMatches,
+} from './section.ts'
 
 /** The name of the nfacct counter for connections to NodePorts on loopback. */
 export const localhostCounter = 'localhost_nps_accepted_pkts'
@@ -18,48 +26,46 @@ const loopback6 = parseCidr('::1/128') as Cidr
 export const nodePortSection: PortSection = (port, { options }) => {
   const { facts, endpoints, hash } = port
   if (!endpoints.hasEndpoints || facts.nodePort === undefined) return []
-  const { header, module } = transport(facts.protocol, facts.nodePort)
+  const { protocolMatch, portMatch } = transportMatches(facts.protocol, facts.nodePort)
   const target = { kind: 'jump', chain: externalChain(hash) } as const
-  const name = commentOf(facts.id)
-  // With nfacct, an extra rule comes first that counts the connections to loopback, for a metric.
+  const matches = [protocolMatch, commentOf(facts.id), portMatch]
+  const jump = rule(matches, target, originOf(port))
   const countsLocalhost = options.localhostNodePorts && options.family === 4 && options.nfacct
-  return [
-    ...(countsLocalhost
-      ? inChain(
-          'nat',
-          chainNames.nodePorts,
-          rule(
-            [{ kind: 'destination', cidr: localnet }, header, name, module, { kind: 'nfacct', name: localhostCounter }],
-            target,
-            originOf(port),
-          ),
-        )
-      : []),
-    ...inChain('nat', chainNames.nodePorts, rule([header, name, module], target, originOf(port))),
-  ]
+  if (!countsLocalhost) return inChain('nat', chainNames.nodePorts, jump)
+  // An extra rule comes first that counts the connections to loopback, for a metric.
+  const countingJump = rule(
+    [{ kind: 'destination', cidr: localnet }, ...matches, { kind: 'nfacct', name: localhostCounter }],
+    target,
+    originOf(port),
+  )
+  return inChain('nat', chainNames.nodePorts, countingJump, jump)
 }
 
-const lastRule = 'kubernetes service nodeports; NOTE: this must be the last rule in this chain'
+const lastRuleComment = 'kubernetes service nodeports; NOTE: this must be the last rule in this chain'
 
 /**
  * Generates the jumps to KUBE-NODEPORTS. They must be last in KUBE-SERVICES, so that Service IPs take precedence over
  * NodePorts.
  */
 export const nodePortJumpSection: StaticSection = ({ options }) => {
-  const isLocal: Match = { kind: 'addr-type', destination: { type: 'LOCAL' } }
+  const toLocalAddress: Match = { kind: 'addr-type', destination: { type: 'LOCAL' } }
   const jumpTo = (destination: Match | undefined, ...rest: readonly Match[]) =>
     inChain(
       'nat',
       chainNames.services,
-      rule([destination, commentOf(lastRule), ...rest], { kind: 'jump', chain: chainNames.nodePorts }),
+      rule([destination, commentOf(lastRuleComment), ...rest], { kind: 'jump', chain: chainNames.nodePorts }),
     )
-  const { nodePortAddresses: serving, family, localhostNodePorts } = options
-  if (serving.kind === 'all') {
+  const { nodePortAddresses, family, localhostNodePorts } = options
+  if (nodePortAddresses.kind === 'all') {
     // Exclude loopback addresses, unless `localhostNodePorts` is on, which is possible only in IPv4.
-    if (family === 6) return jumpTo({ kind: 'destination', negated: true, cidr: loopback6, asPrefix: true }, isLocal)
-    return jumpTo(localhostNodePorts ? undefined : { kind: 'destination', negated: true, cidr: localnet }, isLocal)
+    if (family === 6)
+      return jumpTo({ kind: 'destination', negated: true, cidr: loopback6, asPrefix: true }, toLocalAddress)
+    return jumpTo(
+      localhostNodePorts ? undefined : { kind: 'destination', negated: true, cidr: localnet },
+      toLocalAddress,
+    )
   }
-  return serving.addresses
+  return nodePortAddresses.addresses
     .filter((ip) => !isLoopback(ip) || (family === 4 && localhostNodePorts))
     .flatMap((ip) => jumpTo({ kind: 'destination', cidr: hostPrefix(ip) }))
 }

@@ -93,30 +93,32 @@ export function hostPrefix(ip: Ip): Cidr {
   return { family: ip.family, text: `${ip.text}/${bits}`, bits, address: ip, first: ip.value, last: ip.value }
 }
 
-/** Builds the matches `-p PROTOCOL` (`header`) and `-m PROTOCOL [--dport PORT]` (`module`). */
-export function transport(
+/** Builds the matches `-p PROTOCOL` (`protocolMatch`) and `-m PROTOCOL [--dport PORT]` (`portMatch`). */
+export function transportMatches(
   protocol: ServicePortInfo['protocol'],
   port?: number,
-): { readonly header: Match; readonly module: Match } {
+): { readonly protocolMatch: Match; readonly portMatch: Match } {
   const name = protocol.toLowerCase() as Transport
-  const header = headers[name]
-  if (port === undefined) return bareTransports[name]
-  return { header, module: { kind: 'ports', protocol: name, destination: { first: port, last: port } } }
+  const protocolMatch = protocolMatches[name]
+  if (port === undefined) return matchesWithoutPort[name]
+  return { protocolMatch, portMatch: { kind: 'ports', protocol: name, destination: { first: port, last: port } } }
 }
 
 type Transport = 'tcp' | 'udp' | 'sctp'
 
 // Matches are immutable, so the rules of all endpoints share these.
-const headers: { readonly [name in Transport]: Match } = {
+const protocolMatches: { readonly [name in Transport]: Match } = {
   tcp: { kind: 'protocol', protocol: 'tcp' },
   udp: { kind: 'protocol', protocol: 'udp' },
   sctp: { kind: 'protocol', protocol: 'sctp' },
 }
 
-const bareTransports: { readonly [name in Transport]: { readonly header: Match; readonly module: Match } } = {
-  tcp: { header: headers.tcp, module: { kind: 'ports', protocol: 'tcp' } },
-  udp: { header: headers.udp, module: { kind: 'ports', protocol: 'udp' } },
-  sctp: { header: headers.sctp, module: { kind: 'ports', protocol: 'sctp' } },
+const matchesWithoutPort: {
+  readonly [name in Transport]: { readonly protocolMatch: Match; readonly portMatch: Match }
+} = {
+  tcp: { protocolMatch: protocolMatches.tcp, portMatch: { kind: 'ports', protocol: 'tcp' } },
+  udp: { protocolMatch: protocolMatches.udp, portMatch: { kind: 'ports', protocol: 'udp' } },
+  sctp: { protocolMatch: protocolMatches.sctp, portMatch: { kind: 'ports', protocol: 'sctp' } },
 }
 
 /** Returns the Service to record as the `origin` of the port's rules. */

@@ -13,15 +13,15 @@ export const sourceRangesSection: OwnSection = (port, { options }) => {
   if (!endpoints.hasEndpoints || facts.vips.length === 0 || facts.sourceRanges.length === 0) return []
   const origin = originOf(port)
   const toExternal = { kind: 'jump', chain: externalChain(hash) } as const
-  const name = commentOf(`${facts.id} loadbalancer IP`)
+  const comment = commentOf(`${facts.id} loadbalancer IP`)
   const ranges = facts.sourceRanges.map((cidr) =>
-    rule([{ kind: 'source', cidr, asPrefix: true }, name], toExternal, origin),
+    rule([{ kind: 'source', cidr, asPrefix: true }, comment], toExternal, origin),
   )
   // If the node is allowed, also allow the load balancer IPs as sources. With some load balancers, the node's own
   // requests come back with that source.
   const { nodeIp } = options
   const isNodeAdmitted = nodeIp !== undefined && facts.sourceRanges.some((cidr) => contains(cidr, nodeIp))
-  const addresses = isNodeAdmitted ? facts.vips.map((ip) => rule([fromAddress(ip), name], toExternal, origin)) : []
+  const addresses = isNodeAdmitted ? facts.vips.map((ip) => rule([fromAddress(ip), comment], toExternal, origin)) : []
   // This rule has no target. It only documents what happens to the remaining packets.
   const last = rule(
     [commentOf(`other traffic to ${facts.id} will be dropped by KUBE-PROXY-FIREWALL`)],

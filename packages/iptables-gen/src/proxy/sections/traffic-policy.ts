@@ -14,7 +14,7 @@ import {
   type SectionContext,
   toAddress,
   toMarkMasq,
-  transport,
+  transportMatches,
 } from './section.ts'
 
 /**
@@ -24,13 +24,14 @@ import {
 export const internalMasqueradeSection: OwnSection = (port, { options }) => {
   const { facts, endpoints, hash } = port
   // `detector` recognizes traffic from Pods. Without it, only `masqueradeAll` causes masquerading.
-  if (!endpoints.hasInternal || (!options.masqueradeAll && options.detector === undefined)) return []
-  const { header, module } = transport(facts.protocol, facts.port)
+  const masquerades = options.masqueradeAll || options.detector !== undefined
+  if (!endpoints.hasInternal || !masquerades) return []
+  const { protocolMatch, portMatch } = transportMatches(facts.protocol, facts.port)
   const notLocal =
     options.masqueradeAll || options.detector === undefined ? undefined : notLocalTrafficMatch(options.detector)
   return ownChain(facts.isInternalLocal ? localChain(hash) : clusterChain(hash), [
     rule(
-      [notLocal, toAddress(facts.clusterIp), header, commentOf(`${facts.id} cluster IP`), module],
+      [notLocal, toAddress(facts.clusterIp), protocolMatch, commentOf(`${facts.id} cluster IP`), portMatch],
       toMarkMasq,
       originOf(port),
     ),
@@ -43,7 +44,7 @@ export const externalPolicySection: OwnSection = (port, context) => {
   if (!endpoints.hasEndpoints || !isExternallyAccessible(facts)) return []
   const origin = originOf(port)
   const leadingRules: readonly Rule[] = facts.isExternalLocal
-    ? shortCircuits(facts.id, clusterChain(hash), context).map((r) => ({ ...r, origin }))
+    ? shortCircuits(facts.id, clusterChain(hash), context).map((shortCircuit) => ({ ...shortCircuit, origin }))
     : [rule([commentOf(`masquerade traffic for ${facts.id} external destinations`)], toMarkMasq, origin)]
   const target = facts.isExternalLocal ? localChain(hash) : clusterChain(hash)
   // If the Local policy finds no endpoint on this node, the packet is not translated, and a filter rule drops it.
@@ -56,22 +57,12 @@ export const externalPolicySection: OwnSection = (port, context) => {
 function shortCircuits(id: string, cluster: string, { options }: SectionContext): readonly Rule[] {
   const fromLocal: Match = { kind: 'addr-type', source: { type: 'LOCAL' } }
   const toCluster = { kind: 'jump', chain: cluster } as const
+  const podComment = commentOf(`pod traffic for ${id} external destinations`)
   const podTraffic =
-    options.detector === undefined
-      ? []
-      : [
-          rule(
-            withComment(localTrafficMatch(options.detector), `pod traffic for ${id} external destinations`),
-            toCluster,
-          ),
-        ]
+    options.detector === undefined ? [] : [rule([localTrafficMatch(options.detector), podComment], toCluster)]
   return [
     ...podTraffic,
     rule([commentOf(`masquerade LOCAL traffic for ${id} external destinations`), fromLocal], toMarkMasq),
     rule([commentOf(`route LOCAL traffic for ${id} external destinations`), fromLocal], toCluster),
   ]
-}
-
-function withComment(match: Match, comment: string): readonly Match[] {
-  return [match, commentOf(comment)]
 }
