@@ -28,8 +28,9 @@ export async function serve(options: ProxyServeOptions): Promise<void> {
   // Watch Services, EndpointSlices and this Node. The initial lists load while the rest of the startup continues.
   const access = { ...clusterOptions(configuration, master), ...clientIdentity('kube-proxy-ts', version, log) }
   const [connection, server] = await Promise.all([connectCluster(access), apiServerHost(access)])
-  // Wrap the connection twice: for the client-go request metrics, and for the time since the last API server contact.
-  const cluster = createContactMetric(registry)(createRestClientMetrics(registry)(connection, server))
+  const withLastContactMetric = createContactMetric(registry)
+  const withRequestMetrics = createRestClientMetrics(registry)
+  const cluster = withLastContactMetric(withRequestMetrics(connection, server))
   shutdown.defer('cluster', () => cluster.close())
   const watched = watchObjects(cluster, options)
   const nodeName = configuration.hostnameOverride || hostname().trim().toLowerCase()

@@ -49,14 +49,14 @@ export async function awaitNode(informer: Informer<Node>, options: AwaitNodeOpti
     throw error
   })
   const startMs = clock.nowMs()
-  const read = (): Node | undefined => informer.store.getByKey(objectKey(undefined, nodeName))
+
   for (;;) {
     signal.throwIfAborted()
-    const node = read()
+    const node = informer.store.getByKey(objectKey(undefined, nodeName))
     const waitedMs = clock.nowMs() - startMs
     const hasAddresses = nodeAddresses(node).length > 0
-    const hasCidrs = !usesPodCidrs || (node?.spec?.podCIDRs ?? []).length > 0
-    if (hasAddresses && hasCidrs) return node
+    const awaitsPodCidrs = usesPodCidrs && (node?.spec?.podCIDRs ?? []).length === 0
+    if (hasAddresses && !awaitsPodCidrs) return node
     if (usesPodCidrs && waitedMs >= podCidrLimitMs)
       throw new Error(
         node === undefined
@@ -69,6 +69,6 @@ export async function awaitNode(informer: Informer<Node>, options: AwaitNodeOpti
       return node
     }
     // Poll quickly for the first two seconds, and then once a second.
-    await clock.sleep(Math.min(1000, waitedMs < 2000 ? 50 : 1000), signal)
+    await clock.sleep(waitedMs < 2000 ? 50 : 1000, signal)
   }
 }

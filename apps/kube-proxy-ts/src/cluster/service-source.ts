@@ -12,12 +12,13 @@ const labelSelector = '!service.kubernetes.io/service-proxy-name'
  * 1.31 reject that field selector with 400, and the source then drops the selector.
  */
 export function serviceSource(cluster: Cluster): ResourceSource<Service> {
-  const all = cluster.source(Services, { labelSelector })
+  const includingHeadless = cluster.source(Services, { labelSelector })
   let source = cluster.source(Services, { labelSelector, fieldSelector: 'spec.clusterIP!=None' })
   const withFallback = <T>(call: () => Promise<T>): Promise<T> =>
     call().catch((error: unknown) => {
-      if (source === all || !(error instanceof WatchError) || error.status?.code !== 400) throw error
-      source = all
+      const isBadRequest = error instanceof WatchError && error.status?.code === 400
+      if (!isBadRequest || source === includingHeadless) throw error
+      source = includingHeadless
       return call()
     })
   return {

@@ -45,24 +45,28 @@ export function watchConfig(options: WatchConfigOptions): { unsubscribe(): void 
     if (!isPending) return
     const obstacles =
       text === undefined ? ['it cannot be read'] : await options.obstaclesTo(text).catch((error) => [String(error)])
-    if (obstacles.length > 0)
+    if (obstacles.length > 0) {
       log.error('The configuration file changed, but a restart may fail; keeping the running configuration', {
         file: file.path,
         err: obstacles.join('; '),
       })
-    // An unchanged real path means that the file was written in place, not replaced by a symlink swap.
-    else if ((await realpath(file.path).catch(() => undefined)) === file.realPath) {
-      // If the file changed again during the check, leave the decision to the next event.
-      if (text === (await readFile(file.path, 'utf8').catch(() => undefined)))
-        options.restart("content of the proxy server's configuration file was updated")
-    } else
+      return
+    }
+    // A symlink swap would have changed the real path.
+    const isWrittenInPlace = (await realpath(file.path).catch(() => undefined)) === file.realPath
+    if (!isWrittenInPlace) {
       log.warn('The configuration file changed; a restart is pending. Roll out the DaemonSet to apply it', {
         file: file.path,
       })
+      return
+    }
+    // If the file changed again during the check, leave the decision to the next event.
+    const currentText = await readFile(file.path, 'utf8').catch(() => undefined)
+    if (currentText === text) options.restart("content of the proxy server's configuration file was updated")
   }
   // Handle the changes one at a time.
-  let turn = Promise.resolve()
+  let queue = Promise.resolve()
   return watchFile(file.path).subscribe((state) => {
-    turn = turn.then(() => onChange(state))
+    queue = queue.then(() => onChange(state))
   })
 }

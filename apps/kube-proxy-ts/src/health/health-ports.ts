@@ -49,23 +49,24 @@ interface OpenPort {
 
 /** Creates the set of servers, which is empty until the first `setServices`. */
 export function createHealthPorts(options: HealthPortsOptions): HealthPorts {
-  const open = new Map<string, OpenPort>()
+  const openPorts = new Map<string, OpenPort>()
   let isComplete = true
   const closePort = async (key: string): Promise<void> => {
-    const entry = open.get(key)
-    open.delete(key)
+    const entry = openPorts.get(key)
+    openPorts.delete(key)
     await Promise.all([...(entry?.servers.values() ?? [])].map((server) => server.close()))
   }
   return {
     async setServices(services) {
-      for (const [key, entry] of [...open]) if (services.get(key)?.port !== entry.port) await closePort(key)
+      for (const [key, entry] of [...openPorts]) if (services.get(key)?.port !== entry.port) await closePort(key)
       const { addresses } = options
       isComplete = true
       for (const [key, service] of services) {
-        const entry: OpenPort = open.get(key) ?? { port: service.port, servers: new Map(), count: 0 }
-        open.set(key, entry)
-        const errors = await followAddresses(service, entry, addresses, options)
-        const [previous, failure] = [entry.failure, errors.join('; ')]
+        const entry: OpenPort = openPorts.get(key) ?? { port: service.port, servers: new Map(), count: 0 }
+        openPorts.set(key, entry)
+        const errors = await syncListeners(service, entry, addresses, options)
+        const previous = entry.failure
+        const failure = errors.join('; ')
         entry.failure = failure
         if (failure === '') continue
         isComplete = false
@@ -73,29 +74,30 @@ export function createHealthPorts(options: HealthPortsOptions): HealthPorts {
       }
     },
     setCounts(counts) {
-      for (const [key, entry] of open) entry.count = counts.get(key) ?? 0
+      for (const [key, entry] of openPorts) entry.count = counts.get(key) ?? 0
     },
     get ports() {
-      return [...open.values()].flatMap(({ port, servers }) => (servers.size > 0 ? port : [])).sort((a, b) => a - b)
+      const listening = [...openPorts.values()].filter(({ servers }) => servers.size > 0)
+      return listening.map(({ port }) => port).sort((a, b) => a - b)
     },
     get isComplete() {
       return isComplete
     },
     async close() {
-      await Promise.all([...open.keys()].map(closePort))
+      await Promise.all([...openPorts.keys()].map(closePort))
     },
   }
 }
 
 /** Opens and closes the servers of one Service to match `addresses`. Resolves to the listen errors. */
-async function followAddresses(
+async function syncListeners(
   service: { readonly namespace: string; readonly name: string },
   entry: OpenPort,
   addresses: readonly string[],
   { isProxyHealthy, log }: HealthPortsOptions,
 ): Promise<readonly string[]> {
   const { port, servers } = entry
-  const answer = () => {
+  const respond = () => {
     const { status, headers, body } = healthCheckAnswer(service, entry.count, isProxyHealthy())
     const { 'Content-Type': contentType = '', ...rest } = headers
     return { status, contentType, headers: rest, body }
@@ -112,7 +114,7 @@ async function followAddresses(
       address,
       port,
       isIpv6Only: true,
-      routes: { '/': answer },
+      routes: { '/': respond },
       maxBodyBytes: 64 * 1024,
       log,
     }).then(

@@ -37,10 +37,10 @@ export function healthUpdated(health: ProxyHealth, family: string, nowMs: number
 
 /** Records a sync request. If one is already pending, its earlier time is kept. */
 export function healthQueued(health: ProxyHealth, family: string, nowMs: number, isUnused = false): ProxyHealth {
-  const known = health.families[family]
-  if (known?.queuedAtMs !== undefined && known.isUnused === isUnused) return health
-  // `known` comes second, so that its `queuedAtMs` wins.
-  return { families: { ...health.families, [family]: { queuedAtMs: nowMs, ...known, isUnused } } }
+  const current = health.families[family]
+  if (current?.queuedAtMs !== undefined && current.isUnused === isUnused) return health
+  const queuedAtMs = current?.queuedAtMs ?? nowMs
+  return { families: { ...health.families, [family]: { ...current, queuedAtMs, isUnused } } }
 }
 
 /** Reports whether the family is unused, or has no sync that has been pending for twice the sync period. */
@@ -69,19 +69,19 @@ export function isNodeEligible(node: Node | undefined): boolean {
 /**
  * Builds the response of `/healthz`, or of `/livez` if `isEligible` is `undefined`.
  *
- * @param offsetMs - how far the wall clock is ahead of the monotonic clock of `nowMs` and `health`. It is added to the
- * printed times.
+ * @param wallClockOffsetMs - how far the wall clock is ahead of the monotonic clock of `nowMs` and `health`. It is
+ * added to the printed times.
  */
 export function healthResponse(
   health: ProxyHealth,
   nowMs: number,
   syncPeriodMs: number,
   isEligible: boolean | undefined,
-  offsetMs = 0,
+  wallClockOffsetMs = 0,
 ): HealthResponse {
   const healthy = isHealthy(health, nowMs, syncPeriodMs)
   const isOk = healthy && isEligible !== false
-  const print = (ms: number | undefined): string => (ms === undefined ? zeroTime : printTime(ms + offsetMs))
+  const print = (ms: number | undefined): string => (ms === undefined ? zeroTime : printTime(ms + wallClockOffsetMs))
   const updates = Object.values(health.families).flatMap((family) => family.updatedAtMs ?? [])
   const latest = updates.length === 0 ? undefined : Math.max(...updates)
   const status = Object.fromEntries(

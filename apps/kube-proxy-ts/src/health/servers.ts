@@ -27,7 +27,7 @@ export interface ServersOptions {
 /** Starts the server for `/healthz` and `/livez`. Rejects if the address cannot be bound. */
 export function serveHealth(options: ServersOptions): Promise<Endpoints> {
   const { configuration, metrics, clock, log, health } = options
-  const answer = (isEligible: boolean | undefined): HealthResponse =>
+  const currentResponse = (isEligible: boolean | undefined): HealthResponse =>
     healthResponse(health(), clock.nowMs(), configuration.syncPeriodMs, isEligible, options.wallMs() - clock.nowMs())
   const reply = ({ status, headers, body }: HealthResponse) => {
     const { 'Content-Type': contentType = '', ...rest } = headers
@@ -41,12 +41,12 @@ export function serveHealth(options: ServersOptions): Promise<Endpoints> {
         // COMPAT: as in kube-proxy, the proxy is healthy before its first sync. A readiness probe can add `?synced` to
         // require one. kube-proxy ignores that parameter.
         if (query.has('synced') && !options.hasSynced()) return { status: 503, body: 'no successful sync yet\n' }
-        const response = answer(options.isNodeEligible())
+        const response = currentResponse(options.isNodeEligible())
         metrics.healthz.inc({ code: String(response.status) })
         return reply(response)
       },
       '/livez': () => {
-        const response = answer(undefined)
+        const response = currentResponse(undefined)
         metrics.livez.inc({ code: String(response.status) })
         return reply(response)
       },
@@ -60,7 +60,7 @@ export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
   const startSeconds = performance.timeOrigin / 1000
   const startTimeHeader = { 'Process-Start-Time-Unix': String(Math.floor(startSeconds)) }
   const { contentType } = metrics.registry
-  const text = async () => ({ contentType, headers: startTimeHeader, body: await metrics.registry.text() })
+  const scrape = async () => ({ contentType, headers: startTimeHeader, body: await metrics.registry.text() })
   const headers = { 'X-Content-Type-Options': 'nosniff' }
   let pings = 0
   return serveEndpoints({
@@ -72,10 +72,10 @@ export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
         return { body: query.has('verbose') ? '[+]ping ok\nhealthz check passed\n' : 'ok', headers }
       },
       '/healthz/ping': () => ({ body: 'ok' }),
-      ...(hasGate(configuration, 'ComponentFlagz')
+      ...(isBetaGateOn(configuration, 'ComponentFlagz')
         ? { '/flagz': (request) => flagzReply(request, options.process) }
         : {}),
-      ...(hasGate(configuration, 'ComponentStatusz')
+      ...(isBetaGateOn(configuration, 'ComponentStatusz')
         ? { '/statusz': (request) => statuszReply(request, options.process, options.clock.nowMs()) }
         : {}),
       '/proxyMode': () => ({ body: configuration.mode, headers }),
@@ -84,7 +84,7 @@ export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
         headers,
         body: JSON.stringify({ 'kubeproxy.config.k8s.io': configurationData(configuration) }),
       }),
-      '/metrics': text,
+      '/metrics': scrape,
       '/metrics/slis': () => ({ contentType, headers: startTimeHeader, body: sliText(pings, startSeconds) }),
     },
   })
@@ -92,20 +92,20 @@ export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
 
 // Reports whether a beta feature gate is on. ComponentFlagz and ComponentStatusz are beta in 1.37, so they are on
 // unless disabled by name or by `AllBeta=false`.
-function hasGate({ featureGates }: ProxyConfiguration, name: string): boolean {
+function isBetaGateOn({ featureGates }: ProxyConfiguration, name: string): boolean {
   return featureGates[name] ?? featureGates['AllBeta'] ?? true
 }
 
 // Returns the body of `/metrics/slis`, as k8s.io/component-base/metrics/prometheus/slis prints it. The only check,
 // `ping`, appears after the first request to `/healthz`.
 function sliText(pings: number, startSeconds: number): string {
-  const start = [
+  const startTimeLines = [
     '# HELP process_start_time_seconds [ALPHA] Start time of the process since unix epoch in seconds.',
     '# TYPE process_start_time_seconds gauge',
     `process_start_time_seconds ${startSeconds}`,
     '',
   ]
-  if (pings === 0) return start.join('\n')
+  if (pings === 0) return startTimeLines.join('\n')
   return [
     '# HELP kubernetes_healthcheck [STABLE] This metric records the result of a single healthcheck.',
     '# TYPE kubernetes_healthcheck gauge',
@@ -113,7 +113,7 @@ function sliText(pings: number, startSeconds: number): string {
     '# HELP kubernetes_healthchecks_total [STABLE] This metric records the results of all healthcheck.',
     '# TYPE kubernetes_healthchecks_total counter',
     `kubernetes_healthchecks_total{name="ping",status="success",type="healthz"} ${pings}`,
-    ...start,
+    ...startTimeLines,
   ].join('\n')
 }
 
@@ -126,7 +126,7 @@ export async function listenUntilBound(
   listen: () => Promise<Endpoints>,
   options: { readonly clock: Clock; readonly log: Log; readonly isFatal: boolean; readonly signal: AbortSignal },
 ): Promise<Endpoints | undefined> {
-  let reported: string | undefined
+  let lastError: string | undefined
   while (!options.signal.aborted) {
     try {
       return await listen()
@@ -134,9 +134,10 @@ export async function listenUntilBound(
       if (options.isFatal) throw error
       const err = error instanceof Error ? error.message : String(error)
       const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
-      const fix = `${isTaken ? 'stop the process on this port, which may be another kube-proxy, or ' : ''}change ${name}BindAddress`
-      if (err !== reported) options.log.error(`${name} server failed to listen; retrying every 5s`, { err, fix })
-      reported = err
+      const freePort = isTaken ? 'stop the process on this port, which may be another kube-proxy, or ' : ''
+      const fix = `${freePort}change ${name}BindAddress`
+      if (err !== lastError) options.log.error(`${name} server failed to listen; retrying every 5s`, { err, fix })
+      lastError = err
       await options.clock.sleep(5000, options.signal)
     }
   }

@@ -105,7 +105,11 @@ function negotiateFormat(kind: string, accept = ''): ResponseFormat | undefined 
 
 function parseClause(clause: string) {
   const [mediaType = '', ...rest] = clause.split(';').map((part) => part.trim())
-  const parameters = new Map(rest.map((part): [string, string] => [part.split('=')[0] ?? '', part.split('=')[1] ?? '']))
+  const parameters = new Map<string, string>()
+  for (const parameter of rest) {
+    const [name = '', value = ''] = parameter.split('=')
+    parameters.set(name, value)
+  }
   return { mediaType, parameters, quality: Number(parameters.get('q') ?? 1) }
 }
 

@@ -29,7 +29,7 @@ export interface CanaryOptions {
 export async function watchCanary(options: CanaryOptions): Promise<void> {
   const { clock, signal, periodMs } = options
   while (!signal.aborted) {
-    if (!(await makeCanaries(options))) {
+    if (!(await createCanaries(options))) {
       await clock.sleep(periodMs, signal)
       continue
     }
@@ -43,7 +43,7 @@ export async function watchCanary(options: CanaryOptions): Promise<void> {
   }
 }
 
-async function makeCanaries({ iptables, onProblem }: CanaryOptions): Promise<boolean> {
+async function createCanaries({ iptables, onProblem }: CanaryOptions): Promise<boolean> {
   try {
     for (const table of tables) await iptables.ensureChain(table, chainNames.canary)
     return true

@@ -19,8 +19,15 @@ const CTA_FILTER_ORIG_FLAGS = 1
 const CTA_FILTER_FLAG_PROTO_NUM = 8
 const IPPROTO_UDP = 17
 const ENOENT = 2
-// The combined size of struct nlmsghdr and struct nfgenmsg.
+const AF_INET = 2
+const AF_INET6 = 10
+// A message starts with struct nlmsghdr. Then comes struct nfgenmsg, or the error code in an ERROR or DONE message.
 const headerBytes = 20
+const headerOffsets = { type: 4, flags: 6, family: 16, errorCode: 16 }
+// An attribute starts with its length and its type, of 16 bits each.
+const attributeHeaderBytes = 4
+const attributeTypeOffset = 2
+const notFound = -1
 
 /**
  * A UDP entry of a conntrack dump. `identity` reads the receive buffer, so it must be called before the next datagram
@@ -60,34 +67,37 @@ export function encodeDeletions(family: IpFamily, identities: readonly string[])
  * @throws ConntrackError if the kernel reports any error other than ENOENT
  */
 export function decodeDatagram(data: Buffer, family: IpFamily, onEntry: (entry: DumpedEntry) => void): boolean {
-  for (let at = 0; at < data.length; ) {
-    const end = at + Math.max(data.readUInt32LE(at), headerBytes)
-    const type = data.readUInt16LE(at + 4)
+  for (let offset = 0; offset < data.length; ) {
+    const end = offset + Math.max(data.readUInt32LE(offset), headerBytes)
+    const type = data.readUInt16LE(offset + headerOffsets.type)
     if (type === NLMSG.ERROR || type === NLMSG.DONE) {
-      const code = data.readInt32LE(at + 16)
+      const code = data.readInt32LE(offset + headerOffsets.errorCode)
       // ENOENT means that an entry to delete is already gone.
       if (code < 0 && code !== -ENOENT) throw new ConntrackError(`netlink request failed: ${getSystemErrorName(code)}`)
       if (type === NLMSG.DONE) return true
     } else {
-      const entry = decodeEntry(data, at + headerBytes, end, family)
+      const entry = decodeEntry(data, offset + headerBytes, end, family)
       if (entry !== undefined) onEntry(entry)
     }
-    at = aligned(end)
+    offset = aligned(end)
   }
   return false
 }
 
 function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily): DumpedEntry | undefined {
-  // Returns the offset of a nested attribute, or -1. An attribute has a 4-byte header (length, type) before its value.
   const childOffset = (parent: number, type: number): number =>
-    parent < 0 ? -1 : find(data, parent + 4, parent + data.readUInt16LE(parent), type)
-  const [original, reply] = [find(data, start, end, CTA.TUPLE_ORIG), find(data, start, end, CTA.TUPLE_REPLY)]
+    parent === notFound ? notFound : findAttribute(data, valueOffset(parent), parent + data.readUInt16LE(parent), type)
+  const original = findAttribute(data, start, end, CTA.TUPLE_ORIG)
+  const reply = findAttribute(data, start, end, CTA.TUPLE_REPLY)
   const ports = childOffset(original, CTA_TUPLE.PROTO)
-  if (reply < 0 || ports < 0 || data[childOffset(ports, CTA_PROTO.NUM) + 4] !== IPPROTO_UDP) return undefined
-  const port = (parent: number, type: number): number => data.readUInt16BE(childOffset(parent, type) + 4)
+  if (reply === notFound || ports === notFound) return undefined
+  const protocol = data[valueOffset(childOffset(ports, CTA_PROTO.NUM))]
+  if (protocol !== IPPROTO_UDP) return undefined
+  const port = (parent: number, type: number): number => data.readUInt16BE(valueOffset(childOffset(parent, type)))
   const address = (tuple: number, type: number): string =>
-    printAddress(data, childOffset(childOffset(tuple, CTA_TUPLE.IP), type) + 4, family)
-  const raw = (at: number): string => (at < 0 ? '' : data.toString('latin1', at, aligned(at + data.readUInt16LE(at))))
+    printAddress(data, valueOffset(childOffset(childOffset(tuple, CTA_TUPLE.IP), type)), family)
+  const rawAttribute = (offset: number): string =>
+    offset === notFound ? '' : data.toString('latin1', offset, aligned(offset + data.readUInt16LE(offset)))
   return {
     flow: {
       protocol: 'udp',
@@ -100,24 +110,35 @@ function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily)
       replySourcePort: port(childOffset(reply, CTA_TUPLE.PROTO), CTA_PROTO.SRC_PORT),
     },
     // Including the ID prevents the deletion of a newer entry with the same tuple.
-    identity: () => [original, find(data, start, end, CTA.ZONE), find(data, start, end, CTA.ID)].map(raw).join(''),
+    identity: () =>
+      [original, findAttribute(data, start, end, CTA.ZONE), findAttribute(data, start, end, CTA.ID)]
+        .map(rawAttribute)
+        .join(''),
   }
 }
 
-/** Returns the offset of the attribute of the given type between `start` and `end`, or -1. */
-function find(data: Buffer, start: number, end: number, type: number): number {
-  for (let at = start; at < end; at = aligned(at + Math.max(data.readUInt16LE(at), 4)))
-    if ((data.readUInt16LE(at + 2) & ~NLA_F_NESTED) === type) return at
-  return -1
+/** Returns the offset of the attribute of the given type between `start` and `end`, or `notFound`. */
+function findAttribute(data: Buffer, start: number, end: number, type: number): number {
+  let offset = start
+  while (offset < end) {
+    if ((data.readUInt16LE(offset + attributeTypeOffset) & ~NLA_F_NESTED) === type) return offset
+    const length = Math.max(data.readUInt16LE(offset), attributeHeaderBytes)
+    offset = aligned(offset + length)
+  }
+  return notFound
+}
+
+function valueOffset(attributeOffset: number): number {
+  return attributeOffset + attributeHeaderBytes
 }
 
 // Caches formatted IPv6 addresses. Formatting is slow, and most entries share a few addresses.
 const printed = new Map<string, string>()
 const maxPrinted = 4096
 
-function printAddress(data: Buffer, at: number, family: IpFamily): string {
-  if (family === 4) return `${data[at]}.${data[at + 1]}.${data[at + 2]}.${data[at + 3]}`
-  const hex = data.toString('hex', at, at + 16)
+function printAddress(data: Buffer, offset: number, family: IpFamily): string {
+  if (family === 4) return `${data[offset]}.${data[offset + 1]}.${data[offset + 2]}.${data[offset + 3]}`
+  const hex = data.toString('hex', offset, offset + 16)
   let text = printed.get(hex)
   if (text === undefined) {
     text = parseIp(hex.replace(/.{4}(?!$)/g, '$&:'))?.text ?? hex
@@ -129,23 +150,23 @@ function printAddress(data: Buffer, at: number, family: IpFamily): string {
 
 function encodeRequests(type: number, flags: number, family: IpFamily, payloads: readonly string[]): Buffer {
   const data = Buffer.alloc(payloads.reduce((sum, payload) => sum + headerBytes + payload.length, 0))
-  let at = 0
+  let offset = 0
   for (const payload of payloads) {
-    data.writeUInt32LE(headerBytes + payload.length, at)
-    data.writeUInt16LE(type, at + 4)
-    data.writeUInt16LE(NLM_F.REQUEST | flags, at + 6)
-    // AF_INET or AF_INET6.
-    data[at + 16] = family === 4 ? 2 : 10
-    at += headerBytes + data.write(payload, at + headerBytes, 'latin1')
+    data.writeUInt32LE(headerBytes + payload.length, offset)
+    data.writeUInt16LE(type, offset + headerOffsets.type)
+    data.writeUInt16LE(NLM_F.REQUEST | flags, offset + headerOffsets.flags)
+    data[offset + headerOffsets.family] = family === 4 ? AF_INET : AF_INET6
+    offset += headerBytes + data.write(payload, offset + headerBytes, 'latin1')
   }
   return data
 }
 
 function attribute(type: number, value: Buffer): Buffer {
-  const data = Buffer.alloc(aligned(4 + value.length))
-  data.writeUInt16LE(4 + value.length, 0)
-  data.writeUInt16LE(type, 2)
-  value.copy(data, 4)
+  const length = attributeHeaderBytes + value.length
+  const data = Buffer.alloc(aligned(length))
+  data.writeUInt16LE(length, 0)
+  data.writeUInt16LE(type, attributeTypeOffset)
+  value.copy(data, attributeHeaderBytes)
   return data
 }
 
@@ -153,6 +174,7 @@ function nested(type: number, value: Buffer): Buffer {
   return attribute(type | NLA_F_NESTED, value)
 }
 
+/** Rounds up to a multiple of four bytes, like NLA_ALIGN. */
 function aligned(offset: number): number {
   return (offset + 3) & ~3
 }

@@ -33,7 +33,8 @@ export function createConntrackNetlink(open: () => NetlinkSocket): Conntrack<Dum
           if (!isStale(flow)) return
           const key = `${flow.destination} ${flow.destinationPort} ${flow.replySource} ${flow.replySourcePort}`
           const group: DumpedGroup = groups.get(key) ?? { ...flow, count: 0, identities: [] }
-          group.count = group.identities.push(identity())
+          group.identities.push(identity())
+          group.count += 1
           groups.set(key, group)
         }
         socket.send(encodeDump(family))
@@ -47,8 +48,8 @@ export function createConntrackNetlink(open: () => NetlinkSocket): Conntrack<Dum
       withSocket(async (socket) => {
         // Delete the smallest groups first, so that a Service with many flows does not delay the others.
         const identities = groups.toSorted((a, b) => a.count - b.count).flatMap((group) => group.identities)
-        for (let at = 0; at < identities.length; at += batchEntries) {
-          socket.send(encodeDeletions(family, identities.slice(at, at + batchEntries)))
+        for (let start = 0; start < identities.length; start += batchEntries) {
+          socket.send(encodeDeletions(family, identities.slice(start, start + batchEntries)))
           // The kernel replies only to failed deletions. Decoding the replies throws for any real error.
           for (let data = socket.receive(); data !== undefined; data = socket.receive())
             decodeDatagram(data, family, () => {})

@@ -11,7 +11,7 @@ interface ListedGroup extends FlowGroup {
    * The number of groups in the listing that have this destination, including those that are not stale. A group is all
    * flows from any client to one destination and endpoint.
    */
-  readonly groups: number
+  readonly groupsAtDestination: number
 }
 
 const timeoutMs = 60_000
@@ -30,7 +30,7 @@ const runConntrack: Run = (args, options) => runCommand('conntrack', args, optio
 
 /** Creates the client. Tests pass `run` to replace the real program. */
 export function createConntrackProgram(run: Run = runConntrack): Conntrack<ListedGroup> {
-  const runTool = async (args: readonly string[]): Promise<string> => outputOf(args, await run(args, quiet))
+  const runTool = async (args: readonly string[]): Promise<void> => throwIfFailed(args, await run(args, quiet))
   return {
     async list(family, isStale) {
       const args = ['-L', '-p', 'udp', '-f', familyArg(family), '-o', 'extended']
@@ -46,13 +46,14 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
         // A listing is interrupted if the table changes while it is read. Retry, and on the last attempt use the
         // partial listing.
         if (isInterrupted(result) && attempt < dumpAttempts) continue
-        // `outputOf` throws if the listing failed.
-        if (!isInterrupted(result)) outputOf(args, result)
+        if (!isInterrupted(result)) throwIfFailed(args, result)
         const flows = [...groups.values()].flatMap(({ line, count }) =>
           parseConntrack(line).map((flow) => ({ ...flow, count })),
         )
         const groupCounts = new Map([...byDestination(flows)].map(([key, list]) => [key, list.length]))
-        return flows.filter(isStale).map((flow) => ({ ...flow, groups: groupCounts.get(destinationOf(flow)) ?? 0 }))
+        return flows
+          .filter(isStale)
+          .map((flow) => ({ ...flow, groupsAtDestination: groupCounts.get(destinationOf(flow)) ?? 0 }))
       }
     },
     async remove(family, stale) {
@@ -60,7 +61,7 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
       // Start with the destinations that need the fewest calls.
       for (const groups of [...byDestination(stale).values()].sort((a, b) => a.length - b.length)) {
         const [first] = groups
-        if (groups.length > maxCallsPerDestination && first?.groups === groups.length) {
+        if (groups.length > maxCallsPerDestination && first?.groupsAtDestination === groups.length) {
           // Every flow to this destination is stale, so one call can delete them all.
           await runTool(deletionArgs(family, first))
           deleted.push(...groups)
@@ -141,8 +142,8 @@ function isInterrupted({ exitCode, stderr }: CommandResult): boolean {
   return exitCode !== 0 && stderr.includes('Interrupted system call')
 }
 
-function outputOf(args: readonly string[], { exitCode, stdout, stderr }: CommandResult): string {
+function throwIfFailed(args: readonly string[], { exitCode, stderr }: CommandResult): void {
   // conntrack exits with status 1 and prints this text when no entry matched, which is not an error.
-  if (exitCode === 0 || stderr.includes('0 flow entries')) return stdout
+  if (exitCode === 0 || stderr.includes('0 flow entries')) return
   throw new ConntrackError(`conntrack ${args.join(' ')} exited with status ${exitCode}: ${stderr.trim().slice(0, 500)}`)
 }

@@ -33,7 +33,7 @@ export function createInstalledReader(options: InstalledReaderOptions): Installe
   const { family, iptables, log, clock } = options
   // Maps each unreadable table to the earliest time for another attempt.
   const retryAtMs = new Map<TableName, number>()
-  const attempt = async (table: TableName): Promise<TableReading> => {
+  const tryToRead = async (table: TableName): Promise<TableReading> => {
     const startMs = clock.nowMs()
     const reading = await readTable(iptables, table)
     if (reading.kind !== 'unreadable') retryAtMs.delete(table)
@@ -53,14 +53,14 @@ export function createInstalledReader(options: InstalledReaderOptions): Installe
   }
   return {
     async read(onListed) {
-      const [nat, filter] = await Promise.all([attempt('nat'), attempt('filter')])
+      const [nat, filter] = await Promise.all([tryToRead('nat'), tryToRead('filter')])
       if (nat.kind === 'read') onListed?.(nat.saved)
       return { family, tables: { filter: await chainsOf('filter', filter), nat: await chainsOf('nat', nat) } }
     },
     async hasNatBecomeReadable() {
-      // Without an entry, the table is not known to be unreadable, so no attempt is due.
-      const isDue = clock.nowMs() >= (retryAtMs.get('nat') ?? Number.POSITIVE_INFINITY)
-      return isDue && (await attempt('nat')).kind !== 'unreadable'
+      const dueMs = retryAtMs.get('nat')
+      if (dueMs === undefined || clock.nowMs() < dueMs) return false
+      return (await tryToRead('nat')).kind !== 'unreadable'
     },
   }
 }

@@ -11,12 +11,12 @@ import { type Ip, type IpFamily, parseIp } from '@kubewire/kube-model'
  */
 export function interfaceAddresses(nodePortAddresses: readonly string[], nodeIp: Ip): readonly Ip[] {
   if (nodePortAddresses.length === 0) return []
-  const running = runningAddresses()
+  const withCarrier = addressesWithCarrier()
   // `primary` selects only the node IP, so /proc is not needed if Node.js lists that address. Reading the routing table
   // gets slower as the cluster grows.
-  const canSkipProc = nodePortAddresses.every((entry) => entry === 'primary') && running.includes(nodeIp.text)
-  const more = canSkipProc ? [] : kernelAddresses(nodeIp.family)
-  const all = [...running, ...more].flatMap((text) => parseIp(text) ?? [])
+  const canSkipProc = nodePortAddresses.every((entry) => entry === 'primary') && withCarrier.includes(nodeIp.text)
+  const fromProc = canSkipProc ? [] : kernelAddresses(nodeIp.family)
+  const all = [...withCarrier, ...fromProc].flatMap((text) => parseIp(text) ?? [])
   return [...new Map(all.map((ip) => [ip.text, ip])).values()]
 }
 
@@ -25,14 +25,16 @@ export function interfaceAddresses(nodePortAddresses: readonly string[], nodeIp:
  * once, on its first call.
  */
 export function localAddressTest(family: IpFamily): (address: string) => boolean {
-  let known: ReadonlySet<string | undefined> | undefined
+  let localAddresses: ReadonlySet<string | undefined> | undefined
   return (address) => {
-    known ??= new Set([...runningAddresses(), ...kernelAddresses(family)].map((text) => parseIp(text)?.text))
-    return known.has(address)
+    localAddresses ??= new Set(
+      [...addressesWithCarrier(), ...kernelAddresses(family)].map((text) => parseIp(text)?.text),
+    )
+    return localAddresses.has(address)
   }
 }
 
-function runningAddresses(): readonly string[] {
+function addressesWithCarrier(): readonly string[] {
   return Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address))
 }
 

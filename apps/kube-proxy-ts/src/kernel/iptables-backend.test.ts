@@ -15,7 +15,7 @@ function start(more = {}) {
   const iptables = {
     save: vi.fn(async (table) => (table === 'nat' ? stale : '')),
     restore: vi.fn(restore),
-    restoreNext: vi.fn(restore),
+    restoreInLongLivedProcess: vi.fn(restore),
     hasRule: vi.fn(async () => true),
     listChain: vi.fn(),
   }
@@ -110,10 +110,10 @@ it.each(failures)(
 
 it.each([
   [false, 1, 'restore'],
-  [true, 1, 'restoreNext'],
+  [true, 1, 'restoreInLongLivedProcess'],
   [true, 300, 'restore'],
-])('with keepsProgram %s, writes %i endpoints with %s', async (keepsProgram, endpoints, method) => {
-  const { iptables, sync } = start({ keepsProgram })
+])('with reusesRestoreProcess %s, writes %i endpoints with %s', async (reusesRestoreProcess, endpoints, method) => {
+  const { iptables, sync } = start({ reusesRestoreProcess })
   await sync(endpoints)
   expect(iptables[method].mock.calls.join()).toContain('--to-destination 10.244.1.0')
 })

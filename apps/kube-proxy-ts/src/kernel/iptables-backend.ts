@@ -16,10 +16,10 @@ import { type Iptables, unprintable } from './iptables.ts'
 import type { RuleBackend, WrittenRules } from './rule-backend.ts'
 
 export interface IptablesBackendOptions extends InstalledReaderOptions {
-  readonly iptables: Pick<Iptables, 'save' | 'restore' | 'restoreNext' | 'hasRule' | 'listChain'>
+  readonly iptables: Pick<Iptables, 'save' | 'restore' | 'restoreInLongLivedProcess' | 'hasRule' | 'listChain'>
   readonly variant: 'nft' | 'legacy'
   /** Whether small transactions are sent to a long-lived iptables-restore process. */
-  readonly keepsProgram: boolean
+  readonly reusesRestoreProcess: boolean
   /**
    * Called when the nat table has become readable, so that a full sync can delete the stale chains that earlier syncs
    * could not list.
@@ -32,8 +32,8 @@ export interface IptablesBackendOptions extends InstalledReaderOptions {
   readonly onFirstListing?: (listing: string) => void
 }
 
-// The approximate number of rules per chunk of text when a legacy transaction is printed.
-const pieceRules = 500
+// The approximate number of rules per chunk of text when a transaction is printed.
+const chunkRules = 500
 
 // Larger transactions get their own process, so that the long-lived iptables-restore does not retain their memory.
 const maxSmallText = 65_536
@@ -81,7 +81,7 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
         // A sync ran in the meantime, so the listing may be from before or after it.
         if (installed !== audited) return undefined
         const difference =
-          listing === unprintable ? await auditJumps(target, options) : auditChain(target, listing, options.family)
+          listing === unprintable ? await auditRuleByRule(target, options) : auditChain(target, listing, options.family)
         if (difference !== undefined) return `${target.table} ${target.chain.name}: ${difference}`
       }
       return undefined
@@ -93,7 +93,7 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
  * Audits a chain that iptables cannot list because another program added a native nft rule. Each expected rule is
  * looked up individually.
  */
-async function auditJumps(
+async function auditRuleByRule(
   { table, chain }: Parameters<typeof auditChain>[0],
   { iptables, family }: IptablesBackendOptions,
 ): Promise<string | undefined> {
@@ -107,27 +107,28 @@ async function auditJumps(
 /** Runs one iptables-restore transaction per step, in order, and returns the number of rules written per table. */
 async function applySteps(
   steps: readonly RestoreStep[],
-  { iptables, keepsProgram }: IptablesBackendOptions,
+  { iptables, reusesRestoreProcess }: IptablesBackendOptions,
 ): Promise<WrittenRules> {
   const written: Record<string, number> = { filter: 0, nat: 0 }
-  let before: Promise<void> = Promise.resolve()
+  let pendingRestore: Promise<void> = Promise.resolve()
   for (const step of steps) {
     // Print this step while the kernel applies the previous one. The text must be complete before iptables-restore
     // starts, because that holds the xtables lock, which blocks other programs.
-    const input = [...countedPieces(step, written)]
-    await before
-    const isSmall = input.reduce((sum, piece) => sum + piece.length, 0) <= maxSmallText
-    before = keepsProgram && isSmall ? iptables.restoreNext(input.join('')) : iptables.restore(input)
-    // Avoid an unhandled rejection. The error is thrown where `before` is awaited.
-    before.catch(() => {})
+    const input = [...countedChunks(step, written)]
+    await pendingRestore
+    const isSmall = input.reduce((sum, chunk) => sum + chunk.length, 0) <= maxSmallText
+    pendingRestore =
+      reusesRestoreProcess && isSmall ? iptables.restoreInLongLivedProcess(input.join('')) : iptables.restore(input)
+    // Avoid an unhandled rejection. The error is thrown where `pendingRestore` is awaited.
+    pendingRestore.catch(() => {})
   }
-  await before
+  await pendingRestore
   return written
 }
 
 /** Yields the text of a step in chunks, and adds the number of its rules to `written`. */
-function* countedPieces(step: RestoreStep, written: Record<string, number>): Generator<string> {
-  for (const { text, table, rules } of printStepParts(step, pieceRules)) {
+function* countedChunks(step: RestoreStep, written: Record<string, number>): Generator<string> {
+  for (const { text, table, rules } of printStepParts(step, chunkRules)) {
     written[table] = (written[table] ?? 0) + rules
     yield text
   }

@@ -60,7 +60,7 @@ export interface Iptables {
    * holds no lock and drops its cache after every COMMIT. Falls back to `restore` if the process does not acknowledge
    * input promptly.
    */
-  restoreNext(text: string): Promise<void>
+  restoreInLongLivedProcess(text: string): Promise<void>
   /** Creates a chain with `-N`. Resolves to true if it was created, and false if it already existed. */
   ensureChain(table: string, chain: string): Promise<boolean>
   /**
@@ -84,8 +84,8 @@ const restoreArgs = [...lockArgs, '--noflush', '--counters', '--verbose']
 // taken effect. Waiting for the process to exit would take longer, because iptables-nft then waits for the kernel to
 // free the deleted rules.
 const doneLine = '# installed'
-// `restoreNext` tests once whether this build of iptables-restore echoes `doneLine` before it exits, and waits this
-// long for the echo.
+// `restoreInLongLivedProcess` tests once whether this build of iptables-restore echoes `doneLine` before it exits, and
+// waits this long for the echo.
 const echoLimitMs = 2000
 
 /**
@@ -121,7 +121,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   })
   let canReuseProcess: Promise<boolean> | undefined
   const restore = async (pieces: Iterable<string>): Promise<void> => {
-    const result = await run(`${name}-restore`, restoreArgs, { input: endedBy(pieces, `${doneLine}\n`), doneLine })
+    const result = await run(`${name}-restore`, restoreArgs, { input: followedBy(pieces, `${doneLine}\n`), doneLine })
     if (result.isDone !== true && result.exitCode !== 0) throw restoreFailure(`${name}-restore`, result, pieces)
   }
   // Runs `iptables`. Throws if the result is inconclusive (exit status 4, or SIGKILL), and leaves other statuses to the
@@ -141,10 +141,16 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     if (result.exitCode !== 0) throw failure('IPT_COMMAND', `nft ${args.join(' ')}`, result)
     return result.stdout
   }
-  const handleOfJump = async (table: string, chain: string, ruleArgs: readonly string[]): Promise<string | undefined> =>
-    [...(await nft('list chain', table, chain)).matchAll(/ jump (\S+) .*# handle (\d+)$/gm)].find(
-      ([, target]) => target === ruleArgs.at(-1),
-    )?.[2]
+  const handleOfJump = async (
+    table: string,
+    chain: string,
+    ruleArgs: readonly string[],
+  ): Promise<string | undefined> => {
+    const listing = await nft('list chain', table, chain)
+    for (const [, target, handle] of listing.matchAll(/ jump (\S+) .*# handle (\d+)$/gm))
+      if (target === ruleArgs.at(-1)) return handle
+    return undefined
+  }
   return {
     family,
     async version() {
@@ -169,8 +175,8 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       throw failure(isUnsupported(result) ? 'IPT_UNSUPPORTED' : 'IPT_SAVE', `${name}-save -t ${table}`, result)
     },
     restore,
-    async restoreNext(text) {
-      canReuseProcess ??= serialized(() => persistentRestore.answers(echoLimitMs))
+    async restoreInLongLivedProcess(text) {
+      canReuseProcess ??= serialized(() => persistentRestore.printsDoneLine(echoLimitMs))
       if (!(await canReuseProcess)) return restore([text])
       const result = await serialized(() => withIptablesErrors(persistentRestore.feed(text)))
       // The process should keep waiting for input, so an exit is a failure whatever its status.
@@ -194,7 +200,8 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     },
     async hasRule(table, chain, ruleArgs) {
       const result = await command(['-t', table, '-C', chain, ...ruleArgs])
-      if (result.exitCode === 0 || result.exitCode === 1) return result.exitCode === 0
+      if (result.exitCode === 0) return true
+      if (result.exitCode === 1) return false
       if (failedOnNativeRule(result)) return (await handleOfJump(table, chain, ruleArgs)) !== undefined
       // The rule cannot exist, because the chain that it jumps to is missing.
       if (result.exitCode === 2 && /does not exist|Couldn't load target/.test(result.stderr)) return false
@@ -205,9 +212,10 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       if (failedOnNativeRule(result)) {
         const handle = await handleOfJump(table, chain, ruleArgs)
         if (handle !== undefined) await nft('delete rule', table, chain, 'handle', handle)
-        // Statuses 1 and 2 mean that the rule or a chain is missing.
-      } else if (result.exitCode !== 0 && result.exitCode !== 1 && result.exitCode !== 2)
-        throw failure('IPT_COMMAND', `${name} -D ${chain}`, result)
+        return
+      }
+      const isAlreadyGone = result.exitCode === 1 || result.exitCode === 2
+      if (result.exitCode !== 0 && !isAlreadyGone) throw failure('IPT_COMMAND', `${name} -D ${chain}`, result)
     },
   }
 }
@@ -235,7 +243,7 @@ function isBuiltIn(chain: string): boolean {
   return /^(?:PREROUTING|INPUT|FORWARD|OUTPUT|POSTROUTING)$/.test(chain)
 }
 
-function* endedBy(pieces: Iterable<string>, end: string): Generator<string> {
+function* followedBy(pieces: Iterable<string>, end: string): Generator<string> {
   yield* pieces
   yield end
 }
@@ -250,11 +258,11 @@ async function withIptablesErrors<T extends CommandResult>(command: Promise<T>):
   }
 }
 
-function failure(code: IptablesError['code'], what: string, result: CommandResult): IptablesError {
+function failure(code: IptablesError['code'], commandLine: string, result: CommandResult): IptablesError {
   const text = result.stderr.trim().slice(0, 2000)
   return new IptablesError(
     code,
-    `${what} exited with status ${result.exitCode ?? result.signal}: ${text}`,
+    `${commandLine} exited with status ${result.exitCode ?? result.signal}: ${text}`,
     result.exitCode,
     result.signal,
   )
@@ -262,8 +270,13 @@ function failure(code: IptablesError['code'], what: string, result: CommandResul
 
 // Builds the error for a failed restore. iptables reports only the number of the rejected line, so the surrounding
 // input lines are added.
-function restoreFailure(what: string, result: CommandResult, pieces: Iterable<string>, linesBefore = 0): IptablesError {
-  const error = failure(isLocked(result) ? 'IPT_LOCK' : 'IPT_RESTORE', what, result)
+function restoreFailure(
+  commandLine: string,
+  result: CommandResult,
+  pieces: Iterable<string>,
+  linesBefore = 0,
+): IptablesError {
+  const error = failure(isLocked(result) ? 'IPT_LOCK' : 'IPT_RESTORE', commandLine, result)
   const lineNumber = Number(/line:? ([0-9]+)/.exec(result.stderr)?.[1] ?? 0) - linesBefore
   if (lineNumber <= 0) return error
   const around = [...pieces]

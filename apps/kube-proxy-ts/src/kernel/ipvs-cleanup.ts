@@ -22,10 +22,13 @@ export async function cleanUpIpvs({ values }: ProxyConfiguration): Promise<reado
   const excluded = (values.get('ipvs.excludeCIDRs') ?? []) as readonly string[]
   try {
     if (!hasIpvsInterface()) return []
-    if (existsSync('/proc/net/ip_vs'))
-      await run('ipvsadm', ['--restore'], planIpvsCleanup(await run('ipvsadm', ['--save', '-n']), excluded))
+    if (existsSync('/proc/net/ip_vs')) {
+      const virtualServers = await run('ipvsadm', ['--save', '-n'])
+      await run('ipvsadm', ['--restore'], planIpvsCleanup(virtualServers, excluded))
+    }
     await run('ip', ['link', 'delete', device])
-    await run('ipset', ['restore'], planIpSetCleanup(await run('ipset', ['list', '-name'])))
+    const setNames = await run('ipset', ['list', '-name'])
+    await run('ipset', ['restore'], planIpSetCleanup(setNames))
     return []
   } catch (error) {
     return [{ reason: `IPVS mode: ${error instanceof Error ? error.message : String(error)}` }]

@@ -30,7 +30,7 @@ interface Koffi {
 /** Returns a function that opens sockets. Throws if the platform is unsupported or koffi cannot be loaded. */
 export function loadNetlink(): () => NetlinkSocket {
   const { platform, arch } = process
-  if (platform !== 'linux' || (arch !== 'x64' && arch !== 'arm64'))
+  if (platform !== 'linux' || !['x64', 'arm64'].includes(arch))
     throw new Error(`it needs Linux on x64 or arm64, this is ${platform} on ${arch}`)
   const koffi = createRequire(import.meta.url)('koffi') as Koffi
   const libc = koffi.load(null)

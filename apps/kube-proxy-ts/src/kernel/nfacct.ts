@@ -20,16 +20,19 @@ export interface Nfacct {
 export function createNfacct(): Nfacct {
   let listing: Promise<string | undefined> | undefined
   const list = (): Promise<string | undefined> => {
-    listing ??= output(['list']).finally(() => {
+    listing ??= runNfacct(['list']).finally(() => {
       listing = undefined
     })
     return listing
   }
   return {
     async ensure() {
-      const known = await list()
-      for (const name of [invalidCounter, localhostCounter])
-        if (packetsIn(known, name) === undefined && (await output(['add', name])) === undefined) return false
+      const existing = await list()
+      for (const name of [invalidCounter, localhostCounter]) {
+        if (packetsIn(existing, name) !== undefined) continue
+        const isAdded = (await runNfacct(['add', name])) !== undefined
+        if (!isAdded) return false
+      }
       return true
     },
     packets: async (name) => packetsIn(await list(), name),
@@ -43,8 +46,13 @@ export function createNfacct(): Nfacct {
  */
 export async function lacksNfacctMatch(iptables: Pick<Iptables, 'restore'>): Promise<boolean> {
   const isAccepted = async (rules: string): Promise<boolean> => {
-    const restored = iptables.restore([`*filter\n:${chainNames.canary} - [0:0]\n${rules}COMMIT\n`])
-    return (await restored.then(() => true, throwIfInconclusive)) ?? false
+    try {
+      await iptables.restore([`*filter\n:${chainNames.canary} - [0:0]\n${rules}COMMIT\n`])
+      return true
+    } catch (error) {
+      throwIfInconclusive(error)
+      return false
+    }
   }
   try {
     const withMatch = await isAccepted(`-A ${chainNames.canary} -m nfacct --nfacct-name ${invalidCounter}\n`)
@@ -65,7 +73,8 @@ function packetsIn(listing: string | undefined, name: string): number | undefine
   return digits === undefined ? undefined : Number(digits)
 }
 
-async function output(args: readonly string[]): Promise<string | undefined> {
+/** Returns the output of `nfacct`, or `undefined` if it fails. */
+async function runNfacct(args: readonly string[]): Promise<string | undefined> {
   try {
     const { exitCode, stdout } = await runCommand('nfacct', args, { timeoutMs: 10_000 })
     return exitCode === 0 ? stdout : undefined

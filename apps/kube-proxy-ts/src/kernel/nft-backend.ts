@@ -56,7 +56,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
   const builder = createNftTableBuilder()
   const state: State = {
     hasFailed: false,
-    emptied: new Map(),
+    flushedAtMs: new Map(),
     nextAuditMs: 0,
     lastDifferences: new Set(),
     ignoredDifferences: new Set(),
@@ -65,17 +65,18 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
   let onListed = options.onFirstListing
   return {
     prepare(isFull) {
-      listing = (isFull || state.installed === undefined) && !state.hasFailed ? nft.listTable(family) : undefined
+      const needsListing = isFull || state.installed === undefined
+      listing = needsListing && !state.hasFailed ? nft.listTable(family) : undefined
       // Avoid an unhandled rejection. `apply` awaits this promise later and gets the error.
       listing?.catch(() => {})
     },
     async apply(built, generatorOptions, isFull) {
       const wanted = builder.build(built, { ...generatorOptions, layout, serviceCidrs: options.serviceCidrs() })
       const before = isFull ? undefined : state.installed
-      const started = listing
+      const prefetchedListing = listing
       let counterRemoval = ''
       const list = async (): Promise<string | undefined> => {
-        const text = await (started ?? nft.listTable(family))
+        const text = await (prefetchedListing ?? nft.listTable(family))
         counterRemoval = printCounterRemoval(text ?? '', family)
         onListed?.(text ?? '')
         onListed = undefined
@@ -94,7 +95,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
           replaces: changes === undefined,
         }
         await loadSteps(planNft(changes ?? diffFromNothing(wanted), plan), nft, builder)
-        if (!deletesChainsAtOnce) await removeEmptied(changes?.removedChains ?? [], wanted, state, options)
+        if (!deletesChainsAtOnce) await deleteFlushedChains(changes?.removedChains ?? [], wanted, state, options)
       } catch (error) {
         state.hasFailed = true
         throw error
@@ -113,7 +114,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       state.nextAuditMs = startMs + (clock.nowMs() - startMs) * auditSpacingFactor
       // A sync ran in the meantime, so the listing may be from before or after it.
       if (state.installed !== audited) return undefined
-      const listed = text === undefined ? undefined : withoutEmptied(text, state)
+      const listed = text === undefined ? undefined : withoutFlushedChains(text, state)
       return reportableDifferences(auditNftListing(listed, audited), state)
     },
   }
@@ -141,7 +142,7 @@ function reportableDifferences(differences: readonly NftFault[], state: State): 
   const recurring = found.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastDifferences.has(what))
   state.lastDifferences = new Set(found.map(({ what }) => what))
   for (const { what } of recurring) state.ignoredDifferences.add(what)
-  if (recurring.length === found.length && recurring[0] !== undefined)
+  if (found.length > 0 && recurring.length === found.length)
     throw new Error(
       `the table still differs after a resync (${describeDifferences(recurring)}): this version of nft probably prints it differently, so the difference is ignored from now on`,
     )
@@ -161,7 +162,7 @@ interface State {
   /**
    * The chains that await deletion, with the time at which each was flushed. Empty if `deletesChainsAtOnce` is true.
    */
-  emptied: Map<string, number>
+  flushedAtMs: Map<string, number>
   nextAuditMs: number
   /**
    * The differences that the last audit found. Those that recur after the resync and may be only formatting are added
@@ -193,37 +194,41 @@ async function loadSteps(
   nft: Pick<Nft, 'load'>,
   builder: Pick<NftTableBuilder, 'prepare'>,
 ): Promise<void> {
-  let before: Promise<void> = Promise.resolve()
+  let previousLoad: Promise<void> = Promise.resolve()
   for (const step of steps) {
-    const next = nft.load(step.text(), before)
-    next.catch(() => {})
-    await before
-    before = next
+    const load = nft.load(step.text(), previousLoad)
+    // Avoid an unhandled rejection. The error is thrown where `previousLoad` is awaited.
+    load.catch(() => {})
+    await previousLoad
+    previousLoad = load
   }
   builder.prepare()
-  await before
+  await previousLoad
 }
 
 /**
  * Records the chains that this sync flushed, and deletes those flushed at least `removalDelayMs` ago that are still
  * unused.
  */
-async function removeEmptied(
+async function deleteFlushedChains(
   flushedChains: readonly string[],
   wanted: BuiltNftTable,
-  { emptied }: State,
+  { flushedAtMs }: State,
   { nft, family, clock }: NftBackendOptions,
 ): Promise<void> {
   const nowMs = clock.nowMs()
-  const due = [...emptied].filter(([, atMs]) => nowMs - atMs >= removalDelayMs).map(([name]) => name)
-  for (const name of due) emptied.delete(name)
-  for (const name of flushedChains) emptied.set(name, nowMs)
+  const due = [...flushedAtMs].filter(([, atMs]) => nowMs - atMs >= removalDelayMs).map(([name]) => name)
+  for (const name of due) flushedAtMs.delete(name)
+  for (const name of flushedChains) flushedAtMs.set(name, nowMs)
   const unwanted = due.filter((name) => !wanted.chains.has(name))
   if (unwanted.length > 0) await nft.load(printNftRemoval(unwanted, family))
 }
 
 /** Parses a listing, and omits the flushed chains that await deletion, so that the audit does not report them. */
-function withoutEmptied(text: string, { emptied }: State) {
+function withoutFlushedChains(text: string, { flushedAtMs }: State) {
   const listed = parseNftListing(text)
-  return { ...listed, chains: Object.fromEntries(Object.entries(listed.chains).filter(([name]) => !emptied.has(name))) }
+  return {
+    ...listed,
+    chains: Object.fromEntries(Object.entries(listed.chains).filter(([name]) => !flushedAtMs.has(name))),
+  }
 }

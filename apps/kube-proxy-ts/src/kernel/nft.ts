@@ -46,7 +46,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
   let session = hasSession ? startNftSession('nft') : undefined
   const runNft = nftWithFallback((crash) => {
     log?.warn(`${crash}; using ${fallbackProgram} from now on`)
-    session &&= startNftSession(fallbackProgram)
+    if (session !== undefined) session = startNftSession(fallbackProgram)
   })
   const load = async (text: string, inputAfter: Promise<unknown>): Promise<void> => {
     if (session !== undefined && fitsSession(text)) {
@@ -64,7 +64,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
     queueTail = next.catch(() => undefined)
     return next
   }
-  const tableOf = (family: IpFamily): readonly string[] => ['table', family === 4 ? 'ip' : 'ip6', nftTableName]
+  const tableArgs = (family: IpFamily): readonly string[] => ['table', family === 4 ? 'ip' : 'ip6', nftTableName]
   return {
     load(text, after) {
       const next = load(text, Promise.all([queueTail, after]))
@@ -73,10 +73,10 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       return next
     },
     async hasTable(family) {
-      return (await run(['-t', 'list', ...tableOf(family)]).catch(throwIfInconclusive))?.exitCode === 0
+      return (await run(['-t', 'list', ...tableArgs(family)]).catch(throwIfInconclusive))?.exitCode === 0
     },
     async deleteTable(family) {
-      const { exitCode, stderr } = await run(['delete', ...tableOf(family)])
+      const { exitCode, stderr } = await run(['delete', ...tableArgs(family)])
       if (exitCode !== 0 && !isMissing(stderr))
         throw new NftError(
           'IPT_NFT',
@@ -85,7 +85,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
         )
     },
     async listTable(family) {
-      const { exitCode, stdout, stderr } = await run(['-s', '-y', 'list', ...tableOf(family)])
+      const { exitCode, stdout, stderr } = await run(['-s', '-y', 'list', ...tableArgs(family)])
       if (exitCode === 0) return stdout
       if (isMissing(stderr)) return undefined
       throw new NftError(
@@ -103,8 +103,10 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       // Dry-run a chain with a jump to a missing chain. The check fails only if nft actually processes the rule.
       const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}-probe`
       const probe = `add table ${table}\nadd chain ${table} probe { jump missing; }\n`
-      const check = async (text: string) => (await run(['-c', '-f', '-'], text)).exitCode === 0
-      return !(await check(probe)) && (await check(probe.replace('jump missing', 'accept')))
+      const isAccepted = async (text: string) => (await run(['-c', '-f', '-'], text)).exitCode === 0
+      if (await isAccepted(probe)) return false
+      // Make sure that the jump was the reason for the failure.
+      return isAccepted(probe.replace('jump missing', 'accept'))
     },
   }
 }

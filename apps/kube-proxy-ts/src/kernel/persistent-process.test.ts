@@ -14,7 +14,7 @@ while IFS= read -r line; do
   esac
 done`
 
-const shell = (more: { readonly maxTexts?: number; readonly timeoutMs?: number } = {}): PersistentProcess =>
+const shell = (more: { readonly maxInputs?: number; readonly timeoutMs?: number } = {}): PersistentProcess =>
   createPersistentProcess('sh', ['-c', script], { doneLine: '# done', timeoutMs: 60_000, ...more })
 
 async function pidOf(program: PersistentProcess): Promise<number> {
@@ -63,8 +63,8 @@ describe('a long-lived child process', () => {
     expect(await result).toMatchObject({ exitCode: undefined, signal: 'SIGKILL' })
   })
 
-  it('is replaced after maxTexts inputs', async () => {
-    const program = shell({ maxTexts: 2 })
+  it('is replaced after maxInputs inputs', async () => {
+    const program = shell({ maxInputs: 2 })
     const pids = [await pidOf(program), await pidOf(program), await pidOf(program)]
     expect(pids[1]).toBe(pids[0])
     expect(pids[2]).not.toBe(pids[0])
@@ -76,7 +76,7 @@ describe('a long-lived child process', () => {
 
   it('passes the probe if it echoes doneLine immediately', async () => {
     const program = shell()
-    expect(await program.answers(60_000)).toBe(true)
+    expect(await program.printsDoneLine(60_000)).toBe(true)
     expect(await program.feed('who\n')).toMatchObject({ isDone: true, linesBefore: 1 })
   })
 
@@ -86,7 +86,7 @@ describe('a long-lived child process', () => {
     ['is not installed', '/nonexistent/restore', [], 60_000],
   ] as const)('fails the probe if it %s', async (_how, name, args, limitMs) => {
     const program = createPersistentProcess(name, args, { doneLine: '# done', timeoutMs: 60_000 })
-    expect(await program.answers(limitMs)).toBe(false)
+    expect(await program.printsDoneLine(limitMs)).toBe(false)
   })
 
   it('rejects with KIT_COMMAND_MISSING if the program does not exist', async () => {

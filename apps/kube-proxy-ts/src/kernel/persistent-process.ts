@@ -28,7 +28,7 @@ export interface PersistentProcess {
    * Reports whether the program prints `doneLine` within `limitMs` while its input is still open. A program that
    * buffers its output until it exits cannot be used.
    */
-  answers(limitMs: number): Promise<boolean>
+  printsDoneLine(limitMs: number): Promise<boolean>
 }
 
 /** How the end of an input is detected, and the limits of one process. */
@@ -39,14 +39,14 @@ export interface PersistentProcessOptions {
   readonly probeLine?: string
   readonly timeoutMs: number
   /** The number of inputs after which the process is replaced, to bound its memory leaks. The default is 1,000. */
-  readonly maxTexts?: number
+  readonly maxInputs?: number
 }
 
 /** Creates the wrapper. No process is started before the first input. */
 export function createPersistentProcess(
   program: string,
   args: readonly string[],
-  { doneLine, probeLine = doneLine, timeoutMs, maxTexts = 1000 }: PersistentProcessOptions,
+  { doneLine, probeLine = doneLine, timeoutMs, maxInputs = 1000 }: PersistentProcessOptions,
 ): PersistentProcess {
   let running: RunningProcess | undefined
   const feed = (text: string, limitMs: number): Promise<FeedResult> =>
@@ -54,10 +54,10 @@ export function createPersistentProcess(
       const current = running ?? start(reject)
       if (current === undefined) return
       running = current
-      current.texts += 1
-      const linesBefore = current.lines
+      current.inputCount += 1
+      const linesBefore = current.lineCount
       const input = `${text}${probeLine}\n`
-      current.lines += countLines(input)
+      current.lineCount += countLines(input)
       current.output = { stdout: '', stderr: '' }
       setKeepsAlive(current.child, true)
       let timeout: CommandError | undefined
@@ -69,8 +69,8 @@ export function createPersistentProcess(
         clearTimeout(timer)
         current.settle = undefined
         setKeepsAlive(current.child, false)
-        // Retire the process if it has exited or has handled `maxTexts` inputs. Closing its input makes it exit.
-        if (end !== 'done' || current.texts >= maxTexts) running = undefined
+        // Retire the process if it has exited or has handled `maxInputs` inputs. Closing its input makes it exit.
+        if (end !== 'done' || current.inputCount >= maxInputs) running = undefined
         if (running === undefined) current.child.stdin.end()
         if (timeout !== undefined) return reject(timeout)
         const ending = end === 'done' ? { exitCode: undefined, signal: undefined, isDone: true as const } : end
@@ -80,7 +80,7 @@ export function createPersistentProcess(
     })
   return {
     feed: (text) => feed(text, timeoutMs),
-    answers: (limitMs) =>
+    printsDoneLine: (limitMs) =>
       feed('', limitMs).then(
         ({ isDone }) => isDone === true,
         () => false,
@@ -90,7 +90,7 @@ export function createPersistentProcess(
   function start(onFailure: (error: CommandError) => void): RunningProcess | undefined {
     const child = startProgram(program, args, { stdio: 'pipe' }, onFailure)
     if (child === undefined) return undefined
-    const current = follow(child, doneLine)
+    const current = trackProcess(child, doneLine)
     // If the process exits while idle, forget it, so that the next input starts a new one.
     current.child.on('exit', () => {
       if (running === current && current.settle === undefined) running = undefined
@@ -104,9 +104,9 @@ type InputOutcome = 'done' | Pick<CommandResult, 'exitCode' | 'signal'>
 interface RunningProcess {
   readonly child: ChildProcessWithoutNullStreams
   /** The number of inputs that this process has received. */
-  texts: number
+  inputCount: number
   /** The number of lines in those inputs. */
-  lines: number
+  lineCount: number
   /** The output for the current input. */
   output: { stdout: string; stderr: string }
   /** Settles the pending `feed` call. Undefined while the process is idle. */
@@ -116,8 +116,14 @@ interface RunningProcess {
 const maxOutput = 65_536
 
 /** Collects the output of a process, and settles the pending input when `doneLine` appears or the process exits. */
-function follow(child: ChildProcessWithoutNullStreams, doneLine: string): RunningProcess {
-  const current: RunningProcess = { child, texts: 0, lines: 0, output: { stdout: '', stderr: '' }, settle: undefined }
+function trackProcess(child: ChildProcessWithoutNullStreams, doneLine: string): RunningProcess {
+  const current: RunningProcess = {
+    child,
+    inputCount: 0,
+    lineCount: 0,
+    output: { stdout: '', stderr: '' },
+    settle: undefined,
+  }
   child.stdout.on('data', (chunk: Buffer) => {
     const { output } = current
     output.stdout = (output.stdout + chunk.toString('latin1')).slice(-maxOutput)
@@ -134,8 +140,8 @@ function follow(child: ChildProcessWithoutNullStreams, doneLine: string): Runnin
 
 // References or unreferences the child and its pipes, so that it keeps the event loop alive only while a call is
 // pending.
-function setKeepsAlive(child: ChildProcessWithoutNullStreams, isHeld: boolean): void {
-  const method = isHeld ? 'ref' : 'unref'
+function setKeepsAlive(child: ChildProcessWithoutNullStreams, keepsAlive: boolean): void {
+  const method = keepsAlive ? 'ref' : 'unref'
   child[method]()
   for (const stream of [child.stdin, child.stdout, child.stderr])
     if (!stream.destroyed) (stream as unknown as NodeJS.RefCounted)[method]?.()
@@ -143,6 +149,6 @@ function setKeepsAlive(child: ChildProcessWithoutNullStreams, isHeld: boolean): 
 
 function countLines(text: string): number {
   let count = 0
-  for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) count += 1
+  for (let index = text.indexOf('\n'); index >= 0; index = text.indexOf('\n', index + 1)) count += 1
   return count
 }

@@ -23,7 +23,7 @@ export type UsableFamily =
       readonly iptables: Iptables
       readonly variant: 'nft' | 'legacy'
       /** Whether one iptables-restore process can be reused for several transactions. */
-      readonly keepsProgram: boolean
+      readonly reusesRestoreProcess: boolean
     }
   | {
       readonly kind: 'nftables'
@@ -99,7 +99,7 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
     const iptables = createIptables(family, hinted)
     try {
       const { version, backend } = await iptables.version()
-      const { keepsProgram } = iptablesSupport({ version, backend })
+      const { reusesRestoreProcess } = iptablesSupport({ version, backend })
       // A held xtables lock does not mean that the family is unsupported. Its syncs are retried until the lock is
       // released.
       await iptables.assertUsable().catch((error: unknown) => {
@@ -110,7 +110,7 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
         })
       })
       log.info('Using iptables', { family: familyName(family), version, backend, kubeletHint: hinted ?? 'none' })
-      usable.push({ kind: 'iptables', family, iptables, variant: backend, keepsProgram })
+      usable.push({ kind: 'iptables', family, iptables, variant: backend, reusesRestoreProcess })
     } catch (error) {
       throwIfInconclusive(error)
       reasons.push(messageOf(error))

@@ -84,7 +84,7 @@ it("deletes its own jump, and no other program's, from a chain with native rules
   expect(calls().match(/delete rule.*/g)).toEqual(['delete rule ip nat OUTPUT handle 17'])
 })
 
-describe.each(['restore', 'restoreNext'])('%s', (method) => {
+describe.each(['restore', 'restoreInLongLivedProcess'])('%s', (method) => {
   const restoring = (onBad) => `while read -r line; do case $line in '#'*) echo "$line";; bad) ${onBad};; esac; done`
 
   it.each([
@@ -141,7 +141,7 @@ it("uses the variant that the kubelet hints at, and rejects if the node's primar
   install({ 'iptables-nft-save': saving('KUBE-IPTABLES-HINT'), 'iptables-nft': working.iptables })
   const families = (address) => usableFamilies('iptables', detectNodeIps([], address), log)
   expect(await families('192.0.2.1')).toMatchObject([
-    { kind: 'iptables', family: 4, variant: 'nft', keepsProgram: true },
+    { kind: 'iptables', family: 4, variant: 'nft', reusesRestoreProcess: true },
   ])
   await expect(families('2001:db8::1')).rejects.toThrow('no support for IPv6')
 })

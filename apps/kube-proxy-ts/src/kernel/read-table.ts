@@ -40,6 +40,10 @@ export async function isMissingLegacyTable(
 ): Promise<boolean> {
   if (variant !== 'legacy') return false
   const file = `/proc/net/${family === 4 ? 'ip' : 'ip6'}_tables_names`
-  const names = await readFile(file, 'utf8').catch((error) => (isShortage(error) ? Promise.reject(error) : ''))
+  const names = await readFile(file, 'utf8').catch((error) => {
+    // Running out of memory or file descriptors does not show that the file is missing.
+    if (isShortage(error)) throw error
+    return ''
+  })
   return !names.split('\n').includes(table)
 }

@@ -7,8 +7,8 @@ it.each([
   ['1.8.8', 'nft', false],
   ['1.8.9', 'nft', true],
   ['1.8.11', 'nft', true],
-])('keeps iptables-restore %s (%s) running: %s', (version, backend, keepsProgram) => {
-  expect(iptablesSupport({ version, backend })).toEqual({ keepsProgram })
+])('keeps iptables-restore %s (%s) running: %s', (version, backend, reusesRestoreProcess) => {
+  expect(iptablesSupport({ version, backend })).toEqual({ reusesRestoreProcess })
 })
 
 it('rejects iptables 1.6.1, whose iptables-restore cannot wait for the lock', () => {

@@ -12,9 +12,9 @@ const oldestVersion = '1.6.2'
 const oldestReusable = '1.8.9'
 
 /** Returns whether an iptables-restore process can be reused. Throws if iptables is too old. */
-export function iptablesSupport({ version, backend }: IptablesVersion): { readonly keepsProgram: boolean } {
+export function iptablesSupport({ version, backend }: IptablesVersion): { readonly reusesRestoreProcess: boolean } {
   if (isOlder(version, oldestVersion)) throw new Error(`${version} is too old, ${oldestVersion} or newer is needed`)
-  return { keepsProgram: backend === 'nft' && !isOlder(version, oldestReusable) }
+  return { reusesRestoreProcess: backend === 'nft' && !isOlder(version, oldestReusable) }
 }
 
 /**
@@ -36,9 +36,10 @@ export function nftablesSupport(host: {
 }
 
 function isOlder(version: string, other: string): boolean {
-  const [a, b] = [version, other].map((text) => text.split(/[.-]/).map(Number))
+  const versionParts = version.split(/[.-]/).map(Number)
+  const otherParts = other.split(/[.-]/).map(Number)
   for (let i = 0; i < 3; i++) {
-    const difference = (a?.[i] ?? 0) - (b?.[i] ?? 0)
+    const difference = (versionParts[i] ?? 0) - (otherParts[i] ?? 0)
     if (difference !== 0) return difference < 0
   }
   return false

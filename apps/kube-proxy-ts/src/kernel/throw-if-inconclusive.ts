@@ -13,6 +13,7 @@ export function throwIfInconclusive(error: unknown): undefined {
   // The iptables and nft wrappers set `cause` to the name of the fatal signal, or to the error from running the
   // program.
   const cause = error instanceof Error ? error.cause : undefined
-  if (isLockError(error) || cause === 'SIGKILL' || (cause instanceof CommandError && cause.isRetryable)) throw error
+  const failedTemporarily = cause instanceof CommandError && cause.isRetryable
+  if (isLockError(error) || cause === 'SIGKILL' || failedTemporarily) throw error
   return undefined
 }

@@ -71,8 +71,8 @@ export function createProxyMetrics(
     for (const found_by of ['canary', 'audit']) metrics.foreignChanges.inc({ ip_family, found_by }, 0)
   }
   // Unregister the metrics of the other proxy mode, and the packet counters until `collectCounters` enables them.
-  const isOmitted = (name: string): boolean =>
-    packetCounters.includes(name) || name.includes(mode === 'nftables' ? '_iptables_' : '_nftables_')
+  const otherModeInfix = mode === 'nftables' ? '_iptables_' : '_nftables_'
+  const isOmitted = (name: string): boolean => packetCounters.includes(name) || name.includes(otherModeInfix)
   for (const { name } of registry.registry.getMetricsAsArray())
     if (isOmitted(name)) registry.registry.removeSingleMetric(name)
   return metrics

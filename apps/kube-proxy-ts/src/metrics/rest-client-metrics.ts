@@ -31,7 +31,8 @@ export function createRestClientMetrics(metrics: Metrics): CountRequests {
     try {
       return await send()
     } catch (error) {
-      code = String((error instanceof WatchError ? error.status?.code : undefined) ?? '<error>')
+      const status = error instanceof WatchError ? error.status?.code : undefined
+      code = String(status ?? '<error>')
       throw error
     } finally {
       endTimer()

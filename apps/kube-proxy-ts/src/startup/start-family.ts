@@ -20,7 +20,7 @@ import { createBackend } from './create-backend.ts'
 import { startHealthPorts } from './start-health-ports.ts'
 
 /** The longest time between two syncs, even if nothing changes. */
-const fullIntervalMs = 3_600_000
+const maxSyncIntervalMs = 3_600_000
 /** Node's native SHA-256, which is faster than the rule generator's own, for chain names. */
 const digest = (text: string): string => hash('sha256', text, 'binary')
 
@@ -87,14 +87,14 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
       runner.request()
     },
   })
-  let onSuccess = (): void => {}
+  let onFirstSuccess = (): void => {}
   const firstSuccess = new Promise<void>((resolve) => {
-    onSuccess = resolve
+    onFirstSuccess = resolve
   })
-  let onUnusedFailure = (): void => {}
+  let onFailureWithoutServices = (): void => {}
   // Readiness does not wait for a family that fails to sync but has no Services.
-  const unusedFailure = new Promise<void>((resolve) => {
-    onUnusedFailure = resolve
+  const failedWithoutServices = new Promise<void>((resolve) => {
+    onFailureWithoutServices = resolve
   })
   const proxier: FamilyProxier = createFamilyProxier({
     family,
@@ -113,7 +113,7 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
       return current
     },
     onSuccess: () => {
-      onSuccess()
+      onFirstSuccess()
       state.health = healthUpdated(state.health, name, clock.nowMs())
     },
   })
@@ -121,7 +121,8 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
   const syncRules = async (): Promise<boolean> => {
     if (await proxier.sync()) return true
     // Probe for the nfacct match only after a failure, so that nodes that have it do not pay for the probe.
-    if (!hasNfacct || usable.kind !== 'iptables' || !(await lacksNfacctMatch(usable.iptables))) return false
+    if (!hasNfacct || usable.kind !== 'iptables') return false
+    if (!(await lacksNfacctMatch(usable.iptables))) return false
     log.warn('The kernel lacks the nfacct match (xt_nfacct); installing the rules without counters', { family: name })
     hasNfacct = false
     return proxier.sync()
@@ -135,13 +136,13 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
       // Record a pending sync for `/healthz`, because the failed one may not have come from `request`, which records
       // that.
       state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())
-      if (!proxier.hasServices()) onUnusedFailure()
+      if (!proxier.hasServices()) onFailureWithoutServices()
       return false
     })
     return lastSync
   }
   const { minSyncPeriodMs: minIntervalMs, syncPeriodMs: retryMs } = configuration
-  const runner = createRunner(sync, { minIntervalMs, retryMs, maxIntervalMs: fullIntervalMs }, clock)
+  const runner = createRunner(sync, { minIntervalMs, retryMs, maxIntervalMs: maxSyncIntervalMs }, clock)
   shutdown.defer(`sync loop ${name}`, () => runner.close())
   state.health = healthUpdated(state.health, name, clock.nowMs())
   // The initial list counts as the first sync request.
@@ -155,13 +156,13 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
     family,
     proxier,
     runner,
-    ready: Promise.race([firstSuccess, unusedFailure]),
+    ready: Promise.race([firstSuccess, failedWithoutServices]),
     request,
     audit: backend.audit,
     async syncNow() {
       if (!(await sync())) runner.request()
     },
     haveAddressesChanged: () => !deepEqual(generatorOptions().nodePortAddresses, nodePortAddresses),
-    leftoversRemoved: Promise.race([removal.done, unusedFailure]),
+    leftoversRemoved: Promise.race([removal.done, failedWithoutServices]),
   }
 }

@@ -67,7 +67,7 @@ export async function startProxying(
   )
   await Promise.all(running.map(({ syncNow }) => syncNow()))
   watchKernel(context, families, running)
-  listenToZone(context, running)
+  syncOnZoneChange(context, running)
   if (configuration.isModeDefaulted)
     void recordEvent(cluster, context.nodeName, defaultModeEvent(context.nodeName), Date.now(), options.log)
   void recordEvent(cluster, context.nodeName, startingEvent(context.nodeName), Date.now(), options.log)
@@ -95,7 +95,7 @@ function startingEvent(nodeName: string) {
 }
 
 /** Requests a sync when the Node's zone label changes, because topology-aware routing depends on it. */
-function listenToZone(context: ProxyContext, running: readonly RunningFamily[]): void {
+function syncOnZoneChange(context: ProxyContext, running: readonly RunningFamily[]): void {
   context.nodeInformer.changes$.subscribe((event) => {
     const before = event.type === 'updated' ? event.previous : undefined
     if (event.type === 'deleted' || zoneOf(before) === zoneOf(event.object)) return

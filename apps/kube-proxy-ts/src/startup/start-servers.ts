@@ -14,7 +14,7 @@ export async function startServers(context: ProxyContext): Promise<void> {
   const { options, cluster, metrics, clock, nodeInformer, nodeName, state } = context
   const { configuration, log, shutdown } = options
   const node = (): Node | undefined => nodeInformer.store.getByKey(objectKey(undefined, nodeName))
-  const common = {
+  const serverOptions = {
     configuration,
     process: options.process,
     metrics,
@@ -25,10 +25,10 @@ export async function startServers(context: ProxyContext): Promise<void> {
     hasSynced: () => state.hasSynced,
     isNodeEligible: () => isNodeEligible(node()),
   }
-  const binding = { clock, log, isFatal: configuration.bindAddressHardFail, signal: shutdown.signal }
+  const listenOptions = { clock, log, isFatal: configuration.bindAddressHardFail, signal: shutdown.signal }
   const start = async (name: 'healthz' | 'metrics', listen: () => ReturnType<typeof serveHealth>): Promise<void> => {
     try {
-      const server = await listenUntilBound(name, listen, binding)
+      const server = await listenUntilBound(name, listen, listenOptions)
       if (server !== undefined) shutdown.defer(name, () => server.close())
     } catch (error) {
       const note = `${name} server failed: ${error instanceof Error ? error.message : String(error)}`
@@ -37,8 +37,8 @@ export async function startServers(context: ProxyContext): Promise<void> {
     }
   }
   const servers = [
-    ...(configuration.healthzBindAddress === '' ? [] : [start('healthz', () => serveHealth(common))]),
-    ...(configuration.metricsBindAddress === '' ? [] : [start('metrics', () => serveMetrics(common))]),
+    ...(configuration.healthzBindAddress === '' ? [] : [start('healthz', () => serveHealth(serverOptions))]),
+    ...(configuration.metricsBindAddress === '' ? [] : [start('metrics', () => serveMetrics(serverOptions))]),
   ]
   // An address that is in use must not delay the rules, unless the configuration makes it fatal.
   if (configuration.bindAddressHardFail) await Promise.all(servers)

@@ -65,7 +65,7 @@ export interface FamilyProxier {
   readonly cleaner: Pick<SyncLoop, 'markDirty' | 'idle' | 'close'>
 }
 
-const fullEveryMs = 3_600_000
+const fullSyncPeriodMs = 3_600_000
 
 /** Creates a proxier whose first sync is a full one. */
 export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxier {
@@ -79,13 +79,13 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   const builder = createRulesetBuilder()
   const state: State = { hasSynced: false, lastFullMs: 0, isLargeCluster: false }
   // Resolves when the current or last `apply` has ended. The conntrack cleanup waits for it.
-  let settled: Promise<unknown> = Promise.resolve()
+  let applySettled: Promise<unknown> = Promise.resolve()
   let installed: BuiltRuleset | undefined
   let installedOptions: ProxyOptions | undefined
   // Returns a check for stale UDP flows, based on the installed rules and the addresses on which they serve NodePorts.
   const staleFinder = () =>
     flows.staleFinder(installedOptions ? servesNodePorts(installedOptions, localAddressTest(family)) : () => false)
-  const cleaner = createFlowCleaner(options, { ...flows, staleFinder }, () => settled)
+  const cleaner = createFlowCleaner(options, { ...flows, staleFinder }, () => applySettled)
   return {
     cleaner,
     hasServices: () => familyServices.size > 0,
@@ -113,8 +113,8 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
     async sync() {
       const startMs = clock.nowMs()
       // Clusters with very many endpoints skip the periodic full sync.
-      const isHourly = startMs - state.lastFullMs >= fullEveryMs && !state.isLargeCluster
-      const isFull = !state.hasSynced || isHourly
+      const isFullSyncDue = startMs - state.lastFullMs >= fullSyncPeriodMs && !state.isLargeCluster
+      const isFull = !state.hasSynced || isFullSyncDue
       const changedServices = services.accept()
       const { services: withChangedSlices } = slices.accept()
       const changed = { services: [...changedServices, ...withChangedSlices], slicesOf: slices.slicesOf }
@@ -128,15 +128,14 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
         // Set this before awaiting, so that a `forceFull` during the apply is not overwritten.
         state.hasSynced = true
         const applying = options.backend.apply(built, generatorOptions, isFull)
-        settled = applying.then(
+        applySettled = applying.then(
           () => {
-            const hasNewAddresses = !deepEqual(
-              (installedOptions ?? generatorOptions).nodePortAddresses,
-              generatorOptions.nodePortAddresses,
-            )
+            const hasNewAddresses =
+              installedOptions !== undefined &&
+              !deepEqual(installedOptions.nodePortAddresses, generatorOptions.nodePortAddresses)
             installedOptions = generatorOptions
-            // `flows.installed` records the new rules, and returns whether conntrack may now have stale entries.
-            if (flows.installed(built, isFull) || hasNewAddresses) cleaner.markDirty()
+            const mayHaveStaleFlows = flows.installed(built, isFull)
+            if (mayHaveStaleFlows || hasNewAddresses) cleaner.markDirty()
           },
           () => {},
         )
@@ -191,7 +190,8 @@ function recordSuccess(
   metrics.noLocalEndpoints.set({ traffic_policy: 'internal', ip_family }, built.noLocalEndpoints.internal)
   metrics.noLocalEndpoints.set({ traffic_policy: 'external', ip_family }, built.noLocalEndpoints.external)
   const seconds = (clock.nowMs() - startMs) / 1000
-  ;(isFull ? metrics.fullSyncSeconds : metrics.partialSyncSeconds).observe({ ip_family }, seconds)
+  const histogram = isFull ? metrics.fullSyncSeconds : metrics.partialSyncSeconds
+  histogram.observe({ ip_family }, seconds)
   metrics.lastSync.set({ ip_family }, wallMs(clock) / 1000)
   onSuccess()
 }

@@ -16,39 +16,42 @@ interface FlowCleanerOptions {
 }
 
 /**
- * Creates the cleanup loop. `settled` must resolve once any sync in progress has finished, so that `tracker` knows
+ * Creates the cleanup loop. `applySettled` must resolve once any sync in progress has finished, so that `tracker` knows
  * every rule that the kernel may have.
  */
 export function createFlowCleaner(
   { family, conntrack, metrics, clock, log }: FlowCleanerOptions,
   tracker: Pick<UdpFlowTracker, 'beginCleanUp'> & { staleFinder(): ReturnType<UdpFlowTracker['staleFinder']> },
-  settled: () => Promise<unknown>,
+  applySettled: () => Promise<unknown>,
 ): SyncLoop {
   const ip_family = `IPv${family}`
   const loop = createSyncLoop({
     clock,
     retriesOnChange: true,
-    // `beginCleanUp` returns `finish`, which makes the tracker forget the removed destinations once they are cleaned
-    // up.
+    // The snapshot is a function that makes the tracker forget the destinations that have been removed so far.
     snapshot: () => tracker.beginCleanUp(),
-    async plan(finish) {
-      await settled()
+    async plan(forgetRemovedDestinations) {
+      await applySettled()
       // The finder returns the name of the Service port for a stale flow, and `undefined` for any other.
-      const wasStale = tracker.staleFinder()
-      const listed = await conntrack.list(family, (flow) => wasStale(flow) !== undefined)
+      const servicePortBeforeListing = tracker.staleFinder()
+      const listed = await conntrack.list(family, (flow) => servicePortBeforeListing(flow) !== undefined)
       // Check the flows again, because a flow to an endpoint that was added during the listing is not stale.
-      await settled()
+      await applySettled()
       const servicePortOf = tracker.staleFinder()
-      return { stale: listed.filter((flow) => servicePortOf(flow) !== undefined), servicePortOf, finish }
+      return {
+        stale: listed.filter((flow) => servicePortOf(flow) !== undefined),
+        servicePortOf,
+        forgetRemovedDestinations,
+      }
     },
-    async apply({ stale, servicePortOf, finish }) {
+    async apply({ stale, servicePortOf, forgetRemovedDestinations }) {
       const deleted = await conntrack.remove(family, stale)
       const entries = deleted.reduce((sum, { count }) => sum + count, 0)
       const servicePorts = new Set(deleted.map(servicePortOf)).size
       metrics.conntrackDeleted.inc({ ip_family }, entries)
       if (entries > 0) log.info('Deleted stale UDP conntrack entries', { family: ip_family, entries, servicePorts })
       if (deleted.length < stale.length) loop.markDirty()
-      else finish()
+      else forgetRemovedDestinations()
     },
     onSuccess: ({ durationMs }) => metrics.conntrackSeconds.observe({ ip_family }, durationMs / 1000),
     onFailure: (error) =>

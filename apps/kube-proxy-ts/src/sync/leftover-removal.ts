@@ -39,8 +39,9 @@ export function createLeftoverRemoval(
     if (!isActive) onDone()
     if (leftovers.length === 0) return
     const err = [...new Set(leftovers.map(({ reason }) => reason))].join('; ')
-    if (isActive || err !== loggedError) metrics.leftoverFailures.inc()
-    if (err !== loggedError) log.warn(isActive ? activeMessage : unreferencedMessage, { err })
+    const isNewError = err !== loggedError
+    if (isActive || isNewError) metrics.leftoverFailures.inc()
+    if (isNewError) log.warn(isActive ? activeMessage : unreferencedMessage, { err })
     loggedError = err
     void clock.sleep(configuration.syncPeriodMs, shutdown.signal).then(attempt)
   }

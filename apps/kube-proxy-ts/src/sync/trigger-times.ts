@@ -15,8 +15,8 @@ export interface TriggerTimes {
 }
 
 /**
- * Creates a collector that ignores changes triggered before the proxy started at `startMs`. `clockAdjustmentMs` returns how far
- * the system clock has been adjusted since then.
+ * Creates a collector that ignores changes triggered before the proxy started at `startMs`. `clockAdjustmentMs`
+ * returns how far the system clock has been adjusted since then.
  */
 export function createTriggerTimes(startMs: number, clockAdjustmentMs: () => number = () => 0): TriggerTimes {
   const times = new Map<string, number[]>()

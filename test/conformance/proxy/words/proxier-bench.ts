@@ -46,7 +46,7 @@ export function createProxierBench(
       family,
       iptables,
       variant: 'nft',
-      keepsProgram: true,
+      reusesRestoreProcess: true,
       log,
       clock,
       onNatReadable: () => proxier.forceFull(),
