@@ -7,7 +7,7 @@ import { obsoleteModeMarkers } from '@kubewire/iptables-gen'
 import type { CleanupScope } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { cleanUpTable, failedRemoval, type Leftover, type OnListed } from './cleanup-table.ts'
-import { createIptables, type Iptables, type IptablesVariant } from './iptables.ts'
+import { createIptables, type Iptables, type IptablesVariant, isVariantInstalled } from './iptables.ts'
 import { createNft } from './nft.ts'
 import type { UsableFamily } from './platform.ts'
 import { throwIfInconclusive } from './throw-if-inconclusive.ts'
@@ -47,19 +47,21 @@ export async function cleanUpNftables(family: IpFamily, onListed?: OnListed): Pr
   return nft.deleteTable(family).then(() => [], failedRemoval)
 }
 
-/**
- * Removes the proxy's rules from both iptables-nft and iptables-legacy. The default variant is called as plain
- * `iptables`, because some nodes have only that program.
- */
+/** Removes the proxy's rules from both iptables-nft and iptables-legacy. */
 async function cleanUpBothVariants(family: IpFamily, onListed?: OnListed): Promise<readonly Leftover[]> {
-  const byDefault = createIptables(family)
-  const defaultVariant = (await byDefault.version().catch(throwIfInconclusive))?.backend
   const leftovers: Leftover[] = []
-  for (const variant of ['nft', 'legacy'] as const) {
-    const iptables = variant === defaultVariant ? byDefault : createIptables(family, variant)
-    leftovers.push(...(await cleanUpIptables(iptables, variant, 'all', onListed)))
-  }
+  for (const variant of ['nft', 'legacy'] as const)
+    leftovers.push(...(await cleanUpIptables(await findVariant(family, variant), variant, 'all', onListed)))
   return leftovers
+}
+
+/** Returns the programs of a variant. Some nodes have them only under the plain name `iptables`. */
+async function findVariant(family: IpFamily, variant: IptablesVariant): Promise<Iptables> {
+  const named = createIptables(family, variant)
+  if (isVariantInstalled(family, variant)) return named
+  const plain = createIptables(family)
+  const plainVersion = await plain.version().catch(throwIfInconclusive)
+  return plainVersion?.backend === variant ? plain : named
 }
 
 /**

@@ -2,6 +2,8 @@
 // flushed tables (canary.ts) and the cleanup code all use this wrapper, which knows nothing about Services. Commands
 // other than `iptables-save` run one at a time, and wait up to five seconds for the xtables lock.
 
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { CommandError, type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { IpFamily } from '@kubewire/kube-model'
 import { createPersistentProcess } from './persistent-process.ts'
@@ -93,7 +95,7 @@ const echoLimitMs = 2000
  * `iptables-nft`, and otherwise the default ones in the PATH.
  */
 export function createIptables(family: IpFamily, variant?: IptablesVariant): Iptables {
-  const name = `${family === 4 ? 'iptables' : 'ip6tables'}${variant === undefined ? '' : `-${variant}`}`
+  const name = programName(family, variant)
   // Resolves when the last queued command has finished. It is `undefined` while no command runs.
   let queueTail: Promise<unknown> | undefined
   const serialized = <T>(start: () => Promise<T>): Promise<T> => {
@@ -218,6 +220,17 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       if (result.exitCode !== 0 && !isAlreadyGone) throw failure('IPT_COMMAND', `${name} -D ${chain}`, result)
     },
   }
+}
+
+/** Reports whether the PATH has the program of a variant, such as `ip6tables-nft`, without starting it. */
+export function isVariantInstalled(family: IpFamily, variant: IptablesVariant): boolean {
+  const directories = (process.env['PATH'] ?? '').split(':')
+  return directories.some((directory) => existsSync(join(directory, programName(family, variant))))
+}
+
+function programName(family: IpFamily, variant: IptablesVariant | undefined): string {
+  const plainName = family === 4 ? 'iptables' : 'ip6tables'
+  return variant === undefined ? plainName : `${plainName}-${variant}`
 }
 
 // Exit status 4 alone does not prove a held lock, because iptables-nft also uses it when the kernel rejects a request.

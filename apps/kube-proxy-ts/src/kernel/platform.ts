@@ -129,12 +129,10 @@ async function nftablesFamilies(log: Log, layout: NftLayout): Promise<readonly U
   const skipsKernelCheck = Boolean(process.env['KUBE_PROXY_NFTABLES_SKIP_KERNEL_VERSION_CHECK'])
   const { deletesChainsAtOnce } = nftablesSupport({ version, kernel: release(), layout, skipsKernelCheck })
   log.info('Using nftables', { version, layout })
-  const usable: UsableFamily[] = []
-  for (const family of await kernelFamilies()) {
-    const takesRulesInChains = await nft.takesRulesInChains(family)
-    usable.push({ kind: 'nftables', family, nft, takesRulesInChains, deletesChainsAtOnce })
-  }
-  return usable
+  // This is a property of the nft program, so one family is enough.
+  const takesRulesInChains = await nft.takesRulesInChains(4)
+  const families = await kernelFamilies()
+  return families.map((family) => ({ kind: 'nftables', family, nft, takesRulesInChains, deletesChainsAtOnce }))
 }
 
 async function kernelFamilies(): Promise<readonly IpFamily[]> {

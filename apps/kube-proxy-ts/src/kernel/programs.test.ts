@@ -157,7 +157,7 @@ describe('the cleanup', () => {
   it.each([
     ['iptables', 'nft', ['delete table ip']],
     ['iptables', 'legacy', ['delete table ip', 'iptables-nft']],
-    ['nftables', undefined, ['iptables']],
+    ['nftables', undefined, ['iptables-nft']],
   ])('in mode %s (variant %s) removes only the rules of other modes and variants', async (kind, used, expected) => {
     const calls = install({ ...variant('iptables'), ...variant('iptables-nft'), nft: `echo table; ${reading}` })
     const onListed = vi.fn()
@@ -167,6 +167,13 @@ describe('the cleanup', () => {
     expect(cleaned(calls)).toEqual(expected)
     expect(onListed.mock.calls).toEqual(expected.map(() => [expect.stringMatching(/table|KUBE/)]))
     expect(calls()).not.toMatch(/DOCKER|-j KUBE-FIREWALL/)
+  })
+
+  it('runs no plain iptables on a node that has the programs of both variants', async () => {
+    const calls = install({ ...variant('iptables'), ...variant('iptables-nft'), ...variant('iptables-legacy') })
+    expect(await cleanUpOtherModes({ kind: 'nftables', family: 4 })).toEqual([])
+    expect(cleaned(calls)).toEqual(['iptables-nft'])
+    expect(calls()).not.toMatch(/^iptables(-save)? /m)
   })
 
   it('deletes nothing on a node without rules of other modes', async () => {
@@ -198,7 +205,7 @@ describe('the cleanup', () => {
       nft: reading,
     })
     expect(await cleanUpEverything()).toEqual([])
-    expect(cleaned(calls)).toEqual(['iptables', 'delete table ip', 'ip6tables', 'delete table ip6'])
+    expect(cleaned(calls)).toEqual(['iptables', 'delete table ip', 'ip6tables-nft', 'delete table ip6'])
   })
 
   it('continues after an error, and reports it', async () => {
