@@ -26,9 +26,11 @@ import { suggestFix } from './report/suggest-fix.ts'
 import { serve } from './serve.ts'
 import { version } from './version.ts'
 
-// Delay V8's optimizing compiler. With Node 20's default budget, the first sync takes twice the CPU, and ends before
-// the optimized code pays off. Later versions of V8 do not have this flag.
-if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=1000000')
+// Delay V8's optimizing compilers, because the first sync ends before the optimized code pays off. With Node 20's
+// default budget, that sync takes twice the CPU. The flags differ between versions of V8.
+const nodeMajor = Number.parseInt(process.versions.node, 10)
+if (nodeMajor === 20) setFlagsFromString('--interrupt-budget=1000000')
+if (nodeMajor >= 24) setFlagsFromString('--invocation-count-for-maglev=2000 --invocation-count-for-turbofan=30000')
 
 process.exitCode = await main(process.argv.slice(2))
 
