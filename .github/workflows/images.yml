@@ -1,7 +1,16 @@
-# For a release or a rebuild: builds and starts the images of each architecture, and keeps them with their SBOMs.
+# Builds and starts the images of each architecture, and keeps them with their SBOMs: for a release, for a rebuild, and for
+# a pull request that changes how they are built.
 name: images
 
 on:
+  pull_request:
+    paths:
+      - .dockerignore
+      - .github/workflows/images.yml
+      - deploy/*/Dockerfile
+      - deploy/launch
+      - deploy/main.cjs
+      - tools/build/**
   workflow_call:
     inputs:
       ref: { type: string, default: "" }

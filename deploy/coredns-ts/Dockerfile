@@ -10,8 +10,9 @@ RUN node tools/build/image-files.mjs coredns-ts /out
 
 # The root file system: Node, the programs that deploy/launch runs, their libraries, and the system's CA certificates.
 FROM node:24-trixie-slim AS runtime
-RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends libcap2-bin ca-certificates \
+# Node 26 needs libatomic1.
+RUN export DEBIAN_FRONTEND=noninteractive && apt-get update && apt-get upgrade -y --with-new-pkgs --no-install-recommends \
+    && apt-get install -y --no-install-recommends libcap2-bin ca-certificates libatomic1 \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /rootfs
 RUN mkdir -p usr/bin usr/lib usr/lib64 var/lib/dpkg/status.d dev proc run sys && mkdir -m 1777 tmp \

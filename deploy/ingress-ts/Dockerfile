@@ -15,12 +15,13 @@ RUN cd /usr/local && rm -rf include share lib/node_modules *.md && find bin -min
 
 FROM debian:trixie-slim
 COPY --from=runtime /usr/local/ /usr/local/
-RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
+# Node 26 needs libatomic1.
+RUN export DEBIAN_FRONTEND=noninteractive && apt-get update && apt-get upgrade -y --with-new-pkgs --no-install-recommends \
+    && apt-get install -y --no-install-recommends \
         nginx libnginx-mod-http-ndk libnginx-mod-http-lua libnginx-mod-stream libnginx-mod-stream-js libnginx-mod-http-headers-more-filter \
         libnginx-mod-http-set-misc libnginx-mod-http-brotli-filter libnginx-mod-http-brotli-static \
         libnginx-mod-http-geoip2 libnginx-mod-http-modsecurity modsecurity-crs \
-        lua-resty-core lua-resty-lrucache lua-cjson dumb-init libcap2-bin libmimalloc3 procps ca-certificates \
+        lua-resty-core lua-resty-lrucache lua-cjson dumb-init libcap2-bin libmimalloc3 procps ca-certificates libatomic1 \
     && rm -rf /var/lib/apt/lists/*
 # Lets a non-root user bind ports below 1024: see deploy/launch.
 RUN install -D -t /usr/local/libexec /usr/bin/sh /usr/bin/setpriv \

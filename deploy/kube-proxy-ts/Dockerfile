@@ -15,10 +15,10 @@ RUN cd /usr/local && rm -rf include share lib/node_modules *.md && find bin -min
 FROM debian:trixie-slim
 COPY --from=runtime /usr/local/ /usr/local/
 # The iptables package has both the legacy and the nft programs. The proxy chooses between them at startup.
-# iproute2, ipset and ipvsadm only remove what IPVS mode left on a node.
-RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends iptables nftables conntrack nfacct kmod \
-        iproute2 ipset ipvsadm \
+# iproute2, ipset and ipvsadm only remove what IPVS mode left on a node. Node 26 needs libatomic1.
+RUN export DEBIAN_FRONTEND=noninteractive && apt-get update && apt-get upgrade -y --with-new-pkgs --no-install-recommends \
+    && apt-get install -y --no-install-recommends iptables nftables conntrack nfacct kmod \
+        iproute2 ipset ipvsadm libatomic1 \
     && rm -rf /var/lib/apt/lists/*
 # Sets written by Debian 13's nft crash the nft of older hosts, and Debian 12's nft crashes on the sets of newer hosts.
 # The proxy runs Debian 12's as `nft`, and switches to `nft-fallback` on a node where that one crashes.

@@ -104,6 +104,10 @@ describe('the Dockerfiles', () => {
     for (const program of programs) expect(lastStage).toContain(`cap_net_bind_service=+p ${program}`)
   })
 
+  it.each(['coredns-ts', 'kube-proxy-ts', 'ingress-ts'])('%s upgrades the packages of its base image', (daemon) => {
+    expect(read(daemon)).toMatch(/apt-get update && apt-get upgrade -y /)
+  })
+
   it.each(['iptables', 'nftables', 'conntrack', 'nfacct'])('kube-proxy-ts installs %s', (name) => {
     expect(/apt-get install .*/.exec(read('kube-proxy-ts'))?.[0].split(' ')).toContain(name)
   })
