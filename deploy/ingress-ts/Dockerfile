@@ -46,7 +46,8 @@ RUN ln -s /opt/ingress-ts/launch /nginx-ingress-controller && ln -s /opt/ingress
     && ln -sf /dev/stdout /var/log/nginx/access.log \
     && ln -sf /dev/stderr /var/log/nginx/error.log
 COPY --from=build /out/ /opt/ingress-ts/
-ENV NODE_OPTIONS="--enable-source-maps --max-semi-space-size=4"
+# A small young generation keeps the process small; source maps would take 26 MiB.
+ENV NODE_OPTIONS=--max-semi-space-size=2
 USER www-data
 EXPOSE 80 443
 LABEL kubewire.version=0.4.0

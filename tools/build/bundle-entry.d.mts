@@ -11,8 +11,8 @@ export declare const executables: Readonly<
 /** What every bundle for Node has in common. */
 export declare const nodeBundleOptions: import('esbuild').BuildOptions
 
-/** Bundles one entry file into `outDir/main.js` and returns that path. */
-export declare function bundleEntry(entry: string, outDir: string, luaDir?: string): Promise<string>
+/** Bundles one entry file into `outDir/main.js`, or `fileName`, and returns that path. */
+export declare function bundleEntry(entry: string, outDir: string, luaDir?: string, fileName?: string): Promise<string>
 
 /** Bundles a page for browsers into `outDir`. */
 export declare function bundlePage(pageDir: string, outDir: string): Promise<void>

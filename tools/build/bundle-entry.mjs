@@ -4,7 +4,7 @@
 // and by the test harness.
 
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join, parse, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundledNotices, bundledPackages } from './bundled-packages.mjs'
 import { build } from './esbuild.mjs'
@@ -56,9 +56,10 @@ export const nodeBundleOptions = {
  * @param {string} entry - path of the TypeScript entry, absolute or from the repository's root
  * @param {string} outDir - emptied first
  * @param {string} [luaDir] - folder whose `*.lua` files are copied to `outDir/lua`
- * @returns {Promise<string>} absolute path of `main.js`
+ * @param {string} [fileName] - replaces `main.js`; the chunks get the same extension
+ * @returns {Promise<string>} absolute path of the entry's bundle
  */
-export async function bundleEntry(entry, outDir, luaDir) {
+export async function bundleEntry(entry, outDir, luaDir, fileName = 'main.js') {
   const out = join(root, relative(root, join(outDir.startsWith('/') ? '' : root, outDir)))
   const from = relative(root, join(entry.startsWith('/') ? '' : root, entry))
   rmSync(out, { recursive: true, force: true })
@@ -72,7 +73,8 @@ export async function bundleEntry(entry, outDir, luaDir) {
     },
     ...nodeBundleOptions,
     outdir: out,
-    entryNames: 'main',
+    entryNames: parse(fileName).name,
+    outExtension: { '.js': parse(fileName).ext },
     chunkNames: 'chunks/[name]-[hash]',
     splitting: true,
     sourcemap: true,
@@ -82,7 +84,7 @@ export async function bundleEntry(entry, outDir, luaDir) {
   const inputs = Object.keys(metafile.inputs)
   writeFileSync(join(out, 'packages.json'), `${JSON.stringify(bundledPackages(root, inputs), undefined, 1)}\n`)
   writeFileSync(join(out, 'third-party.txt'), bundledNotices(root, inputs))
-  const main = join(out, 'main.js')
+  const main = join(out, fileName)
   chmodSync(main, 0o755)
   if (luaDir !== undefined) copyLua(join(root, luaDir), join(out, 'lua'))
   return main

@@ -1,6 +1,7 @@
-// The files of one daemon's image: `node tools/build/image-files.mjs NAME DIR` writes the bundle to DIR, beside it the optional
-// native packages that the bundle finds in node_modules, and the image's scripts. Used by `deploy/*/Dockerfile`.
+// The files of one daemon's image: `node tools/build/image-files.mjs NAME DIR` writes the bundle to DIR, with its
+// compile cache, its optional native packages and the image's scripts. Used by `deploy/*/Dockerfile`.
 
+import { execFileSync } from 'node:child_process'
 import {
   chmodSync,
   cpSync,
@@ -10,6 +11,7 @@ import {
   readFileSync,
   realpathSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
@@ -22,6 +24,8 @@ const scripts = {
   'ingress-ts': ['deploy/launch', 'deploy/ingress-ts/wait-shutdown'],
   'kube-proxy-ts': ['deploy/kube-proxy-ts/go-runner'],
 }
+/** The users of the images, of the charts, and of upstream's manifests. */
+const usualUserIds = [0, 33, 101, 65532, 65534]
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const [name = '', dir = ''] = process.argv.slice(2)
@@ -37,19 +41,33 @@ if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
 export async function writeImageFiles(name, dir) {
   const executable = executables[name]
   if (executable === undefined || dir === '') throw new Error('usage: image-files.mjs NAME DIR')
-  await bundleEntry(executable.entry, resolve(dir), executable.lua)
-  // Without it, Node parses each file twice: as CommonJS first.
-  writeFileSync(join(dir, 'package.json'), '{ "type": "module" }\n')
+  await bundleEntry(executable.entry, resolve(dir), executable.lua, 'daemon.mjs')
+  copyScript('deploy/main.cjs', join(dir, 'main.js'))
+  // As CommonJS, main.js runs before Node loads its ES module loader.
+  writeFileSync(join(dir, 'package.json'), '{ "type": "commonjs" }\n')
   const app = join(root, dirname(dirname(executable.entry)))
   const { optionalDependencies = {} } = JSON.parse(readFileSync(join(app, 'package.json'), 'utf8'))
   for (const dependency of Object.keys(optionalDependencies)) copyPackage(app, dependency, join(dir, 'node_modules'))
-  // Neither the line ends nor the modes of a checkout may reach the image.
-  for (const script of scripts[name] ?? [])
-    writeFileSync(join(dir, basename(script)), readFileSync(join(root, script), 'utf8').replaceAll('\r\n', '\n'), {
-      mode: 0o700,
-    })
+  for (const script of scripts[name] ?? []) copyScript(script, join(dir, basename(script)))
+  writeCompileCache(dir)
   for (const path of ['', ...readdirSync(dir, { recursive: true })])
     chmodSync(join(dir, path), statSync(join(dir, path)).mode & 0o100 ? 0o755 : 0o644)
+}
+
+/** Neither the line endings nor the file modes of a checkout may reach the image. */
+function copyScript(script, to) {
+  writeFileSync(to, readFileSync(join(root, script), 'utf8').replaceAll('\r\n', '\n'), { mode: 0o700 })
+}
+
+/** Starts the daemon once, so that this version of Node writes its compile cache. */
+function writeCompileCache(dir) {
+  execFileSync(process.execPath, [join(dir, 'main.js'), '--version'], { env: {} })
+  const cache = join(dir, 'compile-cache')
+  const [written] = existsSync(cache) ? readdirSync(cache) : []
+  // Early releases of Node 24 end the name of even a portable cache with the user ID.
+  const [, prefix] = /^(v.+-[0-9a-f]{1,8})-[0-9]+$/.exec(written ?? '') ?? []
+  if (prefix === undefined) return
+  for (const uid of usualUserIds) if (uid !== process.getuid()) symlinkSync(written, join(cache, `${prefix}-${uid}`))
 }
 
 /** Copies a package and those of its optional dependencies that are installed: the ones for this architecture. */

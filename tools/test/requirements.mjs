@@ -47,7 +47,7 @@ const requirements = [
   },
   {
     name: 'Node 24 and 26 (`--require-programs`)',
-    guard: /describeMainJobs/,
+    guard: /describeMainJobs|nodeProgram/,
     isMet: () => missingNodes().length === 0,
   },
   { name: 'git', guard: /hasGit/, isMet: () => spawnSync('git', ['--version']).error === undefined },
