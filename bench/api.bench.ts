@@ -1,5 +1,5 @@
 // What a real API server pays for one proxy that signs in with its service account, beside kube-proxy. Needs root.
-// `pnpm bench:api [--idle] [--also BUNDLE]`: `--idle` adds three minutes of silence, and `--also` another build of ours.
+// `pnpm bench:api [--idle] [--also CHECKOUT]`: `--idle` adds three minutes of silence, and `--also` another version.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,17 +8,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { originalBinary, startRealApiServer } from '../test/harness/api-server.ts'
 import { keyPair, servingFlags } from '../test/harness/cluster-pki.ts'
-import { bundleDaemon } from '../test/harness/daemon.ts'
 import { createNetns } from '../test/harness/netns.ts'
 import { changeSlice, fillCluster } from './api/objects.ts'
 import { createProxyNode, type ProxyNode } from './api/proxy-node.ts'
-import { residentMiB, threadMicroseconds } from './dns/cpu.ts'
+import { imageCommand } from './image-command.ts'
+import { cpuMs, residentMiB } from './process-usage.ts'
 import { median } from './proxy/median.ts'
 
 const services = 300
 const rounds = 5
 const updates = 200
-const cpuMs = (pid: number): number => threadMicroseconds(pid) / 1000
 
 const { values } = parseArgs({ options: { idle: { type: 'boolean' }, also: { type: 'string' } } })
 const directory = mkdtempSync(join(tmpdir(), 'kwtest-api-cost-'))
@@ -26,11 +25,10 @@ const controlPlane = await createNetns('api')
 const server = await startRealApiServer(controlPlane, servingFlags(directory))
 writeFileSync(join(directory, 'token'), await fillCluster(server, services))
 writeFileSync(join(directory, 'ca.crt'), keyPair('ca').cert + keyPair('root').cert)
-const image = [process.execPath, '--max-semi-space-size=4']
 const commands = {
   'kube-proxy': [originalBinary('kube-proxy')],
-  'kube-proxy-ts': [...image, await bundleDaemon('kube-proxy-ts')],
-  ...(values.also ? { also: [...image, values.also] } : {}),
+  'kube-proxy-ts': imageCommand('kube-proxy-ts'),
+  ...(values.also ? { also: imageCommand('kube-proxy-ts', values.also) } : {}),
 }
 const nodes: ProxyNode[] = []
 for (const [name, command] of Object.entries(commands))
@@ -40,7 +38,7 @@ for (const [name, command] of Object.entries(commands))
 const samples = new Map<string, Map<string, number[]>>()
 for (let round = 0; round < rounds; round++) for (const node of nodes) await measureStart(node, round)
 if (values.idle) await measureSilence()
-console.log((await controlPlane.mustRun(originalBinary('kube-apiserver'), ['--version'])).trim(), process.version)
+console.log((await controlPlane.mustRun(originalBinary('kube-apiserver'), ['--version'])).trim())
 console.table(Object.fromEntries([...samples].map(([measure, byName]) => [measure, medians(byName)])))
 for (const part of [...nodes, server, controlPlane]) await part.close()
 rmSync(directory, { recursive: true })
@@ -58,7 +56,7 @@ async function measureStart(node: ProxyNode, round: number): Promise<void> {
     connections: balancer.open(),
     'start: kB': (after.bytes - before.bytes) / 1000,
     'start: server CPU, ms': after.cpuMs - before.cpuMs - backgroundMs,
-    'start: own CPU, ms': startCpuMs,
+    'start: CPU, ms': startCpuMs,
     'resident MiB': residentMiB(proxy.pid),
   })
   if (round % 2 === 0) {
@@ -66,7 +64,7 @@ async function measureStart(node: ProxyNode, round: number): Promise<void> {
     await sleep(1500)
     record(node, {
       'update: kB': (balancer.bytes - after.bytes) / 1000 / updates,
-      'update: own CPU, ms': (cpuMs(proxy.pid) - startCpuMs) / updates,
+      'update: CPU, ms': (cpuMs(proxy.pid) - startCpuMs) / updates,
     })
   }
   await proxy.stop()

@@ -1,7 +1,7 @@
 // What a DNS query costs the server. Read the ratios. Load stays on loopback and stops by itself.
-//   pnpm bench:dns [node=PATH] [limit=170] [rows=REGEX]              fixed rates and four Corefiles, beside CoreDNS
-//   pnpm bench:dns chart [long] [node=PATH] [rows=REGEX]             both under the CoreDNS chart's 128Mi and 100m
-//   pnpm bench:dns stock [node=PATH] [rounds=5] [rows=REGEX]         saturation with kubeadm's Corefile, beside CoreDNS
+//   pnpm bench:dns [limit=170] [rows=REGEX]                          fixed rates and four Corefiles, beside CoreDNS
+//   pnpm bench:dns chart [long] [rows=REGEX]                         both under the CoreDNS chart's 128Mi and 100m
+//   pnpm bench:dns stock [rounds=5] [rows=REGEX]                     saturation with kubeadm's Corefile, beside CoreDNS
 //   pnpm bench:dns soak [minutes=10] [limit=170]                     the same loads and overloads under the memory limit
 //   pnpm bench:dns MODE... [ahead] [services=10000] [seconds=2]      single aspects, beside an echo, Knot and Unbound
 
@@ -35,26 +35,25 @@ const services = number('services', 10_000)
 const effort = { rounds: number('rounds', 5), seconds: number('seconds', 2) }
 
 const limitMiB = number('limit', 170)
-const node = setting('node') ?? process.execPath
 if (chosen.length === 0 || chosen.includes('rates')) {
   const size = number('services', 5000)
   await withCluster(size, (scene, command) =>
-    compareRates({ ...scene, services: size, node, limitMiB }, new RegExp(setting('rows') ?? ''), command),
+    compareRates({ ...scene, services: size, limitMiB }, new RegExp(setting('rows') ?? ''), command),
   )
 }
 if (chosen.includes('chart')) {
-  const limits = { services: 1000, node, limitMiB: 128, millicores: 100 }
+  const limits = { services: 1000, limitMiB: 128, millicores: 100 }
   await withCluster(1000, (scene) =>
     compareUnderLimits({ ...scene, ...limits }, words.includes('long'), new RegExp(setting('rows') ?? '')),
   )
 }
 if (chosen.includes('stock')) {
   await withCluster(stockServices, (scene) =>
-    compareStock({ ...scene, node, limitMiB }, effort.rounds, new RegExp(setting('rows') ?? '')),
+    compareStock({ ...scene, limitMiB }, effort.rounds, new RegExp(setting('rows') ?? '')),
   )
 }
 if (chosen.includes('soak'))
-  await withCluster(stockServices, (scene) => soakStock({ ...scene, node, limitMiB }, number('minutes', 10)))
+  await withCluster(stockServices, (scene) => soakStock({ ...scene, limitMiB }, number('minutes', 10)))
 if (chosen.includes('codec')) printCodec()
 const named = Object.entries(modes).filter(([name]) => chosen.includes(name))
 if (named.length > 0) await printModes(named.map(([, mode]) => mode))

@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url'
 import { freePorts } from '../../test/dns/daemon-world.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
-import { threadMicroseconds } from './cpu.ts'
-import { imageCommand } from './image-command.ts'
+import { imageCommand } from '../image-command.ts'
+import { cpuMs } from '../process-usage.ts'
 import { createMemoryCgroup } from './memory-cgroup.ts'
 import { type Platform, platformCorefile } from './platform-corefiles.ts'
 
@@ -16,8 +16,6 @@ export interface RateScene {
   readonly dir: string
   readonly kubeconfig: string
   readonly services: number
-  /** The Node.js that runs coredns-ts. */
-  readonly node: string
   /** 0 for no limits. */
   readonly limitMiB: number
   readonly millicores?: number
@@ -64,7 +62,7 @@ export async function startServer(
   which: 'coredns-ts' | 'CoreDNS',
   platform: Platform,
   upstream: string,
-  { dir, kubeconfig, node, limitMiB, millicores }: RateScene,
+  { dir, kubeconfig, limitMiB, millicores }: RateScene,
 ): Promise<RateServer> {
   const ports = await freePorts(4)
   const [port = 0] = ports
@@ -73,7 +71,7 @@ export async function startServer(
   // CoreDNS has no k8s_gateway, so the row shows what the plugin adds.
   const served = which === 'CoreDNS' && platform === 'k8s_gateway' ? 'kubeadm' : platform
   writeFileSync(corefile, platformCorefile(served, { ports, kubeconfig, upstream, hostsFile }))
-  const command = which === 'CoreDNS' ? [originalBinary('coredns')] : await imageCommand(node, dir)
+  const command = which === 'CoreDNS' ? [originalBinary('coredns')] : imageCommand('coredns-ts')
   const cgroup = limitMiB === 0 ? undefined : createMemoryCgroup(`kubewire-bench-${port}`, limitMiB, millicores)
   const [file = '', ...args] = [...(cgroup?.prefix ?? []), ...command, '-conf', corefile]
   const startMs = performance.now()
@@ -109,10 +107,10 @@ export async function sendLoad(
   seed: number,
   { dir, services }: RateScene,
 ): Promise<RateResult> {
-  const before = threadMicroseconds(program.pid)
+  const beforeMs = cpuMs(program.pid)
   const args = [port, perSecond, seconds, services, seed, mode].map(String)
   const text = await mustRun({ program: join(dir, 'pod-load'), args, timeoutMs: 1000 * (seconds + 30) })
   if (!program.isRunning()) throw new Error(`the server exited: ${JSON.stringify(await program.ended)}`)
   const result = JSON.parse(text) as Omit<RateResult, 'microseconds'>
-  return { ...result, microseconds: (threadMicroseconds(program.pid) - before) / result.sent }
+  return { ...result, microseconds: (1000 * (cpuMs(program.pid) - beforeMs)) / result.sent }
 }

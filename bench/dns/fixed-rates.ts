@@ -6,7 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { seeded } from '../../test/differential/seeded.ts'
 import { questionEnd, replyTo, startMockUpstream, wireRecord } from '../../test/dns/mock-upstream.ts'
 import { mustRun } from '../../test/harness/process.ts'
-import { threadMicroseconds } from './cpu.ts'
+import { daemonNode } from '../image-command.ts'
+import { cpuMs } from '../process-usage.ts'
 import {
   compilePrograms,
   type RateLoad,
@@ -154,9 +155,9 @@ function cellsOf(results: readonly RateResult[]): (key: keyof RateResult, digits
     )
 }
 
-async function printHead({ dir, node, services, limitMiB }: RateScene): Promise<void> {
+async function printHead({ dir, services, limitMiB }: RateScene): Promise<void> {
   await compilePrograms(dir)
-  const version = (await mustRun({ program: node, args: ['-v'] })).trim()
+  const version = (await mustRun({ program: daemonNode, args: ['-v'] })).trim()
   const machine = `${availableParallelism()} cores, load average ${loadavg()[0]?.toFixed(1)}`
   console.log(
     `${services} Services, Node ${version}, limit ${limitMiB} MiB, ${machine}. Pairs are coredns-ts / CoreDNS.\n`,
@@ -205,7 +206,7 @@ function aliasReply(query: Buffer): Buffer {
 }
 
 async function measureIdle(servers: readonly RateServer[]): Promise<string> {
-  const used = (): number[] => servers.map(({ program }) => threadMicroseconds(program.pid))
+  const used = (): number[] => servers.map(({ program }) => 1000 * cpuMs(program.pid))
   const started = used()
   await sleep(8000)
   const before = used()

@@ -1,7 +1,7 @@
 // Load by dnsperf on a core of its own, and what one answered question cost the server.
 
 import { mustRun } from '../../test/harness/process.ts'
-import { cpuSeconds } from './cpu.ts'
+import { cpuMs } from '../process-usage.ts'
 import { pinnedWords } from './pinned.ts'
 
 /** How to ask. */
@@ -37,7 +37,7 @@ export interface Measured {
 export async function load(pid: number, options: Load): Promise<Measured> {
   const { port, questions, seconds, cores, transport = 'udp', connections = 1, rate } = options
   const { hasLatencies = false, isOnce = false } = options
-  const before = cpuSeconds(pid)
+  const beforeMs = cpuMs(pid)
   const [program = '', ...front] = pinnedWords(cores)
   const text = await mustRun({
     program,
@@ -50,7 +50,7 @@ export async function load(pid: number, options: Load): Promise<Measured> {
     ],
     timeoutMs: (seconds + 30) * 1000,
   })
-  const spent = cpuSeconds(pid) - before
+  const spent = (cpuMs(pid) - beforeMs) / 1000
   const number = (pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? Number.NaN)
   const answered = number(/Queries completed: +([0-9]+)/)
   const latencies = hasLatencies ? readLatencies(text) : new Float64Array()

@@ -7,9 +7,9 @@ import { startMockUpstream } from '../../test/dns/mock-upstream.ts'
 import { stockCorefile } from '../../test/dns/stock-corefile.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
+import { daemonNode, imageCommand } from '../image-command.ts'
+import { cpuMs } from '../process-usage.ts'
 import { median } from '../proxy/median.ts'
-import { threadMicroseconds } from './cpu.ts'
-import { imageCommand } from './image-command.ts'
 import { createMemoryCgroup } from './memory-cgroup.ts'
 import { overloads, type StockLoad, stockLoads, stockUpstream } from './stock-loads.ts'
 
@@ -17,8 +17,6 @@ import { overloads, type StockLoad, stockLoads, stockUpstream } from './stock-lo
 export interface StockScene {
   readonly dir: string
   readonly kubeconfig: string
-  /** The Node.js that runs coredns-ts. */
-  readonly node: string
   /** 0 for no limit. */
   readonly limitMiB: number
 }
@@ -30,9 +28,9 @@ interface Server {
 
 /** Prints a row for each load whose name matches. Loads share the servers, so memory adds up as it does in a cluster. */
 export async function compareStock(scene: StockScene, rounds: number, only: RegExp): Promise<void> {
-  const commands = [await imageCommand(scene.node, scene.dir), [originalBinary('coredns')]]
+  const commands = [imageCommand('coredns-ts'), [originalBinary('coredns')]]
   const loads = stockLoads.filter(({ name }) => only.test(name))
-  const version = (await mustRun({ program: scene.node, args: ['-v'] })).trim()
+  const version = (await mustRun({ program: daemonNode, args: ['-v'] })).trim()
   console.log(`kubeadm's Corefile, Node ${version}, limit ${scene.limitMiB} MiB. Pairs are coredns-ts / CoreDNS.`)
   console.log(
     '| load | µs of CPU a query | ratio | goal | peak RSS so far, MiB | lost or wrong |\n|---|---|---|---|---|---|',
@@ -49,7 +47,7 @@ export async function compareStock(scene: StockScene, rounds: number, only: RegE
 export async function soakStock(scene: StockScene, minutes: number): Promise<void> {
   const directives = stockLoads.map(({ directive = '' }) => directive).join('\n')
   const loads = [...stockLoads, ...overloads]
-  await withServers(scene, [await imageCommand(scene.node, scene.dir)], directives, async ([server]) => {
+  await withServers(scene, [imageCommand('coredns-ts')], directives, async ([server]) => {
     const endMs = Date.now() + minutes * 60_000
     while (server !== undefined && Date.now() < endMs) {
       for (const load of loads) {
@@ -142,7 +140,7 @@ async function runLoad(
   { name, flags = '', rcodes = 'NOERROR' }: StockLoad,
   file: string,
 ): Promise<{ microseconds: number; sent: number; bad: number }> {
-  const before = threadMicroseconds(program.pid)
+  const beforeMs = cpuMs(program.pid)
   const args = ['-d', file, ...`-s 127.0.0.1 -p ${port} -l 20 -c 8 -q 100 -t 2 -n 1 ${flags}`.trim().split(' ')]
   const text = await mustRun({ program: 'dnsperf', args, timeoutMs: 60_000 })
   if (!program.isRunning())
@@ -151,7 +149,7 @@ async function runLoad(
     [...text.matchAll(new RegExp(`(?:${label}) +(\\d+)`, 'g'))].reduce((sum, [, count]) => sum + Number(count), 0)
   const sent = total('Queries sent:')
   return {
-    microseconds: (threadMicroseconds(program.pid) - before) / total('Queries completed:'),
+    microseconds: (1000 * (cpuMs(program.pid) - beforeMs)) / total('Queries completed:'),
     sent,
     bad: sent - total(rcodes),
   }

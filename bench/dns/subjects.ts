@@ -10,6 +10,7 @@ import { makeCertificate } from '../../test/dns/other-servers.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
 import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
+import { imageCommand } from '../image-command.ts'
 import { zoneLines } from './objects.ts'
 import { pinnedWords } from './pinned.ts'
 
@@ -45,8 +46,7 @@ const ours = (name: string, ...args: readonly string[]): Subject => ({
   start: async (scene, options) => {
     const workers = options.workers === undefined ? [] : [`--workers=${options.workers}`]
     const file = writeCorefile(scene, options, name)
-    const main = await bundleDaemon('coredns-ts')
-    const words = [process.execPath, '--max-semi-space-size=4', main, '-conf', file, '-quiet', ...args, ...workers]
+    const words = [...imageCommand('coredns-ts'), '-conf', file, '-quiet', ...args, ...workers]
     return started(pinned(scene, words), options, 'team-1.svc.cluster.local.')
   },
 })

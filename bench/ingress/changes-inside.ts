@@ -15,18 +15,11 @@ import { createMiniApiServer, gatewayApiDefinitions, type MiniApiServer } from '
 import { ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
+import { cpuMs } from '../process-usage.ts'
 import { makePair } from './objects.ts'
-import {
-  cpuPerRequest,
-  ingressTsCommand,
-  median,
-  msUntilServed,
-  runTimeMs,
-  startBackend,
-  sumOverTree,
-} from './peer-measures.ts'
+import { cpuPerRequest, ingressTsCommand, median, msUntilServed, startBackend } from './peer-measures.ts'
 
-const [, hostCount, bundle = ''] = process.argv.slice(2)
+const [, hostCount, image = ''] = process.argv.slice(2)
 const count = Number(hostCount)
 const dir = mkdtempSync(join(tmpdir(), 'kubewire-changes-'))
 const changes = 60
@@ -48,9 +41,9 @@ const times = <T>(length: number, make: (at: number) => T): T[] => Array.from({ 
 
 /** Waits until a second passes with less than 2% of a core. */
 async function untilIdle(pid: number): Promise<void> {
-  for (let before = 0, left = 120; sumOverTree(pid, runTimeMs) - before > 20; left--) {
+  for (let before = 0, left = 120; cpuMs(pid) - before > 20; left--) {
     if (left === 0) throw new Error('the controller is still busy after two minutes')
-    before = sumOverTree(pid, runTimeMs)
+    before = cpuMs(pid)
     await sleep(1000)
   }
 }
@@ -65,7 +58,7 @@ async function withCluster(
   api.apply(gateway('shop/edge', [{}]), routeAt('plain'), ingressAt('first'))
   for (const one of objects) api.put(one)
   const [program, ...args] = [
-    ...ingressTsCommand(bundle, api.url, `${dir}/run`),
+    ...ingressTsCommand(image, api.url, `${dir}/run`),
     ...['--enable-gateway-api', '--disable-leader-election', '--publish-status-address=192.0.2.1'],
     ...[
       '--validating-webhook=:8443',
@@ -101,10 +94,10 @@ async function msUntil(status: number, name: string, path: string): Promise<numb
 
 /** The CPU of the controller and nginx for each change, until both are idle again. */
 async function cpuPerChange(pid: number, change: (name: string) => Promise<unknown>): Promise<number> {
-  const beforeMs = sumOverTree(pid, runTimeMs)
+  const beforeMs = cpuMs(pid)
   for (let at = 0; at < changes; at++) await change(`new${at}`)
   await untilIdle(pid)
-  return (sumOverTree(pid, runTimeMs) - beforeMs) / changes
+  return (cpuMs(pid) - beforeMs) / changes
 }
 
 /** Changes are 120 ms apart, so each has a sync of its own. */

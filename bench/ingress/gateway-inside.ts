@@ -12,19 +12,17 @@ import { createMiniApiServer, gatewayApiDefinitions, type MiniApiServer } from '
 import { ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { type RunningProgram, startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
+import { cpuMs, pssMiB } from '../process-usage.ts'
 import {
-  cpuMs,
   cpuPerRequest,
   ingressTsCommand,
   median,
   msUntilServed,
-  pssMiB,
   startBackend,
-  sumOverTree,
   traefikCommand,
 } from './peer-measures.ts'
 
-const [, routeCount, bundle = '', traefik = ''] = process.argv.slice(2)
+const [, routeCount, image = '', traefik = ''] = process.argv.slice(2)
 const count = Number(routeCount)
 const dir = mkdtempSync(join(tmpdir(), 'kubewire-gateway-'))
 chmodSync(dir, 0o755)
@@ -34,7 +32,7 @@ type Command = readonly [string, ...string[]]
 
 const controllers = {
   'kubewire/ingress-ts': (url: string): Command => [
-    ...ingressTsCommand(bundle, url, `${dir}/run`),
+    ...ingressTsCommand(image, url, `${dir}/run`),
     '--enable-gateway-api',
     '--disable-leader-election',
     '--publish-status-address=192.0.2.1',
@@ -99,8 +97,8 @@ function withRoutes(
 }
 
 async function untilIdle(pid: number): Promise<void> {
-  for (let before = 0, left = 60; left > 0 && sumOverTree(pid, cpuMs) - before > 20; left--) {
-    before = sumOverTree(pid, cpuMs)
+  for (let before = 0, left = 60; left > 0 && cpuMs(pid) - before > 20; left--) {
+    before = cpuMs(pid)
     await sleep(300)
   }
 }
@@ -115,7 +113,7 @@ async function newRoutes(api: MiniApiServer, pid: number): Promise<Row> {
     times.push(await msUntilServed(name, 1))
     while (!('status' in (api.get('HTTPRoute', name, 'shop') ?? {}))) await sleep(20)
   }
-  return { 'new route, ms': median(times), 'PSS, MiB': Math.round(sumOverTree(pid, pssMiB)) }
+  return { 'new route, ms': median(times), 'PSS, MiB': Math.round(pssMiB(pid)) }
 }
 
 /** Alternates with a second controller that has as many Ingresses and no Gateway API. Each round changes an unrelated object. */
@@ -126,7 +124,7 @@ function requests(routesApi: MiniApiServer, pid: number): Promise<Row> {
       (name, at) => `--${name}-port=${7000 + at}`,
     )
     return whileRunning(
-      [...ingressTsCommand(bundle, api.url, `${dir}/ingress`), '--update-status=false', ...ports],
+      [...ingressTsCommand(image, api.url, `${dir}/ingress`), '--update-status=false', ...ports],
       async (other) => {
         await msUntilServed('h1', 20, 7000)
         const writesBefore = statusWrites

@@ -15,7 +15,7 @@ import { startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
 import { ingressTsCommand, median, startBackend } from './peer-measures.ts'
 
-const [, blockCount, bundle = ''] = process.argv.slice(2)
+const [, blockCount, image = ''] = process.argv.slice(2)
 const dir = mkdtempSync(join(tmpdir(), 'kubewire-neighbour-'))
 const host = 'shop.test'
 const api = await createMiniApiServer({ isPlainHttp: true })
@@ -99,7 +99,7 @@ const backend = startBackend(dir)
 api.apply(settingsOf({ 'disable-access-log': 'true' }), ...serviceAt('web', '10.244.1.5'))
 api.apply(pairIn('shop'), pairIn('tenant'))
 const [program, ...args] = [
-  ...ingressTsCommand(bundle, api.url, `${dir}/run`),
+  ...ingressTsCommand(image, api.url, `${dir}/run`),
   '--sync-rate-limit=100',
   `--max-server-blocks=${blockCount}`,
 ]

@@ -8,7 +8,8 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserver'
 import { mustRun, startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
-import { cpuPerRequest, median, msUntilServed, pssMiB, runTimeMs, startBackend, sumOverTree } from './peer-measures.ts'
+import { ownCpuMs, processTree, pssMiB } from '../process-usage.ts'
+import { cpuPerRequest, median, msUntilServed, startBackend } from './peer-measures.ts'
 
 const [, largest, , , ourRoot = '', theirRoot = '', only] = process.argv.slice(2)
 const roots = [ourRoot, theirRoot]
@@ -96,7 +97,10 @@ async function p99Ms(): Promise<number> {
 /** The workers' CPU time for one replaced endpoint, with the requests that make each worker use the new ones. */
 async function endpointChangeMs(pid: number, api: MiniApiServer): Promise<number> {
   const isWorker = (one: number): boolean => readFileSync(`/proc/${one}/cmdline`, 'utf8').includes('worker process')
-  const workersMs = (): number => sumOverTree(pid, (one) => (isWorker(one) ? runTimeMs(one) : 0))
+  const workersMs = (): number =>
+    processTree(pid)
+      .filter(isWorker)
+      .reduce((total, worker) => total + ownCpuMs(worker), 0)
   api.apply(...largeService(0, 500), site('sticky', { affinity: 'cookie' }, { service: 'large' }))
   await msUntilServed('sticky', 50, port)
   const rounds: number[] = []
@@ -128,7 +132,7 @@ function measureMetrics(root: string): Promise<Row> {
 }
 
 async function measure(root: string): Promise<Row> {
-  const memory = (pid: number): number => Math.round(sumOverTree(pid, pssMiB))
+  const memory = (pid: number): number => Math.round(pssMiB(pid))
   const atSize = (hosts: number): Promise<Row> =>
     withController(root, { hosts }, async (pid, api) => ({
       [`PSS at ${hosts} hosts, MiB`]: memory(pid),

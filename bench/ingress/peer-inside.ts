@@ -9,15 +9,13 @@ import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserve
 import { ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { mustRun, startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site, snippetsAllowed, tlsSecret } from '../../test/ingress/sites.ts'
+import { cpuMs, pssMiB } from '../process-usage.ts'
 import {
-  cpuMs,
   cpuPerRequest,
   ingressTsCommand,
   median,
   msUntilServed,
-  pssMiB,
   startBackend,
-  sumOverTree,
   traefikCommand,
 } from './peer-measures.ts'
 
@@ -49,10 +47,10 @@ async function measure(
   try {
     const start = {
       'start, ms': Math.round(await msUntilServed('last', 20)),
-      'start, CPU ms': sumOverTree(running.pid, cpuMs),
+      'start, CPU ms': cpuMs(running.pid),
     }
     if (running.output().includes('failed to update')) throw new Error(running.output())
-    return { ...start, ...(await more?.(api, running.pid)), 'PSS, MiB': Math.round(sumOverTree(running.pid, pssMiB)) }
+    return { ...start, ...(await more?.(api, running.pid)), 'PSS, MiB': Math.round(pssMiB(running.pid)) }
   } finally {
     await running.stop()
     await api.close()

@@ -1,11 +1,12 @@
 // What the comparisons with other controllers share. All of it runs inside their network namespace.
 
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ingressFlags } from '@kubewire/nginx-gen'
 import { ingressArgs } from '../../test/harness/ingress-launch.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
+import { cpuMs } from '../process-usage.ts'
 
 export const median = (values: number[]): number => Number(values.sort((a, b) => a - b)[values.length >> 1]?.toFixed(1))
 
@@ -25,28 +26,6 @@ export async function msUntilServed(name: string, pollMs: number, port = 80): Pr
   return performance.now() - startMs
 }
 
-export function sumOverTree(pid: number, of: (pid: number) => number): number {
-  const children = readdirSync(`/proc/${pid}/task`).flatMap((task) =>
-    readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8').split(' ').filter(Boolean),
-  )
-  return children.reduce((sum, child) => sum + sumOverTree(Number(child), of), of(pid))
-}
-
-/** User and system time, with that of children which have exited. */
-export function cpuMs(pid: number): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
-  return 10 * fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0)
-}
-
-/** The run time of all threads, which is finer than the ticks of `stat`. */
-export const runTimeMs = (pid: number): number =>
-  readdirSync(`/proc/${pid}/task`)
-    .map((task) => Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'), 10) / 1e6)
-    .reduce((sum, ms) => sum + ms, 0)
-
-export const pssMiB = (pid: number): number =>
-  Number(/Pss:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]) / 1024
-
 /** Microseconds of CPU that a process and its children spend on one request. */
 export async function cpuPerRequest(
   pid: number,
@@ -55,7 +34,7 @@ export async function cpuPerRequest(
   port = 80,
   headers: readonly string[] = [],
 ): Promise<number> {
-  const beforeMs = sumOverTree(pid, cpuMs)
+  const beforeMs = cpuMs(pid)
   const report = await mustRun({
     program: 'wrk',
     args: [
@@ -67,7 +46,7 @@ export async function cpuPerRequest(
     ],
   })
   if (report.includes('Non-2xx')) throw new Error(report)
-  return (1000 * (sumOverTree(pid, cpuMs) - beforeMs)) / Number(/(\d+) requests in/.exec(report)?.[1])
+  return (1000 * (cpuMs(pid) - beforeMs)) / Number(/(\d+) requests in/.exec(report)?.[1])
 }
 
 /** An nginx that answers 200 on a port, and serves the file `gigabyte` of `dir`. */
@@ -81,9 +60,9 @@ export function startBackend(dir: string, port = 8080): RunningProgram {
   return startProgram({ program: 'nginx', args: ['-c', `${dir}/backend.conf`] })
 }
 
-export const ingressTsCommand = (bundle: string, apiUrl: string, runDir: string): readonly [string, ...string[]] => [
-  process.execPath,
-  bundle,
+/** `image` is the result of `imageCommand`, as JSON. */
+export const ingressTsCommand = (image: string, apiUrl: string, runDir: string): readonly [string, ...string[]] => [
+  ...(JSON.parse(image) as [string, ...string[]]),
   ...ingressArgs(apiUrl, runDir),
   '--configmap=shop/settings',
   '--disable-sync-events',

@@ -2,6 +2,7 @@
 
 import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { createNetns } from '../../test/harness/netns.ts'
+import { imageCommand } from '../image-command.ts'
 
 /** `peer`, `gateway` and `tcp` compare with Traefik, which TRAEFIK names or PATH holds; `start` measures starts under hard conditions. */
 export async function measureInNamespace(
@@ -16,7 +17,7 @@ export async function measureInNamespace(
       await bundleDaemon(`bench/ingress/${what === 'start' ? 'peer' : what}-inside.ts`),
       what,
       String(hosts),
-      await bundleDaemon('ingress-ts'),
+      JSON.stringify(imageCommand('ingress-ts')),
       process.env['TRAEFIK'] ?? 'traefik',
       ...more,
     ]

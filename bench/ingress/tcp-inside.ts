@@ -9,17 +9,10 @@ import { createMiniApiServer, gatewayApiDefinitions } from '@kubewire/mini-apise
 import { ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { mustRun, runProgram, startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf } from '../../test/ingress/sites.ts'
-import {
-  cpuMs,
-  cpuPerRequest,
-  ingressTsCommand,
-  median,
-  startBackend,
-  sumOverTree,
-  traefikCommand,
-} from './peer-measures.ts'
+import { cpuMs } from '../process-usage.ts'
+import { cpuPerRequest, ingressTsCommand, median, startBackend, traefikCommand } from './peer-measures.ts'
 
-const [, , bundle = '', traefik = ''] = process.argv.slice(2)
+const [, , image = '', traefik = ''] = process.argv.slice(2)
 const dir = mkdtempSync(join(tmpdir(), 'kubewire-tcp-'))
 chmodSync(dir, 0o755)
 writeFileSync(`${dir}/gigabyte`, '')
@@ -30,7 +23,7 @@ const sides = [
     controllerName: 'kubewire/ingress-ts',
     port: 20_000,
     command: (url: string): readonly [string, ...string[]] => [
-      ...ingressTsCommand(bundle, url, `${dir}/run`),
+      ...ingressTsCommand(image, url, `${dir}/run`),
       ...['--enable-gateway-api', '--gateway-service-type=ClusterIP', '--gateway-endpoints-service=shop/web'],
       ...['--disable-leader-election', '--publish-status-address=192.0.2.1', '--http-port=7000'],
     ],
@@ -70,13 +63,13 @@ async function start({ controllerName, port, command }: (typeof sides)[number]) 
 }
 
 async function cpuPerGigabyte(pid: number, port: number): Promise<number> {
-  const beforeMs = sumOverTree(pid, cpuMs)
+  const beforeMs = cpuMs(pid)
   await mustRun({
     program: 'curl',
     args: ['-fso', '/dev/null', `http://127.0.0.1:${port}/gigabyte`],
     timeoutMs: 120_000,
   })
-  return sumOverTree(pid, cpuMs) - beforeMs
+  return cpuMs(pid) - beforeMs
 }
 
 const backend = startBackend(dir)

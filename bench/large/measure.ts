@@ -8,9 +8,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { createNetns, type Netns } from '../../test/harness/netns.ts'
 import type { RunningProgram } from '../../test/harness/process.ts'
-import { cpuSeconds, residentMiB } from '../dns/cpu.ts'
+import { cpuMs, residentMiB } from '../process-usage.ts'
 import { median } from '../proxy/median.ts'
-import { type ClusterSize, probeAddresses } from './objects.ts'
+import { type ClusterSize, lastObjectsOf, probeAddresses } from './objects.ts'
 import type { LargeScene, LargeSubject } from './subjects.ts'
 
 /** What one program took; CPU and memory with its children. */
@@ -34,16 +34,10 @@ export async function measureLarge(subject: LargeSubject, size: ClusterSize, cha
   const netns = await createNetns('large')
   const dir = mkdtempSync(join(tmpdir(), 'kw-large-'))
   try {
-    await netns.addAddresses(['192.0.2.11', ...probeAddresses])
-    await netns.addRoute('10.96.0.0/12', 'dev', 'lo')
-    startBackend(netns, dir)
+    await prepareNode(netns, dir)
     const kubeconfig = join(dir, 'kubeconfig')
     const api = await startApi(netns, kubeconfig, size)
-    const last = {
-      service: `service-${size.services - 1}.team-${(size.services - 1) % 50}.svc.cluster.local`,
-      host: `h${size.ingresses - 1}.bench.example.org`,
-    }
-    const scene = { netns, dir, kubeconfig, last }
+    const scene = { netns, dir, kubeconfig, last: lastObjectsOf(size) }
     return await measure(subject, scene, api, changes)
   } finally {
     await netns.close()
@@ -57,18 +51,16 @@ async function measure(
   api: RunningProgram,
   changes: number,
 ): Promise<LargeCosts> {
-  const command = await subject.command(scene)
+  const command = subject.command(scene)
   const startMs = Date.now()
   const running = scene.netns.start(command)
-  const isReady = async (): Promise<boolean> =>
-    (await subject.isComplete(scene)) && (await subject.ask(scene)) === probeAddresses[0]
-  await waitFor(running, isReady, readyLimitMs)
+  await waitUntilServing(running, subject, scene)
   const readySeconds = (Date.now() - startMs) / 1000
-  const readyCpuSeconds = cpuSeconds(running.pid)
+  const readyCpuSeconds = cpuMs(running.pid) / 1000
   await delay(restMs)
   const resident = residentMiB(running.pid)
   const walls: number[] = []
-  const cpuBefore = cpuSeconds(running.pid)
+  const cpuBeforeMs = cpuMs(running.pid)
   for (let round = 1; round <= changes; round++) {
     const address = probeAddresses[round % 2] ?? ''
     const changedMs = Date.now()
@@ -77,12 +69,23 @@ async function measure(
     walls.push((Date.now() - changedMs) / 1000)
     await delay(1000)
   }
-  const changeCpuSeconds = (cpuSeconds(running.pid) - cpuBefore) / changes
+  const changeCpuSeconds = (cpuMs(running.pid) - cpuBeforeMs) / 1000 / changes
   await running.stop('SIGTERM', 20_000)
   return {
     ...{ name: subject.name, readySeconds, readyCpuSeconds, residentMiB: resident },
     ...{ changeSeconds: median(walls), changeCpuSeconds },
   }
+}
+
+/** Waits until the program serves the last object of the cluster, and the probe. */
+export async function waitUntilServing(
+  running: RunningProgram,
+  subject: LargeSubject,
+  scene: LargeScene,
+): Promise<void> {
+  const isServing = async (): Promise<boolean> =>
+    (await subject.isComplete(scene)) && (await subject.ask(scene)) === probeAddresses[0]
+  await waitFor(running, isServing, readyLimitMs)
 }
 
 async function waitFor(running: RunningProgram, isTrue: () => Promise<boolean>, limitMs: number): Promise<void> {
@@ -103,8 +106,10 @@ async function startApi(netns: Netns, kubeconfig: string, size: ClusterSize): Pr
   return api
 }
 
-/** An nginx that answers on both addresses of the probe with the address that was asked. */
-function startBackend(netns: Netns, dir: string): void {
+/** Adds the node's addresses, and starts the probe's backend: an nginx that responds with its own address. */
+export async function prepareNode(netns: Netns, dir: string): Promise<void> {
+  await netns.addAddresses(['192.0.2.11', ...probeAddresses])
+  await netns.addRoute('10.96.0.0/12', 'dev', 'lo')
   const file = join(dir, 'backend.conf')
   const listen = probeAddresses.map((address) => `listen ${address}:8080;`).join(' ')
   writeFileSync(

@@ -32,7 +32,7 @@ export function* clusterOf({ services, endpoints, ingresses }: ClusterSize): Ite
   yield service('bench/probe', { clusterIP: probe.clusterIP })
   yield service('bench/probe-headless', { clusterIP: 'None', clusterIPs: ['None'] })
   yield* probeSlices(probeAddresses[0])
-  yield ingressOf('bench/probe', probe.host)
+  yield ingressOf('bench/probe', probe.host, 'probe')
   for (let i = 0; i < services; i++) {
     yield service(keyAt(i), { clusterIP: addressOf(96, i + 256) })
     yield endpointSlice(
@@ -40,7 +40,16 @@ export function* clusterOf({ services, endpoints, ingresses }: ClusterSize): Ite
       Array.from({ length: endpoints }, (_, j) => addressOf(128 + j, i)),
     )
   }
-  for (let i = 0; i < ingresses; i++) yield ingressOf(keyAt(i), `h${i}.bench.example.org`)
+  for (let i = 0; i < ingresses; i++) yield ingressOf(keyAt(i % services), `h${i}.bench.example.org`, `host-${i}`)
+}
+
+/** The DNS name of the last Service, and the host of the last Ingress. */
+export function lastObjectsOf({ services, ingresses }: ClusterSize): { service: string; host: string } {
+  const last = services - 1
+  return {
+    service: `service-${last}.team-${last % namespaces}.svc.cluster.local`,
+    host: `h${ingresses - 1}.bench.example.org`,
+  }
 }
 
 /** The probes' slices with their one endpoint. */
@@ -52,9 +61,12 @@ function keyAt(i: number): string {
   return `team-${i % namespaces}/service-${i}`
 }
 
-function ingressOf(key: string, host: string): KubeObject {
-  const backend = { service: { name: key.split('/')[1] ?? '', port: { number: 80 } } }
-  return ingress(key, { rules: [{ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }] })
+function ingressOf(serviceKey: string, host: string, name: string): KubeObject {
+  const [serviceNamespace, serviceName = ''] = serviceKey.split('/')
+  const backend = { service: { name: serviceName, port: { number: 80 } } }
+  return ingress(`${serviceNamespace}/${name}`, {
+    rules: [{ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }],
+  })
 }
 
 function addressOf(first: number, i: number): string {

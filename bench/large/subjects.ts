@@ -4,10 +4,10 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readMetrics } from '../../test/conformance/proxy/read-metrics.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
-import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { ingressArgs, ingressEnv } from '../../test/harness/ingress-launch.ts'
 import type { Netns } from '../../test/harness/netns.ts'
 import type { ProgramOptions } from '../../test/harness/process.ts'
+import { type Daemon, imageCommand } from '../image-command.ts'
 import { nodeName, probe } from './objects.ts'
 
 /** Where a subject runs. */
@@ -16,6 +16,10 @@ export interface LargeScene {
   /** For its files. */
   readonly dir: string
   readonly kubeconfig: string
+  /** Whether the API server speaks protobuf, which the mock does not. */
+  readonly hasProtobuf?: boolean
+  /** Another version to run. See `imageCommand`. */
+  readonly checkout?: string
   /** The last Service and Ingress of the cluster. */
   readonly last: { readonly service: string; readonly host: string }
 }
@@ -23,18 +27,17 @@ export interface LargeScene {
 /** One program. */
 export interface LargeSubject {
   readonly name: string
-  command(scene: LargeScene): ProgramOptions | Promise<ProgramOptions>
+  command(scene: LargeScene): ProgramOptions
   /** Whether everything of the cluster is served. */
   isComplete(scene: LargeScene): Promise<boolean>
   /** The address of the probe's endpoint that it leads to now. */
   ask(scene: LargeScene): Promise<string>
 }
 
-// With the flag that the images set.
-const ours = async (daemon: 'coredns-ts' | 'ingress-ts' | 'kube-proxy-ts', args: readonly string[]) => ({
-  program: process.execPath,
-  args: ['--max-semi-space-size=4', await bundleDaemon(daemon), ...args],
-})
+function ours(daemon: Daemon, { checkout }: LargeScene, args: readonly string[]): ProgramOptions {
+  const [program, ...imageArgs] = imageCommand(daemon, checkout)
+  return { program, args: [...imageArgs, ...args] }
+}
 
 const dns: Pick<LargeSubject, 'isComplete' | 'ask'> = {
   isComplete: async (scene) => (await dig(scene, scene.last.service)) !== '',
@@ -54,7 +57,7 @@ export const subjects: { readonly [word: string]: LargeSubject } = {
   'coredns-ts': {
     ...dns,
     name: 'coredns-ts',
-    command: (scene) => ours('coredns-ts', ['-conf', writeCorefile(scene), '-quiet']),
+    command: (scene) => ours('coredns-ts', scene, ['-conf', writeCorefile(scene), '-quiet']),
   },
   coredns: {
     ...dns,
@@ -62,14 +65,18 @@ export const subjects: { readonly [word: string]: LargeSubject } = {
     command: (scene) => ({ program: originalBinary('coredns'), args: ['-conf', writeCorefile(scene), '-quiet'] }),
   },
   'kube-proxy-ts': ourProxy('kube-proxy-ts, iptables-nft', 'iptables', 'nft'),
+  'kube-proxy': theirProxy('kube-proxy, iptables-nft', 'iptables', 'nft'),
   'kube-proxy-ts-legacy': ourProxy('kube-proxy-ts, iptables-legacy', 'iptables', 'legacy'),
   'kube-proxy-legacy': theirProxy('kube-proxy, iptables-legacy', 'iptables', 'legacy'),
   'kube-proxy-ts-nftables': ourProxy('kube-proxy-ts, nftables', 'nftables', 'nft'),
   'kube-proxy-nftables': theirProxy('kube-proxy, nftables', 'nftables', 'nft'),
   'ingress-ts': {
     name: 'ingress-ts with nginx',
-    command: async ({ dir, kubeconfig }) => ({
-      ...(await ours('ingress-ts', [...ingressArgs(kubeconfig, join(dir, 'run')), '--watch-ingress-without-class'])),
+    command: (scene) => ({
+      ...ours('ingress-ts', scene, [
+        ...ingressArgs(scene.kubeconfig, join(scene.dir, 'run')),
+        '--watch-ingress-without-class',
+      ]),
       env: ingressEnv('bench'),
     }),
     // Its Service has endpoints that nothing reaches: any answer but "no such host" says that the host is known.
@@ -83,9 +90,9 @@ export const subjects: { readonly [word: string]: LargeSubject } = {
 }
 
 function ourProxy(name: string, mode: string, variant: string): LargeSubject {
-  const command: LargeSubject['command'] = async (scene) => {
+  const command: LargeSubject['command'] = (scene) => {
     const { args, env } = proxyOptions(scene, mode, variant)
-    return { ...(await ours('kube-proxy-ts', args)), env }
+    return { ...ours('kube-proxy-ts', scene, args), env }
   }
   return { ...proxy, name, command }
 }
@@ -99,14 +106,14 @@ function theirProxy(name: string, mode: string, variant: string): LargeSubject {
 }
 
 // In a folder at the head of PATH `iptables` and its like are those of the variant.
-function proxyOptions({ dir, kubeconfig }: LargeScene, mode: string, variant: string) {
+function proxyOptions({ dir, kubeconfig, hasProtobuf }: LargeScene, mode: string, variant: string) {
   const file = join(dir, 'proxy.json')
   const periods = { syncPeriod: '600s', minSyncPeriod: '1ms' }
   const configuration = {
     ...{ apiVersion: 'kubeproxy.config.k8s.io/v1alpha1', kind: 'KubeProxyConfiguration', mode },
     hostnameOverride: nodeName,
     conntrack: { maxPerCore: 0 },
-    clientConnection: { kubeconfig, contentType: 'application/json' },
+    clientConnection: { kubeconfig, ...(hasProtobuf ? {} : { contentType: 'application/json' }) },
     ...{ iptables: periods, nftables: periods },
   }
   writeFileSync(file, JSON.stringify(configuration))

@@ -2,7 +2,7 @@
 // already. Durations are what the program says about its own syncs (the same metrics in both), CPU is the program's and
 // its children's.
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -11,9 +11,10 @@ import { node } from '@kubewire/kube-model/testing'
 import { type CaseCluster, createMiniCluster } from '../../test/conformance/proxy/cluster.ts'
 import { readMetrics } from '../../test/conformance/proxy/read-metrics.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
-import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { createNetns, type Netns } from '../../test/harness/netns.ts'
 import type { RunningProgram } from '../../test/harness/process.ts'
+import { imageCommand } from '../image-command.ts'
+import { cpuMs, ownCpuMs, residentMiB } from '../process-usage.ts'
 import { median } from './median.ts'
 import { clusterOf, serviceAt, sliceAt } from './objects.ts'
 
@@ -69,7 +70,7 @@ export async function measureKernel(run: KernelRun): Promise<KernelCosts> {
     cluster = await createMiniCluster(netns, { hasWatchList: services * endpoints <= 100_000 })
     const objects = [node('edge-1', ['192.0.2.11']), ...clusterOf(services, endpoints)]
     await cluster.put(objects as unknown as readonly Manifest[])
-    const command = await commandOf(run, cluster, dir)
+    const command = commandOf(run, cluster, dir)
     const startMs = Date.now()
     const running = netns.start(command)
     const syncs = new Syncs(netns, running)
@@ -92,11 +93,11 @@ export async function measureKernel(run: KernelRun): Promise<KernelCosts> {
       deleted.push(await syncs.next(60_000))
     }
     await delay(restMs)
-    const residentMiB = residentMiBOf(running.pid)
+    const resident = residentMiB(running.pid)
     await running.stop('SIGKILL')
     const eventsOfRestart = run.backend === 'iptables-nft' ? await countEvents(netns, command) : undefined
     const costs = { first, startSeconds, endpoint, added: middle(added), deleted: middle(deleted) }
-    return { program, ...costs, residentMiB, eventsOfRestart }
+    return { program, ...costs, residentMiB: resident, eventsOfRestart }
   } finally {
     await cluster?.close()
     await netns.close()
@@ -139,7 +140,7 @@ interface Command {
   readonly env: Readonly<Record<string, string>>
 }
 
-async function commandOf({ program, backend }: KernelRun, cluster: CaseCluster, dir: string): Promise<Command> {
+function commandOf({ program, backend }: KernelRun, cluster: CaseCluster, dir: string): Command {
   const file = join(dir, 'config.json')
   const periods = { syncPeriod: '600s', minSyncPeriod: '1ms' }
   const configuration = {
@@ -158,9 +159,8 @@ async function commandOf({ program, backend }: KernelRun, cluster: CaseCluster, 
   const env = { PATH: `${programsOf(backend, dir)}:${process.env['PATH'] ?? ''}` }
   if (program === 'kube-proxy') return { program: originalBinary('kube-proxy'), args, env }
   if (backend === 'nftables-flat') args.push('--nftables-layout=flat')
-  // With the flag that the image sets.
-  const flags = ['--max-semi-space-size=4', await bundleDaemon('kube-proxy-ts')]
-  return { program: process.execPath, args: [...flags, ...args], env }
+  const [command, ...imageArgs] = imageCommand('kube-proxy-ts')
+  return { program: command, args: [...imageArgs, ...args], env }
 }
 
 /** A folder in which `iptables` and its like are those of the variant. */
@@ -172,13 +172,6 @@ function programsOf(backend: KernelBackend, dir: string): string {
     for (const action of ['', '-save', '-restore'])
       symlinkSync(`/usr/sbin/${name}-${variant}${action}`, join(bin, `${name}${action}`))
   return bin
-}
-
-/** Includes long-lived child processes. */
-function residentMiBOf(pid: number): number {
-  const own = Number(/VmRSS:\s+([0-9]+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1024
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []
-  return children.reduce((sum: number, child) => sum + residentMiBOf(Number(child)), own)
 }
 
 /** Follows the syncs of the IPv4 family by the program's own metrics. */
@@ -199,7 +192,7 @@ class Syncs {
   /** Waits for the next sync, and until no other follows. */
   async next(limitMs: number): Promise<Cost> {
     const { count, seconds } = await this.#settled(limitMs)
-    const cpu = cpuSecondsOf(this.#running.pid)
+    const cpu = { own: ownCpuMs(this.#running.pid) / 1000, all: cpuMs(this.#running.pid) / 1000 }
     const cost = {
       wallSeconds: seconds - this.#seconds,
       cpuSeconds: cpu.all - this.#cpu.all,
@@ -227,13 +220,4 @@ class Syncs {
     }
     throw new Error(`no sync in ${limitMs / 1000} s: ${this.#running.output().slice(-500)}`)
   }
-}
-
-// Fields 14 to 17 of proc(5) stat: user and system time of the process and of its children, in ticks of 10 ms.
-function cpuSecondsOf(pid: number): { readonly own: number; readonly all: number } {
-  const text = readFileSync(`/proc/${pid}/stat`, 'utf8')
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-  const seconds = (from: number, to: number): number =>
-    fields.slice(from, to).reduce((sum, ticks) => sum + Number(ticks) / 100, 0)
-  return { own: seconds(11, 13), all: seconds(11, 15) }
 }

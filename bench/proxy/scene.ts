@@ -1,14 +1,14 @@
 // A proxy and an API server in a network namespace of their own.
 
-import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Manifest } from '@kubewire/iptables-gen/cases'
 import { node } from '@kubewire/kube-model/testing'
 import { createMiniCluster } from '../../test/conformance/proxy/cluster.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
-import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { createNetns, type Netns } from '../../test/harness/netns.ts'
 import type { RunningProgram } from '../../test/harness/process.ts'
+import { imageCommand } from '../image-command.ts'
+import { cpuMs } from '../process-usage.ts'
 
 export type ProxyProgram = 'kube-proxy' | 'kube-proxy-ts'
 
@@ -34,16 +34,13 @@ export async function startProxyScene(
   await put(node('edge-1', ['192.0.2.11']), ...objects)
   const common = `--kubeconfig=${cluster.kubeconfig} --kube-api-content-type=application/json --hostname-override=edge-1
     --conntrack-max-per-core=0 --iptables-min-sync-period=1ms`.split(/\s+/)
-  const [command = '', ...args] =
-    program === 'kube-proxy'
-      ? [originalBinary(program)]
-      : [process.execPath, '--max-semi-space-size=4', await bundleDaemon(program)]
+  const [command = '', ...args] = program === 'kube-proxy' ? [originalBinary(program)] : imageCommand(program)
   const proxy = netns.start({ program: command, args: [...args, ...common, ...flags] })
   return {
     netns,
     proxy,
     put,
-    cpuMs: () => cpuMsOf(proxy.pid),
+    cpuMs: () => cpuMs(proxy.pid),
     async syncs() {
       const { stdout } = await netns.run('curl', ['-s', '127.0.0.1:10249/metrics'])
       const value = (suffix: string): number =>
@@ -68,12 +65,3 @@ export async function until(isDone: () => Promise<boolean>): Promise<void> {
 }
 
 // Fields 14 to 17 of proc(5) stat are in ticks of 10 ms, and count only children that have ended.
-function cpuMsOf(pid: number): number {
-  try {
-    const ticks = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ').slice(11, 15) ?? []
-    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []
-    return [...ticks.map((one) => Number(one) * 10), ...children.map(Number).map(cpuMsOf)].reduce((a, b) => a + b, 0)
-  } catch {
-    return 0
-  }
-}

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { runTimeMs, sumOverTree } from '../../../bench/ingress/peer-measures.ts'
+import { cpuMs, ownCpuMs } from '../../../bench/process-usage.ts'
 import { startProgram } from '../../harness/process.ts'
 import { settle } from './isolation.ts'
 import { get, startLab, until } from './lab.ts'
@@ -21,10 +21,16 @@ const host = 'chat.victim.test'
 const chat = (annotations = {}) => ingress('victim', 'chat', annotations, { service: 'echo' })
 const rows = {}
 
+async function open(path: string) {
+  const session = await webSocket(host, { path })
+  if (typeof session === 'number')
+    throw new Error(`the handshake for ${path} got status ${session}: ${lab.controller.output().slice(-1000)}`)
+  return session
+}
+
 async function openMany() {
   const all = []
-  while (all.length < 10_000)
-    all.push(...(await Promise.all(times(100, (at) => webSocket(host, { path: `/room/${all.length + at}` })))))
+  while (all.length < 10_000) all.push(...(await Promise.all(times(100, (at) => open(`/room/${all.length + at}`)))))
   return all
 }
 
@@ -32,7 +38,7 @@ async function measure(name: string) {
   await lab.synced()
   await sleep(15_000)
   const { pid } = lab.controller
-  const read = () => [runTimeMs(pid), sumOverTree(pid, runTimeMs) - runTimeMs(pid), performance.now()]
+  const read = () => [ownCpuMs(pid), cpuMs(pid) - ownCpuMs(pid), performance.now()]
   const before = read()
   await sleep(30_000)
   const [controller, nginx, ms] = read().map((value, at) => value - before[at])
