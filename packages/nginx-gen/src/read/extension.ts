@@ -123,21 +123,24 @@ export function createExtension(defaultExport: unknown): Extension {
   if (typeof defaultExport !== 'function') throw new Error('expected a function of the kit as the default export')
   const extension: unknown = defaultExport(extensionKit)
   if (typeof extension !== 'object' || extension === null) throw new Error('expected an object from the default export')
-  const { families: own = [], transform } = extension as { readonly families?: unknown; readonly transform?: unknown }
-  if (!Array.isArray(own)) throw new Error('expected a list of families')
+  const { families: addedFamilies = [], transform } = extension as {
+    readonly families?: unknown
+    readonly transform?: unknown
+  }
+  if (!Array.isArray(addedFamilies)) throw new Error('expected a list of families')
   if (transform !== undefined && typeof transform !== 'function') throw new Error('expected a function as transform')
-  const taken = new Set(families.flatMap((family) => [family.name, ...namesOf(family)]))
-  for (const family of own as readonly Family<unknown>[]) {
+  const taken = new Set(families.flatMap((family) => [family.name, ...annotationNames(family)]))
+  for (const family of addedFamilies as readonly Family<unknown>[]) {
     if (typeof family?.name !== 'string' || !Array.isArray(family.annotations) || typeof family.resolve !== 'function')
       throw new Error('expected families with name, annotations and resolve')
-    for (const name of [family.name, ...namesOf(family)]) {
+    for (const name of [family.name, ...annotationNames(family)]) {
       if (taken.has(name)) throw new Error(`the family or annotation ${name} exists already`)
     }
-    for (const name of [family.name, ...namesOf(family)]) taken.add(name)
+    for (const name of [family.name, ...annotationNames(family)]) taken.add(name)
   }
   return extension as Extension
 }
 
-function namesOf(family: Family<unknown>): readonly string[] {
+function annotationNames(family: Family<unknown>): readonly string[] {
   return family.annotations.flatMap(({ names }) => names.filter((name) => name !== family.name))
 }

@@ -89,13 +89,17 @@ export function checkAddress(
 ): 'allowed' | 'denied' | 'unlisted' {
   // nginx treats an IPv4-mapped address as IPv4 only if it has an IPv4 rule, such as the `deny all` after an allow
   // list.
-  const staysIpv6 = address.includes(':') && allowed.length === 0 && !hasIpv4(blocked) && !hasIpv4(denied)
+  const hasIpv4Rule = allowed.length > 0 || hasIpv4(blocked) || hasIpv4(denied)
+  const staysIpv6 = address.includes(':') && !hasIpv4Rule
   const parsed = parseIp(unmapped(address))
-  const ip = parsed?.family === 4 && staysIpv6 ? ipOf(6, 0xffff_0000_0000n | parsed.value) : parsed
+  const ip = parsed?.family === 4 && staysIpv6 ? ipOf(6, ipv4MappedPrefix | parsed.value) : parsed
   if (isListed(blocked, ip) || isListed(denied, ip)) return 'denied'
   if (allowed.length === 0) return 'unlisted'
   return isListed(allowed, ip) ? 'allowed' : 'denied'
 }
+
+/** `::ffff:0:0` as a number. */
+const ipv4MappedPrefix = 0xffff_0000_0000n
 
 /** Converts an IPv4-mapped address (`::ffff:10.0.0.1`) to IPv4. Returns other addresses unchanged. */
 export function unmapped(address: string): string {
@@ -107,7 +111,11 @@ const hasIpv4 = oncePerObject((ranges: readonly string[]) => ranges.some((range)
 function isListed(ranges: readonly string[], ip: Ip | undefined): boolean {
   if (ip === undefined || ranges.length === 0) return false
   const bySize = indexRanges(ranges)
-  return [...bySize].some(([size, starts]) => starts.has(`${ip.family} ${ip.value - (ip.value % size)}`))
+  for (const [size, firstAddresses] of bySize) {
+    const first = ip.value - (ip.value % size)
+    if (firstAddresses.has(`${ip.family} ${first}`)) return true
+  }
+  return false
 }
 
 /**
@@ -125,7 +133,10 @@ const indexRanges = oncePerObject((ranges: readonly string[]): ReadonlyMap<bigin
 
 /** Parses CIDRs and single addresses (as /32 or /128). Skips invalid entries. */
 export const parseRanges: (ranges: readonly string[]) => readonly Cidr[] = oncePerObject((ranges: readonly string[]) =>
-  ranges.flatMap(
-    (text) => parseCidrSloppy(text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`) ?? [],
-  ),
+  ranges.map((range) => parseCidrSloppy(withPrefixLength(range))).filter((cidr) => cidr !== undefined),
 )
+
+function withPrefixLength(range: string): string {
+  if (range.includes('/')) return range
+  return range.includes(':') ? `${range}/128` : `${range}/32`
+}

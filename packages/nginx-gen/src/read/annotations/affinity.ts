@@ -197,7 +197,7 @@ export const affinity: BuiltInFamily<AffinitySettings> = {
       cookieName: read(sessionCookieName) ?? 'INGRESSCOOKIE',
       path: read(sessionCookiePath),
       domain: read(sessionCookieDomain),
-      sameSite: spelledSameSite(read(sessionCookieSameSite)),
+      sameSite: exactSameSite(read(sessionCookieSameSite)),
       conditionalSameSiteNone: read(conditionalSameSiteNone) ?? false,
       secure: read(sessionCookieSecure) || undefined,
       expiresSeconds: read(sessionCookieExpires),
@@ -211,6 +211,6 @@ export const affinity: BuiltInFamily<AffinitySettings> = {
  * COMPAT: the annotation is valid in any letter case, but only these exact spellings reach the cookie
  * (lua-resty-cookie, bake).
  */
-function spelledSameSite(text: string | undefined): string | undefined {
+function exactSameSite(text: string | undefined): string | undefined {
   return text === 'None' || text === 'Lax' || text === 'Strict' ? text : undefined
 }

@@ -40,11 +40,12 @@ export function perRoutePrefix(name: `route_${string}`, text: string): Argument 
 }
 
 /**
- * Hashes directives, ignoring the text that is stored in the routing table. Such text has a `carrier`, as from
- * `perRoutePrefix`.
+ * Hashes directives, ignoring the text that is stored in the routing table. `perRoute` marks such text with a
+ * `carrier`, the variable through which Lua supplies it.
  */
 export function hashOfClassPart(nodes: readonly ConfigNode[]): string {
-  return hashText(
-    JSON.stringify(nodes.map((node) => replaceTexts(node, (one) => (one.carrier ? { ...one, text: '' } : one)))),
+  const blanked = nodes.map((node) =>
+    replaceTexts(node, (argument) => (argument.carrier ? { ...argument, text: '' } : argument)),
   )
+  return hashText(JSON.stringify(blanked))
 }

@@ -106,12 +106,13 @@ export function readAuthKeepalive(
   }
   if (value.connections <= 0) return undefined
   const endpoint = endpointOf(url)
-  const obstacle = whyNoKeepalive(value, endpoint, context)
-  if (endpoint === undefined || obstacle !== undefined) {
-    context.warn(connections, obstacle ?? 'the URL names no host', 'each auth subrequest opens a new connection')
+  const reason = whyNoKeepalive(value, endpoint, context)
+  if (endpoint === undefined || reason !== undefined) {
+    context.warn(connections, reason ?? 'the URL names no host', 'each auth subrequest opens a new connection')
     return undefined
   }
-  const identity = [context.key, /^[^:]*/.exec(url)?.[0], endpoint, value]
+  const [scheme] = url.split(':')
+  const identity = [context.key, scheme, endpoint, value]
   return {
     ...value,
     endpoint,

@@ -133,22 +133,18 @@ export const upstreaming: BuiltInFamily<UpstreamSettings> = {
     if (paramsConfigMap === undefined)
       context.deny(fastcgiParamsConfigMap, missingObject('ConfigMap', name, { namespace, name }))
     const entries = entriesWithCaptures(paramsConfigMap?.data ?? {}, context)
-    const isGood = entries.every(([key, value]) => parameterName.test(key) && isParameter(value))
-    if (!isGood)
+    const areValid = entries.every(([key, value]) => parameterName.test(key) && isParameter(value))
+    if (!areValid)
       context.refuse(
         fastcgiParamsConfigMap,
         'the ConfigMap holds a name or value that is not a valid FastCGI parameter',
       )
-    const isSent = isGood && protocol === 'FCGI'
+    const isSent = areValid && protocol === 'FCGI'
     return { ...base, fastcgiParams: isSent ? entries.sort(([a], [b]) => (a < b ? -1 : 1)) : [] }
   },
   render: (value, { location, options }) => {
-    const placed: Placed[] = [
-      at(
-        'pass',
-        ...renderPass(value, location.route.backend, hasLua(options) ? 'upstream_balancer' : '$proxy_upstream_name'),
-      ),
-    ]
+    const upstream = hasLua(options) ? 'upstream_balancer' : '$proxy_upstream_name'
+    const placed: Placed[] = [at('pass', ...renderPass(value, location.route.backend, upstream))]
     if (value.host !== undefined) placed.push(requestHeader('Host', perRoute('route_vhost', interpolated(value.host))))
     if (value.connection !== undefined) placed.push(requestHeader('Connection', interpolated(value.connection)))
     return placed

@@ -61,6 +61,8 @@ const hashSubset = defineAnnotation({
   tier: 3,
 })
 
+const defaultSubsetSize = 3
+
 const hashSubsetSize = defineAnnotation({
   names: ['upstream-hash-by-subset-size'],
   access: 'harmless',
@@ -100,18 +102,16 @@ export const balancing: BuiltInFamily<BalancingSettings> = {
     const key = hasLua(context.options)
       ? read(upstreamHashBy)
       : withKnownVariables(upstreamHashBy, read(upstreamHashBy), context)
-    const size = read(hashSubsetSize) ?? 3
-    const usesSubset = read(hashSubset) ?? false
+    const givenSize = read(hashSubsetSize) ?? defaultSubsetSize
+    const size = givenSize > 0 ? givenSize : defaultSubsetSize
+    const subsetSize = read(hashSubset) ? size : undefined
     const algorithm = read(loadBalance) ?? settings['load-balance']
+    const kind = algorithm === 'ewma' ? 'ewma' : 'round-robin'
+    // COMPAT: a blank or invalid value means false, regardless of the ConfigMap (serviceupstream, Parse).
+    const isAnnotated = context.has(serviceUpstream) || context.isBlank(serviceUpstream)
     return {
-      balancing:
-        key !== undefined
-          ? { kind: 'hash', key, subsetSize: usesSubset ? (size <= 0 ? 3 : size) : undefined }
-          : { kind: algorithm === 'ewma' ? 'ewma' : 'round-robin' },
-      // COMPAT: a blank or invalid value means false, regardless of the ConfigMap (serviceupstream, Parse).
-      usesClusterIp:
-        read(serviceUpstream) ??
-        (context.has(serviceUpstream) || context.isBlank(serviceUpstream) ? false : settings['service-upstream']),
+      balancing: key === undefined ? { kind } : { kind: 'hash', key, subsetSize },
+      usesClusterIp: read(serviceUpstream) ?? (isAnnotated ? false : settings['service-upstream']),
     }
   },
 }

@@ -8,15 +8,7 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { directive, literal, word } from '../../language/syntax/node.ts'
 import { basicWithSpace, objectName, oneOf } from '../../language/values/values.ts'
 import { budgets } from '../flags/budgets.ts'
-import {
-  at,
-  defineAnnotation,
-  type Placed,
-  perRoute,
-  type ResolveContext,
-  referenceOf,
-  requestHeader,
-} from '../model/annotation.ts'
+import { at, defineAnnotation, perRoute, type ResolveContext, referenceOf, requestHeader } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { isTooCostly } from './password-cost.ts'
 import { foreignObject, missingObject } from './reference-errors.ts'
@@ -115,14 +107,13 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
       return undefined
     }
     const content = readPasswordFile(name, layout, context)
-    return content === undefined
-      ? undefined
-      : { realm, file: context.addFile('passwd', withoutCostlyHashes(content, context)) }
+    if (content === undefined) return undefined
+    return { realm, file: context.addFile('passwd', withoutCostlyHashes(content, context)) }
   },
   render: (value, { location, settings, filePath }) => {
     const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
     if (value === undefined || (isExempt && !value.isMandatory)) return []
-    const placed: Placed[] = [
+    return [
       at(
         'auth',
         directive('auth_basic', perRoute('route_realm', literal(value.realm))),
@@ -131,7 +122,6 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
       // An empty value removes the header, so that the backend does not see the password.
       requestHeader('Authorization', word('')),
     ]
-    return placed
   },
 }
 
@@ -179,8 +169,8 @@ function readPasswordFile(name: string, type: 'auth-file' | 'auth-map', context:
   }
   const lines = Object.entries(secret.data ?? {}).map(([user, hash]) => [user, decodeBase64(hash)?.trimEnd()] as const)
   // A line break in a value would add further users to the file.
-  const isGood = lines.every(([user, hash]) => !/[:\s]/.test(user) && hash !== undefined && !/[\r\n\0]/.test(hash))
-  if (!isGood) {
+  const areValid = lines.every(([user, hash]) => !/[:\s]/.test(user) && hash !== undefined && !/[\r\n\0]/.test(hash))
+  if (!areValid) {
     context.deny(authSecret, `Secret ${name} holds a user or password that spans lines`)
     return undefined
   }

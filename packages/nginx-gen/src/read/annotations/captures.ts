@@ -14,9 +14,9 @@ import type { ResolveContext } from '../model/annotation.ts'
  */
 export function captureNames({ spec, metadata }: Ingress, prefix: string): ReadonlySet<string> {
   const paths = (spec?.rules ?? []).flatMap(({ http }) => (http?.paths ?? []).map(({ path }) => path ?? ''))
-  const texts = Object.entries(metadata?.annotations ?? {}).flatMap(([key, text]) =>
-    key.startsWith(`${prefix}/`) && !key.endsWith('-snippet') ? text : [],
-  )
+  const texts = Object.entries(metadata?.annotations ?? {})
+    .filter(([key]) => key.startsWith(`${prefix}/`) && !key.endsWith('-snippet'))
+    .map(([, text]) => text)
   return new Set([...paths, ...texts].filter((text) => text.includes('(?')).flatMap(namedGroups))
 }
 
@@ -29,12 +29,12 @@ export function captureVariable(name: string): string {
  * Matches a name together with the syntax before it: a group definition, back reference, subroutine call, condition or
  * variable. This is a plain text search, so a regex comment or quoting cannot hide a definition.
  */
-const named = /(\(\?(?:P?<|'|P[=>]|&|\((?:R&|[<'])?)|\\[kg][<'{]|\$\{?|\bngx\.var\.)(\w+)/g
+const nameInContext = /(\(\?(?:P?<|'|P[=>]|&|\((?:R&|[<'])?)|\\[kg][<'{]|\$\{?|\bngx\.var\.)(\w+)/g
 
 /** Replaces the definitions of, and references to, the groups in `names` with their generated names. */
 export function withCaptureVariables(text: string, names: ReadonlySet<string>): string {
   if (names.size === 0) return text
-  return text.replaceAll(named, (whole, before: string, name: string) =>
+  return text.replaceAll(nameInContext, (whole, before: string, name: string) =>
     names.has(name.toLowerCase()) ? before + captureVariable(name) : whole,
   )
 }

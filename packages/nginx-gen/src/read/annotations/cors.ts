@@ -58,7 +58,8 @@ const enableCors = defineAnnotation({
   tier: 1,
 })
 
-const origin = /^(?:\*|null|(?:[a-z][a-z0-9+.-]*:\/\/)(?:\*\.)?[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)*(?::[0-9]{1,5})?)$/i
+const validOrigin =
+  /^(?:\*|null|(?:[a-z][a-z0-9+.-]*:\/\/)(?:\*\.)?[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)*(?::[0-9]{1,5})?)$/i
 
 const corsAllowOrigin = defineAnnotation({
   names: ['cors-allow-origin'],
@@ -164,7 +165,8 @@ export const cors: BuiltInFamily<Cors | undefined> = {
   resolve: (read, context) => {
     if (!read(enableCors)) return undefined
     const items = read(corsAllowOrigin)
-    for (const item of items?.filter((one) => !origin.test(one)) ?? [])
+    const invalidItems = (items ?? []).filter((item) => !validOrigin.test(item))
+    for (const item of invalidItems)
       context.warn(
         corsAllowOrigin,
         `${quoteFound(item)} is not an origin such as https://example.org`,
@@ -179,10 +181,11 @@ export const cors: BuiltInFamily<Cors | undefined> = {
       maxAgeSeconds: read(corsMaxAge) ?? 1728000,
     }
   },
-  routeData: (value, { hasRouteData }) =>
-    hasRouteData && typeof value?.origins === 'object' && value.origins.length > 0
-      ? { origins: originsPattern(value.origins) }
-      : undefined,
+  routeData: (value, { hasRouteData }) => {
+    if (!hasRouteData || value === undefined) return undefined
+    const { origins } = value
+    return origins === '*' || origins.length === 0 ? undefined : { origins: originsPattern(origins) }
+  },
   render: (value, context) => {
     if (value === undefined) return []
     const { location, http } = renderCors(value, context)
@@ -204,18 +207,18 @@ export function renderCors(
     return { location: [renderPreflight(['$request_method', '=', 'OPTIONS'], headers), ...headers], http: [] }
   }
   if (value.origins.length === 0) return { location: [], http: [] }
-  const isAllowed = originVariable(value.origins, context)
+  const allowedVariable = originVariable(value.origins, context)
   // nginx's `if` cannot combine conditions, so a second variable is 1 for an OPTIONS request from an allowed origin.
-  const isPreflight = isAllowed.replace('cors', 'cors_preflight')
+  const preflightVariable = allowedVariable.replace('cors', 'cors_preflight')
   const headers = renderHeaders(value, context)
   const entries = context.hasRouteData ? [] : [directive(`~*${originsPattern(value.origins)}`, '1')]
   return {
-    location: [renderPreflight([isPreflight], headers), block('if', [isAllowed], headers)],
+    location: [renderPreflight([preflightVariable], headers), block('if', [allowedVariable], headers)],
     http: [
-      block('map', ['$http_origin', isAllowed], [directive('default', literal('')), ...entries]),
+      block('map', ['$http_origin', allowedVariable], [directive('default', literal('')), ...entries]),
       block(
         'map',
-        [interpolated(`$request_method${isAllowed}`), isPreflight],
+        [interpolated(`$request_method${allowedVariable}`), preflightVariable],
         [directive('default', literal('')), directive('OPTIONS1', '1')],
       ),
     ],
@@ -275,8 +278,8 @@ function renderHeaders(policy: Cors, { hasRouteData }: RenderContext): readonly 
 
 function originsOf(items: readonly string[] | undefined, isGiven: boolean): readonly string[] | '*' {
   if (!isGiven) return '*'
-  const good = (items ?? []).filter((item) => origin.test(item))
-  return good.includes('*') ? '*' : good
+  const valid = (items ?? []).filter((item) => validOrigin.test(item))
+  return valid.includes('*') ? '*' : valid
 }
 
 /**
@@ -285,10 +288,13 @@ function originsOf(items: readonly string[] | undefined, isGiven: boolean): read
  */
 function renderCorsVariables({ origins }: Cors, context: RenderContext): readonly ConfigNode[] {
   const { location, settings } = context
-  const text = `${featureOf(location.features, snippets).location} ${settings['location-snippet']}`
-  const origin = origins === '*' && text.includes('$http_origin') ? [directive('set', '$http_origin', '*')] : []
-  if (!/\$\{?cors\b/.test(text)) return origin
+  const snippetText = `${featureOf(location.features, snippets).location} ${settings['location-snippet']}`
+  const overwritesOrigin = origins === '*' && snippetText.includes('$http_origin')
+  const setOrigin = overwritesOrigin ? [directive('set', '$http_origin', '*')] : []
+  const readsCorsVariable = /\$\{?cors\b/.test(snippetText)
+  if (!readsCorsVariable) return setOrigin
   if (origins.length === 0) return [directive('set', '$cors', literal(''))]
-  const allowed = directive('set', '$cors', 'true')
-  return [...origin, origins === '*' ? allowed : block('if', [originVariable(origins, context)], [allowed])]
+  const setCors = directive('set', '$cors', 'true')
+  if (origins === '*') return [...setOrigin, setCors]
+  return [block('if', [originVariable(origins, context)], [setCors])]
 }

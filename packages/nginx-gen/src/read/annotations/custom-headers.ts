@@ -51,26 +51,26 @@ export const customHeaders: BuiltInFamily<readonly (readonly [name: string, valu
     }
     const entries = Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1))
     const allowed = context.settings['global-allowed-response-headers']
-    const bad = entries.find(
-      ([header, value]) =>
-        !isHeaderName(header) || !allowed.includes(header) || !/^[\x20-\x7e]+$/.test(value) || value.length > 3000,
-    )
-    if (bad === undefined) return entries
+    const invalid = entries.find(([header, value]) => !allowed.includes(header) || !isValidHeader(header, value))
+    if (invalid === undefined) return entries
+    const [header] = invalid
     context.deny(customHeadersAnnotation, {
-      message: `the header ${JSON.stringify(bad[0])} is not allowed or not a header`,
-      ...(!allowed.includes(bad[0]) && { needsSetting: 'global-allowed-response-headers' }),
+      message: `the header ${JSON.stringify(header)} is not allowed or not a header`,
+      ...(!allowed.includes(header) && { needsSetting: 'global-allowed-response-headers' }),
     })
     return []
   },
-  render: (headers) =>
-    headers.length === 0
-      ? []
-      : [
-          at(
-            'response',
-            ...headers.map(([name, value]) =>
-              directive('more_set_headers', list('', literal(name), literal(': '), literal(value))),
-            ),
-          ),
-        ],
+  render: (headers) => {
+    const directives = headers.map(([name, value]) =>
+      directive('more_set_headers', list('', literal(name), literal(': '), literal(value))),
+    )
+    return directives.length === 0 ? [] : [at('response', ...directives)]
+  },
+}
+
+const printableAscii = /^[\x20-\x7e]+$/
+const maxValueLength = 3000
+
+function isValidHeader(name: string, value: string): boolean {
+  return isHeaderName(name) && printableAscii.test(value) && value.length <= maxValueLength
 }

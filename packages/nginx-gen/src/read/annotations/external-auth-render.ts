@@ -84,15 +84,16 @@ function isUrlInRouteData(
   { url, keepalive, snippet }: ExternalAuth,
   { hasRouteData = false, settings }: RenderContext,
 ): boolean {
-  const isPlain = keepalive === undefined && snippet === undefined && url !== settings['global-auth-url']
-  return hasRouteData && isPlain && /^https?:\/\/[^/$]+\//i.test(withPath(url))
+  if (!hasRouteData || url === settings['global-auth-url']) return false
+  if (keepalive !== undefined || snippet !== undefined) return false
+  return /^https?:\/\/[^/$]+\//i.test(withPath(url))
 }
 
 /**
  * Returns `text` as an argument. If the auth URL is in the routing table, the text before the first variable goes there
  * too.
  */
-function textOf(name: string, text: string, value: ExternalAuth, context: RenderContext): Argument {
+function argumentOf(name: string, text: string, value: ExternalAuth, context: RenderContext): Argument {
   return isUrlInRouteData(value, context) ? perRoutePrefix(`route_auth_${name}`, text) : interpolated(text)
 }
 
@@ -103,10 +104,11 @@ function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
   return {
     use: 'auth',
     url,
-    host: textOf('host', host, value, context),
+    host: argumentOf('host', host, value, context),
     headers: [host, requestRedirect, ...setHeaders.map(([, text]) => text)],
     // A trusted URL skips the destination check. The global URL comes from the administrator. The endpoints of a
-    // keepalive upstream are already checked. The author of a snippet counts as an administrator.
+    // keepalive upstream are already checked. A snippet may set its own `resolver` or `proxy_ssl_name`, because its
+    // author counts as an administrator.
     isTrusted: isGlobal || keepalive !== undefined || /\b(?:resolver|proxy_ssl_name)\s/.test(snippet),
   }
 }
@@ -145,12 +147,12 @@ function cachePath(tempDir: string): ConfigNode {
  */
 function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirect: boolean): readonly ConfigNode[] {
   const { settings, location, server } = context
-  const transport = featureOf(location.features, proxy)
-  const buffers = { ...transport, ...(value.cacheKey === undefined ? {} : { buffering: 'on' as const }) }
+  const proxySettings = featureOf(location.features, proxy)
+  const buffers = { ...proxySettings, ...(value.cacheKey === undefined ? {} : { buffering: 'on' as const }) }
   const certificate = server.clientAuth?.kind === 'verify' ? server.clientAuth : undefined
   // A backend can enter any location with X-Accel-Redirect. So checked and unchecked URLs are kept in different
   // variables. Otherwise a location that skips the destination check could be used to fetch a URL that needs it.
-  const target = textOf(isDirect ? 'direct_url' : 'url', withPath(value.url), value, context)
+  const target = argumentOf(isDirect ? 'direct_url' : 'url', withPath(value.url), value, context)
   const header = (name: string, text: string): ConfigNode =>
     directive('proxy_set_header', name, text === '' ? literal('') : word(text))
   return [
@@ -173,7 +175,7 @@ function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirec
           header('X-Original-URI', '$request_uri'),
           header('X-Scheme', '$pass_access_scheme'),
         ]),
-    directive('proxy_set_header', 'Host', textOf('host', value.host, value, context)),
+    directive('proxy_set_header', 'Host', argumentOf('host', value.host, value, context)),
     directive('proxy_set_header', 'X-Original-URL', interpolated('$scheme://$http_host$request_uri')),
     header('X-Original-Method', '$request_method'),
     directive('proxy_set_header', 'X-Sent-From', literal('nginx-ingress-controller')),
@@ -187,21 +189,22 @@ function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirec
     ...(certificate?.passCertificate ? [header('ssl-client-cert', '$ssl_client_escaped_cert')] : []),
     ...(certificate === undefined ? [] : certificateHeaders.map(([name, text]) => header(name, text))),
     ...value.setHeaders.map(([name, text]) => directive('proxy_set_header', literal(name), interpolated(text))),
-    ...renderBody(transport),
+    ...renderBody(proxySettings),
     ...renderBuffers(buffers),
-    directive('proxy_request_buffering', transport.requestBuffering),
-    ...(value.keepalive === undefined ? [directive('proxy_http_version', transport.httpVersion)] : []),
+    directive('proxy_request_buffering', proxySettings.requestBuffering),
+    ...(value.keepalive === undefined ? [directive('proxy_http_version', proxySettings.httpVersion)] : []),
     directive('proxy_ssl_server_name', 'on'),
-    ...([value.url, value.requestRedirect, value.cacheKey, value.snippet, ...value.setHeaders]
-      .join()
-      .includes('escaped_request_uri')
-      ? [escapedRequestUri(context)]
-      : []),
+    ...(readsEscapedRequestUri(value) ? [escapedRequestUri(context)] : []),
     ...(value.snippet === undefined ? [] : [snippetNode(value.snippet)]),
     ...(value.keepalive === undefined
       ? [directive('set', '$auth_target', target)]
       : renderKeepaliveTarget(value.keepalive, value.url)),
   ]
+}
+
+function readsEscapedRequestUri({ url, requestRedirect, cacheKey, snippet, setHeaders }: ExternalAuth): boolean {
+  const texts = [url, requestRedirect, cacheKey, snippet, ...setHeaders.flat()]
+  return texts.some((text) => text?.includes('escaped_request_uri'))
 }
 
 const certificateHeaders: readonly (readonly [string, string])[] = [
@@ -228,7 +231,7 @@ function renderCache(value: ExternalAuth, context: RenderContext): readonly Conf
     directive('proxy_cache', cacheZone),
     directive(
       'proxy_cache_key',
-      textOf('cache', `${urlHash}$server_name$uri\${location_path}${value.cacheKey}`, value, context),
+      argumentOf('cache', `${urlHash}$server_name$uri\${location_path}${value.cacheKey}`, value, context),
     ),
     ...value.cacheDurations.map((item) => directive('proxy_cache_valid', ...item.split(' ').map(literal))),
   ]
@@ -246,7 +249,7 @@ function renderSignin(value: ExternalAuth, context: RenderContext): readonly Pla
     directive(
       'return',
       302,
-      textOf('signin', signinUrl(value.signin ?? '', value.signinRedirectParam), value, context),
+      argumentOf('signin', signinUrl(value.signin ?? '', value.signinRedirectParam), value, context),
     ),
   ]
   // A location with an `error_page` inherits none, so the global ones are repeated unless the Ingress has its own.
@@ -269,7 +272,8 @@ function renderSignin(value: ExternalAuth, context: RenderContext): readonly Pla
 function signinUrl(signin: string, parameter: string): string {
   const query = /\?(.*)$/.exec(signin)?.[1] ?? ''
   // COMPAT: a parameter without a value counts as absent (template.go buildAuthSignURL).
-  const names = query.split('&').flatMap((pair) => (/=./.test(pair) ? [pair.split('=')[0]] : []))
+  const pairsWithValue = query.split('&').filter((pair) => /=./.test(pair))
+  const names = pairsWithValue.map((pair) => pair.split('=')[0])
   const redirectParameter = `${parameter}=$pass_access_scheme://$http_host$escaped_request_uri`
   if (query === '') return `${signin.replace(/\?$/, '')}?${redirectParameter}`
   return names.includes(parameter) ? signin : `${signin}&${redirectParameter}`

@@ -41,7 +41,7 @@ import { isUserVariable, unknownVariable, withKnownVariables } from './variables
 // `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
 // simulate that. read/model/annotation.ts describes the other fields.
 const common = { group: 'access', scope: 'location' } as const
-const asFilter =
+const gatewayFilters =
   "HTTPRoute: an ExtensionRef of ingress-ts, the ExternalAuth filter (experimental), or the Gateway's parametersRef"
 
 const authUrl = defineAnnotation({
@@ -55,7 +55,7 @@ const authUrl = defineAnnotation({
   fallback: 'no external authentication',
   summary: 'URL of the auth subrequest: 2xx allows the request, 401 and 403 deny it',
   tier: 1,
-  gatewayApi: asFilter,
+  gatewayApi: gatewayFilters,
 })
 const authMethod = defineAnnotation({
   ...common,
@@ -140,7 +140,7 @@ const authResponseHeaders = defineAnnotation({
   fallback: 'none',
   summary: 'headers copied from the auth response to the backend request',
   tier: 1,
-  gatewayApi: asFilter,
+  gatewayApi: gatewayFilters,
 })
 const authProxySetHeaders = defineAnnotation({
   ...common,
@@ -222,8 +222,8 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
     if (target === undefined) return isGlobal ? globalAuth(context.settings) : undefined
     const host = hostOfUrl(target)
     if (host === undefined) context.deny(authUrl, `expected an http or https URL, got ${JSON.stringify(target)}`)
-    // The administrator already trusts `global-auth-url`, so an Ingress may use the same URL without the destination
-    // check.
+    // The administrator already trusts `global-auth-url`, so an Ingress may use the same URL even if its address would
+    // be forbidden, such as a loopback address.
     const forbidden =
       target === context.settings['global-auth-url'] ? undefined : whyForbiddenUrl(target, 'auth', context.options)
     if (forbidden !== undefined) context.deny(authUrl, forbidden)
@@ -290,8 +290,8 @@ function parseDurations(text: string): readonly string[] | undefined {
     .split(',')
     .map((item) => item.trim().replaceAll(/ +/g, ' '))
     .filter((item) => item !== '')
-  const isGood = items.every((item) => /^(?:any |(?:[1-5][0-9]{2} )*)[0-9]{1,9}(?:ms|s|m|h|d|w|M|y)$/.test(item))
-  return isGood && items.length > 0 ? items : undefined
+  const areValid = items.every((item) => /^(?:any |(?:[1-5][0-9]{2} )*)[0-9]{1,9}(?:ms|s|m|h|d|w|M|y)$/.test(item))
+  return areValid && items.length > 0 ? items : undefined
 }
 
 /** Reads the headers for the auth subrequest from a ConfigMap. On any error, denies the Ingress's paths. */
@@ -309,15 +309,19 @@ function readHeaders(name: string | undefined, context: ResolveContext): readonl
   const data = context.snapshot.configMaps.get(reference.name, reference.namespace)?.data
   if (data === undefined) return deny(missingObject('ConfigMap', name, reference))
   const entries = entriesWithCaptures(data, context).sort(([a], [b]) => (a < b ? -1 : 1))
-  const bad = entries.find(
-    ([header, value]) =>
-      !isHeaderName(header) ||
-      hopsHeader.test(header) ||
-      value.length > 3000 ||
-      /[\u0000-\u001f\u007f\u2028\u2029]/.test(value) ||
-      unknownVariable(value, (name) => isUserVariable(name, context)) !== undefined,
-  )
-  return bad === undefined ? entries : deny(`the entry ${JSON.stringify(bad[0])} is not a valid header`)
+  const invalid = entries.find(([header, value]) => !isValidHeader(header, value, context))
+  if (invalid === undefined) return entries
+  const [header] = invalid
+  return deny(`the entry ${JSON.stringify(header)} is not a valid header`)
+}
+
+const maxValueLength = 3000
+const controlCharacter = /[\u0000-\u001f\u007f\u2028\u2029]/
+
+function isValidHeader(name: string, value: string, context: ResolveContext): boolean {
+  if (!isHeaderName(name) || hopsHeader.test(name)) return false
+  if (value.length > maxValueLength || controlCharacter.test(value)) return false
+  return unknownVariable(value, (variable) => isUserVariable(variable, context)) === undefined
 }
 
 /**

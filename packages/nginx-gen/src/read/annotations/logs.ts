@@ -55,11 +55,11 @@ export const logs: BuiltInFamily<Logs> = {
   resolve: (read) => ({ access: read(enableAccessLog) ?? true, rewrite: read(enableRewriteLog) ?? false }),
   render: (value, { location, settings }) => {
     const isBuiltIn = location.route.ingress === undefined && location.route.backend === defaultBackendName
-    const access = value.access && (!isBuiltIn || settings['enable-access-log-for-default-backend'])
+    const logsAccess = value.access && (!isBuiltIn || settings['enable-access-log-for-default-backend'])
     return [
       at(
         'logs',
-        ...(access ? [] : [directive('access_log', 'off')]),
+        ...(logsAccess ? [] : [directive('access_log', 'off')]),
         ...(value.rewrite ? [directive('rewrite_log', 'on')] : []),
       ),
     ]

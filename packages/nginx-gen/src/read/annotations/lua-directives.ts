@@ -123,7 +123,8 @@ export function luaCertificate(isStapled: boolean): ConfigNode {
  * endpoints, and chooses between the main backend and the canary.
  */
 export function luaRewrite(countsConnections = false): ConfigNode {
-  return lua('rewrite_by_lua_block', `kubewire.rewrite()${countsConnections ? '\nkubewire.limit_connections()' : ''}`)
+  const limitCall = countsConnections ? '\nkubewire.limit_connections()' : ''
+  return lua('rewrite_by_lua_block', `kubewire.rewrite()${limitCall}`)
 }
 
 /** Matches the request header in which lua/kubewire/hops.lua counts hops to detect loops. No annotation may set it. */
@@ -168,18 +169,18 @@ export function luaLog(): ConfigNode {
  * readiness and reads nginx's counters. Every request must carry the content of `control/token`, under nginx's prefix,
  * as a bearer token.
  *
- * @param more - further directives for the server
+ * @param extraDirectives - further directives for the server
  * @param controlSocket - the socket's path. nginx creates it with mode 0666, so its directory must be closed to other
  * users.
  */
-export function luaServer(controlSocket: string, more: readonly ConfigNode[] = []): ConfigNode {
+export function luaServer(controlSocket: string, extraDirectives: readonly ConfigNode[] = []): ConfigNode {
   return block(
     'server',
     [],
     [
       directive('listen', list('', 'unix:', literal(controlSocket))),
       directive('server_name', literal('')),
-      ...more,
+      ...extraDirectives,
       lua('rewrite_by_lua_block', 'kubewire.authenticate()'),
       directive('access_log', 'off'),
       // Overrides the global log level: at `debug`, nginx would log the header that contains the token.

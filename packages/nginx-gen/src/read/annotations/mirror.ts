@@ -77,7 +77,7 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
   protections: () => ({}),
   resolve: (read, context) => {
     const target = withKnownVariables(mirrorTarget, read(mirrorTarget), context)
-    const given = withKnownVariables(mirrorHost, read(mirrorHost), context)
+    const givenHost = withKnownVariables(mirrorHost, read(mirrorHost), context)
     const withBody = read(mirrorRequestBody) !== 'off'
     if (target === undefined) return undefined
     // A target on loopback, a link-local address or one of the controller's own ports is forbidden.
@@ -86,7 +86,7 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
       context.warn(mirrorTarget, forbidden, 'requests are not mirrored')
       return undefined
     }
-    return { target, host: given ?? hostOf(target), withBody }
+    return { target, host: givenHost ?? hostOf(target), withBody }
   },
   render: (value, context) => {
     if (value === undefined) return []

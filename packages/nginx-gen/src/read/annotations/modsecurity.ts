@@ -144,17 +144,16 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
 function renderLocation(value: Modsecurity, settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
   const files = modules.modsecurity
   const isOnForAll = settings['enable-modsecurity']
-  if (files === undefined || (!isOnForAll && value.isOn !== true)) return []
-  if (value.isOn === false) return [modsecurityOff()]
-  return [
-    ...(isOnForAll ? [] : [directive('modsecurity', 'on')]),
-    ...(value.rules === undefined ? [] : [directive('modsecurity_rules', literal(value.rules))]),
-    ...(value.transactionId === undefined
-      ? []
-      : [directive('modsecurity_transaction_id', interpolated(value.transactionId))]),
-    ...(isOnForAll || value.rules !== undefined ? [] : [directive('modsecurity_rules_file', literal(files.rules))]),
-    ...(settings['enable-owasp-modsecurity-crs'] || !value.usesCoreRules ? [] : renderCoreRules(files.coreRules)),
-  ]
+  if (files === undefined) return []
+  if (!(value.isOn ?? isOnForAll)) return isOnForAll ? [modsecurityOff()] : []
+  const { rules, transactionId, usesCoreRules } = value
+  const nodes: ConfigNode[] = []
+  if (!isOnForAll) nodes.push(directive('modsecurity', 'on'))
+  if (rules !== undefined) nodes.push(directive('modsecurity_rules', literal(rules)))
+  if (transactionId !== undefined) nodes.push(directive('modsecurity_transaction_id', interpolated(transactionId)))
+  if (!isOnForAll && rules === undefined) nodes.push(directive('modsecurity_rules_file', literal(files.rules)))
+  if (usesCoreRules && !settings['enable-owasp-modsecurity-crs']) nodes.push(...renderCoreRules(files.coreRules))
+  return nodes
 }
 
 /** Renders the ConfigMap's ModSecurity settings for the `http` block, from which all locations inherit them. */

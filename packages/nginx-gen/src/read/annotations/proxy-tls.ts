@@ -201,7 +201,7 @@ function readFiles(
       ? { message: `Secret ${name} has neither ca.crt nor tls.crt and tls.key` }
       : { ca, pair: undefined }
   }
-  if (!(context.options.keyMatches ?? keyMatches)(certificate, key))
-    return { message: `tls.key of Secret ${name} does not belong to tls.crt` }
+  const isMatchingPair = context.options.keyMatches ?? keyMatches
+  if (!isMatchingPair(certificate, key)) return { message: `tls.key of Secret ${name} does not belong to tls.crt` }
   return { ca, pair: `${certificate.trimEnd()}\n${key.trimEnd()}\n` }
 }

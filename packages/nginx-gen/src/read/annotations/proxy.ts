@@ -62,7 +62,7 @@ export interface ProxyAnnotations {
   readonly redirectTo: string
 }
 
-const conditions =
+const retryConditions =
   'error|timeout|invalid_header|http_500|http_502|http_503|http_504|http_403|http_404|http_429|non_idempotent|off'
 
 /**
@@ -103,7 +103,7 @@ const gatewayTimeout =
   'HTTPRoute: timeouts.backendRequest, a deadline for the whole request and not an idle timeout; or an ExtensionRef of ingress-ts'
 
 /** Marks an annotation that a Gateway API route can set through an ExtensionRef filter. */
-const byExtension = <T>(annotation: Annotation<T>): Annotation<T> => ({
+const withExtensionRef = <T>(annotation: Annotation<T>): Annotation<T> => ({
   ...annotation,
   gatewayApi: 'HTTPRoute: an ExtensionRef of ingress-ts',
 })
@@ -120,18 +120,18 @@ const readTimeout = defineAnnotation({
   ...proxyAnnotation('proxy-read-timeout', integer, 'seconds between two reads from the backend', 1),
   gatewayApi: gatewayTimeout,
 })
-const bodySize = byExtension(
+const bodySize = withExtensionRef(
   proxyAnnotation('proxy-body-size', bodySizeValue, 'largest request body; 0 is no limit', 1, 'Medium'),
 )
-const clientBodyBufferSize = byExtension({
+const clientBodyBufferSize = withExtensionRef({
   ...proxyAnnotation('client-body-buffer-size', memorySize, 'part of a request body that stays in memory', 2),
   invalid: 'refuse',
 })
-const buffering = byExtension(proxyAnnotation('proxy-buffering', onOff, 'buffers backend responses', 1))
-const buffersNumber = byExtension(
+const buffering = withExtensionRef(proxyAnnotation('proxy-buffering', onOff, 'buffers backend responses', 1))
+const buffersNumber = withExtensionRef(
   proxyAnnotation('proxy-buffers-number', integerFrom(2), 'number of buffers for a response', 2),
 )
-const bufferSize = byExtension(
+const bufferSize = withExtensionRef(
   proxyAnnotation(
     'proxy-buffer-size',
     memorySize,
@@ -151,7 +151,7 @@ const maxTempFileSize = proxyAnnotation(
   'largest temporary file of a response',
   2,
 )
-const requestBuffering = byExtension(
+const requestBuffering = withExtensionRef(
   proxyAnnotation('proxy-request-buffering', onOff, 'reads a request body before sending it', 1),
 )
 const httpVersion = proxyAnnotation('proxy-http-version', oneOf(['1.0', '1.1']), 'HTTP version to the backend', 2)
@@ -172,7 +172,7 @@ const cookiePath = proxyAnnotation(
 const nextUpstream = defineAnnotation({
   ...proxyAnnotation(
     'proxy-next-upstream',
-    textOf(new RegExp(`^(?:(?:${conditions}) ?)+$`), 'conditions of proxy_next_upstream'),
+    textOf(new RegExp(`^(?:(?:${retryConditions}) ?)+$`), 'conditions of proxy_next_upstream'),
     'when another endpoint is tried',
     2,
     'Medium',
@@ -293,12 +293,8 @@ function defaultTimeouts(
 function timeoutsAsData(value: ProxyAnnotations, context: RenderContext): RouteData | undefined {
   const timeoutSeconds = [value.connectTimeout, value.sendTimeout, value.readTimeout] as const
   const isDefaultTimeout = deepEqual(timeoutSeconds, Object.values(defaultTimeouts(context.settings)))
-  if (
-    isDefaultTimeout ||
-    timeoutSeconds.includes(0) ||
-    featureOf(context.location.features, upstreaming).protocol === 'FCGI'
-  )
-    return undefined
+  const isFastCgi = featureOf(context.location.features, upstreaming).protocol === 'FCGI'
+  if (isDefaultTimeout || timeoutSeconds.includes(0) || isFastCgi) return undefined
   return canUseRouteData(context, /^(?:proxy|grpc)_\w+_timeout$/) ? { timeoutSeconds } : undefined
 }
 
@@ -307,7 +303,9 @@ function timeoutsAsData(value: ProxyAnnotations, context: RenderContext): RouteD
  * block every later reload (ngx_http_upstream.c, merge of buffers).
  */
 function rejectInvalidBuffers(value: ProxyAnnotations, context: ResolveContext): void {
-  const bufferAnnotation = [buffersNumber, bufferSize, busyBuffersSize, maxTempFileSize].find((one) => context.has(one))
+  const bufferAnnotation = [buffersNumber, bufferSize, busyBuffersSize, maxTempFileSize].find((annotation) =>
+    context.has(annotation),
+  )
   if (bufferAnnotation === undefined) return
   const contradiction = contradictionOf(value)
   if (contradiction !== undefined) context.refuse(bufferAnnotation, contradiction)
@@ -315,20 +313,20 @@ function rejectInvalidBuffers(value: ProxyAnnotations, context: ResolveContext):
 
 /** Returns a message for the first of nginx's rules on buffer sizes that is violated, or `undefined`. */
 function contradictionOf({
-  buffersNumber: number,
+  buffersNumber,
   bufferSize,
   busyBuffersSize,
   maxTempFileSize,
 }: ProxyAnnotations): string | undefined {
-  const one = bytesOf(bufferSize)
-  if (one === 0) return 'expected a proxy-buffer-size of at least one byte'
-  const busy = busyBuffersSize === '' ? 2 * one : bytesOf(busyBuffersSize)
-  if (busy < one) return `expected a proxy-busy-buffers-size of at least proxy-buffer-size, ${bufferSize}`
-  if (busy > (number - 1) * one) {
-    return `expected room for busy buffers (${busyBuffersSize || 'two of them'}) in ${number - 1} of ${bufferSize}`
+  const bufferBytes = bytesOf(bufferSize)
+  if (bufferBytes === 0) return 'expected a proxy-buffer-size of at least one byte'
+  const busyBytes = busyBuffersSize === '' ? 2 * bufferBytes : bytesOf(busyBuffersSize)
+  if (busyBytes < bufferBytes) return `expected a proxy-busy-buffers-size of at least proxy-buffer-size, ${bufferSize}`
+  if (busyBytes > (buffersNumber - 1) * bufferBytes) {
+    return `expected room for busy buffers (${busyBuffersSize || 'two of them'}) in ${buffersNumber - 1} of ${bufferSize}`
   }
-  const temporary = bytesOf(maxTempFileSize)
-  return temporary > 0 && temporary < one
+  const tempFileBytes = bytesOf(maxTempFileSize)
+  return tempFileBytes > 0 && tempFileBytes < bufferBytes
     ? `expected a proxy-max-temp-file-size of 0 or at least ${bufferSize}`
     : undefined
 }
@@ -378,17 +376,17 @@ function renderGrpcTimeouts(value: ProxyAnnotations): ConfigNode[] {
 
 /**
  * Renders `proxy_redirect`. nginx derives the value `default` from the preceding `proxy_pass`, and allows that only if
- * it has no variables (`isConstant`). Otherwise the equivalent is written out.
+ * it has no variables (`hasConstantPass`). Otherwise the equivalent is written out.
  */
 function renderRedirect(
   { redirectFrom: from, redirectTo: to }: ProxyAnnotations,
   { protocol }: UpstreamSettings,
-  isConstant: boolean,
+  hasConstantPass: boolean,
 ): ConfigNode[] {
   // COMPAT: without `proxy-redirect-to`, ingress-nginx writes no directive, so nginx's default applies (nginx.tmpl,
   // ProxyRedirectTo).
   const isDefault = from === 'default' || (from !== 'off' && to === 'off')
-  if (isDefault && !isConstant) {
+  if (isDefault && !hasConstantPass) {
     return [directive('proxy_redirect', interpolated('$scheme://$proxy_upstream_name/'), '/')]
   }
   if (isDefault) return [directive('proxy_redirect', /^HTTPS?$/.test(protocol) ? 'default' : 'off')]

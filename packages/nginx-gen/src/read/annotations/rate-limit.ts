@@ -143,12 +143,13 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
   render: (value, context) => {
     const { settings, hasRouteData = false } = context
     const key = settings['limit-conn-zone-variable']
-    // This `id` names the zones and variables. It depends on the limits, because nginx.conf can contain both the old
+    // `limitsId` names the zones and variables. It depends on the limits, because nginx.conf can contain both the old
     // and the new limits while they change.
-    const id = hashText(JSON.stringify([hasRouteData ? { ...value, id: '' } : value, key])).slice(0, 16)
+    const hashed = hasRouteData ? { ...value, id: '' } : value
+    const limitsId = hashText(JSON.stringify([hashed, key])).slice(0, 16)
     const isCountedByLua = countsConnections(context)
-    const placed = isCountedByLua ? renderCount(value, id, settings) : []
-    const nginxLimits = { ...value, id, connections: isCountedByLua ? 0 : value.connections }
+    const placed = isCountedByLua ? renderLuaConnectionLimit(value, limitsId, settings) : []
+    const nginxLimits = { ...value, id: limitsId, connections: isCountedByLua ? 0 : value.connections }
     const zones = renderZones(nginxLimits, key, hasRouteData)
     if (zones.length === 0) return [...placed, at('limits', ...renderLimits(nginxLimits))]
     // In a shared zone, the Ingress's id is the key prefix. `perRoute` stores it in the routing table.
@@ -168,8 +169,8 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
 export function countsConnections(context: RenderContext): boolean {
   const { location, settings, mayCountConnections = false } = context
   if (!mayCountConnections || featureOf(location.features, rateLimit).connections <= 0) return false
-  const isAddressLate = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
-  const isByAddress = settings['limit-conn-zone-variable'] === '$binary_remote_addr' && !isAddressLate
+  const isAddressSetAfterLua = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
+  const isByAddress = settings['limit-conn-zone-variable'] === '$binary_remote_addr' && !isAddressSetAfterLua
   return isByAddress && !isInSnippets(context, /^limit_conn|real_ip|input_headers|_by_lua/)
 }
 
@@ -177,17 +178,20 @@ export function countsConnections(context: RenderContext): boolean {
  * Sets the variable that lua/kubewire/connection_limit.lua reads. It comes first in the location, because a `break` in
  * a snippet would skip it.
  */
-function renderCount(value: RateLimit, classId: string, settings: Settings): readonly Placed[] {
+function renderLuaConnectionLimit(value: RateLimit, limitsId: string, settings: Settings): readonly Placed[] {
   const owner = perRoute('route_limit', literal(value.id))
   const text = list(
     ' ',
     value.connections,
     settings['limit-conn-status-code'],
-    `$unlimited_${classId}`,
+    `$unlimited_${limitsId}`,
     owner,
     '$remote_addr',
   )
-  return [at('variables', directive('set', '$kubewire_limit', text)), inHttp(renderUnlimited(classId, value.unlimited))]
+  return [
+    at('variables', directive('set', '$kubewire_limit', text)),
+    inHttp(renderUnlimited(limitsId, value.unlimited)),
+  ]
 }
 
 /** Defines `$unlimited_ID`, which is 1 for the clients in `limit-allowlist`. */
@@ -219,10 +223,11 @@ function renderZones(value: RateLimit, keyVariable: string, isShared: boolean): 
   const { id, connections, perSecond, perMinute, unlimited } = value
   if (connections <= 0 && perSecond <= 0 && perMinute <= 0) return []
   const key = `$limit_${id}`
-  const [zoneKey, size] = isShared ? [`$owned_limit_${id}`, '20m'] : [key, '5m']
+  const zoneKey = isShared ? `$owned_limit_${id}` : key
+  const size = isShared ? '20m' : '5m'
   // Exempt clients have an empty key, which nginx does not count. So the Ingress's prefix is added only to non-empty
   // keys.
-  const owned = [directive('default', interpolated(`$limit_owner${key}`)), directive('', literal(''))]
+  const prefixedKeyEntries = [directive('default', interpolated(`$limit_owner${key}`)), directive('', literal(''))]
   const zone = (name: string, ...rate: readonly string[]): ConfigNode =>
     directive(name === 'conn' ? 'limit_conn_zone' : 'limit_req_zone', zoneKey, `zone=${name}_${id}:${size}`, ...rate)
   return [
@@ -232,7 +237,7 @@ function renderZones(value: RateLimit, keyVariable: string, isShared: boolean): 
       [`$unlimited_${id}`, key],
       [directive('default', literal('')), directive('0', list('', word(keyVariable)))],
     ),
-    ...(isShared ? [block('map', [key, zoneKey], owned)] : []),
+    ...(isShared ? [block('map', [key, zoneKey], prefixedKeyEntries)] : []),
     ...(connections > 0 ? [zone('conn')] : []),
     ...(perSecond > 0 ? [zone('rps', `rate=${perSecond}r/s`)] : []),
     ...(perMinute > 0 ? [zone('rpm', `rate=${perMinute}r/m`)] : []),

@@ -5,7 +5,7 @@
 
 import { directive, interpolated } from '../../language/syntax/node.ts'
 import { argument, flag, integer, url, type ValueParser } from '../../language/values/values.ts'
-import { at, defineAnnotation, perRoute } from '../model/annotation.ts'
+import { at, defineAnnotation, type Placed, perRoute } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { withKnownVariables } from './variables.ts'
 
@@ -114,24 +114,24 @@ export const redirect: BuiltInFamily<RedirectAnnotations> = {
       return { target: undefined, code: 302, relative: settings['relative-redirects'] }
     }
     if (temporal !== undefined) {
-      return { target: temporal, code: codeWithin(read(temporalRedirectCode), 307, 302), relative }
+      return { target: temporal, code: redirectCode(read(temporalRedirectCode), { max: 307, fallback: 302 }), relative }
     }
     return {
       target: withKnownVariables(permanentRedirect, read(permanentRedirect), context),
-      code: codeWithin(read(permanentRedirectCode), 308, 301),
+      code: redirectCode(read(permanentRedirectCode), { max: 308, fallback: 301 }),
       relative,
     }
   },
-  render: (value, { settings }) => [
-    ...(value.relative && !settings['relative-redirects']
-      ? [at('response', directive('absolute_redirect', 'off'))]
-      : []),
-    ...(value.target === undefined
-      ? []
-      : [at('return', directive('return', value.code, perRoute('route_redirect', interpolated(value.target))))]),
-  ],
+  render: (value, { settings }) => {
+    const placed: Placed[] = []
+    if (value.relative && !settings['relative-redirects'])
+      placed.push(at('response', directive('absolute_redirect', 'off')))
+    if (value.target !== undefined)
+      placed.push(at('return', directive('return', value.code, perRoute('route_redirect', interpolated(value.target)))))
+    return placed
+  },
 }
 
-function codeWithin(code: number | undefined, max: number, fallback: number): number {
+function redirectCode(code: number | undefined, { max, fallback }: { max: number; fallback: number }): number {
   return code !== undefined && code >= 300 && code <= max ? code : fallback
 }

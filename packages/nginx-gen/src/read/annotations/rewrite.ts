@@ -107,9 +107,9 @@ export const rewrite: BuiltInFamily<Rewrite> = {
       appRoot: withKnownVariables(appRoot, read(appRoot), context),
       forwardedPrefix: withKnownVariables(forwardedPrefix, read(forwardedPrefix), context),
     }
-    const annotated = (name: string): string | undefined =>
+    const annotationText = (name: string): string | undefined =>
       context.ingress?.metadata?.annotations?.[`${context.options.annotationsPrefix}/${name}`]
-    if (value.usesRegex && annotated('affinity') === 'cookie' && !annotated('session-cookie-path'))
+    if (value.usesRegex && annotationText('affinity') === 'cookie' && !annotationText('session-cookie-path'))
       context.warn(
         useRegex,
         'session-cookie-path should be set when use-regex is true',

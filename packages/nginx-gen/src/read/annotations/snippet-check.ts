@@ -5,7 +5,7 @@ import { hasKeys } from '../../language/syntax/directives.ts'
 import type { ConfigTree } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
 
-const forbidden =
+const forbiddenDirective =
   /^(?:load_module|include|alias|root|ssl_engine|env|user|js_.*|perl.*|.*_by_lua.*|lua_.*|proxy_pass_unix|working_directory|daemon|master_process|pid|error_log)$/
 
 /**
@@ -26,15 +26,15 @@ function forbiddenName(tree: ConfigTree): string | undefined {
   for (const node of tree) {
     if (node.kind === 'lua') return node.name
     if (node.kind !== 'directive' && node.kind !== 'block') continue
-    if (forbidden.test(node.name)) return node.name
-    const target = node.args[0]
-    if (node.name.endsWith('_pass') && target?.kind !== 'list' && /unix:/i.test(target?.text ?? ''))
-      return `${node.name} to unix:`
+    if (forbiddenDirective.test(node.name)) return node.name
+    const [target] = node.args
+    const isUnixSocket = target?.kind !== 'list' && /unix:/i.test(target?.text ?? '')
+    if (node.name.endsWith('_pass') && isUnixSocket) return `${node.name} to unix:`
+    if (node.kind !== 'block') continue
     // The lines of a block such as `map` are keys rather than directives, so only `include` is checked there.
-    const inner = node.kind === 'block' && !hasKeys(node.name) ? forbiddenName(node.children) : undefined
-    if (inner !== undefined) return inner
-    if (node.kind === 'block' && node.children.some((child) => 'name' in child && child.name === 'include'))
-      return 'include'
+    const nested = hasKeys(node.name) ? undefined : forbiddenName(node.children)
+    if (nested !== undefined) return nested
+    if (node.children.some((child) => 'name' in child && child.name === 'include')) return 'include'
   }
   return undefined
 }

@@ -4,7 +4,7 @@
 
 import { snippetNode } from '../../language/syntax/set-misc.ts'
 import { snippet } from '../../language/values/values.ts'
-import { at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
+import { type Annotation, at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { checkSnippet, snippetDifference } from './snippet-check.ts'
 
@@ -72,7 +72,7 @@ export const snippets: BuiltInFamily<Snippets> = {
  * or rejecting the Ingress for an unsafe snippet.
  */
 export function allowedSnippet(
-  annotation: Parameters<ResolveContext['warn']>[0],
+  annotation: Annotation<unknown>,
   text: string | undefined,
   context: ResolveContext,
 ): string | undefined {
@@ -85,8 +85,8 @@ export function allowedSnippet(
     )
     return undefined
   }
-  const finding = checkSnippet(text, context.options.allowsUnsafeSnippets ?? false)
-  if (finding === undefined) return text
-  context.refuse(annotation, finding)
+  const reason = checkSnippet(text, context.options.allowsUnsafeSnippets ?? false)
+  if (reason === undefined) return text
+  context.refuse(annotation, reason)
   return undefined
 }

@@ -77,8 +77,9 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
     const { settings, isBuiltIn } = context
     // COMPAT: an annotation that is present but empty denies access; an absent one does not (ipallowlist, ipdenylist:
     // Parse).
-    for (const one of [allowlistSourceRange, denylistSourceRange]) {
-      if (context.isBlank(one) || read(one)?.length === 0) context.deny(one, 'expected addresses, got an empty list')
+    for (const annotation of [allowlistSourceRange, denylistSourceRange]) {
+      if (context.isBlank(annotation) || read(annotation)?.length === 0)
+        context.deny(annotation, 'expected addresses, got an empty list')
     }
     return {
       allowed: sorted(read(allowlistSourceRange) ?? (isBuiltIn ? [] : settings['whitelist-source-range'])),
@@ -118,8 +119,8 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
  */
 function rangesAsData({ allowed, denied, satisfy }: SourceRanges, context: RenderContext): RouteData | undefined {
   const { settings } = context
-  const isAddressLate = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
-  if (allowed.length + denied.length === 0 || satisfy === 'any' || isAddressLate) return undefined
+  const isAddressSetAfterLua = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
+  if (allowed.length + denied.length === 0 || satisfy === 'any' || isAddressSetAfterLua) return undefined
   // `block-cidrs` is not included: the location has no access rules of its own, so it inherits those of `http`.
   return canUseRouteData(context, /^(?:allow|deny|satisfy)$|real_ip|input_headers|_by_lua/)
     ? { ranges: { denied, allowed } }

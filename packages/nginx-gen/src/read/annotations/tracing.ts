@@ -80,27 +80,29 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
   protections: () => ({}),
   resolve: (read, context) => {
     const { settings, options } = context
-    const [isEnabled, trusts, name] = [read(enable), read(trustIncomingSpan), read(operationName)]
+    const [isEnabled, trustsIncoming, name] = [read(enable), read(trustIncomingSpan), read(operationName)]
     if (isEnabled && !hasLua(options)) context.unavailable(enable, 'requests are not traced')
     if (!hasLua(options) || !(isEnabled ?? settings['enable-opentelemetry'])) return undefined
     // COMPAT: the other two annotations apply only if the Ingress also sets `enable-opentelemetry` (ingress-nginx 1.15
     // annotations/opentelemetry).
+    const annotatedName = isEnabled ? name : undefined
+    const isTrusted = (isEnabled && trustsIncoming) || settings['opentelemetry-trust-incoming-span']
     return {
-      name: (isEnabled && name) || settings['opentelemetry-operation-name'] || '$location_path',
+      name: annotatedName || settings['opentelemetry-operation-name'] || '$location_path',
       // As an exception, `opentelemetry-trust-incoming-span: "false"` always applies.
-      trustsParent: trusts === false ? false : (isEnabled && trusts) || settings['opentelemetry-trust-incoming-span'],
+      trustsParent: trustsIncoming === false ? false : isTrusted,
     }
   },
   render: (value, { settings }) => {
     if (value === undefined) return []
     const sampler = [ratioOf(settings), settings['otel-sampler-parent-based'], value.trustsParent].map(String)
-    const start = literal('return kubewire.trace(ngx.arg[1], ngx.arg[2], ngx.arg[3])')
+    const startSpanCode = literal('return kubewire.trace(ngx.arg[1], ngx.arg[2], ngx.arg[3])')
     return [
       inServer(declareTraceVariables()),
       at(
         'variables',
         directive('set', '$opentelemetry_span_name', interpolated(value.name)),
-        directive('set_by_lua', '$opentelemetry_context_traceparent', start, ...sampler.map(literal)),
+        directive('set_by_lua', '$opentelemetry_context_traceparent', startSpanCode, ...sampler.map(literal)),
       ),
     ]
   },
@@ -109,5 +111,6 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
 /** Returns the fraction of traces to sample: 1 for `AlwaysOn` and 0 for `AlwaysOff`. */
 function ratioOf(settings: Settings): number {
   const sampler = settings['otel-sampler']
-  return sampler === 'TraceIdRatioBased' ? Number(settings['otel-sampler-ratio']) : Number(sampler === 'AlwaysOn')
+  if (sampler === 'TraceIdRatioBased') return Number(settings['otel-sampler-ratio'])
+  return sampler === 'AlwaysOn' ? 1 : 0
 }

@@ -12,69 +12,26 @@ import { captureNames, captureVariable } from './captures.ts'
 import { traceVariables } from './tracing.ts'
 
 /** The variables that nginx, its modules or the generated configuration define. */
-const builtInVariables: ReadonlySet<string> = new Set([
-  ...['args', 'query_string', 'uri', 'document_uri', 'request_uri', 'request', 'request_method', 'request_id'],
-  ...['request_length', 'request_time', 'host', 'hostname', 'http_host', 'scheme', 'https', 'is_args', 'server_name'],
-  ...[
-    'server_addr',
-    'server_port',
-    'server_protocol',
-    'remote_addr',
-    'remote_port',
-    'remote_user',
-    'binary_remote_addr',
-  ],
-  ...['content_type', 'content_length', 'connection', 'connection_requests', 'msec', 'time_iso8601', 'time_local'],
-  ...['proxy_protocol_addr', 'proxy_protocol_port', 'proxy_protocol_server_addr', 'proxy_protocol_server_port'],
-  ...['realip_remote_addr', 'realip_remote_port', 'ssl_protocol', 'ssl_cipher', 'ssl_server_name', 'ssl_session_id'],
-  ...['ssl_client_verify', 'ssl_client_s_dn', 'ssl_client_i_dn', 'ssl_client_serial', 'ssl_client_fingerprint'],
-  ...['ssl_client_escaped_cert', 'ssl_client_v_start', 'ssl_client_v_end', 'pid', 'status', 'nginx_version'],
-  ...['upstream_addr', 'upstream_status', 'upstream_response_time', 'proxy_add_x_forwarded_for', 'proxy_host'],
-  ...['namespace', 'ingress_name', 'service_name', 'service_port', 'location_path', 'proxy_upstream_name'],
-  ...['proxy_alternative_upstream_name', 'req_id', 'best_http_host', 'pass_access_scheme', 'pass_port'],
-  ...['pass_server_port', 'connection_upgrade', 'escaped_request_uri', 'request_body', 'http2'],
-  ...['bytes_sent', 'body_bytes_sent', 'request_completion', 'request_filename', 'connection_time', 'limit_rate'],
-  ...['upstream_connect_time', 'upstream_header_time', 'upstream_response_length', 'upstream_bytes_received'],
-  ...['upstream_bytes_sent', 'upstream_cache_status', 'proxy_port', 'gzip_ratio', 'ssl_curves', 'ssl_ciphers'],
-  ...['ssl_early_data', 'ssl_session_reused', 'ssl_client_cert', 'ssl_client_v_remain', 'ssl_client_s_dn_legacy'],
-  ...['fastcgi_script_name', 'fastcgi_path_info', 'document_root', 'realpath_root'],
-  ...[
-    'literal_dollar',
-    'loggable',
-    'balancer_ewma_score',
-    'pipe',
-    'request_body_file',
-    'date_gmt',
-    'date_local',
-    'invalid_referer',
-  ],
-  ...[
-    'ssl_curve',
-    'ssl_alpn_protocol',
-    'ssl_client_raw_cert',
-    'ssl_client_i_dn_legacy',
-    'limit_req_status',
-    'limit_conn_status',
-  ],
-  ...[
-    'tcpinfo_rtt',
-    'tcpinfo_rttvar',
-    'tcpinfo_snd_cwnd',
-    'tcpinfo_rcv_space',
-    'secure_link',
-    'secure_link_expires',
-    'slice_range',
-  ],
-  ...[
-    'connections_active',
-    'connections_reading',
-    'connections_writing',
-    'connections_waiting',
-    'uid_got',
-    'uid_set',
-    'msie',
-  ],
-])
+const builtInVariables: ReadonlySet<string> = new Set(
+  `args query_string uri document_uri request_uri request request_method request_id request_length request_time host
+  hostname http_host scheme https is_args server_name server_addr server_port server_protocol remote_addr
+  remote_port remote_user binary_remote_addr content_type content_length connection connection_requests msec
+  time_iso8601 time_local proxy_protocol_addr proxy_protocol_port proxy_protocol_server_addr
+  proxy_protocol_server_port realip_remote_addr realip_remote_port ssl_protocol ssl_cipher ssl_server_name
+  ssl_session_id ssl_client_verify ssl_client_s_dn ssl_client_i_dn ssl_client_serial ssl_client_fingerprint
+  ssl_client_escaped_cert ssl_client_v_start ssl_client_v_end pid status nginx_version upstream_addr upstream_status
+  upstream_response_time proxy_add_x_forwarded_for proxy_host namespace ingress_name service_name service_port
+  location_path proxy_upstream_name proxy_alternative_upstream_name req_id best_http_host pass_access_scheme
+  pass_port pass_server_port connection_upgrade escaped_request_uri request_body http2 bytes_sent body_bytes_sent
+  request_completion request_filename connection_time limit_rate upstream_connect_time upstream_header_time
+  upstream_response_length upstream_bytes_received upstream_bytes_sent upstream_cache_status proxy_port gzip_ratio
+  ssl_curves ssl_ciphers ssl_early_data ssl_session_reused ssl_client_cert ssl_client_v_remain
+  ssl_client_s_dn_legacy fastcgi_script_name fastcgi_path_info document_root realpath_root literal_dollar loggable
+  balancer_ewma_score pipe request_body_file date_gmt date_local invalid_referer ssl_curve ssl_alpn_protocol
+  ssl_client_raw_cert ssl_client_i_dn_legacy limit_req_status limit_conn_status tcpinfo_rtt tcpinfo_rttvar
+  tcpinfo_snd_cwnd tcpinfo_rcv_space secure_link secure_link_expires slice_range connections_active
+  connections_reading connections_writing connections_waiting uid_got uid_set msie`.split(/\s+/),
+)
 
 // Variables whose suffix names a header, cookie or argument. The suffix may have either case, since nginx ignores case
 // here.
@@ -89,7 +46,9 @@ export function unknownVariable(text: string, isDefined: (name: string) => boole
   for (const [reference, braced, plain] of text.matchAll(/\$(?:\{(\w*)\}|(\w*))/g)) {
     const name = (braced ?? plain ?? '').toLowerCase()
     const isCapture = braced === undefined && /^[1-9]/.test(name)
-    if (!isCapture && !builtInVariables.has(name) && !prefixedVariables.test(name) && !isDefined(name)) return reference
+    const isBuiltIn = builtInVariables.has(name) || prefixedVariables.test(name)
+    if (isCapture || isBuiltIn) continue
+    if (!isDefined(name)) return reference
   }
   return undefined
 }
@@ -119,9 +78,9 @@ export function isDefinedVariable(
   if (settings['enable-opentelemetry'] && traceVariables.includes(name)) return true
   if (geoip2Variables(settings, options)?.has(name) || globalVariables(settings).has(name)) return true
   return ingresses.some(
-    (one) =>
-      isRuleVariable(name, one, options.annotationsPrefix) ||
-      (settings['allow-snippet-annotations'] && snippetVariables(one).has(name)),
+    (ingress) =>
+      isRuleVariable(name, ingress, options.annotationsPrefix) ||
+      (settings['allow-snippet-annotations'] && snippetVariables(ingress).has(name)),
   )
 }
 

@@ -45,19 +45,21 @@ export function claimsOf(
   const isCanary = flag.parse(textOf('canary')) === true
   const source = isCanary ? 'canary' : 'rule'
   const claims = (spec?.rules ?? []).map(
-    ({ host }, at): NameClaim => ({ ...hostPattern(host), source, path: `spec.rules[${at}].host` }),
+    ({ host }, index): NameClaim => ({ ...hostPattern(host), source, path: `spec.rules[${index}].host` }),
   )
-  if (flag.parse(textOf('from-to-www-redirect')) && !isCanary)
+  const redirectsWww = !isCanary && flag.parse(textOf('from-to-www-redirect'))
+  if (redirectsWww)
     for (const { name } of claims.filter(({ match }) => match === 'exact'))
       claims.push({ ...hostPattern(otherWwwForm(name)), source: 'redirect', path: pathOf('from-to-www-redirect') })
   // A default backend claims the catch-all host if the Ingress has no rules, or is a canary.
   if (spec?.defaultBackend !== undefined && (isCanary || claims.length === 0))
     claims.push({ ...hostPattern(undefined), source, path: 'spec.defaultBackend' })
-  for (const pattern of isCanary ? [] : splitList(textOf('server-alias')).flatMap(aliasPatterns))
+  const aliases = isCanary ? [] : splitList(textOf('server-alias'))
+  for (const pattern of aliases.flatMap(aliasPatterns))
     claims.push({ ...pattern, source: 'alias', path: pathOf('server-alias') })
-  for (const [at, { hosts }] of (spec?.tls ?? []).entries())
+  for (const [index, { hosts }] of (spec?.tls ?? []).entries())
     for (const host of hosts ?? [])
-      if (host) claims.push({ ...hostPattern(host), source: 'tls', path: `spec.tls[${at}].hosts` })
+      if (host) claims.push({ ...hostPattern(host), source: 'tls', path: `spec.tls[${index}].hosts` })
   return claims
 }
 
@@ -87,12 +89,12 @@ export function ingressClaimant(latest: Ingress, prefix: string, served: Ingress
 function isSolver({ metadata, spec }: Ingress, prefix: string): boolean {
   const paths = (spec?.rules ?? []).flatMap(({ http }) =>
     // A rule without paths gives an empty path, which is not a challenge path.
-    http?.paths?.length ? http.paths.map(({ path = '' }) => path) : '',
+    http?.paths?.length ? http.paths.map(({ path = '' }) => path) : [''],
   )
-  const isPlain = Object.keys(metadata?.annotations ?? {}).every(
+  const hasOnlySourceRanges = Object.keys(metadata?.annotations ?? {}).every(
     (key) => !key.startsWith(`${prefix}/`) || key.endsWith('-source-range'),
   )
-  return isPlain && spec?.defaultBackend === undefined && paths.every((path) => challengePath.test(path))
+  return hasOnlySourceRanges && spec?.defaultBackend === undefined && paths.every((path) => challengePath.test(path))
 }
 
 /** Builds a `Claimant` from an object's metadata. An object without a creation time counts as the newest. */

@@ -47,9 +47,10 @@ export function routeClaimant(
 ): Claimant {
   const isRedirect = rules.length > 0 && rules.every(redirectsToHttps)
   const isSolver = isSolverRoute({ rules })
-  const names = listeners
-    .filter((listener) => !(isRedirect && listener.servesOthers && listener.gateway.namespace === ref.namespace))
-    .flatMap(({ hostname }) => servedHostnames(hostnames, hostname))
+  const isOnOwnSharedGateway = (listener: ClaimedListener): boolean =>
+    listener.servesOthers && listener.gateway.namespace === ref.namespace
+  const claimingListeners = isRedirect ? listeners.filter((listener) => !isOnOwnSharedGateway(listener)) : listeners
+  const names = claimingListeners.flatMap(({ hostname }) => servedHostnames(hostnames, hostname))
   const claims = [...new Set(names)].map(
     (name): NameClaim => ({
       ...hostnamePattern(name),
@@ -69,20 +70,22 @@ export function routeClaimant(
  * listeners from the Gateway's own namespace claim nothing, because they are provided for other namespaces.
  */
 export function listenerClaimants(gateway: ResolvedGateway): readonly Claimant[] {
-  const named = groupBy(
+  const listenersByOwner = groupBy(
     withWaitingListeners(gateway).filter(({ hostname }) => hostname !== anyHostname),
     ({ ref }) => ref,
   )
-  const isPlatform = servesOthers(gateway.object)
+  const isShared = servesOthers(gateway.object)
+  const isProvidedForOthers = (namespace: string | undefined): boolean =>
+    isShared && namespace === gateway.ref.namespace
   return [gateway, ...gateway.listenerSets]
-    .filter(({ ref }) => named.has(ref) && !(isPlatform && ref.namespace === gateway.ref.namespace))
+    .filter(({ ref }) => listenersByOwner.has(ref) && !isProvidedForOthers(ref.namespace))
     .map(({ ref, object }) => {
-      const claims = (named.get(ref) ?? []).map(
-        (one): NameClaim => ({
-          ...hostnamePattern(one.hostname),
+      const claims = (listenersByOwner.get(ref) ?? []).map(
+        (listener): NameClaim => ({
+          ...hostnamePattern(listener.hostname),
           source: 'listener',
           path: 'spec.listeners',
-          listener: listenerId(one),
+          listener: listenerId(listener),
         }),
       )
       return claimantOf(ref, object, claims)
@@ -90,7 +93,8 @@ export function listenerClaimants(gateway: ResolvedGateway): readonly Claimant[]
 }
 
 function redirectsToHttps({ targets }: ResolvedRule): boolean {
-  return targets.every(
-    ({ filters: { redirect } }) => redirect?.scheme === 'https' && (redirect.hostname ?? redirect.path) === undefined,
-  )
+  return targets.every(({ filters: { redirect } }) => {
+    const keepsHostAndPath = redirect?.hostname === undefined && redirect?.path === undefined
+    return redirect?.scheme === 'https' && keepsHostAndPath
+  })
 }

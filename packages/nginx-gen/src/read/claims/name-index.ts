@@ -26,7 +26,9 @@ export class NameIndex<T extends { readonly claim: NamePattern }> {
 
 /** Returns the wildcards that cover a name: `*.b.org` and `*.org` for `a.b.org`. */
 function wildcardsAbove({ name, match }: NamePattern): readonly string[] {
-  return match === 'regex' || match === 'prefix' ? [] : coveringHostnames(name).slice(1, -1)
+  if (match === 'regex' || match === 'prefix') return []
+  // The first covering name is the name itself, and the last is `*`.
+  return coveringHostnames(name).slice(1, -1)
 }
 
 /** Appends `item` to the list under `key`, creating the list if necessary. */

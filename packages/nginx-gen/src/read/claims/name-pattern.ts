@@ -17,12 +17,14 @@ export type { NamePattern }
  */
 export function hostPattern(host: string | undefined): NamePattern {
   const name = host ? host.toLowerCase() : catchAllHost
-  return { name, match: name === catchAllHost ? 'unclaimed' : name.startsWith('*.') ? 'one-label' : 'exact' }
+  if (name === catchAllHost) return { name, match: 'unclaimed' }
+  return { name, match: name.startsWith('*.') ? 'one-label' : 'exact' }
 }
 
 /** Returns the pattern for a Gateway API hostname, where `*.` matches one or more labels. */
 export function hostnamePattern(name: string): NamePattern {
-  return name === '*' ? hostPattern(undefined) : { name, match: name.startsWith('*.') ? 'subdomains' : 'exact' }
+  if (name === '*') return hostPattern(undefined)
+  return { name, match: name.startsWith('*.') ? 'subdomains' : 'exact' }
 }
 
 /** Returns the patterns for a `server-alias` entry. `.shop.example` gives two: that name, and its subdomains. */
@@ -58,11 +60,12 @@ export function mayOverlap(a: NamePattern, b: NamePattern): boolean {
 export function createOverlapTest(patterns: readonly NamePattern[]): (name: NamePattern) => boolean {
   const isIndexed = ({ match }: NamePattern): boolean => match !== 'regex' && match !== 'prefix'
   const byName = groupBy(patterns.filter(isIndexed), ({ name }) => name)
-  const others = patterns.filter((one) => !isIndexed(one))
-  return (one) => {
-    const near =
-      one.match === 'exact' ? coveringHostnames(one.name).flatMap((name) => byName.get(name) ?? []) : patterns
-    return near.some((pattern) => mayOverlap(pattern, one)) || others.some((pattern) => mayOverlap(pattern, one))
+  const unindexed = patterns.filter((pattern) => !isIndexed(pattern))
+  return (tested) => {
+    const overlaps = (pattern: NamePattern): boolean => mayOverlap(pattern, tested)
+    if (tested.match !== 'exact') return patterns.some(overlaps)
+    const candidates = coveringHostnames(tested.name).flatMap((name) => byName.get(name) ?? [])
+    return candidates.some(overlaps) || unindexed.some(overlaps)
   }
 }
 
@@ -71,25 +74,29 @@ export function createOverlapTest(patterns: readonly NamePattern[]): (name: Name
  */
 export function patternRegex({ match, name }: NamePattern): string {
   if (match === 'regex') return name
-  const any = match === 'one-label' ? '(?<subdomain>[\\w-]+)' : '.+'
-  return `~^${name.replaceAll(/[^\w*-]/g, '\\$&').replaceAll('*', any)}$`
+  const wildcard = match === 'one-label' ? '(?<subdomain>[\\w-]+)' : '.+'
+  return `~^${name.replaceAll(/[^\w*-]/g, '\\$&').replaceAll('*', wildcard)}$`
 }
 
 function mayMatch(pattern: NamePattern, host: string): boolean {
   const { match, name } = pattern
   if (match === 'exact') return name === host
   if (match === 'prefix') return host.startsWith(name.slice(0, -1))
-  return match === 'one-label' ? host.replace(/^[^.]+/, '*') === name : host.endsWith(endOf(pattern))
+  return match === 'one-label' ? host.replace(/^[^.]+/, '*') === name : host.endsWith(literalSuffix(pattern))
 }
 
 /** Reports whether the wildcard or regex `outer` could match a host of `inner`, judging by their literal suffixes. */
 function mayContain(outer: NamePattern, inner: NamePattern): boolean {
-  const [end, longer] = [endOf(outer), endOf(inner)]
-  return longer.endsWith(end) && !(outer.match === 'one-label' && longer.slice(0, -end.length).includes('.'))
+  const outerSuffix = literalSuffix(outer)
+  const innerSuffix = literalSuffix(inner)
+  if (!innerSuffix.endsWith(outerSuffix)) return false
+  if (outer.match !== 'one-label') return true
+  const partUnderWildcard = innerSuffix.slice(0, -outerSuffix.length)
+  return !partUnderWildcard.includes('.')
 }
 
 /** Returns the suffix that all hosts matching a wildcard or regex have in common. */
-const endOf = oncePerObject(({ match, name }: NamePattern): string => {
+const literalSuffix = oncePerObject(({ match, name }: NamePattern): string => {
   if (match === 'regex') return literalEnd(name.slice(1))
   return match === 'prefix' ? '' : name.slice(1)
 })

@@ -27,12 +27,12 @@ const maxBytes = 1_000_000
 
 /** Parses the record in the cluster, skipping malformed lines. Returns an empty list if there is no record. */
 export function recordedOwners(snapshot: ClusterSnapshot, options: RecordOptions): readonly RecordedOwner[] {
-  return (recordOf(snapshot, options)?.data?.['owners'] ?? '').split('\n').flatMap((line) => {
-    const [name = '', written, namespace, guests] = line.trim().split(/\s+/)
-    const kind = kinds.find((one) => one === written)
-    return kind === undefined || namespace === undefined
-      ? []
-      : { name, kind, namespace, guests: guests?.split(',') ?? [] }
+  const text = recordOf(snapshot, options)?.data?.['owners'] ?? ''
+  return text.split('\n').flatMap((line) => {
+    const [name = '', kindText, namespace, guests] = line.trim().split(/\s+/)
+    const kind = kinds.find((candidate) => candidate === kindText)
+    if (kind === undefined || namespace === undefined) return []
+    return { name, kind, namespace, guests: guests?.split(',') ?? [] }
   })
 }
 
@@ -46,17 +46,17 @@ export function planOwnerRecord(
   options: RecordOptions,
 ): { readonly verb: 'create' | 'update'; readonly object: ConfigMap } | undefined {
   const [namespace = '', name = ''] = (options.hostOwnersConfigMap ?? '').split('/')
-  const before = recordOf(snapshot, options)
+  const existing = recordOf(snapshot, options)
   const text = printOwners(owners)
-  if (name === '' || text === (before?.data?.['owners'] ?? '')) return undefined
+  if (name === '' || text === (existing?.data?.['owners'] ?? '')) return undefined
   const object = {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { namespace, name },
-    ...before,
+    ...existing,
     data: { owners: text },
   } as const
-  return { verb: before === undefined ? 'create' : 'update', object }
+  return { verb: existing === undefined ? 'create' : 'update', object }
 }
 
 /**
@@ -81,14 +81,15 @@ function printOwners(owners: readonly RecordedOwner[]): string {
   const lines = owners
     .filter(({ name }) => hasNoWhitespace(name))
     .map(({ name, kind, namespace, guests }) => {
-      const text = `${[name, kind, namespace, guests.filter(hasNoWhitespace).join()].join(' ').trim()}\n`
+      const fields = [name, kind, namespace, guests.filter(hasNoWhitespace).join(',')]
+      const text = `${fields.join(' ').trim()}\n`
       return { namespace, text, bytes: byteLength(text), bytesOfNamespace: 0 }
     })
   // Gives each line the running total of its namespace's bytes. Lines with lower totals are kept first, so every
   // namespace keeps its first lines before any keeps many.
   for (const linesOfNamespace of groupBy(lines, ({ namespace }) => namespace).values())
-    for (const [at, line] of linesOfNamespace.entries())
-      line.bytesOfNamespace = (linesOfNamespace[at - 1]?.bytesOfNamespace ?? 0) + line.bytes
+    for (const [index, line] of linesOfNamespace.entries())
+      line.bytesOfNamespace = (linesOfNamespace[index - 1]?.bytesOfNamespace ?? 0) + line.bytes
   let remainingBytes = maxBytes
   for (const line of lines.toSorted((a, b) => a.bytesOfNamespace - b.bytesOfNamespace)) {
     remainingBytes -= line.bytes

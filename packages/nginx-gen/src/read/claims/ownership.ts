@@ -49,10 +49,10 @@ const maxUnusedNames = 1000
 /** Decides all claims under `--host-ownership`. Recorded owners take precedence, then older objects. */
 export function decideOwnership(claimants: readonly Claimant[], record: readonly RecordedOwner[] = []): Ownership {
   return decide(sortByPrecedence(entriesByAge(claimants), record), (owner) => {
-    const name =
-      // `unclaimed` is the catch-all pattern, which an Ingress rule or a route without a host has.
-      owner.claim.match === 'unclaimed' ? 'the requests without a known host belong' : `${owner.claim.name} belongs`
-    return `${name} to namespace ${owner.namespace}, which can share it with the annotation ${shareAnnotation}`
+    // `unclaimed` is the catch-all pattern, which an Ingress rule or a route without a host has.
+    const isCatchAll = owner.claim.match === 'unclaimed'
+    const subject = isCatchAll ? 'the requests without a known host belong' : `${owner.claim.name} belongs`
+    return `${subject} to namespace ${owner.namespace}, which can share it with the annotation ${shareAnnotation}`
   })
 }
 
@@ -70,8 +70,8 @@ export function whyNotAdmitted(
   // The existing owners are fixed first and the object counts as the newest, so an edit to an old object cannot take
   // over a name.
   const { owners } = decideOwnership(present, record)
-  const [first] =
-    decideOwnership([...others, { ...claimant, createdMs: Number.MAX_VALUE }], owners).rejected.get(key) ?? []
+  const { rejected } = decideOwnership([...others, { ...claimant, createdMs: Number.MAX_VALUE }], owners)
+  const first = rejected.get(key)?.[0]
   return first && `${first.path}: ${first.message}`
 }
 
@@ -106,32 +106,40 @@ function sortByPrecedence(entries: readonly Entry[], record: readonly RecordedOw
   const present = new Set(owning.map(precedenceKey))
   const recorded = record.map(absentOwner)
   // Recorded owners that have no object with the name any more, but that shared it with guests.
-  const absent = recorded.filter((one) => !present.has(precedenceKey(one)) && one.claimant.sharesWith.length > 0)
+  const absent = recorded.filter((entry) => !present.has(precedenceKey(entry)) && entry.claimant.sharesWith.length > 0)
   const index = new NameIndex<Entry>()
-  for (const one of absent) index.add(one)
+  for (const entry of absent) index.add(entry)
   // The absent owners whose name a guest still uses.
   const usedByGuests = new Set(
     owning.flatMap(({ claim, namespace }) =>
       index.overlapping(claim).filter(({ claimant }) => includesNamespace(claimant.sharesWith, namespace)),
     ),
   )
-  // A recorded owner ranks at its line number. Other claims of the same name come directly after it (+ 0.5), and names
-  // that are not in the record come last. The loop runs backwards so that the first line for a key wins.
-  const ranks = new Map<string, number>()
-  for (const [at, one] of [...recorded.entries()].reverse())
-    if (present.has(precedenceKey(one)) || usedByGuests.has(one))
-      ranks.set(precedenceKey(one), at).set(ownedNameKey(one), at + 0.5)
+  const isActive = (owner: Entry): boolean => present.has(precedenceKey(owner)) || usedByGuests.has(owner)
+  const rankOf = createRanking(recorded, isActive)
   const ranked = [...owning, ...usedByGuests]
-    .map((entry) => ({
-      entry,
-      rank: ranks.get(precedenceKey(entry)) ?? ranks.get(ownedNameKey(entry)) ?? record.length,
-    }))
+    .map((entry) => ({ entry, rank: rankOf(entry) }))
     .sort((a, b) => a.rank - b.rank)
   return [
     ...ranked.map(({ entry }) => entry),
-    ...entries.filter((one) => !mayOwn(one)),
-    ...absent.filter((one) => !usedByGuests.has(one)).slice(0, maxUnusedNames),
+    ...entries.filter((entry) => !mayOwn(entry)),
+    ...absent.filter((entry) => !usedByGuests.has(entry)).slice(0, maxUnusedNames),
   ]
+}
+
+/**
+ * Returns a function that ranks entries, lowest first. An active recorded owner ranks at its line in the record. Other
+ * claims of the same name come directly after it, and names that are not in the record come last.
+ */
+function createRanking(recorded: readonly Entry[], isActive: (owner: Entry) => boolean): (entry: Entry) => number {
+  const ranks = new Map<string, number>()
+  // Backwards, so that the first line for a key wins.
+  for (const [line, owner] of [...recorded.entries()].reverse()) {
+    if (!isActive(owner)) continue
+    ranks.set(precedenceKey(owner), line)
+    ranks.set(ownedNameKey(owner), line + 0.5)
+  }
+  return (entry) => ranks.get(precedenceKey(entry)) ?? ranks.get(ownedNameKey(entry)) ?? recorded.length
 }
 
 /** Converts a line of the record to an entry, so that it can be compared with the claims of real objects. */
@@ -182,9 +190,10 @@ class Grants {
 
   constructor(entries: readonly Entry[]) {
     this.#byKey = new Map(
-      Array.from(groupBy(entries, precedenceKey), ([key, all]) => {
-        const guests = [...new Set(all.flatMap(({ claimant }) => claimant.sharesWith))].sort()
-        return [key, { guests, parents: [...new Set(all.flatMap(({ claimant }) => claimant.parents ?? []))] }]
+      Array.from(groupBy(entries, precedenceKey), ([key, sameName]) => {
+        const guests = [...new Set(sameName.flatMap(({ claimant }) => claimant.sharesWith))].sort()
+        const parents = [...new Set(sameName.flatMap(({ claimant }) => claimant.parents ?? []))]
+        return [key, { guests, parents }]
       }),
     )
   }
@@ -208,22 +217,27 @@ class Grants {
  * their requests before any listener does.
  */
 function blocksClaim(owner: Entry, entry: Entry, grants: Grants): boolean {
-  const isOfIngress = ({ claim }: Entry): boolean => claim.source !== 'route' && claim.source !== 'listener'
+  const isFromIngress = ({ claim }: Entry): boolean => claim.source !== 'route' && claim.source !== 'listener'
   const { source, match, isChallenge } = entry.claim
   if (grants.admits(owner, entry.namespace)) return false
   // A listener blocks other listeners, and the routes that are neither ACME solvers nor attached in its namespace.
-  if (owner.claim.source === 'listener')
-    return !isOfIngress(entry) && !isChallenge && !grants.isAttachedTo(entry, owner.namespace)
+  if (owner.claim.source === 'listener') {
+    if (isFromIngress(entry) || isChallenge) return false
+    return !grants.isAttachedTo(entry, owner.namespace)
+  }
   // An Ingress does not block a wildcard listener, because the Ingress receives the requests for its own hosts first
   // anyway.
-  if (source === 'listener' && match !== 'exact' && isOfIngress(owner)) return false
+  const isWildcardListener = source === 'listener' && match !== 'exact'
+  if (isWildcardListener && isFromIngress(owner)) return false
   // An ACME solver is allowed if the owner of a wildcard also has a route for exactly this host, on a Gateway in the
   // solver's namespace.
   const ownerOfHost = { ...owner, key: `${owner.namespace} ${entry.claim.name}` }
-  if (source === 'route' && isChallenge && grants.isAttachedTo(ownerOfHost, entry.namespace)) return false
+  const isSolverRoute = source === 'route' && isChallenge
+  if (isSolverRoute && grants.isAttachedTo(ownerOfHost, entry.namespace)) return false
   // A listener or ACME solver is allowed if the owner has attached a route for the name to a Gateway in the namespace
   // of that listener or solver.
-  return !((source === 'listener' || isChallenge) && grants.isAttachedTo(owner, entry.namespace))
+  if (source === 'listener' || isChallenge) return !grants.isAttachedTo(owner, entry.namespace)
+  return true
 }
 
 /**
@@ -251,25 +265,38 @@ function decide(
     owners.set(ownedNameKey(entry), entry)
     index.add(entry)
   }
-  // Computes `foreignHosts`. A route without hostnames must not get the hosts of other namespaces' routes. A host is
-  // exempt if its owner shares it with the route's namespace, or has attached it to a Gateway in that namespace.
-  const isHostless = ({ claim }: Entry): boolean => claim.match === 'unclaimed'
-  const named = [
-    ...new Set(routeEntries.filter((one) => !isHostless(one)).flatMap((one) => owners.get(ownedNameKey(one)) ?? [])),
-  ]
-  const foreignTo = (namespace: string): readonly string[] =>
-    named
-      .filter((one) => !grants.admits(one, namespace) && !grants.isAttachedTo(one, namespace))
-      .map(({ claim }) => claim.name)
-  const hostless = new Set(routeEntries.filter(isHostless).map(({ namespace }) => namespace))
   return {
     rejected,
-    owners: Array.from(owners.values(), (one) => ({
-      name: one.claim.name,
-      kind: kindOf(one.claim),
-      namespace: one.namespace,
-      guests: grants.guestsOf(one),
+    owners: Array.from(owners.values(), (entry) => ({
+      name: entry.claim.name,
+      kind: kindOf(entry.claim),
+      namespace: entry.namespace,
+      guests: grants.guestsOf(entry),
     })),
-    foreignHosts: new Map(Array.from(hostless, (namespace) => [namespace, foreignTo(namespace).toSorted()])),
+    foreignHosts: findForeignHosts(routeEntries, owners, grants),
   }
+}
+
+/**
+ * A route without hostnames must not get the hosts of other namespaces' routes. A host is exempt if its owner shares it
+ * with the route's namespace, or has attached it to a Gateway in that namespace.
+ */
+function findForeignHosts(
+  routeEntries: readonly Entry[],
+  owners: ReadonlyMap<string, Entry>,
+  grants: Grants,
+): Ownership['foreignHosts'] {
+  const hostlessNamespaces = new Set<string>()
+  const hostOwners = new Set<Entry>()
+  for (const entry of routeEntries) {
+    const owner = owners.get(ownedNameKey(entry))
+    if (entry.claim.match === 'unclaimed') hostlessNamespaces.add(entry.namespace)
+    else if (owner !== undefined) hostOwners.add(owner)
+  }
+  const hostsForeignTo = (namespace: string): readonly string[] =>
+    [...hostOwners]
+      .filter((owner) => !grants.admits(owner, namespace) && !grants.isAttachedTo(owner, namespace))
+      .map(({ claim }) => claim.name)
+      .sort()
+  return new Map(Array.from(hostlessNamespaces, (namespace) => [namespace, hostsForeignTo(namespace)]))
 }

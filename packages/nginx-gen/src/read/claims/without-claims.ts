@@ -18,15 +18,16 @@ export function ingressWithout(
   rejected: readonly RejectedClaim[],
   prefix: string,
 ): Ingress | undefined {
-  const keys = new Set(rejected.map(({ source, name }) => `${source} ${name}`))
-  const isLost = (host: string | undefined): boolean =>
-    ['rule', 'canary'].some((source) => keys.has(`${source} ${hostPattern(host).name}`))
+  const rejectedKeys = new Set(rejected.map(({ source, name }) => `${source} ${name}`))
+  const isHostRejected = (host: string | undefined): boolean =>
+    ['rule', 'canary'].some((source) => rejectedKeys.has(`${source} ${hostPattern(host).name}`))
   const { defaultBackend, rules = [], ...spec } = ingress.spec ?? {}
   const claims = claimsOf(ingress, prefix)
-  const kept = rules.filter(({ host }) => !isLost(host))
-  const losesDefault = claims.some(({ path }) => path === 'spec.defaultBackend') && isLost(undefined)
-  if (kept.length === 0 && (rules.length > 0 || losesDefault)) return undefined
-  const aliases = claims.filter(({ source, name }) => source === 'alias' && !keys.has(`alias ${name}`))
+  const kept = rules.filter(({ host }) => !isHostRejected(host))
+  const losesDefault = claims.some(({ path }) => path === 'spec.defaultBackend') && isHostRejected(undefined)
+  const hadHosts = rules.length > 0 || losesDefault
+  if (hadHosts && kept.length === 0) return undefined
+  const aliases = claims.filter(({ source, name }) => source === 'alias' && !rejectedKeys.has(`alias ${name}`))
   const annotations = {
     ...ingress.metadata?.annotations,
     [`${prefix}/server-alias`]: aliases.map(({ name }) => name).join(),
@@ -57,11 +58,13 @@ export function routeWithout(route: ResolvedRoute, rejected: readonly RejectedCl
     rejected.every(({ name }) => name !== hostnamePattern(hostname).name && !coversHostname(hostname, name)),
   )
   const rejection = { reason: 'HostnameOwned', path: first.path, message: first.message }
-  const marked = (conditions: readonly Condition[]): readonly Condition[] =>
-    hostnames.length > 0
-      ? [...conditions, { ...rejection, type: 'kubewire/HostnameOwned', status: 'True' }]
-      : conditions.map((one) => (one.type === 'Accepted' ? { ...rejection, type: 'Accepted', status: 'False' } : one))
-  const parents = route.parents.map((parent) => ({ ...parent, conditions: marked(parent.conditions) }))
+  const withRejection = (conditions: readonly Condition[]): readonly Condition[] => {
+    if (hostnames.length > 0) return [...conditions, { ...rejection, type: 'kubewire/HostnameOwned', status: 'True' }]
+    return conditions.map((condition) =>
+      condition.type === 'Accepted' ? { ...rejection, type: 'Accepted', status: 'False' } : condition,
+    )
+  }
+  const parents = route.parents.map((parent) => ({ ...parent, conditions: withRejection(parent.conditions) }))
   return { ...route, hostnames, parents }
 }
 

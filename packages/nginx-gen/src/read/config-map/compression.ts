@@ -1,7 +1,7 @@
 // Defines and renders the gzip and Brotli keys of the main ConfigMap. Brotli needs an optional nginx module.
 // registry.ts merges these keys with the others.
 
-import { directive, literal } from '../../language/syntax/node.ts'
+import { type Directive, directive, literal } from '../../language/syntax/node.ts'
 import { flag, integerFrom } from '../../language/values/values.ts'
 import type { InstalledModules } from '../flags/optional-modules.ts'
 import { harmless, type SettingTable } from './define.ts'
@@ -64,18 +64,12 @@ export const compressionSettings: SettingTable<CompressionSettings> = {
  * Renders the compression directives that depend on several keys. `gzip on` is not among them: `use-gzip` renders that
  * itself.
  */
-export function renderCompression(
-  settings: CompressionSettings,
-  modules: InstalledModules,
-): ReturnType<typeof directive>[] {
+export function renderCompression(settings: CompressionSettings, modules: InstalledModules): Directive[] {
   return [...renderGzip(settings), ...(modules.brotli ? renderBrotli(settings) : [])]
 }
 
 /** Renders all compression directives for a location that overrides the settings of the `http` block. */
-export function renderOwnCompression(
-  settings: CompressionSettings,
-  modules: InstalledModules,
-): ReturnType<typeof directive>[] {
+export function renderOwnCompression(settings: CompressionSettings, modules: InstalledModules): Directive[] {
   return [
     ...(settings['use-gzip'] ? gzipOn : [directive('gzip', 'off')]),
     // Brotli has no directive of its own for `Vary: Accept-Encoding`, and relies on `gzip_vary`.
@@ -85,7 +79,7 @@ export function renderOwnCompression(
   ]
 }
 
-function renderBrotli(settings: CompressionSettings): ReturnType<typeof directive>[] {
+function renderBrotli(settings: CompressionSettings): Directive[] {
   if (!settings['enable-brotli']) return []
   return [
     directive('brotli', 'on'),
@@ -95,7 +89,7 @@ function renderBrotli(settings: CompressionSettings): ReturnType<typeof directiv
   ]
 }
 
-function renderGzip(settings: CompressionSettings): ReturnType<typeof directive>[] {
+function renderGzip(settings: CompressionSettings): Directive[] {
   if (!settings['use-gzip']) return []
   const disabled = settings['gzip-disable']
   return [

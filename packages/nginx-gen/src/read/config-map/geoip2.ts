@@ -93,12 +93,12 @@ export function renderGeoip2(settings: Settings, options: Pick<ControllerOptions
   const minutes = settings['geoip2-autoreload-in-minutes']
   const reload = minutes > 0 ? [directive('auto_reload', `${minutes}m`)] : []
   return (options.modules.geoip2 ?? []).flatMap((path) => {
-    const lines = lookupsOf(path).map(([variable, where, fallback]) =>
+    const lines = lookupsOf(path).map(([variable, recordPath, fallback]) =>
       directive(
         `$${variable}`,
         'source=$remote_addr',
         ...(fallback === undefined ? [] : [`default=${fallback}`]),
-        ...where.split(' '),
+        ...recordPath.split(' '),
       ),
     )
     return lines.length === 0 ? [] : [block('geoip2', [literal(path)], [...reload, ...lines])]
@@ -107,5 +107,6 @@ export function renderGeoip2(settings: Settings, options: Pick<ControllerOptions
 
 function lookupsOf(path: string): readonly Lookup[] {
   const edition = /([^/]+)\.mmdb$/.exec(path)?.[1] ?? ''
-  return (Object.hasOwn(editions, edition) ? editions[edition] : undefined) ?? []
+  if (!Object.hasOwn(editions, edition)) return []
+  return editions[edition] ?? []
 }

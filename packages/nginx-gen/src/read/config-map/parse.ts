@@ -53,74 +53,82 @@ export function parseSettings(
 ): WithProblems<Settings> {
   const values: Record<string, unknown> = { ...defaultSettings }
   const problems: Problem[] = []
+  const hasBlockingRules = enforcesRules(String(data?.['modsecurity-snippet'] ?? ''))
   for (const [key, text] of sortedEntries(data)) {
     const setting = settingOf(key)
     if (setting === undefined) {
-      problems.push(unknown(object, key))
+      problems.push(unknownKeyProblem(object, key))
       continue
     }
     const value = parseSetting(setting, String(text))
     if (value === undefined) {
       // The value that replaces the invalid one, such as the valid items of a list.
       const replacement = setting.invalid?.(String(text))
-      const isEmpty = replacement === undefined || (Array.isArray(replacement) && replacement.length === 0)
-      const isDenied = isEmpty && setting.protective === true && isInUse(key, data)
+      const hasNoUsableValue = replacement === undefined || (Array.isArray(replacement) && replacement.length === 0)
+      const isProtectionInUse = setting.protective === true && isInUse(key, data)
       const used = replacement === undefined ? `the default ${quoteFound(setting.fallback)}` : quoteFound(replacement)
-      problems.push({
+      const problem: Problem = {
         code: 'NGX_SETTING_VALUE' satisfies NginxProblemCode,
-        severity: isDenied ? 'error' : 'warning',
+        severity: 'warning',
         object,
         path: `data["${key}"]`,
         message:
           text === rejectedValue
             ? 'nginx rejected the value'
             : `expected ${setting.value.expected}, got ${quoteFound(text)}`,
-        fallback: isDenied ? deniedFallback : `${used} is used`,
-        effect: isDenied ? 'denies' : 'ignored',
-      })
+        fallback: `${used} is used`,
+        effect: 'ignored',
+      }
+      problems.push(isProtectionInUse && hasNoUsableValue ? failClosed(problem) : problem)
       if (replacement !== undefined) values[key] = replacement
       continue
     }
     values[key] = value
-    if (value === true && setting.module !== undefined && !hasModule(modules, setting.module)) {
+    if (value !== true || setting.module === undefined) continue
+    if (!hasModule(modules, setting.module)) {
       // ModSecurity rules that would block requests restrict access, so without the module they fail closed.
-      const wouldBlock = key === 'enable-modsecurity' && enforcesRules(data?.['modsecurity-snippet'] ?? '')
-      const problem = unavailable(object, key, setting.module)
-      problems.push(
-        wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback, effect: 'denies' } : problem,
-      )
+      const wouldBlock = key === 'enable-modsecurity' && hasBlockingRules
+      const problem = missingModuleProblem(object, key, setting.module)
+      problems.push(wouldBlock ? failClosed(problem) : problem)
     }
   }
-  if (values['enable-owasp-modsecurity-crs'] && modules.modsecurity && modules.modsecurity.coreRules === undefined) {
-    const wouldBlock = values['enable-modsecurity'] && enforcesRules(data?.['modsecurity-snippet'] ?? '')
-    const problem = { ...unavailable(object, 'enable-owasp-modsecurity-crs', 'modsecurity'), message: missingCoreRules }
-    problems.push(wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback, effect: 'denies' } : problem)
-  }
-  // Warns about settings that only another major version of the OWASP core rule set reads.
-  const versionMismatch = whyVariablesIgnored(
-    String(values['modsecurity-snippet']),
-    modules.modsecurity?.coreRulesVersion,
-  )
-  if (versionMismatch !== undefined)
-    problems.push({
-      ...unavailable(object, 'modsecurity-snippet', 'modsecurity'),
-      message: versionMismatch,
-      fallback: unreadFallback,
-    })
-  const outdated = whyOutdated(modules.modsecurity?.coreRulesVersion)
-  const coreRulesKey = values['enable-owasp-modsecurity-crs'] ? 'enable-owasp-modsecurity-crs' : 'modsecurity-snippet'
-  const usesCoreRules =
-    values['enable-owasp-modsecurity-crs'] || includesCoreRules(String(values['modsecurity-snippet']))
-  if (outdated !== undefined && usesCoreRules)
-    problems.push({
-      ...unavailable(object, coreRulesKey, 'modsecurity'),
-      message: outdated,
-      fallback: outdatedFallback,
-    })
-  return withProblems(values as unknown as Settings, problems)
+  const parsed = values as unknown as Settings
+  problems.push(...coreRulesProblems(parsed, hasBlockingRules, object, modules))
+  return withProblems(parsed, problems)
 }
 
-const deniedFallback = 'the Ingresses that it protects answer 503'
+/** Reports an OWASP core rule set that is missing, outdated, or of another major version than the snippet expects. */
+function coreRulesProblems(
+  parsed: Settings,
+  hasBlockingRules: boolean,
+  object: ObjectRef,
+  { modsecurity }: InstalledModules,
+): readonly Problem[] {
+  const enablesCoreRules = parsed['enable-owasp-modsecurity-crs']
+  const snippet = parsed['modsecurity-snippet']
+  const problemAt = (key: string): Problem => missingModuleProblem(object, key, 'modsecurity')
+  const problems: Problem[] = []
+  const lacksCoreRules = modsecurity !== undefined && modsecurity.coreRules === undefined
+  if (enablesCoreRules && lacksCoreRules) {
+    const problem = { ...problemAt('enable-owasp-modsecurity-crs'), message: missingCoreRules }
+    problems.push(parsed['enable-modsecurity'] && hasBlockingRules ? failClosed(problem) : problem)
+  }
+  const versionMismatch = whyVariablesIgnored(snippet, modsecurity?.coreRulesVersion)
+  if (versionMismatch !== undefined)
+    problems.push({ ...problemAt('modsecurity-snippet'), message: versionMismatch, fallback: unreadFallback })
+  const outdated = whyOutdated(modsecurity?.coreRulesVersion)
+  const usesCoreRules = enablesCoreRules || includesCoreRules(snippet)
+  if (outdated !== undefined && usesCoreRules) {
+    const key = enablesCoreRules ? 'enable-owasp-modsecurity-crs' : 'modsecurity-snippet'
+    problems.push({ ...problemAt(key), message: outdated, fallback: outdatedFallback })
+  }
+  return problems
+}
+
+/** Turns a warning into the error for a key whose protection cannot be applied. */
+function failClosed(problem: Problem): Problem {
+  return { ...problem, severity: 'error', fallback: 'the Ingresses that it protects answer 503', effect: 'denies' }
+}
 
 /**
  * A marker that replaces the value of an access-restricting key after nginx rejected that value. It is invalid for
@@ -130,7 +138,8 @@ export const rejectedValue = '\0'
 
 /** Returns the access-restricting keys that could not be applied, given the problems from `parseSettings`. */
 export function unappliedKeys(problems: readonly Problem[]): readonly string[] {
-  return problems.filter(({ severity }) => severity === 'error').map(({ path }) => path.slice('data["'.length, -2))
+  const errors = problems.filter(({ severity }) => severity === 'error')
+  return errors.map(({ path }) => path.slice('data["'.length, -'"]'.length))
 }
 
 /** Returns the definition of a key, or `undefined` if the key is unknown. */
@@ -156,19 +165,20 @@ export function parseSetting(setting: Setting<unknown>, text: string): unknown {
   return parseValue(setting.value, trimmed, false)
 }
 
-function unknown(object: ObjectRef, key: string): Problem {
+function unknownKeyProblem(object: ObjectRef, key: string): Problem {
   const suggestion = nearestWord(key, Object.keys(settings))
+  const hint = suggestion === undefined ? '' : `, did you mean ${suggestion}?`
   return {
     code: 'NGX_SETTING_UNKNOWN' satisfies NginxProblemCode,
     severity: 'warning',
     object,
     path: `data["${key}"]`,
-    message: `expected a key of ingress-nginx, got ${quoteFound(key)}${suggestion === undefined ? '' : `, did you mean ${suggestion}?`}`,
+    message: `expected a key of ingress-nginx, got ${quoteFound(key)}${hint}`,
     fallback: 'the key is ignored',
   }
 }
 
-function unavailable(object: ObjectRef, key: string, module: OptionalModule): Problem {
+function missingModuleProblem(object: ObjectRef, key: string, module: OptionalModule): Problem {
   return {
     code: 'NGX_SETTING_UNAVAILABLE' satisfies NginxProblemCode,
     severity: 'warning',

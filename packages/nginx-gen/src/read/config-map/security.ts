@@ -35,8 +35,8 @@ const mapPattern: ValueParser<string> = {
 }
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
+ * The definition of each key, mostly as `plain(parser, default, description)`. Every one can affect who is
+ * admitted, and `kubewire diff` either shows the effect (`simulated`) or cannot
  * (`notSimulated`). A `protective` key restricts access, so a running controller keeps its last good value.
  */
 export const securitySettings: SettingTable<SecuritySettings> = {
@@ -46,7 +46,7 @@ export const securitySettings: SettingTable<SecuritySettings> = {
   ),
   'annotations-risk-level': {
     access: 'not-simulated',
-    value: riskLevel(),
+    value: oneOf<RiskLevel>(['Low', 'Medium', 'High', 'Critical'], { ignoreCase: true }),
     fallback: 'High',
     summary: 'highest risk of an annotation that is accepted',
     // COMPAT: an unknown value means the lowest level (ingress-nginx config.go StringRiskToRisk).
@@ -73,10 +73,6 @@ export const securitySettings: SettingTable<SecuritySettings> = {
       'client CIDRs that are allowed; the allowlist-source-range annotation overrides it',
     ),
   ),
-}
-
-function riskLevel(): ReturnType<typeof oneOf<RiskLevel>> {
-  return oneOf(['Low', 'Medium', 'High', 'Critical'], { ignoreCase: true })
 }
 
 /** Matches a snippet that may restrict access, for example with `deny`, `auth_*` or `return 403`. */

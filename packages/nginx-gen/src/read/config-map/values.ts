@@ -83,13 +83,15 @@ export const expression: ValueParser<string> = {
   parse: (text) => (text === '' || compiles(text) ? text : undefined),
 }
 
+const maxItemLength = 1000
+
 /** Accepts literal text, or a regex that is prefixed with `~` or `~*`. */
 export const textOrExpression: ValueParser<string> = {
   expected: 'a text, or ~ and a regex',
   parse: (text) => {
     const pattern = /^~\*?(.*)$/.exec(text)?.[1]
-    const isGood = text.length <= 1000 && !controlCharacters.test(text) && (pattern === undefined || compiles(pattern))
-    return isGood ? text : undefined
+    if (text.length > maxItemLength || controlCharacters.test(text)) return undefined
+    return pattern === undefined || compiles(pattern) ? text : undefined
   },
 }
 
@@ -99,7 +101,7 @@ export const textOrExpression: ValueParser<string> = {
  */
 export const anyList: ValueParser<readonly string[]> = {
   expected: 'a comma-separated list',
-  parse: (text) => splitList(text).filter((item) => item.length <= 1000),
+  parse: (text) => splitList(text).filter((item) => item.length <= maxItemLength),
 }
 
 /** Defines a comma-separated list without duplicates. If some items are invalid, the valid ones still apply. */
@@ -112,13 +114,10 @@ export function lenientList<T>(
     value: { expected: listOf(item).expected, parse: (text) => unique(listOf(item).parse(text)) },
     fallback,
     summary,
-    invalid: (text) => [
-      ...new Set(
-        splitList(text)
-          .map((part) => item.parse(part))
-          .filter((part) => part !== undefined),
-      ),
-    ],
+    invalid: (text) => {
+      const parsed = splitList(text).map((part) => item.parse(part))
+      return [...new Set(parsed.filter((part) => part !== undefined))]
+    },
   }
 }
 
@@ -138,17 +137,22 @@ export const ipAddress: ValueParser<string> = {
   parse: (text) => (parseIp(text) === undefined ? undefined : text),
 }
 
+const maxLogFormatLength = 4000
+const dollarWithoutName = /\$(?![A-Za-z_]|\{[A-Za-z_]\w*\})/
+
 /** Parses an nginx log format. It may span lines, and every `$` must start a variable name. */
 export const logFormat: ValueParser<string> = {
   expected: 'a log format of nginx',
   multiline: true,
   parse: (text) => {
-    const isGood = text.length <= 4000 && !text.includes('\0') && !/\$(?![A-Za-z_]|\{[A-Za-z_]\w*\})/.test(text)
+    if (text.length > maxLogFormatLength || text.includes('\0')) return undefined
+    if (dollarWithoutName.test(text)) return undefined
     // COMPAT: ingress-nginx writes the value between single quotes, so users escape characters and concatenate quoted
     // parts. Such text is decoded as nginx would decode it.
-    const { kind, words: parts, next } = lexStatement(`'${text}';`, 0)
-    if (!isGood) return undefined
-    return kind === 'simple' && next === text.length + 3 ? parts.join('') : text
+    const statement = `'${text}';`
+    const { kind, words: parts, next } = lexStatement(statement, 0)
+    const isOneStatement = kind === 'simple' && next === statement.length
+    return isOneStatement ? parts.join('') : text
   },
 }
 

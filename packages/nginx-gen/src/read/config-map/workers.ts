@@ -68,7 +68,8 @@ const sharedDict: ValueParser<SharedDict> = {
   expected: 'name:size of at most 200m',
   parse: (text) => {
     const [, name, digits, unit] = /^([a-z_]{1,64}) *: *([0-9]{1,6})([km]?)$/i.exec(text) ?? []
-    if (name === undefined || Number(digits) > (unit?.toLowerCase() === 'k' ? 200 * 1024 : 200)) return undefined
+    const kibibytes = unit?.toLowerCase() === 'k' ? Number(digits) : Number(digits) * 1024
+    if (name === undefined || kibibytes > 200 * 1024) return undefined
     return { name, size: `${digits}${unit === '' ? 'm' : unit}` }
   },
 }

@@ -26,19 +26,16 @@ export function whyForbidden({ address, port, use }: Destination, options: Contr
   if (ip === undefined) return `${address} is not an IP address in standard form`
   if (options.allowedLocalPorts?.includes(String(port))) return undefined
   if (localAddress.test(ip)) return `${ip} is a loopback or link-local address (see --allow-local-ports)`
-  return options.host?.addresses.includes(ip) && isOwnPort(port, use, options)
-    ? `port ${port} of ${ip} belongs to the controller (see --allow-local-ports)`
-    : undefined
+  const isController = options.host?.addresses.includes(ip) && isOwnPort(port, use, options)
+  return isController ? `port ${port} of ${ip} belongs to the controller (see --allow-local-ports)` : undefined
 }
 
 function isOwnPort(port: number, use: DestinationUse, options: ControllerOptions): boolean {
   // Auth URLs may use the controller's HTTP and HTTPS ports, because on the host network the usual `auth-url:
   // https://$host/oauth2/auth` resolves to the node itself.
   if (port === options.httpPort || port === options.httpsPort) return use !== 'auth'
-  return (
-    port === options.healthzPort ||
-    port === options.host?.webhookPort ||
-    (options.sslPassthrough && port === options.passthroughProxyPort) ||
-    (options.gateway?.serviceType !== undefined && port >= gatewayPortRange.first && port <= gatewayPortRange.last)
-  )
+  if (port === options.healthzPort || port === options.host?.webhookPort) return true
+  if (options.sslPassthrough && port === options.passthroughProxyPort) return true
+  const isGatewayPort = port >= gatewayPortRange.first && port <= gatewayPortRange.last
+  return isGatewayPort && options.gateway?.serviceType !== undefined
 }

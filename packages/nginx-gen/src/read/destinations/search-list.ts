@@ -11,14 +11,19 @@ export interface SearchList {
  * Parses the search domains and `ndots` (default 1) from the text of a resolv.conf. The last definition of each wins.
  */
 export function parseSearchList(resolvConf: string): SearchList {
-  const domains = [...resolvConf.matchAll(/^[ \t]*(?:search|domain)[ \t]+([^#;\n]*)/gm)].at(-1)?.[1] ?? ''
-  const ndots = [...resolvConf.matchAll(/^[ \t]*options\b.*\bndots:(\d+)/gm)].at(-1)?.[1] ?? '1'
-  return { domains: domains.split(/\s+/).flatMap((domain) => domain.replace(/\.$/, '') || []), ndots: Number(ndots) }
+  const lastValue = (line: RegExp): string | undefined => [...resolvConf.matchAll(line)].at(-1)?.[1]
+  const searchLine = lastValue(/^[ \t]*(?:search|domain)[ \t]+([^#;\n]*)/gm) ?? ''
+  const ndots = lastValue(/^[ \t]*options\b.*\bndots:(\d+)/gm) ?? '1'
+  const domains = searchLine.split(/\s+/).map((domain) => domain.replace(/\.$/, ''))
+  return { domains: domains.filter((domain) => domain !== ''), ndots: Number(ndots) }
 }
+
+const maxNameLength = 253
 
 /** Returns the fully qualified names to try for `host`, in order and without a trailing dot. */
 export function searchNames(host: string, { domains, ndots }: SearchList): readonly string[] {
   if (host.endsWith('.')) return [host.slice(0, -1)]
-  const searched = domains.map((domain) => `${host}.${domain}`).filter((name) => name.length <= 253)
-  return host.split('.').length > ndots ? [host, ...searched] : [...searched, host]
+  const searched = domains.map((domain) => `${host}.${domain}`).filter((name) => name.length <= maxNameLength)
+  const dots = host.split('.').length - 1
+  return dots >= ndots ? [host, ...searched] : [...searched, host]
 }

@@ -36,8 +36,7 @@ export interface Subrequest {
 export function fixedAuthority(url: string): { readonly host: string; readonly port: number } | undefined {
   const [, scheme = '', host, port] =
     /^(https?):\/\/([\w.-]+|\[[0-9a-f:.]+\])(?::(\d{1,5}))?(?:[/?]|\$(?:request_)?uri\b|$)/i.exec(url) ?? []
-  // The scheme with five letters is `https`, in any letter case.
-  const defaultPort = scheme.length === 5 ? 443 : 80
+  const defaultPort = scheme.toLowerCase() === 'https' ? 443 : 80
   return host === undefined ? undefined : { host: host.replaceAll(/[[\]]/g, ''), port: Number(port ?? defaultPort) }
 }
 
@@ -48,7 +47,8 @@ export function fixedAuthority(url: string): { readonly host: string; readonly p
 export function whyForbiddenUrl(url: string, use: Subrequest['use'], options: ControllerOptions): string | undefined {
   const { host = '', port = 0 } = fixedAuthority(url) ?? {}
   const address = /^localhost\.?$/i.test(host) ? '127.0.0.1' : host
-  return /^[\d.]+$|:/.test(address) ? whyForbidden({ address, port, use }, options) : undefined
+  const isIpAddress = /^[\d.]+$|:/.test(address)
+  return isIpAddress ? whyForbidden({ address, port, use }, options) : undefined
 }
 
 /**
@@ -61,24 +61,21 @@ export function renderSubrequest(
   { use, url, host, headers, isTrusted }: Subrequest,
   { options, settings }: Pick<RenderContext, 'options' | 'settings'>,
 ): { readonly location: readonly ConfigNode[]; readonly http: ConfigNode; readonly isDirect: boolean } {
-  const fixed = fixedAuthority(url)?.host
+  const fixedHost = fixedAuthority(url)?.host
   // The host may be the name of an `upstream` in the administrator's `http-snippet`, which is not a DNS name.
   const isUpstream = snippetDirectives(settings['http-snippet']).some(
-    ({ name, args }) => name === 'upstream' && args[0] === fixed,
+    ({ name, args }) => name === 'upstream' && args[0] === fixedHost,
   )
-  const isDirect = isTrusted || isUpstream || parseIp(fixed ?? '') !== undefined || !options.host?.hasResolver
+  const needsNoLookup = isUpstream || parseIp(fixedHost ?? '') !== undefined
+  const isDirect = isTrusted || needsNoLookup || !options.host?.hasResolver
+  const sniName = typeof host === 'string' ? interpolated(host) : host
   const variable = `$${use}_${isDirect ? 'url' : 'checked_url'}`
   const entries = isDirect ? [directive(`~*^https?://(?!unix:)${urlText}\\z`, `$${use}_target`)] : checkedUrls(use)
   return {
     isDirect,
     location: [
       ...renderHeaderCheck(headers),
-      ...(isDirect
-        ? []
-        : [
-            renderDestinationResolver(options),
-            directive('proxy_ssl_name', typeof host === 'string' ? interpolated(host) : host),
-          ]),
+      ...(isDirect ? [] : [renderDestinationResolver(options), directive('proxy_ssl_name', sniName)]),
       // With a variable, nginx resolves the name at request time, so a name that does not resolve cannot fail a reload.
       directive('proxy_pass', variable),
     ],

@@ -35,10 +35,10 @@ export function checkIngressFlags(flags: IngressFlags): readonly string[] {
 
 function checkGatewayFlags(flags: IngressFlags): readonly string[] {
   const { 'gateway-service-type': type, 'shared-gateways': shared } = flags
-  if (!flags['enable-gateway-api'])
-    return type === '' && shared.length === 0
-      ? []
-      : ['--gateway-service-type and --shared-gateways need --enable-gateway-api']
+  if (!flags['enable-gateway-api']) {
+    const hasGatewayFlags = type !== '' || shared.length > 0
+    return hasGatewayFlags ? ['--gateway-service-type and --shared-gateways need --enable-gateway-api'] : []
+  }
   const errors = shared
     .filter((name) => !/^(\*|[a-z0-9-]+\/(\*|[a-z0-9.-]+))$/.test(name))
     .map((name) => `expected namespace/name, namespace/* or * in --shared-gateways, got ${name}`)

@@ -95,9 +95,9 @@ export interface ControllerOptions {
   /** The `namespace/name` of the ConfigMap that records which namespace owns each host. */
   readonly hostOwnersConfigMap?: string | undefined
   /**
-   * Whether timeouts, source ranges, CORS, auth URLs and the identity of a rate limit are stored in the routing table
-   * (the routes as data for Lua) instead of nginx.conf. ingress-ts sets this. The table is keyed by host, and then also
-   * has other keys, which start with a capital letter.
+   * Whether timeouts, source ranges, CORS, auth URLs and rate limit keys are stored in the Lua routing table instead of
+   * nginx.conf, so that changing them needs no reload. ingress-ts sets this. The table then has entries that are not
+   * hosts; their keys start with a capital letter.
    */
   readonly routeData?: boolean | undefined
   /** The maximum number of hosts per namespace that may have a server block. Default: 1,000. */

@@ -18,11 +18,11 @@ import type { ControllerOptions } from './controller-options.ts'
  */
 export type ConfigForm = 'without-lua' | 'server-blocks' | 'routed' | 'route-data'
 
-type Switches = Pick<ControllerOptions, 'balancing' | 'routeData'> & { readonly extraFamilies?: readonly unknown[] }
+type FormOptions = Pick<ControllerOptions, 'balancing' | 'routeData'> & { readonly extraFamilies?: readonly unknown[] }
 
 /** Returns the form for these options. `routes` is `data` if the caller can supply nginx with a routing table. */
 export function chooseForm(
-  { balancing, routeData, extraFamilies = [] }: Switches,
+  { balancing, routeData, extraFamilies = [] }: FormOptions,
   routes: 'static' | 'data',
 ): ConfigForm {
   if (balancing === 'static') return 'without-lua'
@@ -32,7 +32,7 @@ export function chooseForm(
 }
 
 /** Reports whether the configuration uses Lua, as every form except `without-lua` does. */
-export function hasLua(options: Switches): boolean {
+export function hasLua(options: FormOptions): boolean {
   return chooseForm(options, 'static') !== 'without-lua'
 }
 
@@ -45,7 +45,7 @@ export function hasRoutingTable(form: ConfigForm): boolean {
  * Reports whether Lua decides for each request to fall back to the Service of the `default-backend` annotation. A
  * backend can then lose or gain its endpoints without a reload.
  */
-export function hasStandbyBackends(options: Switches): boolean {
+export function hasStandbyBackends(options: FormOptions): boolean {
   return hasLua(options) && options.routeData === true
 }
 
@@ -58,6 +58,6 @@ export function watchesSessions(options: ControllerOptions): boolean {
 }
 
 /** Returns the options with which `renderRouted` produces the `route-data` form, as ingress-ts does. */
-export function withRouteData<T extends Switches>(options: T): T {
+export function withRouteData<T extends FormOptions>(options: T): T {
   return { ...options, routeData: true }
 }

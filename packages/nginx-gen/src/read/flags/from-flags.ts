@@ -89,13 +89,13 @@ export function toGatewayOptions(flags: IngressFlags, namespace: string): Gatewa
  */
 export function controllerOptionsOfArgs(args: readonly string[]): Partial<ControllerOptions> {
   const flags: Record<string, unknown> = {}
-  for (const [at, arg] of args.entries()) {
-    const [, written, inline] = /^--?([\w-]+)(?:=(.*))?$/s.exec(arg) ?? []
-    const name = controllerOptionFlags.find((known) => known === written)
+  for (const [index, arg] of args.entries()) {
+    const [, flagName, inlineValue] = /^--?([\w-]+)(?:=(.*))?$/s.exec(arg) ?? []
+    const name = controllerOptionFlags.find((known) => known === flagName)
     if (name === undefined) continue
     const { kind } = ingressFlags[name]
-    const text = inline ?? args[at + 1] ?? ''
-    if (kind === 'bool') flags[name] = flag.parse(inline ?? 'true')
+    const text = inlineValue ?? args[index + 1] ?? ''
+    if (kind === 'bool') flags[name] = flag.parse(inlineValue ?? 'true')
     else if (kind === 'list') flags[name] = text.split(',')
     else flags[name] = kind === 'int' ? integer.parse(text) : text
   }

@@ -45,14 +45,17 @@ export const gatewayPortRange = { first: 20_000, last: 29_999 } as const
 
 /** Reports whether a Gateway is served on the address of the Ingresses, rather than on an address of its own. */
 export function sharesAddress({ shared = [], serviceType, assumedClasses }: GatewayOptions, gateway: Gateway): boolean {
-  if (shared.length > 0)
-    return ['*', `${gateway.metadata?.namespace}/*`, keyOf(gateway)].some((name) => shared.includes(name))
+  if (shared.length > 0) {
+    const matchingEntries = ['*', `${gateway.metadata?.namespace}/*`, keyOf(gateway)]
+    return matchingEntries.some((entry) => shared.includes(entry))
+  }
   if (serviceType !== undefined || assumedClasses !== undefined) return false
   // A Gateway that configures its own load balancer may be meant to be internal, so it is not shared by default.
   const { addresses = [], infrastructure } = gateway.spec ?? {}
-  const isDescribed =
+  const hasInfrastructure =
     infrastructure?.parametersRef !== undefined || Object.keys(infrastructure?.annotations ?? {}).length > 0
-  return addresses.every(({ value }) => !value) && !isDescribed
+  const requestsAddress = addresses.some(({ value }) => value)
+  return !requestsAddress && !hasInfrastructure
 }
 
 /** Returns the ConfigMap in which the leader records the ports of Gateways, if it exists. */

@@ -89,7 +89,7 @@ export interface ResolveContext {
   /** The Ingress being read. `undefined` for the built-in `/` location of the catch-all server. */
   readonly ingress: Ingress | undefined
   readonly namespace: string
-  /** The `namespace/name` of the Ingress. Generated names are hashes of it. */
+  /** The `namespace/name` of the Ingress. Names in nginx.conf, such as those of upstreams, contain a hash of it. */
   readonly key: string
   readonly snapshot: ClusterSnapshot
   readonly settings: Settings

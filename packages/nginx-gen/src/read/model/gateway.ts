@@ -203,8 +203,9 @@ export const caBundleFile: (bundles: readonly ConfigMap[]) => ConfigFile = onceP
 /** Anchors a route's regex for PCRE, so that it must match the whole value. */
 export function wholeMatch(pattern: string): string {
   // ingress2gateway writes `(?i)` more than once for a host with a canary.
-  const rest = pattern.replace(/^(?:\(\?i\))+/, '')
-  return `${rest === pattern ? '' : '(?i)'}^(?:${rest})$`
+  const body = pattern.replace(/^(?:\(\?i\))+/, '')
+  const flags = pattern.startsWith('(?i)') ? '(?i)' : ''
+  return `${flags}^(?:${body})$`
 }
 
 /** The status codes on which `proxy_next_upstream` can retry. */
@@ -219,5 +220,6 @@ export function regexesOf(rules: ResolvedRoute['rules']): readonly string[] {
       ...headers,
       ...queryParams,
     ])
-    .flatMap(({ type, value }) => (type === 'RegularExpression' ? wholeMatch(value) : []))
+    .filter(({ type }) => type === 'RegularExpression')
+    .map(({ value }) => wholeMatch(value))
 }

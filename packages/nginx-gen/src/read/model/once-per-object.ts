@@ -5,12 +5,12 @@ import { deepEqual } from '@kubewire/kube-model'
 
 /** Memoizes `compute`, which must depend only on its argument. */
 export function oncePerObject<K extends object, V>(compute: (object: K) => V): (object: K) => V {
-  const known = new WeakMap<K, { readonly value: V }>()
+  const cache = new WeakMap<K, { readonly value: V }>()
   return (object) => {
-    const found = known.get(object)
-    if (found !== undefined) return found.value
+    const cached = cache.get(object)
+    if (cached !== undefined) return cached.value
     const value = compute(object)
-    known.set(object, { value })
+    cache.set(object, { value })
     return value
   }
 }
@@ -20,12 +20,12 @@ export function oncePerObject<K extends object, V>(compute: (object: K) => V): (
  * computed again if `terms` is not deeply equal to that of the last call for the same object.
  */
 export function oncePerTerms<K extends object, T, V>(compute: (object: K, terms: T) => V): (object: K, terms: T) => V {
-  const known = new WeakMap<K, { readonly terms: T; readonly value: V }>()
+  const cache = new WeakMap<K, { readonly terms: T; readonly value: V }>()
   return (object, terms) => {
-    const found = known.get(object)
-    if (found !== undefined && deepEqual(found.terms, terms)) return found.value
+    const cached = cache.get(object)
+    if (cached !== undefined && deepEqual(cached.terms, terms)) return cached.value
     const value = compute(object, terms)
-    known.set(object, { terms, value })
+    cache.set(object, { terms, value })
     return value
   }
 }

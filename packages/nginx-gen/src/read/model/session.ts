@@ -94,7 +94,7 @@ export function printOrigin(owner: ObjectRef, services: readonly ObjectRef[] = [
 export function parseOrigin(text: string): Pick<Session, 'owner' | 'services'> {
   const [kind = '', ...tokens] = text.split(' ')
   const refs: ObjectRef[] = []
-  for (let at = 0; at + 1 < tokens.length; at += 2)
-    refs.push({ kind: at === 0 ? kind : 'Service', namespace: tokens[at] ?? '', name: tokens[at + 1] ?? '' })
+  for (let index = 0; index + 1 < tokens.length; index += 2)
+    refs.push({ kind: index === 0 ? kind : 'Service', namespace: tokens[index] ?? '', name: tokens[index + 1] ?? '' })
   return { owner: refs[0], services: refs.slice(1) }
 }

@@ -23,26 +23,29 @@ export interface Decisions {
  * is dropped, or, if it has access rules, replaced with one that denies its paths (see denial.ts).
  */
 export function allowedPart(
-  reading: ReadIngress,
+  parsed: ReadIngress,
   { rejected, isOverBudget }: Decisions,
   { context, reader }: TranslationBase,
   problems: Problem[],
 ): ReadIngress | undefined {
-  if (rejected.length === 0 && !isOverBudget) return reading
-  problems.push(...rejected.map((claim) => claimProblem(reading.ref, claim)))
+  if (rejected.length === 0 && !isOverBudget) return parsed
+  problems.push(...rejected.map((claim) => claimProblem(parsed.ref, claim)))
   if (isOverBudget)
     problems.push({
       code: 'NGX_BUDGET',
       severity: 'error',
-      object: reading.ref,
+      object: parsed.ref,
       path: 'spec.rules',
-      message: `its hosts need server blocks, and namespace ${reading.namespace} would have more than ${blockLimit(context.options)} (--max-server-blocks)`,
+      message: `its hosts need server blocks, and namespace ${parsed.namespace} would have more than ${blockLimit(context.options)} (--max-server-blocks)`,
       fallback: 'the Ingress is rejected; other Ingresses are not affected',
     })
-  // An Ingress over the limit must not add a server block, so its denial takes the form `routed`, which needs none.
-  const whole = isOverBudget ? denialOf(reading.ingress, context, 'routed') : reading.ingress
-  const part = whole && ingressWithout(whole, rejected, context.options.annotationsPrefix)
-  // `true` skips the checks of the risk level and the word blocklist, which the Ingress has already been through.
-  const allowed = part && reader(part, true)
-  return allowed?.isRefused ? undefined : allowed
+  // An Ingress over the limit must not add a server block. With `routed`, the routing table serves its denial.
+  const ingress = isOverBudget ? denialOf(parsed.ingress, context, 'routed') : parsed.ingress
+  if (ingress === undefined) return undefined
+  const remainder = ingressWithout(ingress, rejected, context.options.annotationsPrefix)
+  if (remainder === undefined) return undefined
+  // The Ingress has already passed the checks of the risk level and the word blocklist.
+  const skipsChecks = true
+  const allowed = reader(remainder, skipsChecks)
+  return allowed.isRefused ? undefined : allowed
 }

@@ -12,8 +12,8 @@ export function addAuthBackends(
   backends: Map<string, BackendDraft>,
 ): void {
   if (settings['use-http2']) return
-  for (const one of ingresses) {
-    const keepalive = featureOf(one.features, externalAuth)?.keepalive
+  for (const { features } of ingresses) {
+    const keepalive = featureOf(features, externalAuth)?.keepalive
     if (keepalive === undefined || backends.has(keepalive.backend)) continue
     backends.set(keepalive.backend, {
       name: keepalive.backend,

@@ -8,20 +8,21 @@ import { ruleParts } from './rule-parts.ts'
 
 /** Returns the Ingresses with unique backend names. Returns the same array if there is no collision. */
 export function withDistinctBackends(ingresses: readonly ReadIngress[]): readonly ReadIngress[] {
-  const owners = new Map<string, string>()
+  const serviceByName = new Map<string, string>()
   const ambiguous = new Set<string>()
-  for (const { namespace, backendRefs: mentions } of ingresses) {
-    for (const { name, backend } of mentions) {
+  for (const { namespace, backendRefs } of ingresses) {
+    for (const { name, backend } of backendRefs) {
       if (name === undefined || name === defaultBackendName) continue
       const service = `${namespace}/${backend.service?.name}`
-      if ((owners.get(name) ?? service) !== service) ambiguous.add(name)
-      owners.set(name, service)
+      const earlier = serviceByName.get(name)
+      if (earlier !== undefined && earlier !== service) ambiguous.add(name)
+      serviceByName.set(name, service)
     }
   }
   if (ambiguous.size === 0) return ingresses
-  return ingresses.map((one) => {
-    if (!one.backendRefs.some(({ name = '' }) => ambiguous.has(name))) return one
-    const qualified = { ...one, ambiguous }
-    return { ...qualified, ...ruleParts(one.ingress, qualified) }
+  return ingresses.map((parsed) => {
+    if (!parsed.backendRefs.some(({ name = '' }) => ambiguous.has(name))) return parsed
+    const qualified = { ...parsed, ambiguous }
+    return { ...qualified, ...ruleParts(parsed.ingress, qualified) }
   })
 }

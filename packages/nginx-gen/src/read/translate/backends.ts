@@ -1,6 +1,6 @@
 // Builds the backends (Service ports with their endpoints) that Ingresses refer to. Used by the translation, and to
 // refresh endpoints. Normally, the oldest Ingress that refers to a backend decides its load balancing. A draft is a
-// backend that is still being built, and a `reading` is an Ingress with its parsed annotations.
+// backend that is still being built.
 //
 // Source: ingress-nginx 1.15 controller.go createUpstreams.
 
@@ -37,32 +37,26 @@ export function collectBackends(
   const drafts = new Map<string, BackendDraft>()
   drafts.set(defaultBackendName, { ...fallback, affinityMode: undefined, alternatives: [], isOrdinary: true })
   const owners = defaultBackendOwners(ingresses)
-  for (const reading of ingresses) {
-    for (const { backend, path, name } of reading.backendRefs) {
+  for (const parsed of ingresses) {
+    for (const { backend, path, name } of parsed.backendRefs) {
       if (name === undefined) {
-        problems.push(backendProblem(reading, path, 'the backend is not a Service', 'the path is ignored'))
+        problems.push(backendProblem(parsed, path, 'the backend is not a Service', 'the path is ignored'))
         continue
       }
       const owner = owners.get(name)
       const field = owner === undefined ? path : defaultBackendField
-      const draft =
-        drafts.get(name) ??
-        // The first reference creates the backend. Its settings come from the first of these that exists:
+      let draft = drafts.get(name)
+      if (draft === undefined) {
+        // The backend's settings come from the first of these that exists:
         // 1. the Ingress that names it in `spec.defaultBackend`;
         // 2. if this Ingress is a canary, an ordinary Ingress that uses the backend on another host or path;
         // 3. this Ingress.
-        newDraft(
-          name,
-          backend,
-          owner ?? findPreview(reading, name, ingresses) ?? reading,
-          context,
-          slicesOf,
-          field,
-          problems,
-        )
-      drafts.set(name, draft)
-      if (reading.isCanary && (owner === undefined || owner === reading))
-        draft.canary ??= featureOf(reading.features, canary)
+        const settingsSource = owner ?? findPreview(parsed, name, ingresses) ?? parsed
+        draft = newDraft(name, backend, settingsSource, context, slicesOf, field, problems)
+        drafts.set(name, draft)
+      }
+      const hasOtherOwner = owner !== undefined && owner !== parsed
+      if (parsed.isCanary && !hasOtherOwner) draft.canary ??= featureOf(parsed.features, canary)
     }
   }
   addAuthBackends(ingresses, context, drafts)
@@ -70,13 +64,13 @@ export function collectBackends(
 }
 
 /**
- * If `reading` is a canary, finds an ordinary Ingress that serves the same backend on another host or path, such as a
+ * If `parsed` is a canary, finds an ordinary Ingress that serves the same backend on another host or path, such as a
  * preview site. That Ingress then defines the backend as if it were the older one.
  */
-function findPreview(reading: ReadIngress, name: string, ingresses: readonly ReadIngress[]): ReadIngress | undefined {
-  if (!reading.isCanary) return undefined
+function findPreview(parsed: ReadIngress, name: string, ingresses: readonly ReadIngress[]): ReadIngress | undefined {
+  if (!parsed.isCanary) return undefined
   const isElsewhere = ({ host, location }: ReadIngress['paths'][number]): boolean =>
-    location.backend === name && !reading.paths.some((own) => own.host === host && own.location.path === location.path)
+    location.backend === name && !parsed.paths.some((own) => own.host === host && own.location.path === location.path)
   return ingresses.find((other) => !other.isCanary && other.paths.some(isElsewhere))
 }
 
@@ -87,17 +81,20 @@ function findPreview(reading: ReadIngress, name: string, ingresses: readonly Rea
  */
 function defaultBackendOwners(ingresses: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress> {
   const owners = new Map<string, ReadIngress>()
-  for (const reading of ingresses) {
-    const first = reading.backendRefs[0]
+  for (const parsed of ingresses) {
+    const first = parsed.backendRefs[0]
     if (first?.name === undefined || first.path !== defaultBackendField) continue
     const { name } = first
-    if (
-      !reading.isCanary ||
-      !ingresses.some((other) => !other.isCanary && other.backendRefs.some((it) => it.name === name))
-    )
-      owners.set(name, reading)
+    if (parsed.isCanary && isUsedByOrdinaryIngress(name, ingresses)) continue
+    owners.set(name, parsed)
   }
   return owners
+}
+
+function isUsedByOrdinaryIngress(backendName: string, ingresses: readonly ReadIngress[]): boolean {
+  return ingresses.some(
+    ({ isCanary, backendRefs }) => !isCanary && backendRefs.some(({ name }) => name === backendName),
+  )
 }
 
 /** Converts a draft to a backend of the model. */
@@ -120,18 +117,18 @@ const refOfService = oncePerObject((service: Service) => refOf(service, 'Service
 function newDraft(
   name: string,
   backend: IngressBackend,
-  reading: ReadIngress,
+  parsed: ReadIngress,
   context: ReadContext,
   slicesOf: SlicesOf,
   path: string,
   problems: Problem[],
 ): BackendDraft {
-  const service = context.snapshot.services.get(backend.service?.name ?? '', reading.namespace)
-  const balancingSettings = featureOf(reading.features, balancing)
+  const service = context.snapshot.services.get(backend.service?.name ?? '', parsed.namespace)
+  const balancingSettings = featureOf(parsed.features, balancing)
   if (service === undefined) {
-    const missing = { kind: 'Service', namespace: reading.namespace, name: backend.service?.name ?? '' }
+    const missing = { kind: 'Service', namespace: parsed.namespace, name: backend.service?.name ?? '' }
     problems.push({
-      ...backendProblem(reading, path, 'the Service does not exist', 'its requests are answered 503'),
+      ...backendProblem(parsed, path, 'the Service does not exist', 'its requests are answered 503'),
       missing,
     })
   }
@@ -148,8 +145,8 @@ function newDraft(
     affinityMode: undefined,
     canary: undefined,
     alternatives: [],
-    isOrdinary: !reading.isCanary,
-    origin: { ingress: reading.ingress, isFromDefaultBackend: path === defaultBackendField },
+    isOrdinary: !parsed.isCanary,
+    origin: { ingress: parsed.ingress, isFromDefaultBackend: path === defaultBackendField },
   }
 }
 
@@ -157,7 +154,8 @@ function newDraft(
 function clusterEndpoint(service: Service, port: string): readonly BackendEndpoint[] | undefined {
   const address = service.spec?.clusterIP
   if (address === undefined || address === '' || address === 'None') return undefined
-  const number = /^[0-9]+$/.test(port) ? Number(port) : service.spec?.ports?.find((p) => p.name === port)?.port
+  if (/^[0-9]+$/.test(port)) return [{ address, port: Number(port) }]
+  const number = service.spec?.ports?.find(({ name }) => name === port)?.port
   return number === undefined ? undefined : [{ address, port: number }]
 }
 
@@ -168,13 +166,9 @@ function serviceEndpoints(
   slicesOf: SlicesOf,
   options: ControllerOptions,
 ): readonly BackendEndpoint[] {
-  if (service.spec?.type === 'ExternalName') {
-    if (options.disableExternalName) return []
-    const servicePort = externalPort(service, port)
-    return servicePort === undefined ? [] : endpointsOf(service, servicePort, 'TCP', slicesOf, options)
-  }
-  const servicePort = findServicePort(service, port)
-  return servicePort === undefined ? [] : endpointsOf(service, servicePort, 'TCP', slicesOf, options)
+  const servicePort =
+    service.spec?.type === 'ExternalName' ? externalPort(service, port) : findServicePort(service, port)
+  return servicePort === undefined ? [] : portEndpoints(service, servicePort, slicesOf, options)
 }
 
 /** Finds a port of an ExternalName Service. A numeric port works even if the Service does not list it. */
@@ -270,7 +264,7 @@ export function defaultBackend(context: ReadContext, slicesOf: SlicesOf, problem
   }
 }
 
-function backendProblem(reading: ReadIngress, path: string, message: string, fallback: string): Problem {
-  const object = reading.ref
+function backendProblem(parsed: ReadIngress, path: string, message: string, fallback: string): Problem {
+  const object = parsed.ref
   return { code: 'NGX_BACKEND', severity: 'warning', object, path, message, fallback }
 }

@@ -17,22 +17,23 @@ import { compareIngresses } from './select.ts'
  * because their authors are trusted like administrators.
  */
 export function needsServerBlocks({ features, ingress, isCanary }: ReadIngress, prefix: string): boolean {
+  if (isCanary) return false
+  if (featureOf(features, clientCertificates) !== undefined) return true
   const { ciphers, prefersServerCiphers, aliases } = featureOf(features, serverAnnotations)
-  // ModSecurity needs a server block. So does a reference to a capture group such as `$1`, except in `rewrite-target`
-  // and `x-forwarded-prefix`.
-  const isCostly = ([key, text]: readonly [string, string]): boolean => {
-    // An annotation with another prefix gets the name `-snippet`, so that it is ignored like a snippet.
-    const name = key.startsWith(`${prefix}/`) ? key.slice(prefix.length + 1) : '-snippet'
-    if (/^enable-(?:modsecurity|owasp-core-rules)$/.test(name)) return true
-    return /\$\{?[1-9]/.test(text) && !/-snippet$|^(?:rewrite-target|x-forwarded-prefix)$/.test(name)
-  }
-  return (
-    !isCanary &&
-    ((featureOf(features, clientCertificates) ?? ciphers ?? prefersServerCiphers) !== undefined ||
-      aliases.flatMap(aliasPatterns).some(({ match }) => match !== 'exact') ||
-      captureNames(ingress, prefix).size > 0 ||
-      Object.entries(ingress.metadata?.annotations ?? {}).some(isCostly))
+  if (ciphers !== undefined || prefersServerCiphers !== undefined) return true
+  if (aliases.flatMap(aliasPatterns).some(({ match }) => match !== 'exact')) return true
+  if (captureNames(ingress, prefix).size > 0) return true
+  return Object.entries(ingress.metadata?.annotations ?? {}).some(
+    ([key, text]) => key.startsWith(`${prefix}/`) && annotationNeedsBlock(key.slice(prefix.length + 1), text),
   )
+}
+
+function annotationNeedsBlock(name: string, text: string): boolean {
+  if (name === 'enable-modsecurity' || name === 'enable-owasp-core-rules') return true
+  if (name.endsWith('-snippet')) return false
+  // Lua can expand capture groups such as `$1` only in these two annotations.
+  if (name === 'rewrite-target' || name === 'x-forwarded-prefix') return false
+  return /\$\{?[1-9]/.test(text)
 }
 
 /** Returns the maximum number of server blocks per namespace. */
@@ -48,8 +49,8 @@ export function overBlockBudget(needingBlocks: readonly ReadIngress[], limit: nu
   const hosts = new Set<string>()
   return needingBlocks
     .toSorted((a, b) => compareIngresses(a.ingress, b.ingress))
-    .filter((one) => {
-      const newHosts = new Set(one.hosts.filter((host) => !hosts.has(host)))
+    .filter((parsed) => {
+      const newHosts = new Set(parsed.hosts.filter((host) => !hosts.has(host)))
       if (hosts.size + newHosts.size > limit) return true
       for (const host of newHosts) hosts.add(host)
       return false

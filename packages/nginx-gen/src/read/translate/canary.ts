@@ -23,14 +23,14 @@ export function attachCanaries(
   servers: ReadonlyMap<string, ServerDraft>,
   problems: Problem[],
 ): void {
-  if (!ingresses.some((reading) => reading.isCanary)) return
+  if (!ingresses.some((parsed) => parsed.isCanary)) return
   const attached = new Set<string>()
-  for (const reading of ingresses) {
-    if (!reading.isCanary) continue
-    const { spec } = reading.ingress
-    const fallback = backendName(reading, spec?.defaultBackend)
-    if (fallback !== undefined)
-      attach(reading, fallback, servers.get(catchAllHost)?.locations ?? [], 'spec.defaultBackend')
+  for (const parsed of ingresses) {
+    if (!parsed.isCanary) continue
+    const { spec } = parsed.ingress
+    const defaultBackend = backendName(parsed, spec?.defaultBackend)
+    if (defaultBackend !== undefined)
+      attach(parsed, defaultBackend, servers.get(catchAllHost)?.locations ?? [], 'spec.defaultBackend')
     for (const [i, rule] of (spec?.rules ?? []).entries()) {
       const server = servers.get(hostOf(rule))
       for (const [j, rulePath] of (rule.http?.paths ?? []).entries()) {
@@ -38,8 +38,8 @@ export function attachCanaries(
         const matchingLocations = server?.locations.filter(
           (location) => location.path === path && location.pathType === pathType,
         )
-        const name = backendName(reading, rulePath.backend)
-        if (name !== undefined) attach(reading, name, matchingLocations, `spec.rules[${i}].http.paths[${j}]`)
+        const name = backendName(parsed, rulePath.backend)
+        if (name !== undefined) attach(parsed, name, matchingLocations, `spec.rules[${i}].http.paths[${j}]`)
       }
     }
   }
@@ -50,45 +50,45 @@ export function attachCanaries(
 
   /** Attaches the backend `name` to the backends of `locations`, which is `undefined` if the host has no server. */
   function attach(
-    reading: ReadIngress,
+    parsed: ReadIngress,
     name: string,
     locations: readonly LocationDraft[] | undefined,
     path: string,
   ): void {
-    const alternative = backends.get(name)
-    if (alternative === undefined) {
-      problems.push(unattached(reading, path, 'another path of this canary has no main Ingress'))
+    const canaryBackend = backends.get(name)
+    if (canaryBackend === undefined) {
+      problems.push(unattachedProblem(parsed, path, 'another path of this canary has no main Ingress'))
       return
     }
-    const mains = new Set(locations?.map((location) => backends.get(location.backend)))
+    const mainBackends = new Set(locations?.map((location) => backends.get(location.backend)))
     let isAttached = false
-    for (const main of mains) {
-      if (main === undefined || main === alternative || !main.isOrdinary) continue
-      if (main.name === defaultBackendName) continue
+    for (const main of mainBackends) {
+      if (main === undefined || main === canaryBackend) continue
+      if (!main.isOrdinary || main.name === defaultBackendName) continue
       isAttached = true
       attached.add(name)
       if (main.alternatives.includes(name)) continue
       main.alternatives.push(name)
       // The canary inherits the main backend's affinity, so that its clients stay on the canary.
       // `affinity-canary-behavior: legacy` turns this off.
-      if (featureOf(reading.features, affinity).canaryBehavior !== 'legacy') {
-        alternative.affinity = main.affinity
-        alternative.affinityMode = main.affinityMode
+      if (featureOf(parsed.features, affinity).canaryBehavior !== 'legacy') {
+        canaryBackend.affinity = main.affinity
+        canaryBackend.affinityMode = main.affinityMode
       }
     }
     if (isAttached) return
-    problems.push(unattached(reading, path))
-    if (locations !== undefined && !alternative.isOrdinary) backends.delete(name)
+    problems.push(unattachedProblem(parsed, path))
+    if (locations !== undefined && !canaryBackend.isOrdinary) backends.delete(name)
   }
 }
 
 const noEqualPath = 'expected an ordinary Ingress with the same host, path and path type, found none'
 
-function unattached(reading: ReadIngress, path: string, message: string = noEqualPath): Problem {
+function unattachedProblem(parsed: ReadIngress, path: string, message: string = noEqualPath): Problem {
   return {
     code: 'NGX_CANARY',
     severity: 'warning',
-    object: refOf(reading.ingress, 'Ingress'),
+    object: refOf(parsed.ingress, 'Ingress'),
     path,
     message,
     fallback: 'this path of the canary has no effect',

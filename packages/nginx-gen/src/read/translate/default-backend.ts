@@ -19,11 +19,11 @@ export function attachDefaultBackends(
   context: ReadContext,
   slicesOf: SlicesOf,
 ): void {
-  if (ingresses.every((one) => featureOf(one.features, errorHandling).service === undefined)) return
+  if (ingresses.every(({ features }) => featureOf(features, errorHandling).service === undefined)) return
   for (const server of servers.values()) {
-    for (const [at, location] of server.locations.entries()) {
+    for (const [index, location] of server.locations.entries()) {
       const { service } = featureOf(location.features, errorHandling)
-      if (service !== undefined) server.locations[at] = attach(location, backends, context, slicesOf)
+      if (service !== undefined) server.locations[index] = attach(location, backends, context, slicesOf)
     }
   }
 }
@@ -34,10 +34,10 @@ function attach(
   context: ReadContext,
   slicesOf: SlicesOf,
 ): LocationDraft {
-  const value = featureOf(location.features, errorHandling)
+  const handling = featureOf(location.features, errorHandling)
   const main = backends.get(location.backend)
   const namespace = location.ingress?.namespace
-  if (value.service === undefined || main === undefined || namespace === undefined) return location
+  if (handling.service === undefined || main === undefined || namespace === undefined) return location
   // COMPAT: the annotation does not apply to a location that already uses the global default backend (controller.go,
   // getBackendServers).
   if (location.backend === defaultBackendName) return location
@@ -45,24 +45,18 @@ function attach(
   // Otherwise it is added only if it has endpoints, and is needed as a replacement or for error pages.
   const isStandby = hasStandbyBackends(context.options)
   const isReplaced = !isStandby && main.endpoints.length === 0
-  if (!isStandby && !isReplaced && (value.codes ?? []).length === 0) return location
-  const service = context.snapshot.services.get(value.service, namespace)
+  const hasErrorPages = (handling.codes ?? []).length > 0
+  const isNeeded = isStandby || isReplaced || hasErrorPages
+  if (!isNeeded) return location
+  const service = context.snapshot.services.get(handling.service, namespace)
   const endpoints = firstPortEndpoints(service, slicesOf, context.options)
   if (!isStandby && endpoints.length === 0) return location
-  const plainName = `${substitutePrefix}${namespace}-${value.service}`
-  const existing = backends.get(plainName)
-  // Different Services can give the same name, as `shop/eu-api` and `shop-eu/api` do. The name is also taken if
-  // backends that collided on it have been renamed to `NAME~NAMESPACE~SERVICE`.
-  const isTaken =
-    existing === undefined
-      ? [...backends.keys()].some((key) => key.startsWith(`${plainName}~`))
-      : existing.service?.namespace !== namespace || existing.service.name !== value.service
-  const name = isTaken ? `${plainName}_${namespace}` : plainName
+  const name = substituteName(namespace, handling.service, backends)
   if (!backends.has(name)) {
     backends.set(name, {
       ...main,
       name,
-      service: { kind: 'Service', namespace, name: value.service },
+      service: { kind: 'Service', namespace, name: handling.service },
       port: String(service?.spec?.ports?.[0]?.port ?? ''),
       endpoints,
       affinity: undefined,
@@ -74,7 +68,21 @@ function attach(
   }
   const features = {
     ...location.features,
-    [errorHandling.name]: { ...value, backend: name, ...(isStandby && { isStandby }) },
+    [errorHandling.name]: { ...handling, backend: name, ...(isStandby && { isStandby }) },
   }
   return { ...location, features, backend: isReplaced ? name : location.backend }
+}
+
+/** Different Services can give the same name, as `shop/eu-api` and `shop-eu/api` do. The later one gets a suffix. */
+function substituteName(namespace: string, service: string, backends: ReadonlyMap<string, BackendDraft>): string {
+  const name = `${substitutePrefix}${namespace}-${service}`
+  const suffixed = `${name}_${namespace}`
+  const existing = backends.get(name)
+  if (existing !== undefined) {
+    const isSameService = existing.service?.namespace === namespace && existing.service.name === service
+    return isSameService ? name : suffixed
+  }
+  // Backends that collided on the name have been renamed to `NAME~NAMESPACE~SERVICE`.
+  const wasAmbiguous = [...backends.keys()].some((key) => key.startsWith(`${name}~`))
+  return wasAmbiguous ? suffixed : name
 }

@@ -47,37 +47,40 @@ type Form = 'whole' | 'prefixes' | 'routed'
  * server block of its own.
  */
 export function denialOf(ingress: Ingress, context: Context, form: Form = 'whole'): Ingress | undefined {
-  const prefixed = ownAnnotations(ingress, context)
-  if (isCanary(prefixed) || !hasAccessRules(prefixed, context)) return undefined
+  const annotationValues = controllerAnnotations(ingress, context)
+  if (isCanary(annotationValues) || !hasAccessRules(annotationValues, context)) return undefined
   return buildDenial(ingress, context, form, form === 'routed' ? undefined : hostGuardOf(ingress, context))
 }
 
 /** Returns a denial even if no access rules are found, for an Ingress so malformed that they cannot be ruled out. */
 export function strictDenialOf(ingress: Ingress, context: Context, guard?: HostGuard): Ingress | undefined {
-  const prefixed = ownAnnotations(ingress, context)
-  return isCanary(prefixed) ? undefined : buildDenial(ingress, context, 'whole', guard ?? hostGuardOf(ingress, context))
+  const annotationValues = controllerAnnotations(ingress, context)
+  return isCanary(annotationValues)
+    ? undefined
+    : buildDenial(ingress, context, 'whole', guard ?? hostGuardOf(ingress, context))
 }
 
 /** Describes the responses that a denial causes, for use in messages. */
 export function effectOfDenial(denial: Ingress): string {
   const guard = denialIn(denial)?.hostGuard
   if (guard === undefined) return 'its paths get 503'
-  return `all requests for its hosts get ${guard === 'server-snippet' ? 503 : 403}`
+  const status = guard === 'server-snippet' ? 503 : 403
+  return `all requests for its hosts get ${status}`
 }
 
 /**
  * Reports whether the annotations define a canary. A canary needs no denial, since the access rules of its main Ingress
  * apply.
  */
-function isCanary(prefixed: ReadonlyMap<string, string>): boolean {
-  return flag.parse(prefixed.get('canary')?.trim() ?? '') === true
+function isCanary(annotationValues: ReadonlyMap<string, string>): boolean {
+  return flag.parse(annotationValues.get('canary')?.trim() ?? '') === true
 }
 
 /** Returns the annotations that have the controller's prefix, keyed by name without that prefix. */
-function ownAnnotations({ metadata }: Ingress, { options }: Context): ReadonlyMap<string, string> {
+function controllerAnnotations({ metadata }: Ingress, { options }: Context): ReadonlyMap<string, string> {
   const prefix = `${options.annotationsPrefix}/`
-  const prefixed = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.startsWith(prefix))
-  return new Map(prefixed.map(([key, text]) => [key.slice(prefix.length), text]))
+  const annotationValues = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.startsWith(prefix))
+  return new Map(annotationValues.map(([key, text]) => [key.slice(prefix.length), text]))
 }
 
 /**
@@ -85,35 +88,35 @@ function ownAnnotations({ metadata }: Ingress, { options }: Context): ReadonlyMa
  * the host, so it must not block it now.
  */
 export function hostGuardOf(ingress: Ingress, context: Context): HostGuard | undefined {
-  const prefixed = ownAnnotations(ingress, context)
-  if (prefixed.has('auth-tls-secret')) return 'client-certificates'
-  const isGuard =
-    context.settings['allow-snippet-annotations'] && restrictsAccess.test(prefixed.get('server-snippet') ?? '')
-  return isGuard ? 'server-snippet' : undefined
+  const annotationValues = controllerAnnotations(ingress, context)
+  if (annotationValues.has('auth-tls-secret')) return 'client-certificates'
+  const restrictsHost =
+    context.settings['allow-snippet-annotations'] && restrictsAccess.test(annotationValues.get('server-snippet') ?? '')
+  return restrictsHost ? 'server-snippet' : undefined
 }
 
 function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: HostGuard | undefined): Ingress {
   const prefix = `${context.options.annotationsPrefix}/`
-  const prefixed = ownAnnotations(ingress, context)
+  const annotationValues = controllerAnnotations(ingress, context)
   // An invalid use-regex may have meant true.
-  const usesRegex = flag.parse(prefixed.get('use-regex')?.trim() || 'false') !== false || prefixed.has('rewrite-target')
+  const useRegex = flag.parse(annotationValues.get('use-regex')?.trim() || 'false') ?? true
+  const usesRegex = useRegex || annotationValues.has('rewrite-target')
   const isValid = (spec: NonNullable<Ingress['spec']>): boolean => inspect({ spec }, context.options) === undefined
   const deniedPath = ({ path = '/', pathType = 'Prefix' }: IngressPath): IngressPath => {
     // Remove the names of regex groups. Each name would need an nginx variable, and the host would need its own server
     // block.
     const pattern = withoutCaptureNames(path)
-    const isKept = namedGroups(pattern).length === 0 && (!usesRegex || (form === 'whole' && isUsablePattern(pattern)))
-    return { path: isKept ? pattern : literalStart(pattern) || '/', pathType }
+    const isUsable = !usesRegex || (form === 'whole' && isUsablePattern(pattern))
+    if (isUsable && namedGroups(pattern).length === 0) return { path: pattern, pathType }
+    return { path: literalStart(pattern) || '/', pathType }
   }
-  // Drops the hosts and paths that are malformed or look malicious, so that the denial itself is not rejected.
+  // Drops the hosts, paths and `tls` entries that are malformed or look malicious, so that the denial is not rejected.
+  const isValidPath = (path: IngressPath): boolean => isValid({ rules: [{ http: { paths: [path] } }] })
   const rules = (ingress.spec?.rules ?? [])
-    .map((rule) => ({ ...rule, http: { paths: (rule.http?.paths ?? []).map(deniedPath) } }))
-    .filter(({ http: _, ...rule }) => isValid({ rules: [rule] }))
-    .map((rule) => ({
-      ...rule,
-      http: { paths: rule.http.paths.filter((one) => isValid({ rules: [{ http: { paths: [one] } }] })) },
-    }))
+    .filter(({ http: _, ...ruleWithoutPaths }) => isValid({ rules: [ruleWithoutPaths] }))
+    .map((rule) => ({ ...rule, http: { paths: (rule.http?.paths ?? []).map(deniedPath).filter(isValidPath) } }))
   const { defaultBackend: _, tls = [], ...spec } = ingress.spec ?? {}
+  const validTls = hasTooManyCertificates(ingress) ? [] : tls.filter((entry) => isValid({ tls: [entry] }))
   // None of the controller's annotations is kept, because any of them may have caused the rejection.
   const kept = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith(prefix))
   const denial = {
@@ -122,7 +125,7 @@ function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: 
       ...ingress.metadata,
       annotations: { ...Object.fromEntries(kept), ...(usesRegex && { [`${prefix}use-regex`]: 'true' }) },
     },
-    spec: { ...spec, rules, tls: hasTooManyCertificates(ingress) ? [] : tls.filter((one) => isValid({ tls: [one] })) },
+    spec: { ...spec, rules, tls: validTls },
     [marker]: { hostGuard },
   }
   return denial
@@ -140,12 +143,15 @@ export function isAccessAnnotation(name: string, text: string): boolean {
   return accessAnnotations.has(name) || (name.endsWith('-snippet') && restrictsAccess.test(text))
 }
 
-function hasAccessRules(prefixed: ReadonlyMap<string, string>, { settings }: Pick<ReadContext, 'settings'>): boolean {
+function hasAccessRules(
+  annotationValues: ReadonlyMap<string, string>,
+  { settings }: Pick<ReadContext, 'settings'>,
+): boolean {
   const hasGlobalAuth =
-    settings['global-auth-url'] !== '' && flag.parse(prefixed.get('enable-global-auth') ?? '') !== false
+    settings['global-auth-url'] !== '' && flag.parse(annotationValues.get('enable-global-auth') ?? '') !== false
   return (
     hasGlobalAuth ||
     settings['whitelist-source-range'].length > 0 ||
-    [...prefixed].some(([name, text]) => isAccessAnnotation(name, text))
+    [...annotationValues].some(([name, text]) => isAccessAnnotation(name, text))
   )
 }

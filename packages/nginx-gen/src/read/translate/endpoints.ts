@@ -60,10 +60,10 @@ export function endpointsOf(
     const ports = slicePorts(slice, port, protocol)
     for (const endpoint of hintedEndpoints(slice, zone, service)) {
       if (endpoint.conditions?.ready === false) continue
-      for (const number of ports) {
+      for (const portNumber of ports) {
         for (const address of endpoint.addresses ?? []) {
-          if (whyForbidden({ address, port: number, use: 'endpoint' }, options) !== undefined) continue
-          byAddress.set(`${address} ${number}`, { address, port: number })
+          if (whyForbidden({ address, port: portNumber, use: 'endpoint' }, options) !== undefined) continue
+          byAddress.set(`${address} ${portNumber}`, { address, port: portNumber })
         }
       }
     }
@@ -72,24 +72,29 @@ export function endpointsOf(
 }
 
 function externalEndpoint(service: Service, port: ServicePort, options: ControllerOptions): readonly BackendEndpoint[] {
-  return externalTarget(service, port).filter(
-    (one) => parseIp(one.address) === undefined || whyForbidden({ ...one, use: 'endpoint' }, options) === undefined,
-  )
+  return externalTarget(service, port).filter((target) => {
+    // A DNS name is checked when it is resolved.
+    const isDnsName = parseIp(target.address) === undefined
+    return isDnsName || whyForbidden({ ...target, use: 'endpoint' }, options) === undefined
+  })
 }
+
+const dnsName = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/
 
 /**
  * Returns the name or address that an ExternalName Service points to, even if it is forbidden. Returns an empty list if
  * it is malformed.
  */
 export function externalTarget(service: Service, port: ServicePort): readonly BackendEndpoint[] {
-  const written = service.spec?.externalName ?? ''
-  const name = written.replace(/\.$/, '').replace(/^localhost$/, '127.0.0.1')
+  const externalName = service.spec?.externalName ?? ''
+  const name = externalName.replace(/\.$/, '').replace(/^localhost$/, '127.0.0.1')
   const target = Number(port.targetPort ?? port.port)
-  const number = Number.isInteger(target) && target > 0 ? target : port.port
-  if (parseIp(name) !== undefined) return [{ address: name, port: number }]
-  const isName = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/.test(name)
+  const portNumber = Number.isInteger(target) && target > 0 ? target : port.port
+  if (parseIp(name) !== undefined) return [{ address: name, port: portNumber }]
+  const isMalformedIp = /^[0-9.]+$/.test(name)
+  if (isMalformedIp || !dnsName.test(name)) return []
   // Keeps a trailing dot, which stops the resolver from applying its search list.
-  return !isName || /^[0-9.]+$/.test(name) ? [] : [{ address: written, port: number }]
+  return [{ address: externalName, port: portNumber }]
 }
 
 /**
@@ -104,10 +109,10 @@ function slicePorts(slice: EndpointSlice, port: ServicePort, protocol: 'TCP' | '
   const numbers = ports
     .filter((candidate) => (candidate.protocol ?? 'TCP') === protocol)
     .map((candidate) => {
-      const isNamed = (port.name ?? '') === '' || port.name === (candidate.name ?? '')
-      return isNamed ? (candidate.port ?? target) : target
+      const matchesName = (port.name ?? '') === '' || port.name === (candidate.name ?? '')
+      return matchesName ? (candidate.port ?? target) : target
     })
-  return [...new Set(numbers.filter((number) => number !== undefined && number > 0))] as number[]
+  return [...new Set(numbers.filter((portNumber) => portNumber !== undefined && portNumber > 0))] as number[]
 }
 
 /** Returns the controller's zone if topology-aware routing applies to the Service, and otherwise `undefined`. */

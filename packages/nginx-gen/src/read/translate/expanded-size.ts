@@ -9,6 +9,12 @@ import { budgets, whyTooLarge } from '../flags/budgets.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 
+/** The allowance for each host and path of an Ingress. It includes a path of up to `includedPathBytes`. */
+const bytesPerEntry = 1024
+const includedPathBytes = 128
+/** The routing table stores a path up to three times. */
+const copiesPerPath = 3
+
 /** Returns the size in bytes of one location's settings, including the content that they copied from ConfigMaps. */
 export const settingsBytes: (features: FeatureValues) => number = oncePerObject((features: FeatureValues) =>
   byteLength(JSON.stringify(features)),
@@ -20,16 +26,11 @@ export const settingsBytes: (features: FeatureValues) => number = oncePerObject(
  */
 export function whyIngressTooLarge({ spec }: Ingress, annotationBytes: number): string | undefined {
   const { rules = [] } = spec ?? {}
-  const entries = rules.reduce((count, { http }) => count + 1 + (http?.paths?.length ?? 0), 0)
-  // The routing table stores a path up to three times. The allowance of 1,024 bytes for each host and path (below)
-  // covers the first 128 bytes of a path, so only the rest is added here.
-  const longPaths = rules
-    .flatMap(({ http }) => http?.paths ?? [])
-    .reduce((bytes, { path }) => bytes + 3 * Math.max(byteLength(path ?? '') - 128, 0), 0)
-  return whyTooLarge(
-    entries * (1024 + annotationBytes) + longPaths + comparisonBytes(spec),
-    'split it, or shorten its annotations',
-  )
+  const paths = rules.flatMap(({ http }) => http?.paths ?? [])
+  const entryBytes = (rules.length + paths.length) * (bytesPerEntry + annotationBytes)
+  const excessPathBytes = sum(paths, ({ path }) => Math.max(byteLength(path ?? '') - includedPathBytes, 0))
+  const bytes = entryBytes + copiesPerPath * excessPathBytes + comparisonBytes(spec)
+  return whyTooLarge(bytes, 'split it, or shorten its annotations')
 }
 
 /** Reports whether matching an Ingress's hosts against its certificates would alone exceed the size limit. */
@@ -44,7 +45,8 @@ export function hasTooManyCertificates({ spec }: Ingress): boolean {
 function comparisonBytes(spec: Ingress['spec']): number {
   const { rules = [], tls = [] } = spec ?? {}
   const listed = new Set(tls.flatMap(({ hosts }) => hosts ?? []))
-  return 64 * rules.filter(({ host = '' }) => !listed.has(host)).length * tls.length
+  const unlistedHosts = rules.filter(({ host = '' }) => !listed.has(host))
+  return 64 * unlistedHosts.length * tls.length
 }
 
 /**
@@ -72,18 +74,32 @@ export function whyRouteTooLarge(
  * stored only `once`. The constants are rough allowances for the overhead of each item.
  */
 const bytesOfRules = oncePerObject((rules: readonly ResolvedRule[]) => {
-  const sum = <T>(items: Iterable<T>, of: (item: T) => number): number =>
-    [...items].reduce((total, item) => total + of(item), 0)
   const filters = new Set(rules.flatMap(({ targets }) => targets.map((target) => target.filters)))
   return {
     perCopy: sum(rules, ({ matches, targets }) => 2 * byteLength(JSON.stringify(matches)) + 512 * targets.length),
-    once: sum(
-      filters,
-      ({ requestHeaders, responseHeaders, redirect, rewrite, cors, mirrors, externalAuth }) =>
-        sum([...requestHeaders, ...responseHeaders], ({ name, value = '' }) => 64 + byteLength(name + value)) +
-        byteLength(JSON.stringify([redirect, rewrite, cors])) +
-        128 * mirrors.length +
-        (externalAuth === undefined ? 0 : 4 * byteLength(JSON.stringify({ ...externalAuth, backend: undefined }))),
-    ),
+    once: sum(filters, filterBytes),
   }
 })
+
+function filterBytes({
+  requestHeaders,
+  responseHeaders,
+  redirect,
+  rewrite,
+  cors,
+  mirrors,
+  externalAuth,
+}: ResolvedFilters): number {
+  const headerBytes = sum(
+    [...requestHeaders, ...responseHeaders],
+    ({ name, value = '' }) => 64 + byteLength(name + value),
+  )
+  const mirrorBytes = 128 * mirrors.length
+  const authBytes =
+    externalAuth === undefined ? 0 : 4 * byteLength(JSON.stringify({ ...externalAuth, backend: undefined }))
+  return headerBytes + mirrorBytes + authBytes + byteLength(JSON.stringify([redirect, rewrite, cors]))
+}
+
+function sum<T>(items: Iterable<T>, sizeOf: (item: T) => number): number {
+  return [...items].reduce((total, item) => total + sizeOf(item), 0)
+}

@@ -30,13 +30,13 @@ export function finishServer(
   const certificate = certificateOf(host, ingresses, createCertificateStore(context), problems)
   const isPassthrough = context.options.sslPassthrough && hostSettings.wantsPassthrough
   const { locations, usesRegex } = orderPaths(host, draft.locations, problems)
-  problems.push(...lostAliases(draft, drafts, context))
+  problems.push(...ignoredAliasProblems(draft, drafts, context))
   const server: Server = {
     host,
     aliases: aliasesOf(draft, drafts),
     locations,
     usesRegex,
-    certificate: certificate === undefined || typeof certificate === 'string' ? certificate : certificate.id,
+    certificate: typeof certificate === 'object' ? certificate.id : certificate,
     clientAuth: hostSettings.clientAuth,
     ciphers: hostSettings.ciphers,
     prefersServerCiphers: hostSettings.prefersServerCiphers,
@@ -50,19 +50,27 @@ export function finishServer(
 }
 
 /** Returns a warning for each alias that is ignored because it is a host in another namespace. */
-function lostAliases(
+function ignoredAliasProblems(
   draft: ServerDraft,
   drafts: ReadonlyMap<string, ServerDraft>,
   { options }: ReadContext,
 ): readonly Problem[] {
-  const { by, names } = wantedAliases(draft)
+  const { aliasOwner, names } = wantedAliases(draft)
+  if (aliasOwner === undefined) return []
   return names.flatMap((alias): readonly Problem[] => {
-    const owner = drafts.get(alias)?.ingresses[0]
-    if (by === undefined || owner === undefined || owner.namespace === by.namespace) return []
+    const hostOwner = drafts.get(alias)?.ingresses[0]
+    if (hostOwner === undefined || hostOwner.namespace === aliasOwner.namespace) return []
     const path = `metadata.annotations["${options.annotationsPrefix}/server-alias"]`
-    const message = `${alias} is a host of ${printRef(owner.ref)}`
+    const message = `${alias} is a host of ${printRef(hostOwner.ref)}`
     return [
-      { code: 'NGX_HOST_OWNED', severity: 'warning', object: by.ref, path, message, fallback: 'this name is ignored' },
+      {
+        code: 'NGX_HOST_OWNED',
+        severity: 'warning',
+        object: aliasOwner.ref,
+        path,
+        message,
+        fallback: 'this name is ignored',
+      },
     ]
   })
 }
@@ -82,13 +90,13 @@ function passthroughTarget(
   const service = snapshot.services.get(backend.service.name, backend.service.namespace)
   const address = service?.spec?.clusterIP
   const port = service === undefined ? undefined : findServicePort(service, backend.port)?.port
-  const hasAddress = address !== undefined && address !== '' && address !== 'None' && port !== undefined
-  if (hasAddress) return { passthrough: { address, port } }
+  const hasClusterIp = address && address !== 'None'
+  if (hasClusterIp && port !== undefined) return { passthrough: { address, port } }
   const { service: ref, endpoints } = backend
   // Offline tools (no `options.host`) use the first endpoint. A running controller balances over all endpoints of a
   // headless Service.
-  if (options.host === undefined || port === undefined || service?.spec?.type === 'ExternalName')
-    return { passthrough: endpoints[0] }
+  const isHeadless = port !== undefined && service?.spec?.type !== 'ExternalName'
+  if (options.host === undefined || !isHeadless) return { passthrough: endpoints[0] }
   return {
     passthrough: { address: `${ref.name}.${ref.namespace}.svc`, port },
     passthroughBackend: { service: ref, protocol: 'TCP', port, isHeadless: true, targetPorts: [], endpoints },

@@ -43,6 +43,6 @@ function affinityOf(
   // The route also accepts the affinity cookies of equivalent Ingress backends. An Ingress can refer to the port by
   // number, name or target port, and each gives a different backend name.
   const spellings = new Set([port.port, port.name, port.targetPort].filter(Boolean))
-  const ingressBackends = Array.from(spellings, (one) => `${metadata?.namespace}-${metadata?.name}-${one}`)
+  const ingressBackends = Array.from(spellings, (spelling) => `${metadata?.namespace}-${metadata?.name}-${spelling}`)
   return { ...cookie, mode, locations: {}, ingressBackends }
 }

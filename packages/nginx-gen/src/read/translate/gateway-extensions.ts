@@ -29,14 +29,14 @@ export const accessAnnotations: readonly string[] = [externalAuth, basicAuth, so
   .filter((name) => !/^auth-(snippet|keepalive)/.test(name))
 
 /** The two keys that together enable TLS to the backend without verification. */
-const unverifiedKeys = ['backend-protocol', 'proxy-ssl-verify']
+const skipVerifyKeys = ['backend-protocol', 'proxy-ssl-verify']
 
 /** The annotations that an ExtensionRef may set. */
 export const extensionAnnotations: readonly string[] = [
   ...accessAnnotations,
   ...namesOf(rateLimit),
   ...namesOf(affinity).filter((name) => name !== 'affinity-canary-behavior'),
-  ...unverifiedKeys,
+  ...skipVerifyKeys,
   passCertificateKey,
   ...[
     'proxy-body-size',
@@ -69,6 +69,37 @@ export function readExtension(
   namespace: string,
   references: readonly GatewayReference[],
 ): RouteExtension | Fault {
+  const merged = mergeConfigMaps(context, namespace, references)
+  if (isFault(merged)) return merged
+  const { values, configMaps } = merged
+  const names = references.map(({ name }) => name).join()
+  const label = `ConfigMap ${namespace}/${names}`
+
+  const [protocol, verify] = skipVerifyKeys.map((key) => values.get(key)?.trim())
+  const skipsVerification = protocol !== undefined || verify !== undefined
+  const hasBothKeys = /^(?:HTTPS|GRPCS)$/i.test(protocol ?? '') && /^(?:off|false)$/i.test(verify ?? '')
+  if (skipsVerification && !hasBothKeys)
+    return invalid(
+      `${label}: TLS without verification needs both backend-protocol: HTTPS (or GRPCS) and proxy-ssl-verify: "off"; to verify, use a BackendTLSPolicy`,
+    )
+  for (const key of skipVerifyKeys) values.delete(key)
+
+  const passText = values.get(passCertificateKey) ?? 'false'
+  const passesCertificate = flag.parse(passText.trim())
+  if (passesCertificate === undefined)
+    return invalid(`${label}: ${passCertificateKey}: expected ${flag.expected}, found ${quoteFound(passText)}`)
+  if (!passesCertificate) values.delete(passCertificateKey)
+
+  const parsed = readAnnotations(context, reader, namespace, names, values)
+  return isFault(parsed) ? parsed : { ...parsed, configMaps, skipsVerification }
+}
+
+/** Returns the ConfigMaps of `references` and their combined entries. No key may occur twice. */
+function mergeConfigMaps(
+  context: ReadContext,
+  namespace: string,
+  references: readonly GatewayReference[],
+): { readonly values: Map<string, string>; readonly configMaps: readonly ConfigMap[] } | Fault {
   const values = new Map<string, string>()
   const configMaps: ConfigMap[] = []
   for (const { group, kind, name } of references) {
@@ -93,23 +124,7 @@ export function readExtension(
     }
     configMaps.push(configMap)
   }
-  const names = references.map(({ name }) => name).join()
-  const [protocol, verify] = unverifiedKeys.map((key) => values.get(key)?.trim())
-  const skipsVerification = (protocol ?? verify) !== undefined
-  if (skipsVerification && !(/^(?:HTTPS|GRPCS)$/i.test(protocol ?? '') && /^(?:off|false)$/i.test(verify ?? '')))
-    return invalid(
-      `ConfigMap ${namespace}/${names}: TLS without verification needs both backend-protocol: HTTPS (or GRPCS) and proxy-ssl-verify: "off"; to verify, use a BackendTLSPolicy`,
-    )
-  for (const key of unverifiedKeys) values.delete(key)
-  const passText = values.get(passCertificateKey) ?? 'false'
-  const passesCertificate = flag.parse(passText.trim())
-  if (passesCertificate === undefined)
-    return invalid(
-      `ConfigMap ${namespace}/${names}: ${passCertificateKey}: expected ${flag.expected}, found ${quoteFound(passText)}`,
-    )
-  if (!passesCertificate) values.delete(passCertificateKey)
-  const read = readAnnotations(context, reader, namespace, names, values)
-  return isFault(read) ? read : { ...read, configMaps, skipsVerification }
+  return { values, configMaps }
 }
 
 /** Parses ConfigMap entries as annotations. `names` lists the ConfigMaps, for messages and rate limit zones. */
@@ -126,17 +141,13 @@ export function readAnnotations(
   const prefix = `${options.annotationsPrefix}/`
   const annotations = Object.fromEntries([...values].map(([key, value]) => [prefix + key, value]))
   // The synthetic Ingress's name identifies its rate limit zones. The colon keeps it distinct from any real Ingress.
-  const {
-    features,
-    files,
-    problems: [problem],
-  } = reader({ metadata: { namespace, name: `extension:${names}`, annotations } })
-  if (problem !== undefined)
-    return {
-      // Extracts the key from a path such as `metadata.annotations["PREFIX/KEY"]`.
-      ...invalid(`${label}: ${problem.path.split(prefix)[1]?.slice(0, -2)}: ${problem.message}`),
-      isMissing: problem.missing !== undefined,
-    }
+  const { features, files, problems } = reader({ metadata: { namespace, name: `extension:${names}`, annotations } })
+  const [problem] = problems
+  if (problem !== undefined) {
+    // The path is `metadata.annotations["PREFIX/KEY"]`.
+    const key = problem.path.split(prefix)[1]?.slice(0, -'"]'.length)
+    return { ...invalid(`${label}: ${key}: ${problem.message}`), isMissing: problem.missing !== undefined }
+  }
   const missingKey = missingAuthKey(values)
   if (missingKey !== undefined) return invalid(`${label}: authentication needs the key ${missingKey}`)
   return { features: withGivenKeys(withRouteDefaults(features, values), values), files }
@@ -163,9 +174,9 @@ export function rejectionOf({ rejectionOf: lookUp, options }: ReadContext, key: 
 function missingAuthKey(values: ReadonlyMap<string, string>): string | undefined {
   const uses = ({ annotations }: Family<unknown>): boolean =>
     annotations.some(({ names: [name] }) => name.startsWith('auth-') && values.has(name))
-  return [...(uses(basicAuth) ? ['auth-type', 'auth-secret'] : []), ...(uses(externalAuth) ? ['auth-url'] : [])].find(
-    (key) => !values.has(key),
-  )
+  const required = uses(basicAuth) ? ['auth-type', 'auth-secret'] : []
+  if (uses(externalAuth)) required.push('auth-url')
+  return required.find((key) => !values.has(key))
 }
 
 /**
@@ -178,17 +189,17 @@ export function withRouteDefaults(
 ): FeatureValues {
   // Equal settings share one object, so that they are rendered only once.
   const variant = `${given.has('proxy-request-buffering')} ${given.has('proxy-body-size')}`
-  const known = variantsOf(features).get(variant)
-  if (known !== undefined) return known
-  const transport = featureOf(features, proxy)
+  const cached = variantsOf(features).get(variant)
+  if (cached !== undefined) return cached
+  const proxySettings = featureOf(features, proxy)
   const unlimited = {
     bodySize: '0',
-    requestBuffering: given.has('proxy-request-buffering') ? transport.requestBuffering : 'off',
+    requestBuffering: given.has('proxy-request-buffering') ? proxySettings.requestBuffering : 'off',
   }
   const created = {
     ...features,
     [sslRedirect.name]: withoutSslRedirect(featureOf(features, sslRedirect)),
-    [proxy.name]: { ...transport, redirectFrom: 'off', ...(given.has('proxy-body-size') ? {} : unlimited) },
+    [proxy.name]: { ...proxySettings, redirectFrom: 'off', ...(given.has('proxy-body-size') ? {} : unlimited) },
   }
   variantsOf(features).set(variant, created)
   return created

@@ -16,21 +16,30 @@ import { type GatewayOptions, portsConfigMapOf } from '../flags/gateway-options.
 import type { GatewayParameters } from '../model/gateway.ts'
 import { isPolicyKey } from './gateway-policy.ts'
 
-const areCidrs = (items: readonly string[]): boolean => items.every((item) => parseCidr(item) !== undefined)
-const oneOf = (...choices: readonly string[]) =>
-  [
-    choices.join(' or '),
-    ([item = '', ...rest]: readonly string[]): boolean => choices.includes(item) && rest.length === 0,
-  ] as const
+/** The valid values of a key. Every value is parsed as a list of items. */
+interface KeyFormat {
+  readonly expected: string
+  readonly isValid: (items: readonly string[]) => boolean
+}
 
-/** The known keys, each with a description of its valid values and a function that validates them. */
-const keys: Readonly<Record<string, readonly [expected: string, holds: (items: readonly string[]) => boolean]>> = {
+const maxItems = 256
+
+const cidrs: KeyFormat = { expected: 'CIDRs', isValid: (items) => items.every((item) => parseCidr(item) !== undefined) }
+
+function oneOf(...choices: readonly string[]): KeyFormat {
+  return { expected: choices.join(' or '), isValid: (items) => items.length === 1 && choices.includes(items[0] ?? '') }
+}
+
+const keyFormats: Readonly<Record<string, KeyFormat>> = {
   'service-type': oneOf('ClusterIP', 'NodePort', 'LoadBalancer'),
   'external-traffic-policy': oneOf('Local', 'Cluster'),
   'ip-family-policy': oneOf('SingleStack', 'PreferDualStack', 'RequireDualStack'),
-  'ip-families': ['IPv4, IPv6 or both', (items) => items.length <= 2 && items.every((item) => /^IPv[46]$/.test(item))],
-  'load-balancer-source-ranges': ['CIDRs', areCidrs],
-  'trusted-proxies': ['CIDRs', areCidrs],
+  'ip-families': {
+    expected: 'IPv4, IPv6 or both',
+    isValid: (items) => items.length <= 2 && items.every((item) => /^IPv[46]$/.test(item)),
+  },
+  'load-balancer-source-ranges': cidrs,
+  'trusted-proxies': cidrs,
   'use-proxy-protocol': oneOf('true', 'false'),
   'use-forwarded-proto': oneOf('true', 'false'),
 }
@@ -42,22 +51,25 @@ const keys: Readonly<Record<string, readonly [expected: string, holds: (items: r
 const defaultGatewayKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
 
 /** Returns the enabled keys that require `trusted-proxies`, if that is not set. */
-function untrustedKeys(values: Entries['values']): readonly string[] {
+function keysNeedingTrustedProxies(values: Entries['values']): readonly string[] {
   if (values.has('trusted-proxies')) return []
   return ['use-proxy-protocol', 'use-forwarded-proto'].filter((key) => values.get(key)?.[0] === 'true')
 }
 
 function missingTrustedProxiesError(values: Entries['values'], path: string): Fault | undefined {
-  const [key] = untrustedKeys(values)
+  const [key] = keysNeedingTrustedProxies(values)
   return key === undefined ? undefined : invalid(path, `${key} needs trusted-proxies`)
 }
+
+const classField = 'spec.parametersRef'
+const gatewayField = 'spec.infrastructure.parametersRef'
 
 /** The valid entries of a ConfigMap, and its first error. */
 interface Entries {
   readonly values: ReadonlyMap<string, readonly string[]>
-  readonly fault: Fault | undefined
+  readonly error: Fault | undefined
   /** Whether an entry that restricts source ranges is invalid. */
-  readonly lacksRanges?: boolean
+  readonly hasInvalidRanges?: boolean
 }
 
 /** Returns the parameters of a GatewayClass, merged with those of `gateway` if it is given, or the first error. */
@@ -67,12 +79,15 @@ export function readParameters(
   gatewayClass: GatewayClass | undefined,
   gateway?: Gateway,
 ): GatewayParameters | Fault {
-  const { values: classValues, fault: error, isUsable } = classEntries(snapshot, options, gatewayClass)
-  // If the class's parameters are invalid, a Gateway that is already running continues with the last good ones.
-  if (error !== undefined && !(isUsable && gateway !== undefined && isRunning(snapshot, options, gateway))) return error
-  const path = 'spec.infrastructure.parametersRef'
+  const { values: classValues, error: classError, isUsable } = classEntries(snapshot, options, gatewayClass)
+  if (classError !== undefined) {
+    // A Gateway that is already running continues with the last good parameters of its class.
+    const isGatewayRunning = gateway !== undefined && isRunning(snapshot, options, gateway)
+    if (!isUsable || !isGatewayRunning) return classError
+  }
+  const path = gatewayField
   const reference = gateway?.spec?.infrastructure?.parametersRef
-  const { values: gatewayValues, fault: gatewayError } = readConfigMap(
+  const { values: gatewayValues, error: gatewayError } = readConfigMap(
     snapshot,
     reference,
     gateway?.metadata?.namespace,
@@ -86,10 +101,11 @@ export function readParameters(
   if (forbidden !== undefined) return invalid(path, `the GatewayClass does not list ${forbidden} in gateway-keys`)
   const get = (key: string): readonly string[] | undefined => gatewayValues.get(key) ?? classValues.get(key)
   const usesProxyProtocol = get('use-proxy-protocol')?.[0]
-  const untrusted = missingTrustedProxiesError(new Map([...classValues, ...gatewayValues]), path)
-  if (untrusted !== undefined) return untrusted
+  const proxiesError = missingTrustedProxiesError(new Map([...classValues, ...gatewayValues]), path)
+  if (proxiesError !== undefined) return proxiesError
   const type = get('service-type')?.[0]
-  if (type !== undefined && type !== 'LoadBalancer' && gatewayValues.has('load-balancer-source-ranges'))
+  const isOtherThanLoadBalancer = type !== undefined && type !== 'LoadBalancer'
+  if (isOtherThanLoadBalancer && gatewayValues.has('load-balancer-source-ranges'))
     return invalid(path, `load-balancer-source-ranges does not apply to a ${type} Service`)
   return {
     serviceType: type,
@@ -138,15 +154,18 @@ function classEntries(
   options: GatewayOptions,
   gatewayClass: GatewayClass = {},
 ): Entries & { readonly isUsable: boolean } {
-  const [reference, path] = [gatewayClass.spec?.parametersRef, 'spec.parametersRef']
-  const read = readConfigMap(snapshot, reference, reference?.namespace, path)
-  const error = read.fault ?? missingTrustedProxiesError(read.values, path)
-  const text = error && portsConfigMapOf(snapshot, options)?.data?.[lastGoodKey(gatewayClass)]
-  if (text === undefined) return { ...read, fault: error, isUsable: error === undefined }
-  const lastGood = [...text.matchAll(/^(\S+) (.*)/gm)].map(([, key = '', items = '']) => [key, itemsOf(items)] as const)
-  const values = new Map([...lastGood, ...read.values])
-  for (const key of untrustedKeys(values)) values.delete(key)
-  return { values, fault: error, isUsable: !read.lacksRanges || values.has('load-balancer-source-ranges') }
+  const reference = gatewayClass.spec?.parametersRef
+  const current = readConfigMap(snapshot, reference, reference?.namespace, classField)
+  const error = current.error ?? missingTrustedProxiesError(current.values, classField)
+  if (error === undefined) return { ...current, isUsable: true }
+  const lastGoodText = portsConfigMapOf(snapshot, options)?.data?.[lastGoodKey(gatewayClass)]
+  if (lastGoodText === undefined) return { ...current, error, isUsable: false }
+  const lastGoodLines = [...lastGoodText.matchAll(/^(\S+) (.*)/gm)]
+  const lastGood = lastGoodLines.map(([, key = '', items = '']) => [key, itemsOf(items)] as const)
+  const values = new Map([...lastGood, ...current.values])
+  for (const key of keysNeedingTrustedProxies(values)) values.delete(key)
+  const losesRanges = current.hasInvalidRanges && !values.has('load-balancer-source-ranges')
+  return { values, error, isUsable: !losesRanges }
 }
 
 /** Reports whether a Gateway already has a port. Only such a Gateway may use the last good parameters of its class. */
@@ -162,39 +181,42 @@ function readConfigMap(
   path: string,
 ): Entries {
   const values = new Map<string, readonly string[]>()
-  if (reference === undefined) return { values, fault: undefined }
+  if (reference === undefined) return { values, error: undefined }
   if (reference.group || reference.kind !== 'ConfigMap' || namespace === undefined) {
     const message = `expected a ConfigMap${namespace ? '' : ' with its namespace'}, found a ${reference.kind}`
-    return { values, fault: invalid(path, message) }
+    return { values, error: invalid(path, message) }
   }
   const label = `ConfigMap ${namespace}/${reference.name}`
   const configMap = configMaps.get(reference.name, namespace)
   if (configMap === undefined)
-    return { values, fault: { ...invalid(path, `${label} does not exist`), isMissing: true } }
+    return { values, error: { ...invalid(path, `${label} does not exist`), isMissing: true } }
   const data = configMap.data ?? {}
+  const isForClass = path === classField
   let error: Fault | undefined
   for (const [key, text] of Object.entries(data)) {
-    // The path `spec.parametersRef` identifies a GatewayClass. Only a class may have `gateway-keys`. Only a Gateway may
-    // have policy keys (access rules and compression), which gateway-policy.ts reads.
-    if (path !== 'spec.parametersRef' && isPolicyKey(key)) continue
-    const items = itemsOf(String(text))
-    const isGatewayKeys = key === 'gateway-keys' && path === 'spec.parametersRef'
-    const [expected, isValid] = Object.hasOwn(keys, key) ? (keys[key] ?? []) : []
-    if (isGatewayKeys ? items.some((item) => !Object.hasOwn(keys, item)) : isValid === undefined)
-      error ??= invalid(
-        path,
-        `${label}: ${key}: the known keys are ${Object.keys(keys).join(', ')}, and for a Gateway those of authentication, source ranges and compression`,
-      )
-    else if (isValid !== undefined && (items.length === 0 || items.length > 256 || !isValid(items)))
-      error ??= invalid(path, `${label}: ${key}: expected ${expected}, found ${quoteFound(text)}`)
-    else values.set(key, items)
+    // Only a Gateway may have policy keys (access rules and compression), which gateway-policy.ts reads.
+    if (!isForClass && isPolicyKey(key)) continue
+    const reason = whyInvalidEntry(key, text, isForClass)
+    if (reason === undefined) values.set(key, itemsOf(String(text)))
+    else error ??= invalid(path, `${label}: ${key}: ${reason}`)
   }
-  // The regex for `lacksRanges` also matches a misspelling of `load-balancer-source-ranges`.
+  // The regex for `hasInvalidRanges` also matches a misspelling of `load-balancer-source-ranges`.
   return {
     values,
-    fault: error,
-    lacksRanges: Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key)),
+    error,
+    hasInvalidRanges: Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key)),
   }
+}
+
+function whyInvalidEntry(key: string, text: string, isForClass: boolean): string | undefined {
+  const items = itemsOf(String(text))
+  const isKnownKey = (name: string): boolean => Object.hasOwn(keyFormats, name)
+  const unknownKey = `the known keys are ${Object.keys(keyFormats).join(', ')}, and for a Gateway those of authentication, source ranges and compression`
+  if (isForClass && key === 'gateway-keys') return items.every(isKnownKey) ? undefined : unknownKey
+  const format = isKnownKey(key) ? keyFormats[key] : undefined
+  if (format === undefined) return unknownKey
+  const hasValidCount = items.length > 0 && items.length <= maxItems
+  return hasValidCount && format.isValid(items) ? undefined : `expected ${format.expected}, found ${quoteFound(text)}`
 }
 
 function itemsOf(text: string): readonly string[] {

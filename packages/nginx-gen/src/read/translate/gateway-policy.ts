@@ -21,7 +21,7 @@ export function isPolicyKey(key: string): boolean {
 }
 
 /** A policy, with the files that it needs and the ConfigMap that it came from. */
-export interface ReadPolicy {
+export interface ParsedPolicy {
   readonly policy: GatewayPolicy
   readonly files: readonly ConfigFile[]
   readonly configMap: ConfigMap
@@ -35,14 +35,15 @@ export function readPolicy(
   context: ReadContext,
   reader: IngressReader,
   { metadata, spec }: Gateway,
-): ReadPolicy | Fault | undefined {
+): ParsedPolicy | Fault | undefined {
   const { name } = spec?.infrastructure?.parametersRef ?? {}
   const configMap = name === undefined ? undefined : context.snapshot.configMaps.get(name, metadata?.namespace)
-  const entriesOf = (keys: readonly string[]): ReadonlyMap<string, string> =>
-    new Map(
-      Object.entries(configMap?.data ?? {}).flatMap(([key, text]) => (keys.includes(key) ? [[key, String(text)]] : [])),
-    )
-  const [access, compressionEntries] = [entriesOf(accessAnnotations), entriesOf(compressionKeys)]
+  const entriesOf = (keys: readonly string[]): ReadonlyMap<string, string> => {
+    const entries = Object.entries(configMap?.data ?? {}).filter(([key]) => keys.includes(key))
+    return new Map(entries.map(([key, text]) => [key, String(text)]))
+  }
+  const access = entriesOf(accessAnnotations)
+  const compressionEntries = entriesOf(compressionKeys)
   if (configMap === undefined || access.size + compressionEntries.size === 0) return undefined
   const source = `ConfigMap ${keyOf(configMap)}`
   const common = { reason: 'InvalidParameters', path: 'spec.infrastructure.parametersRef' }
@@ -50,15 +51,19 @@ export function readPolicy(
   if (rejection !== undefined) return { ...common, message: `${source}: ${rejection}` }
   const compression = compressionEntries.size === 0 ? undefined : readCompression(compressionEntries, context.settings)
   if (typeof compression === 'string') return { ...common, message: `${source}: ${compression}` }
-  const read = readAnnotations(context, reader, metadata?.namespace ?? '', name ?? '', access)
-  if (isFault(read)) return { ...read, ...common }
-  return { policy: { source, features: read.features, compression }, files: read.files, configMap }
+  const parsed = readAnnotations(context, reader, metadata?.namespace ?? '', name ?? '', access)
+  if (isFault(parsed)) return { ...parsed, ...common }
+  return { policy: { source, features: parsed.features, compression }, files: parsed.files, configMap }
 }
 
 /** Like `readPolicy`, but returns `undefined` instead of an error. */
-export function acceptedPolicy(context: ReadContext, reader: IngressReader, gateway: Gateway): ReadPolicy | undefined {
-  const read = readPolicy(context, reader, gateway)
-  return isFault(read) ? undefined : read
+export function acceptedPolicy(
+  context: ReadContext,
+  reader: IngressReader,
+  gateway: Gateway,
+): ParsedPolicy | undefined {
+  const parsed = readPolicy(context, reader, gateway)
+  return isFault(parsed) ? undefined : parsed
 }
 
 /** Reports whether a policy requires authentication, which is possible only for HTTP. */

@@ -82,13 +82,12 @@ export function listenersBySocket({
   conditions,
   listeners,
 }: ResolvedGateway): ReadonlyMap<string, readonly ResolvedListener[]> {
-  const accepted = isTrue(conditions, 'Accepted') ? listeners.filter((one) => isTrue(one.conditions, 'Accepted')) : []
-  const https = new Set([
-    'https',
-    ...accepted.flatMap(({ object, socket }) => (object.protocol === 'HTTPS' ? socket : [])),
-  ])
+  if (!isTrue(conditions, 'Accepted')) return new Map()
+  const accepted = listeners.filter((listener) => isTrue(listener.conditions, 'Accepted'))
+  const httpsListeners = accepted.filter(({ object }) => object.protocol === 'HTTPS')
+  const httpsSockets = new Set(['https', ...httpsListeners.map(({ socket }) => socket)])
   return groupBy(accepted, ({ object, socket }) =>
-    object.protocol === 'TLS' && https.has(socket) ? passthroughSocket(socket) : socket,
+    object.protocol === 'TLS' && httpsSockets.has(socket) ? passthroughSocket(socket) : socket,
   )
 }
 
@@ -160,7 +159,7 @@ export function gatewayPorts(
   resources: PortResources,
 ): readonly GatewayPort[] {
   const assigned = assignedSockets(gateways, snapshot, options)
-  const ownSockets = new Set(assigned.flatMap(({ socket, localPort }) => (localPort === undefined ? [] : socket)))
+  const ownSockets = new Set(assigned.filter(({ localPort }) => localPort !== undefined).map(({ socket }) => socket))
   return assigned
     .filter(({ accepted }) => !isStreamListener(accepted[0].object))
     .map(({ gateway, socket, accepted, localPort }) => {
@@ -197,10 +196,12 @@ function isAssumedShared(
   { object, listeners }: ResolvedGateway,
   parameters: GatewayParameters,
 ): boolean {
-  if (assumedClasses === undefined || serviceType !== undefined || shared.length > 0) return false
-  const fits = ({ object: listener }: ResolvedListener): boolean =>
+  const isOffline = assumedClasses !== undefined
+  const isDecidedByOptions = serviceType !== undefined || shared.length > 0
+  if (!isOffline || isDecidedByOptions) return false
+  const canShare = ({ object: listener }: ResolvedListener): boolean =>
     [80, 443].includes(listener.port) && frontendValidation(object, listener) === undefined
-  return listeners.every(fits) && !Object.values(parameters).some(Boolean)
+  return listeners.every(canShare) && !Object.values(parameters).some(Boolean)
 }
 
 /**
@@ -212,21 +213,22 @@ function certificatesByName(
   resources: PortResources,
 ): Pick<GatewayPort, 'certificates' | 'moreCertificates'> {
   const hostnames = new Set(listeners.map(({ hostname }) => hostname))
-  const first = new Map<string, string>()
+  const primary = new Map<string, string>()
   const additional = new Map<string, readonly string[]>()
   for (const { hostname, certificates } of listeners) {
-    const all = certificates.map(resources.certificate)
+    const available = certificates.map(resources.certificate)
     // A name belongs to the most specific listener that covers it.
-    const isOwn = (name: string): boolean => coveringHostnames(name).find((one) => hostnames.has(one)) === hostname
-    const listed = all.length < 2 ? [] : all.flatMap(({ facts: info }) => info.dnsNames.filter(isOwn))
+    const isOwn = (name: string): boolean =>
+      coveringHostnames(name).find((covering) => hostnames.has(covering)) === hostname
+    const listed = available.length < 2 ? [] : available.flatMap(({ facts: info }) => info.dnsNames.filter(isOwn))
     for (const name of new Set([hostname, ...listed])) {
-      const [id, ...others] = certificatesFor(name, all)
-      if (id !== undefined) first.set(name, id)
+      const [id, ...others] = certificatesFor(name, available)
+      if (id !== undefined) primary.set(name, id)
       if (others.length > 0) additional.set(name, others)
     }
   }
   return {
-    certificates: Object.fromEntries(first),
+    certificates: Object.fromEntries(primary),
     ...(additional.size > 0 && { moreCertificates: Object.fromEntries(additional) }),
   }
 }
@@ -235,12 +237,15 @@ function certificatesByName(
  * Returns the id of the best certificate for `name`, for each key type. If none covers the name, the candidates are
  * those with the same names as the first certificate.
  */
-function certificatesFor(name: string, all: readonly Certificate[]): readonly string[] {
-  const valid = [
-    ...all.filter(({ facts: info }) => info.dnsNames.includes(name)),
-    ...all.filter(({ facts: info }) => coversHost(info, name)),
+function certificatesFor(name: string, available: readonly Certificate[]): readonly string[] {
+  const matching = [
+    ...available.filter(({ facts: info }) => info.dnsNames.includes(name)),
+    ...available.filter(({ facts: info }) => coversHost(info, name)),
   ]
-  const likeFirst = all.filter(({ facts: info }) => deepEqual(info.dnsNames, all[0]?.facts.dnsNames))
-  const byType = groupBy(valid.length > 0 ? valid : likeFirst, ({ facts: info }) => info.publicKeyAlgorithm)
+  const withNamesOfFirst = available.filter(({ facts: info }) => deepEqual(info.dnsNames, available[0]?.facts.dnsNames))
+  const byType = groupBy(
+    matching.length > 0 ? matching : withNamesOfFirst,
+    ({ facts: info }) => info.publicKeyAlgorithm,
+  )
   return [...byType.values()].flatMap(([best]) => best?.id ?? [])
 }

@@ -56,7 +56,8 @@ export function gatewayStreams(
   const { context } = base
   return assignedSockets(gateways, context.snapshot, context.options.gateway as GatewayOptions).flatMap((assigned) => {
     const { accepted, localPort } = assigned
-    if (localPort === undefined || !isStreamListener(accepted[0].object) || isPassthrough(assigned)) return []
+    if (!isStreamListener(accepted[0].object) || isPassthrough(assigned)) return []
+    if (localPort === undefined) return []
     const protocol = accepted[0].object.protocol === 'UDP' ? 'UDP' : 'TCP'
     const backendOf = ({ service, port }: ServiceBackend): StreamBackend =>
       streamBackend(service, port, protocol, slicesOf, context)
@@ -81,11 +82,11 @@ export function gatewayPassthrough(
   // The cluster IP is preferred: it does not change with the endpoints, so it can be written to nginx.conf.
   const backendOf = ({ service, port }: ServiceBackend): StreamBackend => {
     const { clusterIP = '', type } = service.spec ?? {}
-    const endpoints =
-      parseIp(clusterIP) === undefined
-        ? endpointsOf(service, port, 'TCP', slicesOf, options)
-        : [{ address: clusterIP, port: port.port }]
-    const isHeadless = parseIp(clusterIP) === undefined && type !== 'ExternalName'
+    const hasClusterIp = parseIp(clusterIP) !== undefined
+    const endpoints = hasClusterIp
+      ? [{ address: clusterIP, port: port.port }]
+      : endpointsOf(service, port, 'TCP', slicesOf, options)
+    const isHeadless = !hasClusterIp && type !== 'ExternalName'
     return {
       service: refOf(service, 'Service'),
       protocol: 'TCP',
@@ -95,16 +96,16 @@ export function gatewayPassthrough(
       ...(isHeadless && { isHeadless }),
     }
   }
-  const all = assignedSockets(gateways, snapshot, options.gateway as GatewayOptions)
-  return all.filter(isPassthrough).flatMap((assigned) => {
+  const sockets = assignedSockets(gateways, snapshot, options.gateway as GatewayOptions)
+  return sockets.filter(isPassthrough).flatMap((assigned) => {
     const { accepted, localPort } = assigned
     if (localPort === undefined) {
-      const named = [...routesByName(assigned, routesOf)].filter(
+      const servedNames = [...routesByName(assigned, routesOf)].filter(
         ([name, route]) => route !== undefined && !isTaken(name),
       )
-      return named.length === 0 ? [] : streamOf(assigned, base, new Map(named), backendOf)
+      return servedNames.length === 0 ? [] : streamOf(assigned, base, new Map(servedNames), backendOf)
     }
-    const https = all.find(({ socket }) => socket === accepted[0].socket)
+    const https = sockets.find(({ socket }) => socket === accepted[0].socket)
     if (https?.localPort === undefined) return []
     const httpsHostnames = https.accepted.map(({ hostname }) => hostname)
     const own = { localPort, httpsPort: https.localPort, httpsHostnames }
@@ -130,7 +131,9 @@ function streamOf(
   )
   const { policy } = acceptedPolicy(context, reader, gateway.object) ?? {}
   return {
-    ...{ gateway: gateway.ref, port, protocol },
+    gateway: gateway.ref,
+    port,
+    protocol,
     parameters: parametersOf(context.snapshot, context.options.gateway as GatewayOptions, gateway.object),
     ...(policy && { sourceRanges: featureOf(policy.features, sourceRanges) }),
     hosts: [...routes]
@@ -159,23 +162,25 @@ function routesByName(
     ({ conditions, heldSocket }) => heldSocket === listeners[0].socket && !isTrue(conditions, 'Accepted'),
   )
   const reservedNames = listeners[0].object.protocol === 'TLS' ? rejected.map(({ hostname }) => hostname) : []
-  const own = new Set([
+  const listenerNames = new Set([
     ...listeners.map(hostnameOf),
     ...reservedNames.filter((name) => name !== '*' && !httpsHostnames.includes(name)),
   ])
-  const byName = new Map<string, ResolvedRoute | undefined>([...own].map((name) => [name, undefined]))
-  const all = new Set([...own, ...httpsHostnames])
-  // An exact name outranks every wildcard, because a hostname has at most 253 characters.
-  const specificity = (name: string): number => (name.startsWith('*') ? name.length : 1000)
+  const byName = new Map<string, ResolvedRoute | undefined>([...listenerNames].map((name) => [name, undefined]))
+  const namesOnPort = new Set([...listenerNames, ...httpsHostnames])
+  const mostSpecificListenerName = (name: string): string | undefined =>
+    coveringHostnames(name).find((covering) => namesOnPort.has(covering))
+  // An exact name outranks every wildcard.
+  const specificity = (name: string): number => (name.startsWith('*') ? name.length : Number.MAX_SAFE_INTEGER)
   for (const listener of listeners) {
     const hostname = hostnameOf(listener)
     const candidates = routesOf(listener).flatMap((route) =>
       (listener.object.protocol === 'TLS' ? route.hostnames : ['*']).map((name) => ({ route, name })),
     )
-    for (const { route, name } of candidates.sort((a, b) => specificity(b.name) - specificity(a.name)))
+    candidates.sort((a, b) => specificity(b.name) - specificity(a.name))
+    for (const { route, name } of candidates)
       for (const served of servedHostnames([name], hostname))
-        if (byName.get(served) === undefined && coveringHostnames(served).find((one) => all.has(one)) === hostname)
-          byName.set(served, route)
+        if (byName.get(served) === undefined && mostSpecificListenerName(served) === hostname) byName.set(served, route)
   }
   return byName
 }

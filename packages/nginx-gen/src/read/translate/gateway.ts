@@ -67,10 +67,8 @@ export interface ReadGateways {
 
 /** Resolves the Gateway API objects of the snapshot. Returns `undefined` unless `servesGateways` is true. */
 export function readGateways(context: ReadContext, reader: IngressReader): ReadGateways | undefined {
-  const {
-    snapshot,
-    options: { gateway: options },
-  } = context
+  const { snapshot } = context
+  const options = context.options.gateway
   if (options === undefined || !servesGateways(context)) return undefined
   const extensions: Extensions = new Map()
   const resolution = resolveGateways(snapshot, resolveOptions(context, reader, extensions))
@@ -116,9 +114,10 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
     const key = extensionKey(namespace, references)
     // The cache key contains only names, so a reference to another kind must not share the entry of a ConfigMap.
     const isCacheable = references.every(({ group, kind }) => !group && kind === 'ConfigMap')
-    const read = (isCacheable && extensions.get(key)) || readExtension(context, reader, namespace, references)
-    if (isCacheable) extensions.set(key, read)
-    return read
+    if (!isCacheable) return readExtension(context, reader, namespace, references)
+    const extension = extensions.get(key) ?? readExtension(context, reader, namespace, references)
+    extensions.set(key, extension)
+    return extension
   }
   return {
     controllerName,
@@ -133,25 +132,25 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
       if (isFault(result)) return result
       const policy = gateway && readPolicy(context, reader, gateway)
       if (isFault(policy)) return policy
+      const isShared = gateway !== undefined && sharesAddress(gatewayOptions, gateway)
+      const hasParameters = Object.values(result).some(Boolean)
       const message = 'parameters need a Service for the Gateway; see --gateway-service-type'
-      return gateway !== undefined && sharesAddress(gatewayOptions, gateway) && Object.values(result).some(Boolean)
-        ? { reason: 'InvalidParameters', path: 'spec', message }
-        : undefined
+      return isShared && hasParameters ? { reason: 'InvalidParameters', path: 'spec', message } : undefined
     },
     checkSize: ({ namespace }, rules, copies) =>
       whyRouteTooLarge(rules, copies, (filters) => {
-        const read = extensions.get(extensionKey(namespace, filters.extensions))
-        const isRewritten =
-          read !== undefined && !isFault(read) && featureOf(read.features, rewrite).target !== undefined
-        return isRewritten ? settingsBytes(read.features) : 0
+        const extension = extensions.get(extensionKey(namespace, filters.extensions))
+        if (extension === undefined || isFault(extension)) return 0
+        const isRewritten = featureOf(extension.features, rewrite).target !== undefined
+        return isRewritten ? settingsBytes(extension.features) : 0
       }),
     checkExtensions: (namespace, references) => {
-      const read = extensionOf(namespace, references)
-      return isFault(read) ? read : undefined
+      const extension = extensionOf(namespace, references)
+      return isFault(extension) ? extension : undefined
     },
     skipsVerification: (namespace, references) => {
-      const read = extensionOf(namespace, references)
-      return !isFault(read) && read.skipsVerification
+      const extension = extensionOf(namespace, references)
+      return !isFault(extension) && extension.skipsVerification
     },
     watches: watchedNamespace(context.snapshot, context.options),
     socketOf: (gateway, listener) =>
@@ -206,12 +205,14 @@ export class Resources implements PortResources {
     for (const { backend, filters } of rules.flatMap(({ targets }) => targets)) {
       const key = extensionKey(ref.namespace, filters.extensions)
       const extension = extensions.get(key)
-      if (extension !== undefined && !isFault(extension) && !(key in this.features)) {
+      const isValid = extension !== undefined && !isFault(extension)
+      if (isValid && !(key in this.features)) {
         this.#load(extension.configMaps, extension.files)
         this.features[key] = extension.features
       }
       if (backend !== undefined) this.#addBackend(backend, this.features[key])
-      for (const filter of [...filters.mirrors, filters.externalAuth ?? []].flat()) this.#addBackend(filter.backend)
+      for (const mirror of filters.mirrors) this.#addBackend(mirror.backend)
+      if (filters.externalAuth !== undefined) this.#addBackend(filters.externalAuth.backend)
     }
   }
 
@@ -241,9 +242,9 @@ export class Resources implements PortResources {
   }
 
   policy(gateway: Gateway): GatewayPolicy | undefined {
-    const read = acceptedPolicy(this.#context, this.#reader, gateway)
-    if (read !== undefined) this.#load([read.configMap], read.files)
-    return read?.policy
+    const parsed = acceptedPolicy(this.#context, this.#reader, gateway)
+    if (parsed !== undefined) this.#load([parsed.configMap], parsed.files)
+    return parsed?.policy
   }
 
   #load(objects: readonly KubeObject[], files: readonly ConfigFile[]): void {
@@ -253,7 +254,6 @@ export class Resources implements PortResources {
 }
 
 function sortedUnion<T>(a: readonly T[], b: Iterable<T>, nameOf: (item: T) => string): readonly T[] {
-  return [...new Map([...a, ...b].map((item) => [nameOf(item), item])).values()].sort((x, y) =>
-    compareText(nameOf(x), nameOf(y)),
-  )
+  const byName = new Map([...a, ...b].map((item) => [nameOf(item), item]))
+  return [...byName.values()].sort((x, y) => compareText(nameOf(x), nameOf(y)))
 }

@@ -54,8 +54,8 @@ function headerMap(
   return sortedEntries(configMap.data)
     .map(([header, value]) => [header, value.trim()] as const)
     .filter(([header, value]) => {
-      const isGood = isHeaderName(header) && isHeaderValue(value, isDefined)
-      if (!isGood) {
+      const isValid = isHeaderName(header) && isHeaderValue(value, isDefined)
+      if (!isValid) {
         problems.push({
           code: 'NGX_SETTING_REFERENCE',
           severity: 'warning',
@@ -65,7 +65,7 @@ function headerMap(
           fallback: 'this header is omitted',
         })
       }
-      return isGood
+      return isValid
     })
 }
 

@@ -21,17 +21,17 @@ export type HostSettings = Pick<Server, 'clientAuth' | 'ciphers' | 'prefersServe
  * host is denied.
  */
 export function mergeHostSettings(ingresses: readonly ReadIngress[]): HostSettings {
-  const all = ingresses.map(({ features }) => hostSettingsOf(features))
-  const [only] = all
-  if (only !== undefined && all.length === 1) return only
-  const auths = all.map(({ clientAuth }) => clientAuth).filter((auth) => auth !== undefined)
+  const perIngress = ingresses.map(({ features }) => hostSettingsOf(features))
+  const [only] = perIngress
+  if (only !== undefined && perIngress.length === 1) return only
+  const clientAuths = perIngress.map(({ clientAuth }) => clientAuth).filter((auth) => auth !== undefined)
   return {
-    clientAuth: auths.find(({ kind }) => kind === 'denied') ?? auths[0],
-    ciphers: firstOf(all, (one) => one.ciphers),
-    prefersServerCiphers: firstOf(all, (one) => one.prefersServerCiphers),
-    proxyTls: firstOf(all, (one) => one.proxyTls),
-    snippet: firstOf(all, (one) => one.snippet),
-    wantsPassthrough: all.some((one) => one.wantsPassthrough),
+    clientAuth: clientAuths.find(({ kind }) => kind === 'denied') ?? clientAuths[0],
+    ciphers: firstOf(perIngress, (settings) => settings.ciphers),
+    prefersServerCiphers: firstOf(perIngress, (settings) => settings.prefersServerCiphers),
+    proxyTls: firstOf(perIngress, (settings) => settings.proxyTls),
+    snippet: firstOf(perIngress, (settings) => settings.snippet),
+    wantsPassthrough: perIngress.some((settings) => settings.wantsPassthrough),
   }
 }
 

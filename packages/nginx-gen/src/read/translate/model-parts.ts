@@ -43,13 +43,13 @@ export function translateBase(
   data: { readonly [key: string]: string } | undefined,
 ): TranslationBase {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
-  const { value: given, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
+  const { value: configured, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
   // In a running controller (only then is `options.host` set), old workers get no shutdown timeout by default, because
   // the controller limits them by their memory use instead. With serial reloads they need one, or the next reload could
   // wait forever.
-  const keepsWorkers =
-    options.host !== undefined && data?.['worker-shutdown-timeout'] === undefined && !given['enable-serial-reloads']
-  const settings = keepsWorkers ? { ...given, 'worker-shutdown-timeout': '0' } : given
+  const needsShutdownTimeout = data?.['worker-shutdown-timeout'] !== undefined || configured['enable-serial-reloads']
+  const keepsWorkers = options.host !== undefined && !needsShutdownTimeout
+  const settings = keepsWorkers ? { ...configured, 'worker-shutdown-timeout': '0' } : configured
   const context = { snapshot, options, settings, unapplied: unappliedKeys(problems) }
   const reader = createIngressReader(context)
   const referenceProblems: Problem[] = []
@@ -101,9 +101,14 @@ function withDistinctAliases(
   redirects: TranslatedHosts['redirects'],
 ): readonly FinishedServer[] {
   const taken = new Set(redirects.map(({ redirect }) => redirect.from))
-  return servers.map((one) => {
-    const aliases = one.server.aliases.filter((alias) => !taken.has(alias) && taken.add(alias))
-    return aliases.length === one.server.aliases.length ? one : { ...one, server: { ...one.server, aliases } }
+  return servers.map((finished) => {
+    const { server } = finished
+    const aliases: string[] = []
+    for (const alias of server.aliases) {
+      if (!taken.has(alias)) aliases.push(alias)
+      taken.add(alias)
+    }
+    return aliases.length === server.aliases.length ? finished : { ...finished, server: { ...server, aliases } }
   })
 }
 
@@ -118,8 +123,8 @@ export function modelOf(
     servers: servers.map(({ server }) => server),
     wwwRedirects: redirects.map(({ redirect }) => redirect),
     tls,
-    streamSnippets: ingresses.flatMap((one) => featureOf(one.features, snippets).stream ?? []),
-    files: uniqueFiles([...model.files, ...certificateFiles(tls, context), ...ingresses.flatMap((one) => one.files)]),
+    streamSnippets: ingresses.flatMap(({ features }) => featureOf(features, snippets).stream ?? []),
+    files: uniqueFiles([...model.files, ...certificateFiles(tls, context), ...ingresses.flatMap(({ files }) => files)]),
   }
 }
 
@@ -128,12 +133,16 @@ function wwwRedirects(
   servers: readonly FinishedServer[],
 ): { readonly redirect: WwwRedirect; readonly certificate: Certificate | string | undefined }[] {
   return servers
-    .filter(({ server }) => server.redirectsFromWww && server.host !== catchAllHost && !server.host.startsWith('*'))
+    .filter(({ server }) => server.redirectsFromWww && isExactHost(server.host))
     .map(({ server, certificate }) => {
       const from = otherWwwForm(server.host)
       return { redirect: { from, to: server.host, certificate: server.certificate }, certificate }
     })
     .filter(({ redirect }) => !drafts.has(redirect.from))
+}
+
+function isExactHost(host: string): boolean {
+  return host !== catchAllHost && !host.startsWith('*')
 }
 
 function defaultCertificate(
@@ -143,14 +152,14 @@ function defaultCertificate(
 ): Certificate | undefined {
   const [namespace = '', name = ''] = (options.defaultCertificate ?? '').split('/')
   if (name === '') return undefined
-  const found = store.read(namespace, name)
-  if (typeof found !== 'string') return found
+  const certificate = store.read(namespace, name)
+  if (typeof certificate !== 'string') return certificate
   problems.push({
     code: 'NGX_CERTIFICATE',
     severity: 'warning',
     object: { kind: 'Secret', namespace, name },
     path: '',
-    message: `the default certificate cannot be used: ${found}`,
+    message: `the default certificate cannot be used: ${certificate}`,
     fallback: 'a self-signed certificate is served',
   })
   return undefined

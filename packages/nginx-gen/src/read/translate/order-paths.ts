@@ -19,16 +19,16 @@ export function orderPaths(
   readonly usesRegex: boolean
 } {
   const sorted = drafts.length < 2 ? drafts : [...drafts].sort(comparePaths)
-  const exact = new Set<string>()
-  for (const { path, pathType } of drafts) if (pathType === 'Exact') exact.add(path)
+  const exactPaths = new Set<string>()
+  for (const { path, pathType } of drafts) if (pathType === 'Exact') exactPaths.add(path)
   const locations: Split[] = []
-  for (const draft of sorted) addSplit(draft, exact, locations)
+  for (const draft of sorted) addSplit(draft, exactPaths, locations)
   // COMPAT: a rewrite target that differs from the path forces regexes, and this is checked after splitting. So even
   // `/foo` with the target `/foo` does, because splitting gives the path `/foo/` (template enforceRegexModifier runs
   // after updateServerLocations).
   const usesRegex = locations.some(({ draft, path }) => forcesRegex(featureOf(draft.features, rewrite), path))
   const usable = usesRegex ? locations.filter((split) => isUsable(split, host, problems)) : locations
-  const finished = usable.map(({ draft, path, pathType }) => finish(draft, path, pathType, usesRegex))
+  const finished = usable.map(({ draft, path, pathType }) => toLocation(draft, path, pathType, usesRegex))
   return { locations: withoutDuplicates(finished), usesRegex }
 }
 
@@ -65,18 +65,19 @@ function comparePaths(a: LocationDraft, b: LocationDraft): number {
  * Adds the locations for one path. A Prefix path matches whole segments, so `/foo` becomes the prefix `/foo/` and the
  * exact `/foo`.
  */
-function addSplit(draft: LocationDraft, exact: ReadonlySet<string>, locations: Split[]): void {
+function addSplit(draft: LocationDraft, exactPaths: ReadonlySet<string>, locations: Split[]): void {
   const { path, pathType } = draft
   if (path === '/' || pathType === 'Exact' || forcesRegex(featureOf(draft.features, rewrite), path)) {
     locations.push({ draft, path, pathType })
     return
   }
   locations.push({ draft, path: path.endsWith('/') ? path : `${path}/`, pathType })
-  if (!exact.has(path)) locations.push({ draft, path, pathType: 'Exact' })
+  if (!exactPaths.has(path)) locations.push({ draft, path, pathType: 'Exact' })
 }
 
-function finish(draft: LocationDraft, path: string, pathType: 'Exact' | 'Prefix', usesRegex: boolean): Location {
-  const match: LocationMatch = usesRegex ? 'regex' : pathType === 'Exact' ? 'exact' : 'prefix'
+function toLocation(draft: LocationDraft, path: string, pathType: 'Exact' | 'Prefix', usesRegex: boolean): Location {
+  const plainMatch = pathType === 'Exact' ? 'exact' : 'prefix'
+  const match: LocationMatch = usesRegex ? 'regex' : plainMatch
   return {
     route: {
       match,
@@ -99,21 +100,23 @@ function finish(draft: LocationDraft, path: string, pathType: 'Exact' | 'Prefix'
 function withoutDuplicates(locations: readonly Location[]): readonly Location[] {
   if (locations.length <= fewLocations) {
     return locations.some(hasEarlierDuplicate)
-      ? locations.filter((one, at, all) => !hasEarlierDuplicate(one, at, all))
+      ? locations.filter((location, index, all) => !hasEarlierDuplicate(location, index, all))
       : locations
   }
   const seen = new Set<string>()
   return locations.filter(({ route }) => {
     const key = `${route.match} ${route.path}`
-    return seen.has(key) ? false : seen.add(key)
+    if (seen.has(key)) return false
+    seen.add(key)
+    return true
   })
 }
 
 /** Up to this many locations, comparing all pairs is cheaper than building a key for each. */
 const fewLocations = 8
 
-function hasEarlierDuplicate({ route }: Location, at: number, all: readonly Location[]): boolean {
-  for (let before = 0; before < at; before++) {
+function hasEarlierDuplicate({ route }: Location, index: number, all: readonly Location[]): boolean {
+  for (let before = 0; before < index; before++) {
     const other = (all[before] as Location).route
     if (other.path === route.path && other.match === route.match) return true
   }

@@ -41,28 +41,33 @@ export function createIngressReader(context: ReadContext): IngressReader {
   /** Caches values by annotation text. It holds only those that depend on nothing else. */
   const byText = new Map<string, FeatureValues>()
   const read = (ingress: Ingress, isLastGood: boolean): ReadIngress => {
-    const annotations = textOf(ingress.metadata?.annotations, context.options.annotationsPrefix)
+    const annotationText = annotationCacheKey(ingress.metadata?.annotations, context.options.annotationsPrefix)
     const hasCaptures = captureNames(ingress, context.options.annotationsPrefix).size > 0
-    const cached = hasCaptures ? undefined : byText.get(annotations)
-    if (cached !== undefined && whyIngressTooLarge(ingress, byteLength(annotations)) === undefined)
-      return resultOf(ingress, cached, cleanReading)
+    const cached = hasCaptures ? undefined : byText.get(annotationText)
+    if (cached !== undefined && whyIngressTooLarge(ingress, byteLength(annotationText)) === undefined)
+      return resultOf(ingress, cached, noFindings)
     const reading = new AnnotationReading(ingress, context)
     if (!isLastGood) {
       reading.checkRisks()
       reading.checkBlockedWords()
     }
     reading.checkUnapplied(context.unapplied ?? [])
-    const changed = reading.families().map((family) => [family.name, reading.resolve(family)] as const)
+    const annotatedValues = reading.families().map((family) => [family.name, reading.resolve(family)] as const)
     // JSON would omit `undefined` values, so they are replaced to keep the cache key unambiguous.
-    const text = JSON.stringify(changed, (_, value: unknown) => (value === undefined ? '\0' : value))
+    const valuesText = JSON.stringify(annotatedValues, (_, value: unknown) => (value === undefined ? '\0' : value))
     // Content from referenced ConfigMaps is copied to each path like the annotations, so it counts towards the size.
-    reading.checkSize(Math.max(byteLength(annotations), reading.isTextAlone() ? 0 : byteLength(text)))
+    const resolvedBytes = reading.dependsOnlyOnText() ? 0 : byteLength(valuesText)
+    reading.checkSize(Math.max(byteLength(annotationText), resolvedBytes))
     const features =
-      byValues.get(text) ?? (changed.length === 0 ? defaults : { ...defaults, ...Object.fromEntries(changed) })
-    for (const cache of [byValues, byText])
-      if (cache.size > 2 * context.snapshot.ingresses.size + cacheMargin) cache.clear()
-    byValues.set(text, features)
-    if (reading.isTextAlone() && !isLastGood && !hasCaptures) byText.set(annotations, features)
+      annotatedValues.length === 0
+        ? defaults
+        : (byValues.get(valuesText) ?? { ...defaults, ...Object.fromEntries(annotatedValues) })
+    const maxCacheSize = 2 * context.snapshot.ingresses.size + cacheMargin
+    if (byValues.size > maxCacheSize) byValues.clear()
+    if (byText.size > maxCacheSize) byText.clear()
+    byValues.set(valuesText, features)
+    const isReusable = reading.dependsOnlyOnText() && !hasCaptures
+    if (isReusable && !isLastGood) byText.set(annotationText, features)
     return resultOf(ingress, features, reading)
   }
   return (ingress, isLastGood = false) => {
@@ -77,22 +82,22 @@ export function createIngressReader(context: ReadContext): IngressReader {
  * backend, so the denial affects no backend that other Ingresses use. `hostGuard` names the feature with which the
  * rejected Ingress protected its whole host, if any. That feature is set to reject every request.
  */
-function applyDenial(reading: ReadIngress, hostGuard: HostGuard | undefined): ReadIngress {
+function applyDenial(parsed: ReadIngress, hostGuard: HostGuard | undefined): ReadIngress {
   const denied = 'the Ingress is rejected'
   const blockingFeatures = {
     'client-certificates': { [clientCertificates.name]: { kind: 'denied', reason: denied } },
-    'server-snippet': { [snippets.name]: { ...featureOf(reading.features, snippets), server: 'return 503;' } },
+    'server-snippet': { [snippets.name]: { ...featureOf(parsed.features, snippets), server: 'return 503;' } },
   }
-  const features = hostGuard === undefined ? reading.features : { ...reading.features, ...blockingFeatures[hostGuard] }
-  const paths = reading.paths.map(({ host, location }) => ({
+  const features = hostGuard === undefined ? parsed.features : { ...parsed.features, ...blockingFeatures[hostGuard] }
+  const paths = parsed.paths.map(({ host, location }) => ({
     host,
     location: { ...location, backend: defaultBackendName, denied, features },
   }))
-  return { ...reading, denied, features, paths, problems: [] }
+  return { ...parsed, denied, features, paths, problems: [] }
 }
 
 /** Joins the annotations that have `prefix` into a cache key. The lengths make the key unambiguous. */
-function textOf(annotations: { readonly [name: string]: string } | undefined, prefix: string): string {
+function annotationCacheKey(annotations: { readonly [name: string]: string } | undefined, prefix: string): string {
   let text = ''
   for (const [name, value] of Object.entries(annotations ?? {})) {
     if (name.startsWith(prefix)) text += `${name.length} ${value.length} ${name}${value}`
@@ -103,7 +108,7 @@ function textOf(annotations: { readonly [name: string]: string } | undefined, pr
 /** The results of reading an Ingress, other than its values. */
 type Findings = Pick<ReadIngress, 'denied' | 'problems' | 'isRefused' | 'files'>
 
-const cleanReading: Findings = { denied: undefined, problems: [], isRefused: false, files: [] }
+const noFindings: Findings = { denied: undefined, problems: [], isRefused: false, files: [] }
 
 /** Reads a single Ingress with a new reader. For many Ingresses, use `createIngressReader`. */
 export function readIngress(ingress: Ingress | undefined, context: ReadContext): ReadIngress {
@@ -122,7 +127,7 @@ function resultOf(
   const object = ingress ?? {}
   const namespace = namespaceOf(ingress)
   const ref = refOf(object, 'Ingress')
-  const { hosts, backendRefs: mentions, paths } = ruleParts(object, { ref, namespace, denied, features })
+  const { hosts, backendRefs, paths } = ruleParts(object, { ref, namespace, denied, features })
   return {
     ingress: object,
     ref,
@@ -135,7 +140,7 @@ function resultOf(
     files,
     isCanary: featureOf(features, canary) !== undefined,
     hosts,
-    backendRefs: mentions,
+    backendRefs,
     paths,
   }
 }

@@ -54,20 +54,20 @@ export class AnnotationReading {
   readonly #ingress: Ingress | undefined
   readonly #values: { readonly [name: string]: string }
   readonly #prefix: string
-  readonly #known: FamilyIndex
+  readonly #familyIndex: FamilyIndex
   /** The sorted names of the Ingress's annotations that have the controller's prefix, without that prefix. */
   readonly #names: readonly string[]
   readonly #captures: ReadonlySet<string>
   /** The annotations that have already been reported as invalid. */
-  readonly #seen = new Set<Annotation<unknown>>()
-  #looksAtIngress = false
+  readonly #reportedInvalid = new Set<Annotation<unknown>>()
+  #isIngressSpecific = false
 
   constructor(ingress: Ingress | undefined, { snapshot, settings, options }: ReadContext) {
     this.#ingress = ingress
     this.#values = ingress?.metadata?.annotations ?? {}
     this.#prefix = `${options.annotationsPrefix}/`
     this.#captures = captureNames(ingress ?? {}, options.annotationsPrefix)
-    this.#known = indexFamilies(options.extraFamilies)
+    this.#familyIndex = indexFamilies(options.extraFamilies)
     this.#names = Object.keys(this.#values)
       .filter((name) => name.startsWith(this.#prefix))
       .map((name) => name.slice(this.#prefix.length))
@@ -76,7 +76,7 @@ export class AnnotationReading {
     const key = ingress === undefined ? '' : `${namespace}/${ingress.metadata?.name ?? ''}`
     // Records that a family read more than the annotations, so its result cannot be reused for other Ingresses.
     const markIngressSpecific = (): void => {
-      this.#looksAtIngress = true
+      this.#isIngressSpecific = true
     }
     this.context = {
       get ingress() {
@@ -118,7 +118,7 @@ export class AnnotationReading {
     if (found === undefined) return undefined
     const text = withCaptureVariables(found.text, this.#captures)
     const value = parseValue(annotation.value, text, this.context.options.validatesAnnotations)
-    if (value === undefined) this.#invalid(annotation, found.text.trim())
+    if (value === undefined) this.#reportInvalid(annotation, found.text.trim())
     const limit = exceededLimit(annotation.names[0], value)
     if (limit !== undefined)
       this.context.warn(annotation, `expected at most ${limit}, got ${value}`, `${limit} is used`)
@@ -126,19 +126,20 @@ export class AnnotationReading {
   }
 
   /** Reports whether the result depends only on the annotation text, so that it can be reused for other Ingresses. */
-  isTextAlone(): boolean {
-    const isClean = this.problems.length === 0 && this.files.length === 0 && !this.isRefused
-    return isClean && this.denied === undefined && !this.#looksAtIngress
+  dependsOnlyOnText(): boolean {
+    if (this.#isIngressSpecific || this.files.length > 0) return false
+    if (this.isRefused || this.denied !== undefined) return false
+    return this.problems.length === 0
   }
 
   get allFamilies(): readonly Family<unknown>[] {
-    return this.#known.all
+    return this.#familyIndex.all
   }
 
   /** Returns the families that have an annotation in the Ingress, in registry order. */
   families(): readonly Family<unknown>[] {
-    const present = new Set(this.#names.map((name) => this.#known.families.get(name)))
-    return present.size === 0 ? [] : this.#known.all.filter((family) => present.has(family))
+    const present = new Set(this.#names.map((name) => this.#familyIndex.families.get(name)))
+    return present.size === 0 ? [] : this.#familyIndex.all.filter((family) => present.has(family))
   }
 
   resolve<V>(family: Family<V>): V {
@@ -149,10 +150,10 @@ export class AnnotationReading {
   checkRisks(): void {
     const { settings } = this.context
     for (const name of this.#names) {
-      const annotation = this.#known.annotations.get(name)
-      if (annotation !== undefined && rank(annotation.risk) > rank(settings['annotations-risk-level'])) {
-        const level = `the risk ${annotation.risk} is above the accepted ${settings['annotations-risk-level']} (annotations-risk-level in the ConfigMap)`
-        this.#refuse('NGX_ANNOTATION_RISK', annotation, { message: level, needsSetting: 'annotations-risk-level' })
+      const annotation = this.#familyIndex.annotations.get(name)
+      if (annotation !== undefined && riskRank(annotation.risk) > riskRank(settings['annotations-risk-level'])) {
+        const message = `the risk ${annotation.risk} is above the accepted ${settings['annotations-risk-level']} (annotations-risk-level in the ConfigMap)`
+        this.#refuse('NGX_ANNOTATION_RISK', annotation, { message, needsSetting: 'annotations-risk-level' })
       }
       if (!retiredAnnotations.includes(name)) continue
       this.#report(
@@ -171,7 +172,7 @@ export class AnnotationReading {
    * is not reported here, but once on the ConfigMap.
    */
   checkUnapplied(keys: readonly string[]): void {
-    const key = keys.find((one) => !one.startsWith('global-auth-') || usesGlobalAuth(this.reader))
+    const key = keys.find((candidate) => !candidate.startsWith('global-auth-') || usesGlobalAuth(this.reader))
     if (key !== undefined) this.denied ??= `the ConfigMap key ${key} cannot be applied`
   }
 
@@ -193,7 +194,7 @@ export class AnnotationReading {
       object,
       path: 'spec',
       message,
-      fallback: this.#rejection(),
+      fallback: this.#rejectionEffect(),
       effect: 'rejects',
     })
   }
@@ -217,9 +218,9 @@ export class AnnotationReading {
     return undefined
   }
 
-  #invalid(annotation: Annotation<unknown>, text: string): void {
-    if (this.#seen.has(annotation)) return
-    this.#seen.add(annotation)
+  #reportInvalid(annotation: Annotation<unknown>, text: string): void {
+    if (this.#reportedInvalid.has(annotation)) return
+    this.#reportedInvalid.add(annotation)
     const remedy =
       parseValue(annotation.value, text, false) === undefined
         ? ''
@@ -227,8 +228,8 @@ export class AnnotationReading {
     const message = `expected ${annotation.value.expected}, got ${quoteFound(text)}${remedy}`
     // COMPAT: with validation off, ingress-nginx ignores a value that it cannot parse. Access restrictions are still
     // enforced here.
-    if (annotation.invalid === 'refuse' && (this.context.options.validatesAnnotations || annotation.protective))
-      this.#refuse('NGX_ANNOTATION_VALUE', annotation, message)
+    const isEnforced = this.context.options.validatesAnnotations || annotation.protective
+    if (annotation.invalid === 'refuse' && isEnforced) this.#refuse('NGX_ANNOTATION_VALUE', annotation, message)
     else if (annotation.invalid === 'deny') this.#deny('NGX_ANNOTATION_VALUE', annotation, message)
     else
       this.#report(
@@ -256,14 +257,14 @@ export class AnnotationReading {
     reason: string | AnnotationFault,
   ): void {
     this.isRefused = true
-    this.#report(code, 'rejects', annotation, reason, this.#rejection())
+    this.#report(code, 'rejects', annotation, reason, this.#rejectionEffect())
   }
 
   /**
    * Describes the effect of rejecting this Ingress. If it protects whole hosts, as with client certificates, those
    * hosts fail closed.
    */
-  #rejection(): string {
+  #rejectionEffect(): string {
     if (hostGuardOf(this.#ingress ?? {}, this.context) === undefined)
       return 'the Ingress is rejected; other Ingresses are not affected'
     return 'the Ingress is rejected; it protects its whole hosts, so they are closed unless it has a last good version'
@@ -292,8 +293,8 @@ export class AnnotationReading {
   }
 
   #addFile(kind: string, content: string): string {
-    const ending = kind === 'passwd' ? '' : '.pem'
-    const name = `${kind}-${hashText(`${this.context.key}\0${kind}\0${content}`)}${ending}`
+    const extension = kind === 'passwd' ? '' : '.pem'
+    const name = `${kind}-${hashText(`${this.context.key}\0${kind}\0${content}`)}${extension}`
     this.files.push({ name, content, isSecret: kind === 'passwd' || kind === 'pair' })
     return name
   }
@@ -304,6 +305,6 @@ export function namespaceOf(ingress: Ingress | undefined): string {
   return ingress?.metadata?.namespace ?? 'default'
 }
 
-function rank(level: RiskLevel): number {
+function riskRank(level: RiskLevel): number {
   return ['Low', 'Medium', 'High', 'Critical'].indexOf(level)
 }

@@ -53,30 +53,30 @@ export interface RuleParts {
 }
 
 /** Extracts the hosts, backend references and locations of an Ingress. */
-export function ruleParts({ spec }: Ingress, reading: LocationSource): RuleParts {
-  const { ref, denied, features } = reading
+export function ruleParts({ spec }: Ingress, source: LocationSource): RuleParts {
+  const { ref, denied, features } = source
   const hosts: string[] = []
-  const mentions: IngressBackendReference[] = []
+  const backendRefs: IngressBackendReference[] = []
   const paths: PlannedPath[] = []
   const seen = new Set<string>()
-  let last: NamedBackend | undefined
+  let previous: NamedBackend | undefined
   const addReference = (backend: IngressBackend, name: string | undefined, path: string): void => {
     const identity = `${name} ${backend.service?.name}`
     if (name !== undefined && seen.has(identity)) return
     seen.add(identity)
-    mentions.push({ backend, path, name })
+    backendRefs.push({ backend, path, name })
   }
   const { defaultBackend, rules = [] } = spec ?? {}
   if (defaultBackend !== undefined)
-    addReference(defaultBackend, backendName(reading, defaultBackend), defaultBackendField)
+    addReference(defaultBackend, backendName(source, defaultBackend), defaultBackendField)
   for (const [i, rule] of rules.entries()) {
     const host = hostOf(rule)
     if (hosts.at(-1) !== host) hosts.push(host)
     for (const [j, rulePath] of (rule.http?.paths ?? []).entries()) {
       const { backend } = rulePath
       const field = `spec.rules[${i}].http.paths[${j}]`
-      if (last === undefined || !isSameBackend(last.backend, backend)) last = namedBackend(reading, backend)
-      const { name, port } = last
+      if (previous === undefined || !isSameBackend(previous.backend, backend)) previous = namedBackend(source, backend)
+      const { name, port } = previous
       const { path, pathType } = normalPath(rulePath)
       if (backend !== undefined) addReference(backend, name, `${field}.backend`)
       const location: LocationDraft = {
@@ -94,7 +94,7 @@ export function ruleParts({ spec }: Ingress, reading: LocationSource): RuleParts
       paths.push({ host, location })
     }
   }
-  return { hosts, backendRefs: mentions, paths }
+  return { hosts, backendRefs, paths }
 }
 
 /** The inputs, other than the Service port, that determine a backend's name. */
@@ -126,9 +126,11 @@ function namedBackend(scope: BackendScope, backend: IngressBackend | undefined):
 }
 
 function isSameBackend(a: IngressBackend | undefined, b: IngressBackend | undefined): boolean {
-  const [one, other] = [a?.service, b?.service]
-  if (one === undefined || other === undefined) return false
-  return one.name === other.name && one.port?.number === other.port?.number && one.port?.name === other.port?.name
+  const [first, second] = [a?.service, b?.service]
+  if (first === undefined || second === undefined) return false
+  return (
+    first.name === second.name && first.port?.number === second.port?.number && first.port?.name === second.port?.name
+  )
 }
 
 /** Returns the host of a rule in lower case, or the catch-all host if it has none. */

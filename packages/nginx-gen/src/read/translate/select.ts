@@ -50,12 +50,12 @@ export function createSelector(
   const isWatched = watchedNamespace(snapshot, options)
   return (ingress, problems) => {
     if (!hasOwnClass(ingress) || !isWatched(ingress.metadata?.namespace ?? 'default')) return false
-    const finding =
+    const invalidField =
       options.disableCatchAll && ingress.spec?.defaultBackend !== undefined
         ? { path: 'spec.defaultBackend', message: 'catch-all Ingresses are disabled by --disable-catch-all' }
         : inspect(ingress, options)
-    if (finding !== undefined) problems.push(rejectionProblem(ingress, finding.path, finding.message))
-    return finding === undefined
+    if (invalidField !== undefined) problems.push(rejectionProblem(ingress, invalidField.path, invalidField.message))
+    return invalidField === undefined
   }
 }
 
@@ -65,15 +65,16 @@ export function createSelector(
  */
 export function ownClass(snapshot: ClusterSnapshot, options: ControllerOptions): (ingress: Ingress) => boolean {
   const classes = new Set<string>()
-  for (const one of snapshot.ingressClasses) {
-    const name = one.metadata?.name ?? ''
-    const spec = (one as { readonly spec?: { readonly controller?: string } }).spec
+  for (const ingressClass of snapshot.ingressClasses) {
+    const name = ingressClass.metadata?.name ?? ''
+    const spec = (ingressClass as { readonly spec?: { readonly controller?: string } }).spec
     const isNamed = options.classByName && name === options.ingressClass
     if (spec?.controller === options.controllerClass || isNamed) classes.add(name)
   }
   return (ingress) => {
     const className = ingress.spec?.ingressClassName
-    if (options.hasIngressClasses && className !== undefined && className !== null) return classes.has(className)
+    const hasClassName = className !== undefined && className !== null
+    if (options.hasIngressClasses && hasClassName) return classes.has(className)
     const annotation = ingress.metadata?.annotations?.[classAnnotation]
     if (annotation !== undefined) return annotation === options.ingressClass
     return options.watchWithoutClass
@@ -97,8 +98,8 @@ export function watchedNamespace(
 }
 
 /** Orders Ingresses oldest first, and those of equal age by descending `namespace/name`. */
-export function compareIngresses(one: Ingress, other: Ingress): number {
-  return compareAges(ageOf(one), ageOf(other))
+export function compareIngresses(a: Ingress, b: Ingress): number {
+  return compareAges(ageOf(a), ageOf(b))
 }
 
 /** The sort key of an Ingress. */
@@ -114,8 +115,8 @@ export const ageOf: (ingress: Ingress) => IngressAge = oncePerObject((ingress: I
 }))
 
 /** Compares sort keys in the order of `compareIngresses`. */
-export function compareAges(one: IngressAge, other: IngressAge): number {
-  return one.createdMs - other.createdMs || compareText(other.key, one.key)
+export function compareAges(a: IngressAge, b: IngressAge): number {
+  return a.createdMs - b.createdMs || compareText(b.key, a.key)
 }
 
 // The patterns of ingress-nginx's deep inspection: text that suggests configuration injection or access to sensitive
@@ -142,8 +143,9 @@ export interface InvalidField {
  */
 export function inspect(ingress: Ingress, options: Pick<ControllerOptions, 'deepInspect'>): InvalidField | undefined {
   if (isPlain(ingress)) return undefined
-  for (const { path, text, kind } of inspected(ingress)) {
-    const message = (what: string): string => `expected a plain host, path or name, got ${quoteFound(text)}: ${what}`
+  for (const { path, text, kind } of fieldsToInspect(ingress)) {
+    const message = (reason: string): string =>
+      `expected a plain host, path or name, got ${quoteFound(text)}: ${reason}`
     if (text.length > 1024) return { path, message: message('longer than 1024 characters') }
     if (controlCharacter.test(text)) return { path, message: message('holds a control character') }
     if (options.deepInspect && maliciousPatterns.some((pattern) => pattern.test(text))) {
@@ -180,23 +182,23 @@ function isPlain({ metadata, spec }: Ingress): boolean {
   )
 }
 
-interface Inspected {
+interface InspectedField {
   readonly path: string
   readonly text: string
   readonly kind: 'host' | 'name' | 'text'
 }
 
-function* inspected(ingress: Ingress): Iterable<Inspected> {
+function* fieldsToInspect(ingress: Ingress): Iterable<InspectedField> {
   const { metadata, spec } = ingress
   yield { path: 'metadata.name', text: metadata?.name ?? '', kind: 'name' }
   yield { path: 'metadata.namespace', text: metadata?.namespace ?? '', kind: 'name' }
-  if (spec?.defaultBackend !== undefined) yield* inspectedBackend('spec.defaultBackend', spec.defaultBackend)
+  if (spec?.defaultBackend !== undefined) yield* backendFields('spec.defaultBackend', spec.defaultBackend)
   for (const [i, rule] of (spec?.rules ?? []).entries()) {
     if (rule.host) yield { path: `spec.rules[${i}].host`, text: rule.host, kind: 'host' }
     for (const [j, path] of (rule.http?.paths ?? []).entries()) {
-      const where = `spec.rules[${i}].http.paths[${j}]`
-      yield { path: `${where}.path`, text: path.path ?? '', kind: 'text' }
-      if (path.backend !== undefined) yield* inspectedBackend(`${where}.backend`, path.backend)
+      const field = `spec.rules[${i}].http.paths[${j}]`
+      yield { path: `${field}.path`, text: path.path ?? '', kind: 'text' }
+      if (path.backend !== undefined) yield* backendFields(`${field}.backend`, path.backend)
     }
   }
   for (const [i, tls] of (spec?.tls ?? []).entries()) {
@@ -205,7 +207,7 @@ function* inspected(ingress: Ingress): Iterable<Inspected> {
   }
 }
 
-function* inspectedBackend(path: string, { service }: IngressBackend): Iterable<Inspected> {
+function* backendFields(path: string, { service }: IngressBackend): Iterable<InspectedField> {
   yield { path: `${path}.service.name`, text: service?.name ?? '', kind: 'name' }
   yield { path: `${path}.service.port.name`, text: service?.port?.name ?? '', kind: 'name' }
 }

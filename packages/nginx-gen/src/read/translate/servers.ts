@@ -3,7 +3,7 @@
 // Source: ingress-nginx 1.15 controller.go createServers and getBackendServers.
 
 import type { Problem } from '@kubewire/kube-model'
-import { affinity } from '../annotations/affinity.ts'
+import { type AffinitySettings, affinity } from '../annotations/affinity.ts'
 import { serverAnnotations } from '../annotations/server.ts'
 import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
 import { wwwRedirect } from '../annotations/www-redirect.ts'
@@ -25,65 +25,65 @@ export function buildServers(
   builtIn: ReadIngress,
   problems: Problem[],
 ): Map<string, ServerDraft> {
-  const ordinary = ingresses.filter((reading) => !reading.isCanary)
+  const nonCanaries = ingresses.filter((parsed) => !parsed.isCanary)
   const servers = new Map<string, ServerDraft>()
   servers.set(catchAllHost, newServer(catchAllHost, rootLocation(builtIn, undefined, backends), []))
-  for (const [host, hostIngresses] of ingressesByHost(ordinary)) {
+  for (const [host, hostIngresses] of ingressesByHost(nonCanaries)) {
     const first = hostIngresses[0] as ReadIngress
     const fallback = backendName(first, first.ingress.spec?.defaultBackend)
     const root = servers.get(host)?.locations[0] ?? rootLocation(first, fallback, backends)
     servers.set(host, newServer(host, root, hostIngresses))
   }
-  assignCatchAll(ordinary, servers)
-  for (const reading of ordinary) addRules(reading, servers, backends, problems)
+  assignCatchAll(nonCanaries, servers)
+  for (const parsed of nonCanaries) addRules(parsed, servers, backends, problems)
   return servers
 }
 
 /** Groups Ingresses by host, oldest first. Hosts are in order of first appearance. */
-function ingressesByHost(ordinary: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress[]> {
+function ingressesByHost(nonCanaries: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress[]> {
   const byHost = new Map<string, ReadIngress[]>()
-  for (const reading of ordinary) {
-    for (const host of reading.hosts) {
+  for (const parsed of nonCanaries) {
+    for (const host of parsed.hosts) {
       const hostIngresses = byHost.get(host)
-      if (hostIngresses === undefined) byHost.set(host, [reading])
-      else if (hostIngresses.at(-1) !== reading) hostIngresses.push(reading)
+      if (hostIngresses === undefined) byHost.set(host, [parsed])
+      else if (hostIngresses.at(-1) !== parsed) hostIngresses.push(parsed)
     }
   }
   return byHost
 }
 
 /** Gives the catch-all server's `/` to the oldest Ingress that has a default backend and no rules. */
-function assignCatchAll(ordinary: readonly ReadIngress[], servers: ReadonlyMap<string, ServerDraft>): void {
+function assignCatchAll(nonCanaries: readonly ReadIngress[], servers: ReadonlyMap<string, ServerDraft>): void {
   const catchAll = servers.get(catchAllHost)
-  for (const reading of ordinary) {
-    if (reading.hosts.length > 0) continue
-    const root = catchAll?.locations[0]
-    const fallback = backendName(reading, reading.ingress.spec?.defaultBackend)
-    if (catchAll !== undefined && root?.isDefaultBackend && fallback !== undefined)
-      catchAll.locations[0] = catchAllOf(reading, root, fallback)
+  if (catchAll === undefined) return
+  for (const parsed of nonCanaries) {
+    if (parsed.hosts.length > 0) continue
+    const root = catchAll.locations[0]
+    const fallback = backendName(parsed, parsed.ingress.spec?.defaultBackend)
+    if (root?.isDefaultBackend && fallback !== undefined) catchAll.locations[0] = catchAllOf(parsed, root, fallback)
   }
 }
 
-/** Returns the catch-all server's `/` location, served by the default backend of `reading`. */
-function catchAllOf(reading: ReadIngress, root: LocationDraft, backend: string): LocationDraft {
+/** Returns the catch-all server's `/` location, served by the default backend of `parsed`. */
+function catchAllOf(parsed: ReadIngress, root: LocationDraft, backend: string): LocationDraft {
   const { redirect, rewrite } = root.features
-  const { defaultBackend } = reading.ingress.spec ?? {}
+  const { defaultBackend } = parsed.ingress.spec ?? {}
   return {
     ...root,
     backend,
     isDefaultBackend: false,
-    ingress: reading.ref,
+    ingress: parsed.ref,
     field: 'spec.defaultBackend',
     serviceName: defaultBackend?.service?.name ?? '',
     servicePort: portText(defaultBackend),
-    denied: reading.denied,
+    denied: parsed.denied,
     // COMPAT: the Ingress's rewrites and redirects, including that to HTTPS, do not apply here (controller.go
     // createServers).
     features: {
-      ...reading.features,
+      ...parsed.features,
       redirect,
       rewrite,
-      [sslRedirect.name]: withoutSslRedirect(featureOf(reading.features, sslRedirect)),
+      [sslRedirect.name]: withoutSslRedirect(featureOf(parsed.features, sslRedirect)),
     },
   }
 }
@@ -93,24 +93,24 @@ function catchAllOf(reading: ReadIngress, root: LocationDraft, backend: string):
  * backend, or else the global default backend.
  */
 function rootLocation(
-  reading: ReadIngress,
+  parsed: ReadIngress,
   backend: string | undefined,
   backends: ReadonlyMap<string, BackendDraft>,
 ): LocationDraft {
   const isKnown = backend !== undefined && backends.has(backend)
-  const named = isKnown ? reading.ingress.spec?.defaultBackend : undefined
+  const defaultBackend = isKnown ? parsed.ingress.spec?.defaultBackend : undefined
   return {
     path: '/',
     pathType: 'Prefix',
     backend: isKnown ? backend : defaultBackendName,
-    serviceName: named?.service?.name ?? '',
-    servicePort: portText(named),
+    serviceName: defaultBackend?.service?.name ?? '',
+    servicePort: portText(defaultBackend),
     // Only `builtIn`, the stand-in that `buildServers` uses for the catch-all server, has no name.
-    ingress: reading.name === '' ? undefined : reading.ref,
-    field: named === undefined ? 'spec.rules' : 'spec.defaultBackend',
+    ingress: parsed.name === '' ? undefined : parsed.ref,
+    field: defaultBackend === undefined ? 'spec.rules' : 'spec.defaultBackend',
     isDefaultBackend: true,
-    denied: reading.denied,
-    features: reading.features,
+    denied: parsed.denied,
+    features: parsed.features,
   }
 }
 
@@ -125,47 +125,48 @@ export function aliasesOf(server: ServerDraft, servers: ReadonlyMap<string, Serv
 
 /** Returns the oldest Ingress of a server that has `server-alias`, and its aliases, normalized and sorted. */
 export function wantedAliases(server: ServerDraft): {
-  readonly by: ReadIngress | undefined
+  readonly aliasOwner: ReadIngress | undefined
   readonly names: readonly string[]
 } {
-  const written = (reading: ReadIngress | undefined): readonly string[] =>
-    reading ? featureOf(reading.features, serverAnnotations).aliases : []
-  const by = server.ingresses.find((reading) => written(reading).length > 0)
-  const names = written(by)
+  const annotatedAliases = (parsed: ReadIngress | undefined): readonly string[] =>
+    parsed ? featureOf(parsed.features, serverAnnotations).aliases : []
+  const aliasOwner = server.ingresses.find((parsed) => annotatedAliases(parsed).length > 0)
+  const names = annotatedAliases(aliasOwner)
     .flatMap(aliasPatterns)
     .map(({ name }) => name)
-  return { by, names: [...new Set(names)].sort() }
+  return { aliasOwner, names: [...new Set(names)].sort() }
 }
 
 function addRules(
-  reading: ReadIngress,
+  parsed: ReadIngress,
   servers: ReadonlyMap<string, ServerDraft>,
   backends: ReadonlyMap<string, BackendDraft>,
   problems: Problem[],
 ): void {
-  const redirectsFromWww = featureOf(reading.features, wwwRedirect)
-  const affinitySettings = featureOf(reading.features, affinity)
+  const redirectsFromWww = featureOf(parsed.features, wwwRedirect)
+  const affinitySettings = featureOf(parsed.features, affinity)
   const namesOf = oncePerObject((server: ServerDraft) => [server.host, ...aliasesOf(server, servers)])
-  for (const { host, location } of reading.paths) {
+  for (const { host, location } of parsed.paths) {
     const server = servers.get(host) as ServerDraft
     const backend = backends.get(location.backend)
     if (backend === undefined) continue
     // An older canary Ingress created this backend, so it is reachable only as a canary.
     if (!backend.isOrdinary) {
-      problems.push(takenByCanary(reading, location.field, backend.name))
+      problems.push(takenByCanary(parsed, location.field, backend.name))
       continue
     }
-    if (addPath(server, location, problems) && redirectsFromWww) server.redirectsFromWww = true
+    const isAdded = addPath(server, location, problems)
+    if (isAdded && redirectsFromWww) server.redirectsFromWww = true
     backend.affinityMode ??= affinitySettings.mode
     if (affinitySettings.isOn) gatherAffinity(affinitySettings, backend, location.path, namesOf(server))
   }
 }
 
-function takenByCanary(reading: ReadIngress, path: string, backend: string): Problem {
+function takenByCanary(parsed: ReadIngress, path: string, backend: string): Problem {
   return {
     code: 'NGX_CANARY',
     severity: 'error',
-    object: reading.ref,
+    object: parsed.ref,
     path,
     message: `the backend ${backend} belongs to an older canary Ingress`,
     fallback: 'this path is ignored',
@@ -184,11 +185,11 @@ function addPath(server: ServerDraft, added: LocationDraft, problems: Problem[])
   // ingress-nginx compares only with the first location of the same path, so it can write a block twice, which blocks
   // every later reload. This keeps the first of each path and type.
   const positions = positionsOf(server)
-  const at = positions.get(`${pathType} ${path}`) ?? server.locations.length
-  positions.set(`${pathType} ${path}`, at)
-  const taken = server.locations[at]
-  if (taken === undefined || taken.isDefaultBackend) {
-    server.locations[at] = added
+  const position = positions.get(`${pathType} ${path}`) ?? server.locations.length
+  positions.set(`${pathType} ${path}`, position)
+  const existing = server.locations[position]
+  if (existing === undefined || existing.isDefaultBackend) {
+    server.locations[position] = added
     return true
   }
   problems.push({
@@ -196,17 +197,17 @@ function addPath(server: ServerDraft, added: LocationDraft, problems: Problem[])
     severity: 'warning',
     object: added.ingress ?? { kind: 'Ingress', name: '' },
     path: added.field,
-    message: `${pathType} ${path} of ${server.host} belongs to the older Ingress ${taken.ingress?.namespace}/${taken.ingress?.name}`,
+    message: `${pathType} ${path} of ${server.host} belongs to the older Ingress ${existing.ingress?.namespace}/${existing.ingress?.name}`,
     fallback: 'this path is ignored',
     effect: 'ignored',
-    ...(taken.ingress && { related: taken.ingress }),
+    ...(existing.ingress && { related: existing.ingress }),
   })
   return false
 }
 
 /** Records that the backend's affinity cookie is set on this path of these hosts. */
 function gatherAffinity(
-  affinitySettings: ReturnType<typeof affinity.resolve>,
+  affinitySettings: AffinitySettings,
   backend: BackendDraft,
   path: string,
   hosts: readonly string[],

@@ -14,6 +14,6 @@ export function streamBackend(
   { options }: ReadContext,
 ): StreamBackend {
   const endpoints = endpointsOf(service, port, protocol, slicesOf, options)
-  const targetPorts = [...new Set(endpoints.map((one) => one.port))].sort((a, b) => a - b)
+  const targetPorts = [...new Set(endpoints.map((endpoint) => endpoint.port))].sort((a, b) => a - b)
   return { service: refOf(service, 'Service'), protocol, port: port.port, targetPorts, endpoints }
 }

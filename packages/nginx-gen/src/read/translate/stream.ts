@@ -79,44 +79,35 @@ function withBackend(
   const { protocol, servicePort, service: ref } = entry
   // `options.host` is set only in a running controller, and not in offline tools.
   const { host } = context.options
-  const unserved = (why: string): ReturnType<typeof withBackend> => ({
+  const unusable = (reason: string): ReturnType<typeof withBackend> => ({
     ...(host && { service: entry }),
-    message: `Service ${ref.namespace}/${ref.name} ${why}`,
+    message: `Service ${ref.namespace}/${ref.name} ${reason}`,
   })
   const service = context.snapshot.services.get(ref.name, ref.namespace)
-  if (service === undefined) return unserved('does not exist')
-  const matchingPort = service.spec?.ports?.find(
-    (candidate) =>
-      (candidate.protocol ?? 'TCP') === protocol &&
-      (/^[0-9]+$/.test(servicePort) ? candidate.port === Number(servicePort) : candidate.name === servicePort),
-  )
-  if (matchingPort === undefined) return unserved(`has no ${protocol} port ${quoteFound(servicePort)}`)
+  if (service === undefined) return unusable('does not exist')
+  const isNumeric = /^[0-9]+$/.test(servicePort)
+  const matchingPort = service.spec?.ports
+    ?.filter((candidate) => (candidate.protocol ?? 'TCP') === protocol)
+    .find(({ port, name }) => (isNumeric ? port === Number(servicePort) : name === servicePort))
+  if (matchingPort === undefined) return unusable(`has no ${protocol} port ${quoteFound(servicePort)}`)
   const backend = streamBackend(service, matchingPort, protocol, slicesOf, context)
   const isExternal = service.spec?.type === 'ExternalName'
   // In a running controller endpoints come and go, so only an ExternalName Service is reported for having none.
-  if (backend.endpoints.length === 0 && (host === undefined || isExternal)) return unserved('has no ready endpoint')
-  return { service: { ...entry, endpoints: backend.endpoints, ...(host?.hasResolver && !isExternal && { backend }) } }
+  const needsEndpoints = host === undefined || isExternal
+  if (needsEndpoints && backend.endpoints.length === 0) return unusable('has no ready endpoint')
+  const withEndpoints = { ...entry, endpoints: backend.endpoints }
+  return { service: host?.hasResolver && !isExternal ? { ...withEndpoints, backend } : withEndpoints }
 }
 
 function reservedPorts({ options }: ReadContext): ReadonlySet<number> {
-  const {
-    httpPort,
-    httpsPort,
-    passthroughProxyPort,
-    healthzPort,
-    defaultServerPort,
-    profilerPort,
-    statusPort,
-    streamPort,
-  } = options
   return new Set([
-    httpPort,
-    httpsPort,
-    passthroughProxyPort,
-    healthzPort,
-    defaultServerPort,
-    profilerPort,
-    statusPort,
-    streamPort,
+    options.httpPort,
+    options.httpsPort,
+    options.passthroughProxyPort,
+    options.healthzPort,
+    options.defaultServerPort,
+    options.profilerPort,
+    options.statusPort,
+    options.streamPort,
   ])
 }

@@ -46,23 +46,18 @@ export function certificateOf(
   store: CertificateStore,
   problems: Problem[],
 ): Certificate | typeof defaultCertificateId | undefined {
-  for (const reading of ingresses) {
-    const tls = reading.ingress.spec?.tls ?? []
+  for (const parsed of ingresses) {
+    const tls = parsed.ingress.spec?.tls ?? []
     if (tls.length === 0) continue
-    const secret = secretFor(host, reading, store)
+    const secret = secretFor(host, parsed, store)
     if (secret === undefined || secret === '') return defaultCertificateId
-    const candidate = store.read(reading.namespace, secret)
-    const reason =
-      typeof candidate === 'string'
-        ? candidate
-        : coversHost(candidate.facts, host)
-          ? undefined
-          : `it does not cover ${host}`
-    if (reason === undefined) return candidate as Certificate
-    const missing = { kind: 'Secret', namespace: reading.namespace, name: secret }
+    const candidate = store.read(parsed.namespace, secret)
+    if (typeof candidate !== 'string' && coversHost(candidate.facts, host)) return candidate
+    const reason = typeof candidate === 'string' ? candidate : `it does not cover ${host}`
+    const missing = { kind: 'Secret', namespace: parsed.namespace, name: secret }
     problems.push({
-      ...certificateProblem(reading, host, secret, reason),
-      ...(!store.has(reading.namespace, secret) && { missing }),
+      ...certificateProblem(parsed, host, secret, reason),
+      ...(!store.has(parsed.namespace, secret) && { missing }),
     })
     return defaultCertificateId
   }
@@ -110,13 +105,14 @@ function aliasCertificate(
  * Returns the name of the Secret for `host`: that of the `tls` entry that lists it, or else the first whose certificate
  * does.
  */
-function secretFor(host: string, reading: ReadIngress, store: CertificateStore): string | undefined {
-  const tls = reading.ingress.spec?.tls ?? []
+function secretFor(host: string, parsed: ReadIngress, store: CertificateStore): string | undefined {
+  const tls = parsed.ingress.spec?.tls ?? []
   const listed = listedSecrets(tls).get(host.toLowerCase())
   if (listed !== undefined) return listed
   // COMPAT: only subject alternative names count here, not the Common Name (extractTLSSecretName).
   const covering = tls.find(({ secretName }) => {
-    const candidate = secretName ? store.read(reading.namespace, secretName) : ''
+    if (!secretName) return false
+    const candidate = store.read(parsed.namespace, secretName)
     return typeof candidate !== 'string' && listsHost(candidate.facts, host)
   })
   return covering?.secretName
@@ -124,15 +120,13 @@ function secretFor(host: string, reading: ReadIngress, store: CertificateStore):
 
 /** Maps each host to the Secret name of the first `tls` entry that lists it. */
 const listedSecrets = oncePerObject(
-  (tls: readonly { readonly hosts?: readonly string[]; readonly secretName?: string }[]) =>
-    new Map(
-      tls
-        .flatMap(({ hosts, secretName }) =>
-          (hosts ?? []).map((host) => [host.toLowerCase(), secretName ?? ''] as const),
-        )
-        // A Map keeps the last value of a key, so the list is reversed to make the first entry win.
-        .reverse(),
-    ),
+  (tls: readonly { readonly hosts?: readonly string[]; readonly secretName?: string }[]) => {
+    const byHost = new Map<string, string>()
+    for (const { hosts, secretName } of tls)
+      for (const host of hosts ?? [])
+        if (!byHost.has(host.toLowerCase())) byHost.set(host.toLowerCase(), secretName ?? '')
+    return byHost
+  },
 )
 
 /** Caches the parsed Secrets, separately for each function that checks keys. */
@@ -152,13 +146,13 @@ function readSecret(secret: Secret, matches: KeyMatcher): Certificate | string {
   return { id: hashText(`${namespace}/${name}\0${certificate}\0${key}`), secret: ref, certificate, key, facts: info }
 }
 
-function certificateProblem(reading: ReadIngress, host: string, secret: string, reason: string): Problem {
+function certificateProblem(parsed: ReadIngress, host: string, secret: string, reason: string): Problem {
   return {
     code: 'NGX_CERTIFICATE',
     severity: 'warning',
-    object: refOf(reading.ingress, 'Ingress'),
+    object: refOf(parsed.ingress, 'Ingress'),
     path: 'spec.tls',
-    message: `Secret ${reading.namespace}/${secret} cannot be used for ${host}: ${reason}`,
+    message: `Secret ${parsed.namespace}/${secret} cannot be used for ${host}: ${reason}`,
     fallback: 'the default certificate is served',
   }
 }
