@@ -82,15 +82,20 @@ export function translateWith(
   const { context, reader } = base
   const { hostOwnership, annotationsPrefix } = context.options
   const { selected, invalid, problems: selectionProblems } = ownIngresses(context)
-  const read = selected.map((ingress) => reader(ingress))
-  const problems = [...base.settingProblems, ...selectionProblems, ...read.flatMap((one) => one.problems)]
+  const parsedIngresses = selected.map((ingress) => reader(ingress))
+  const problems = [
+    ...base.settingProblems,
+    ...selectionProblems,
+    ...parsedIngresses.flatMap((parsed) => parsed.problems),
+  ]
   // A rejected Ingress with access rules is replaced by a "denial", which answers 503 on the same paths. Otherwise its
   // requests could fall through to another Ingress that lacks those rules.
-  const denials = [...invalid, ...read.filter((one) => one.isRefused).map((one) => one.ingress)]
+  const rejected = parsedIngresses.filter((parsed) => parsed.isRefused).map((parsed) => parsed.ingress)
+  const denials = [...invalid, ...rejected]
     .flatMap((ingress) => denialOf(ingress, context) ?? [])
     .map((denial) => reader(denial))
-  const readings = [...read, ...denials]
-    .filter((one) => !one.isRefused)
+  const candidates = [...parsedIngresses, ...denials]
+    .filter((parsed) => !parsed.isRefused)
     .sort((a, b) => compareIngresses(a.ingress, b.ingress))
   const gateways = steps?.readGateways(context, reader)
   // Decides which namespace may use each host name. Without `--host-ownership`, only `server-alias` names can be
@@ -101,15 +106,18 @@ export function translateWith(
     : decideAliases(claimants)
   // Enforces `--max-server-blocks` for each namespace.
   const needingBlocks = groupBy(
-    readings.filter((one) => needsServerBlocks(one, annotationsPrefix)),
-    (one) => one.namespace,
+    candidates.filter((parsed) => needsServerBlocks(parsed, annotationsPrefix)),
+    (parsed) => parsed.namespace,
   )
   const overBudget = new Set(
-    [...needingBlocks.values()].flatMap((all) => overBlockBudget(all, blockLimit(context.options))),
+    [...needingBlocks.values()].flatMap((ingresses) => overBlockBudget(ingresses, blockLimit(context.options))),
   )
-  const allowed = readings.flatMap((one) => {
-    const decisions = { rejected: ownership.rejected.get(printRef(one.ref)) ?? [], isOverBudget: overBudget.has(one) }
-    return allowedPart(one, decisions, base, problems) ?? []
+  const allowed = candidates.flatMap((parsed) => {
+    const decisions = {
+      rejected: ownership.rejected.get(printRef(parsed.ref)) ?? [],
+      isOverBudget: overBudget.has(parsed),
+    }
+    return allowedPart(parsed, decisions, base, problems) ?? []
   })
   const slicesOf = indexSlices(snapshot)
   const fallback = defaultBackend(context, slicesOf, problems)
@@ -122,10 +130,10 @@ export function translateWith(
       stream: streamServices(context, slicesOf, problems),
     },
     problems,
-    accepted: hosts.ingresses.filter((one) => !denialIn(one.ingress)).map((one) => one.ref),
+    accepted: hosts.ingresses.filter((parsed) => !denialIn(parsed.ingress)).map((parsed) => parsed.ref),
     refused: [
       ...selectionProblems.filter(keepsLastGood).map(({ object }) => object),
-      ...read.filter((one) => one.isRefused || overBudget.has(one)).map((one) => one.ref),
+      ...parsedIngresses.filter((parsed) => parsed.isRefused || overBudget.has(parsed)).map((parsed) => parsed.ref),
     ],
   }
   return steps && gateways ? steps.withGateways(translation, gateways, ownership, base, slicesOf) : translation

@@ -40,20 +40,29 @@ export function translateIngresses(snapshot: ClusterSnapshot, options: Partial<E
  * and backends are the same objects as in the previous model, so `createRenderer` can reuse their output.
  */
 export function createTranslator(options: Partial<ExtendedOptions> = {}): Translator {
-  let before: Model | undefined
-  const shared = <T>(now: readonly T[], old: readonly T[] = [], nameOf: (one: T) => string): readonly T[] => {
-    const byName = new Map(old.map((one) => [nameOf(one), one]))
-    return now.map((one) => (deepEqual(one, byName.get(nameOf(one))) ? (byName.get(nameOf(one)) as T) : one))
-  }
+  let previous: Model | undefined
   return {
     translate: (snapshot) => {
       const { value, ...rest } = translateIngresses(snapshot, options)
-      before = {
+      previous = {
         ...value,
-        servers: shared(value.servers, before?.servers, ({ host }) => host),
-        backends: shared(value.backends, before?.backends, ({ name }) => name),
+        servers: reuseUnchanged(value.servers, previous?.servers, ({ host }) => host),
+        backends: reuseUnchanged(value.backends, previous?.backends, ({ name }) => name),
       }
-      return { ...rest, value: before }
+      return { ...rest, value: previous }
     },
   }
+}
+
+/** Replaces each item with the previous item of the same name, if the two are equal. */
+function reuseUnchanged<T>(
+  items: readonly T[],
+  previousItems: readonly T[] = [],
+  nameOf: (item: T) => string,
+): readonly T[] {
+  const byName = new Map(previousItems.map((item) => [nameOf(item), item]))
+  return items.map((item) => {
+    const old = byName.get(nameOf(item))
+    return old !== undefined && deepEqual(item, old) ? old : item
+  })
 }

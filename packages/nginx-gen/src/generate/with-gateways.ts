@@ -31,7 +31,7 @@ import { attachmentKeys, withChallenges } from './routing/solver-routes.ts'
  */
 export function withGateways<T extends WithProblems<Model>>(
   translation: T,
-  { resolution: written, extensions, claimants }: ReadGateways,
+  { resolution: initialResolution, extensions, claimants }: ReadGateways,
   { rejected, foreignHosts }: Ownership,
   { context, reader }: Pick<TranslationBase, 'context' | 'reader'>,
   slicesOf: SlicesOf,
@@ -43,11 +43,11 @@ export function withGateways<T extends WithProblems<Model>>(
   // Rejecting a listener changes which routes attach, so the objects are then resolved again without it.
   const unrestricted =
     lostListeners.length === 0
-      ? written
+      ? initialResolution
       : createResolverWithout(lostListeners)(snapshot, resolveOptions(context, reader, extensions))
   const attachments = new Set(claimants.flatMap(attachmentKeys))
   const sharedHttp = unrestricted.gateways
-    .flatMap((one) => listenersBySocket(one).get('http') ?? [])
+    .flatMap((gateway) => listenersBySocket(gateway).get('http') ?? [])
     .filter(({ fault: error }) => error === undefined)
   // Applies host ownership to a route, and lets an ACME solver route answer challenges for hosts of Ingresses.
   const restrictRoute = oncePerObject((route: ResolvedRoute) => {
@@ -80,8 +80,13 @@ export function withGateways<T extends WithProblems<Model>>(
   const backends = [...resources.backends.values()].map((backend) => withEndpoints(backend, context, slicesOf))
   // Adds the route conditions: hosts that an Ingress serves, incompatible access rules, and ties that a GRPCRoute
   // loses.
-  const marked = withAllConflicts(withShadowedHosts(resolved, ports, model), ports, features, model.settings)
-  const resolution = withAllLostTies(marked, ports, features)
+  const withConflictConditions = withAllConflicts(
+    withShadowedHosts(resolved, ports, model),
+    ports,
+    features,
+    model.settings,
+  )
+  const resolution = withAllLostTies(withConflictConditions, ports, features)
   const streams = gatewayStreams(resolved.gateways, { context, reader }, slicesOf, ({ routes }) => routes)
   const passthrough = gatewayPassthrough(
     resolved.gateways,

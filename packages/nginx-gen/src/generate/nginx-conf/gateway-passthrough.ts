@@ -68,9 +68,9 @@ function renderFirstHop(
     ...['*', ...ownPorts.httpsHostnames].map((name): [string, Argument] => [name, httpsServer]),
     ...hosts.map(({ hostname }): [string, Argument] => [hostname, secondHop(gatewayPort, streamDir)]),
   ])
-  const isProxied = parameters.usesProxyProtocol ?? settings['use-proxy-protocol']
-  const trusted = isProxied ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
-  const listen = [...(isProxied ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
+  const usesProxyProtocol = parameters.usesProxyProtocol ?? settings['use-proxy-protocol']
+  const trusted = usesProxyProtocol ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
+  const listen = [...(usesProxyProtocol ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
   const clients = gatewaySource({ parameters, isBehindPassthrough: true }, model)
   const source = renderHopSource(clients, ownPorts.localPort, { variable, terminating: httpsServer.text })
   const recorded = renderRecordedTarget(variable, httpsServer.text, recordsSessions)
@@ -78,7 +78,7 @@ function renderFirstHop(
     ...listenAddresses(model).map((address) =>
       directive('listen', listenArgument(address, ownPorts.localPort), ...listen),
     ),
-    ...renderHeaderTimeout(isProxied, settings),
+    ...renderHeaderTimeout(usesProxyProtocol, settings),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
     directive('access_log', 'off'),
     directive('ssl_preread', 'on'),

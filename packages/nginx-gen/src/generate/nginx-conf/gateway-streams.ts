@@ -32,13 +32,14 @@ export function renderGatewayStream(stream: GatewayStream, model: Model, mode: S
   const { nodes, pass } = mode.isScripted
     ? { nodes: [], pass: renderScriptedPass(options) }
     : renderTargets(stream, model)
-  const isProxied = protocol !== 'UDP' && (parameters.usesProxyProtocol ?? settings['use-proxy-protocol'])
+  const usesProxyProtocol = protocol !== 'UDP' && (parameters.usesProxyProtocol ?? settings['use-proxy-protocol'])
   // Without `reuseport`, the datagrams of one UDP session would reach different workers.
-  const listen = protocol === 'UDP' ? ['udp', 'reuseport'] : isProxied ? ['proxy_protocol'] : []
-  const trusted = isProxied ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
+  const listen = protocol === 'UDP' ? ['udp', 'reuseport'] : []
+  if (usesProxyProtocol) listen.push('proxy_protocol')
+  const trusted = usesProxyProtocol ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
   const server = [
     ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...listen)),
-    ...renderHeaderTimeout(isProxied, settings),
+    ...renderHeaderTimeout(usesProxyProtocol, settings),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
     ...(mode.isScripted ? [directive('js_access', 'streams.access')] : renderSourceRanges(stream, model)),
     ...(protocol === 'TLS' ? [directive('ssl_preread', 'on')] : []),
@@ -66,7 +67,7 @@ function renderTargets(
     hostname,
     ...renderChoice(targets, options),
   }))
-  const nodes = choices.flatMap((one) => one.nodes)
+  const nodes = choices.flatMap((choice) => choice.nodes)
   // Only TLS has a server name to route by. TCP and UDP ports have the single entry `*`.
   if (stream.protocol !== 'TLS') return { nodes, pass: renderPass(choices[0]?.value ?? literal(''), options) }
   const variable = `$gateway_${stream.localPort}`
@@ -104,6 +105,9 @@ export function renderSourceRanges(stream: Pick<GatewayStream, 'sourceRanges'>, 
   ]
 }
 
+const dnsPort = 53
+const ntpPort = 123
+
 /**
  * Renders the timeouts of a stream server. An idle UDP session is kept for two minutes (RFC 4787, REQ-5). Idle sessions
  * count against the session limit, so a DNS or NTP session ends with its first response instead.
@@ -113,7 +117,7 @@ function renderTimeouts({ protocol, port, hosts }: GatewayStream, { settings }: 
   if (protocol === 'UDP')
     return [
       directive('proxy_timeout', '120s'),
-      ...(ports.includes(53) || ports.includes(123) ? [directive('proxy_responses', 1)] : []),
+      ...(ports.includes(dnsPort) || ports.includes(ntpPort) ? [directive('proxy_responses', 1)] : []),
     ]
   return [
     connectTimeout,

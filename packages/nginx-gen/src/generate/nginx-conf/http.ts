@@ -22,9 +22,9 @@ import type { NamePattern } from '../../read/model/server.ts'
 import { listenArgument } from './listeners.ts'
 import { renderErrorLog, renderHttpLogs } from './logs.ts'
 import { renderRealIp } from './real-ip.ts'
-import { type RenderedServer, type RenderModel, renderOwnBodyLimit } from './render-model.ts'
+import { type RenderedServer, type RenderModel, renderOwnBodyLimit, unique } from './render-model.ts'
 import { renderResolver } from './resolver.ts'
-import { renderServer, renderWwwRedirect, unique } from './server.ts'
+import { renderServer, renderWwwRedirect } from './server.ts'
 import { orderServers } from './server-order.ts'
 import { renderSessionDeclarations, renderSessionVariables } from './sessions.ts'
 import { renderSettingsOf } from './settings.ts'
@@ -66,7 +66,7 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
       ...renderSettingsOf('http', model.settings),
       ...renderCompression(model.settings, model.options.modules),
       ...renderModsecurity(model.settings, model.options),
-      ...renderHash(model, listedNames),
+      ...renderHashSizes(model, listedNames),
       ...renderTls(render),
       ...render.defaults,
       ...(model.settings['relative-redirects'] ? [directive('absolute_redirect', 'off')] : []),
@@ -79,11 +79,11 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
       ...renderResponse(model),
       ...renderUpstreams(model),
       ...(hasLua(model.options) ? [] : renderStaticChoices(render.backends)),
-      ...unique(servers.flatMap((one) => one.http)),
+      ...unique(servers.flatMap(({ http }) => http)),
       ...model.settings['block-cidrs'].map((range) => directive('deny', literal(range))),
       ...(model.settings['http-snippet'] === '' ? [] : [snippetNode(model.settings['http-snippet'])]),
       ...model.wwwRedirects.map((redirect) => renderWwwRedirect(redirect, render)),
-      ...servers.map((one) => one.server),
+      ...servers.map(({ server }) => server),
       renderDefaultServer(render),
       renderStatusServer(model),
       ...(hasLua(model.options)
@@ -122,25 +122,32 @@ function renderTransport({ paths, model }: RenderModel): ConfigNode[] {
 }
 
 /** Renders hash table sizes that are large enough for the server names in this configuration. */
-function renderHash({ settings, servers, wwwRedirects }: Model, listedNames: readonly NamePattern[]): ConfigNode[] {
+function renderHashSizes(
+  { settings, servers, wwwRedirects }: Model,
+  listedNames: readonly NamePattern[],
+): ConfigNode[] {
   const names = [
     ...listedNames.map(({ name }) => name),
     ...servers.flatMap(({ host, aliases }) => [host, ...aliases]),
     ...wwwRedirects.map(({ from }) => from),
   ]
   const longest = names.reduce((maxLength, { length }) => Math.max(maxLength, length), 0)
-  // A bucket must hold a name plus 26 bytes (three 8-byte pointers and a 2-byte length), and its size is a power of
-  // two. Above 500 names it gets room for eight, because several then collide in one bucket. Without that room, nginx
-  // would try every table size and then log a warning.
-  const bucketBytes = names.length > 500 ? 8 * (longest + 26) : longest + 26
-  const computed = 2 ** Math.ceil(Math.log2(Math.max(bucketBytes, 64)))
-  const bucket = settings['server-name-hash-bucket-size'] || computed
-  const neededSize = 2 ** Math.ceil(Math.log2(Math.max(names.length, 1) * 2))
+  // A bucket must hold a name, three 8-byte pointers and a 2-byte length.
+  const entryBytes = longest + 3 * 8 + 2
+  // With many names, several collide in one bucket. Without room for them, nginx would try every table size and then log
+  // a warning.
+  const entriesPerBucket = names.length > 500 ? 8 : 1
+  const bucket = settings['server-name-hash-bucket-size'] || nextPowerOfTwo(Math.max(entriesPerBucket * entryBytes, 64))
+  const neededSize = nextPowerOfTwo(Math.max(names.length, 1) * 2)
   return [
     directive('types_hash_max_size', 2048),
     directive('server_names_hash_max_size', Math.max(settings['server-name-hash-max-size'], neededSize)),
     directive('server_names_hash_bucket_size', bucket),
   ]
+}
+
+function nextPowerOfTwo(min: number): number {
+  return 2 ** Math.ceil(Math.log2(min))
 }
 
 function renderTls({ model, filePath }: RenderModel): ConfigNode[] {
@@ -201,6 +208,8 @@ function renderStatusServer({ options, settings }: Model): ConfigNode {
 function renderDefaultServer(render: RenderModel): ConfigNode {
   const { options, settings } = render.model
   const reuse = settings['reuse-port'] ? ['reuseport'] : []
+  // nginx rejects unknown variables, so the trace variables are declared if a log format, header or snippet reads one.
+  const readsTraceVariable = JSON.stringify([settings, render.model.global]).includes('opentelemetry_')
   return block(
     'server',
     [],
@@ -213,9 +222,7 @@ function renderDefaultServer(render: RenderModel): ConfigNode {
       directive('set', '$proxy_upstream_name', literal('internal')),
       directive('set', '$proxy_alternative_upstream_name', literal('')),
       ...renderSessionDeclarations(render.model),
-      // nginx rejects unknown variables, so the trace variables are declared if a log format, header or snippet reads
-      // one.
-      ...(JSON.stringify([settings, render.model.global]).includes('opentelemetry_') ? [declareTraceVariables()] : []),
+      ...(readsTraceVariable ? [declareTraceVariables()] : []),
       directive('access_log', 'off'),
       block('location', ['/'], [directive('return', 404)]),
     ],

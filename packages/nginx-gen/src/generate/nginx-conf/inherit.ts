@@ -22,7 +22,7 @@ export function inheritedFrom(nodes: readonly ConfigNode[]): Inherited {
     if (node.kind !== 'directive') continue
     lists.set(node.name, [...(lists.get(node.name) ?? []), node])
   }
-  return new Map([...lists].map(([name, list]) => [name, textOf(list)]))
+  return new Map([...lists].map(([name, list]) => [name, argumentsText(list)]))
 }
 
 /** Removes the directives that a block would inherit unchanged from its outer block. */
@@ -32,15 +32,13 @@ export function withoutInherited(nodes: readonly ConfigNode[], outer: Inherited)
     if (node.kind === 'directive' && outer.has(node.name))
       byName.set(node.name, [...(byName.get(node.name) ?? []), node])
   }
-  const inheritedNames = new Set(
-    [...byName].filter(([name, list]) => textOf(list) === outer.get(name)).map(([name]) => name),
-  )
-  return inheritedNames.size === 0
-    ? nodes
-    : nodes.filter((node) => node.kind !== 'directive' || !inheritedNames.has(node.name))
+  const inheritedNames = new Set<string>()
+  for (const [name, list] of byName) if (argumentsText(list) === outer.get(name)) inheritedNames.add(name)
+  if (inheritedNames.size === 0) return nodes
+  return nodes.filter((node) => node.kind !== 'directive' || !inheritedNames.has(node.name))
 }
 
-function textOf(list: readonly Directive[]): string {
+function argumentsText(list: readonly Directive[]): string {
   return JSON.stringify(list.map(({ args }) => args))
 }
 

@@ -2,7 +2,7 @@
 // among the HTTP servers only the catch-all server has them.
 
 import { familyOf } from '@kubewire/kube-model'
-import { type ConfigNode, directive, list, literal, type TextArgument, word } from '../../language/syntax/node.ts'
+import { type Argument, type ConfigNode, directive, list, literal, word } from '../../language/syntax/node.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { hasHttp2Directive } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
@@ -19,21 +19,24 @@ const ordinaryListeners = oncePerObject((model: Model) => listenersOf(model, fal
 
 function listenersOf(model: Model, isDefault: boolean): readonly ConfigNode[] {
   const { settings, options } = model
-  const common = [
-    ...(settings['use-proxy-protocol'] ? ['proxy_protocol'] : []),
-    ...(isDefault ? ['default_server', ...(settings['reuse-port'] ? ['reuseport'] : []), ...backlogOf(options)] : []),
-  ]
+  const common = settings['use-proxy-protocol'] ? ['proxy_protocol'] : []
+  if (isDefault) {
+    common.push('default_server')
+    if (settings['reuse-port']) common.push('reuseport')
+    common.push(...backlogOf(options))
+  }
   const hasDirective = hasHttp2Directive(options)
   const http2 = settings['use-http2'] && !hasDirective ? ['http2'] : []
   // With SSL passthrough, a stream server owns the HTTPS port. It forwards the other connections to
   // `passthroughProxyPort`, always with a PROXY protocol header.
-  const https = options.sslPassthrough ? options.passthroughProxyPort : options.httpsPort
-  const proxied = options.sslPassthrough && !settings['use-proxy-protocol'] ? ['proxy_protocol'] : []
+  const httpsPort = options.sslPassthrough ? options.passthroughProxyPort : options.httpsPort
+  const passthroughProxyProtocol = options.sslPassthrough && !settings['use-proxy-protocol'] ? ['proxy_protocol'] : []
   const addresses = listenAddresses(model)
   const tls = (address: string): ConfigNode =>
-    directive('listen', listenArgument(address, https), ...proxied, ...common, 'ssl', ...http2)
+    directive('listen', listenArgument(address, httpsPort), ...passthroughProxyProtocol, ...common, 'ssl', ...http2)
   // The SSL passthrough listener always forwards to 127.0.0.1, even if `bind-address` does not include it.
-  const needsLoopback = options.sslPassthrough && !['', '0.0.0.0', '127.0.0.1'].some((one) => addresses.includes(one))
+  const coversLoopback = addresses.some((address) => ['', '0.0.0.0', '127.0.0.1'].includes(address))
+  const needsLoopback = options.sslPassthrough && !coversLoopback
   return [
     ...addresses.flatMap((address) => [
       directive('listen', listenArgument(address, options.httpPort), ...common),
@@ -53,11 +56,13 @@ export function listenAddresses({ settings, options }: Model): readonly string[]
   const bound = settings['bind-address']
   const ipv4 = bound.filter((address) => familyOf(address) === 4)
   const ipv6 = bound.filter((address) => familyOf(address) === 6)
-  return [...(ipv4.length > 0 ? ipv4 : ['']), ...(hasIpv6 ? (ipv6.length > 0 ? ipv6 : ['::']) : [])]
+  if (ipv4.length === 0) ipv4.push('')
+  if (ipv6.length === 0) ipv6.push('::')
+  return hasIpv6 ? [...ipv4, ...ipv6] : ipv4
 }
 
 /** Formats the first argument of `listen` as `port`, `address:port` or `[address]:port`. */
-export function listenArgument(address: string, port: number): ReturnType<typeof list> | TextArgument {
+export function listenArgument(address: string, port: number): Argument {
   if (address === '') return word(port)
   const host = familyOf(address) === 6 ? `[${address}]` : address
   return list(':', literal(host), word(port))
@@ -72,6 +77,8 @@ export function backlogOf({ backlog }: ControllerOptions): readonly string[] {
  * Renders `proxy_protocol_timeout` for a stream server that expects the PROXY protocol. No session limit applies to a
  * connection until its header arrives, so nginx's default wait of 30 s is too long.
  */
-export function renderHeaderTimeout(isProxied: boolean, settings: Model['settings']): readonly ConfigNode[] {
-  return isProxied ? [directive('proxy_protocol_timeout', literal(settings['proxy-protocol-header-timeout']))] : []
+export function renderHeaderTimeout(usesProxyProtocol: boolean, settings: Model['settings']): readonly ConfigNode[] {
+  return usesProxyProtocol
+    ? [directive('proxy_protocol_timeout', literal(settings['proxy-protocol-header-timeout']))]
+    : []
 }

@@ -65,6 +65,8 @@ export function renderLocation(location: Location, server: Server, render: Rende
   }
 }
 
+const maxCachedKeys = 256
+
 /**
  * Returns the settings part of a location. The result is cached, because thousands of locations share a handful of
  * distinct settings.
@@ -82,7 +84,7 @@ export function locationSettings(location: Location, server: Server, render: Ren
   if (cached === undefined) {
     cached = renderSettingsPart(location, server, render)
     // Bounds the cache. Some keys contain a path, and stay in the cache after that path has been removed.
-    if (cache.size >= 256) cache.clear()
+    if (cache.size >= maxCachedKeys) cache.clear()
     cache.set(key, cached)
   }
   return cached
@@ -100,8 +102,8 @@ function deniedSettings(location: Location, server: Server, render: RenderModel)
     renderContext(location, server, render),
     render.model.options.extraFamilies,
   )
-  const redirects = outputs.filter((one) => one.kind === 'host-redirect')
-  const logs = outputs.flatMap((one) => (one.kind === 'location' && one.slot === 'logs' ? one.nodes : []))
+  const redirects = outputs.filter((output) => output.kind === 'host-redirect')
+  const logs = outputs.flatMap((output) => (output.kind === 'location' && output.slot === 'logs' ? output.nodes : []))
   return {
     body: [...logs, ...renderHsts(server, render), ...renderOwnBodyLimit(render), directive('return', 503)],
     server: [],
@@ -125,9 +127,9 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
   return {
     data: data.length === 0 ? undefined : Object.assign({}, ...data),
     body: withoutInherited([...variables, ...renderHsts(server, render), ...body], render.inherited),
-    server: outputs.flatMap((one) => (one.kind === 'server' ? one.nodes : [])),
-    redirects: outputs.filter((one) => one.kind === 'host-redirect'),
-    http: [...http, ...outputs.flatMap((one) => (one.kind === 'http' ? one.nodes : []))],
+    server: outputs.flatMap((output) => (output.kind === 'server' ? output.nodes : [])),
+    redirects: outputs.filter((output) => output.kind === 'host-redirect'),
+    http: [...http, ...outputs.flatMap((output) => (output.kind === 'http' ? output.nodes : []))],
   }
 }
 
@@ -138,22 +140,31 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
  */
 function settingsKeyOf({ route, features }: Location, server: Server, { model }: RenderModel): SettingsKey {
   const { settings, options } = model
-  const skipsTlsRedirect = startsWithAny(route.path, settings['no-tls-redirect-locations'])
-  const skipsAuth = startsWithAny(route.path, settings['no-auth-locations'])
-  // A substitute is the Service of the `default-backend` annotation, used in place of a backend without endpoints.
-  const isSubstitute = route.backend.startsWith(substitutePrefix)
-  const backend = route.backend === defaultBackendName ? 1 : isSubstitute ? 2 : 0
-  const flags = (skipsTlsRedirect ? 1 : 0) + (skipsAuth ? 2 : 0) + (route.ingress === undefined ? 4 : 0) + 8 * backend
+  let flags = 0
+  if (startsWithAny(route.path, settings['no-tls-redirect-locations'])) flags |= keyFlags.skipsTlsRedirect
+  if (startsWithAny(route.path, settings['no-auth-locations'])) flags |= keyFlags.skipsAuth
+  if (route.ingress === undefined) flags |= keyFlags.isBuiltIn
+  if (route.backend === defaultBackendName) flags |= keyFlags.usesDefaultBackend
+  if (route.backend.startsWith(substitutePrefix)) flags |= keyFlags.usesCustomDefaultBackend
   const hasTarget = featureOf(features, rewrite).target !== undefined
   // Without Lua, directives name the backend, and an extension's families may read anything. The key must then include
   // the host, path and backend.
   const dependsOnRoute = !hasLua(options) || options.extraFamilies.length > 0
-  const isPlainServer = (server.clientAuth ?? server.proxyTls ?? server.snippet) === undefined
-  if (!hasTarget && isPlainServer && !dependsOnRoute) return flags
-  const rewritten = hasTarget ? `${route.match} ${route.path} ${route.rulePath}` : ''
-  const auth = isPlainServer ? '' : JSON.stringify([server.clientAuth, server.proxyTls, server.snippet])
+  const dependsOnServer = (server.clientAuth ?? server.proxyTls ?? server.snippet) !== undefined
+  const needsText = hasTarget || dependsOnServer || dependsOnRoute
+  if (!needsText) return flags
+  const rewriteKey = hasTarget ? `${route.match} ${route.path} ${route.rulePath}` : ''
+  const serverKey = dependsOnServer ? JSON.stringify([server.clientAuth, server.proxyTls, server.snippet]) : ''
   const routeKey = dependsOnRoute ? `${server.host} ${route.match} ${route.path} ${route.backend}` : ''
-  return `${flags}|${rewritten}|${auth}|${routeKey}`
+  return `${flags}|${rewriteKey}|${serverKey}|${routeKey}`
+}
+
+const keyFlags = {
+  skipsTlsRedirect: 1,
+  skipsAuth: 2,
+  isBuiltIn: 4,
+  usesDefaultBackend: 8,
+  usesCustomDefaultBackend: 16,
 }
 
 function startsWithAny(path: string, prefixes: readonly string[]): boolean {
@@ -227,9 +238,9 @@ export const routeVariables: readonly RouteVariable[] = [
 function withRouteOf(
   { route }: Location,
   settings: readonly ConfigNode[],
-  { model, backends, neighbour }: RenderModel,
+  { model, backends, lastLocation }: RenderModel,
 ): readonly ConfigNode[] {
-  if (hasLua(model.options)) return withRoute(route, settings, routeVariables, neighbour)
+  if (hasLua(model.options)) return withRoute(route, settings, routeVariables, lastLocation)
   const sets = routeVariables.map(({ name, of }) => {
     // Without Lua, this variable selects the upstream, so it must contain the choice between a backend and its canary.
     const isUpstream = name === 'proxy_upstream_name'
@@ -256,16 +267,17 @@ function renderHsts(server: Server, { model }: RenderModel): ConfigNode[] {
 function renderSettings(outputs: readonly Placed[], context: RenderContext, render: RenderModel): ConfigNode[] {
   const bySlot = new Map<Slot, ConfigNode[]>(slots.map((slot) => [slot, []]))
   const headers: RequestHeader[] = []
-  for (const one of outputs) {
-    if (one.kind === 'location') bySlot.get(one.slot)?.push(...one.nodes)
-    else if (one.kind === 'request-header') headers.push(one)
+  for (const output of outputs) {
+    if (output.kind === 'location') bySlot.get(output.slot)?.push(...output.nodes)
+    else if (output.kind === 'request-header') headers.push(output)
   }
   bySlot.get('proxy')?.push(...renderHeaders(withHeaders(render.headers, headers), context.setHeader))
   const snippet = render.model.settings['location-snippet']
   if (snippet !== '') bySlot.get('snippet')?.push(snippetNode(snippet))
   // Without Lua, these directives must precede the rewrite, because none runs after `rewrite … break`. Lua always runs
   // last, wherever it is placed.
-  bySlot.get(hasLua(context.options) ? 'rewrite' : 'return')?.push(...renderRequestLogic(context, render))
+  const logicSlot = hasLua(context.options) ? 'rewrite' : 'return'
+  bySlot.get(logicSlot)?.push(...renderRequestLogic(context, render))
   return slots.flatMap((slot) => bySlot.get(slot) ?? [])
 }
 

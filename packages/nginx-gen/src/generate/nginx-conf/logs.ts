@@ -2,7 +2,15 @@
 // and `stream` blocks.
 
 import { familyOf } from '@kubewire/kube-model'
-import { type ConfigNode, directive, interpolated, list, literal, word } from '../../language/syntax/node.ts'
+import {
+  type Argument,
+  type ConfigNode,
+  directive,
+  interpolated,
+  list,
+  literal,
+  word,
+} from '../../language/syntax/node.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { ConfigPaths } from './paths.ts'
 
@@ -19,8 +27,8 @@ export function renderHttpLogs({ settings }: Model, paths: ConfigPaths): readonl
   const path = settings['http-access-log-path'] || settings['access-log-path']
   const params = settings['access-log-params'].split(' ').filter((text) => text !== '')
   const target = settings['enable-syslog'] ? syslog(settings) : literal(accessLogPath(path, paths))
-  const more = settings['enable-syslog'] ? [] : params.map(literal)
-  return [format, directive('access_log', target, 'upstreaminfo', ...more, 'if=$loggable')]
+  const logParams = settings['enable-syslog'] ? [] : params.map(literal)
+  return [format, directive('access_log', target, 'upstreaminfo', ...logParams, 'if=$loggable')]
 }
 
 /** Renders the log format and the access log of the `stream` block. */
@@ -59,13 +67,13 @@ function isStdout(path: string): boolean {
   return path === 'stdout' || path === '/dev/stdout'
 }
 
-function escapeOf(settings: Model['settings']): ReturnType<typeof word>[] {
+function escapeOf(settings: Model['settings']): Argument[] {
   if (settings['log-format-escape-none']) return [word('escape=none')]
   return settings['log-format-escape-json'] ? [word('escape=json')] : []
 }
 
-function syslog(settings: Model['settings']): ReturnType<typeof list> {
+function syslog(settings: Model['settings']): Argument {
   const host = settings['syslog-host'] || '127.0.0.1'
-  const written = familyOf(host) === 6 ? `[${host}]` : host
-  return list('', 'syslog:server=', literal(written), ':', settings['syslog-port'])
+  const address = familyOf(host) === 6 ? `[${host}]` : host
+  return list('', 'syslog:server=', literal(address), ':', settings['syslog-port'])
 }

@@ -8,6 +8,7 @@ import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
 import { type Argument, block, type ConfigNode, directive, literal, word } from '../../language/syntax/node.ts'
 import type { Model } from '../../read/model/model.ts'
+import type { Server } from '../../read/model/server.ts'
 import { firstHopKeepalive, secondHop } from './gateway-passthrough.ts'
 import { connectTimeout } from './gateway-streams.ts'
 import { backlogOf, listenAddresses, listenArgument, renderHeaderTimeout } from './listeners.ts'
@@ -32,114 +33,114 @@ interface PassthroughHost {
  * Renders the SNI map and both hops, for the `stream` block. If `recordsSessions` is set, the njs script records each session
  * that is passed through.
  */
-export function renderPassthrough(
-  model: Model,
-  { streamDir, streamScript }: ConfigPaths,
-  recordsSessions: boolean,
-): readonly ConfigNode[] {
-  const { options, settings, servers } = model
+export function renderPassthrough(model: Model, paths: ConfigPaths, recordsSessions: boolean): readonly ConfigNode[] {
+  const { options, servers } = model
   // The HTTPS server, which terminates TLS for all names that are not passed through.
   const httpsServer = word(`127.0.0.1:${options.passthroughProxyPort}`)
-  // The socket is named after its target, so that after a reload the old workers still reach the same backend through
-  // it.
-  const socketOf = (target: string): Argument => literal(`unix:${streamDir}/${hashText(target).slice(0, 16)}.sock`)
-  const hosts = servers.flatMap(
-    ({ host, passthrough, passthroughBackend: backend, locations }): readonly PassthroughHost[] => {
-      if (passthrough === undefined) return []
-      const target = joinHostPort(passthrough.address, passthrough.port)
-      // `passthroughBackend` is set only for a headless Service, whose endpoints nginx must balance itself.
-      if (backend !== undefined) {
-        if (streamScript !== undefined)
-          return [{ host, target, pass: [connectTimeout, ...renderHeadlessPass(backend, options)], nodes: [] }]
-        const { value, nodes } = renderChoice([{ weight: 1, backend }], options)
-        return [{ host, target, pass: [connectTimeout, directive('proxy_pass', value)], nodes }]
-      }
-      // nginx resolves a target that is a host name, and the lookup counts against the quota of a namespace. Use that
-      // of the Ingress for `/`, which is the last location because they are sorted longest first.
-      const namespace = locations.at(-1)?.route.ingress?.namespace ?? 'default'
-      const pass =
-        parseIp(passthrough.address) === undefined
-          ? renderNamedTarget(passthrough, namespace, options)
-          : [directive('proxy_pass', literal(target))]
-      return [{ host, target, pass, nodes: [] }]
-    },
-  )
-  const entries = new Map(hosts.map(({ host, target }) => [host, socketOf(target)]))
-  for (const name of namesUnderWildcards(
-    model,
-    hosts.map(({ host }) => host),
-  ))
-    if (!entries.has(name)) entries.set(name, httpsServer)
-  // Adds the TLSRoutes of Gateways that have no ports of their own, and therefore share this first hop.
-  for (const gatewayPort of model.gateway?.passthrough ?? [])
-    if (gatewayPort.own === undefined)
-      for (const { hostname } of gatewayPort.hosts) entries.set(hostname, secondHop(gatewayPort, streamDir))
-  const isProxied = settings['use-proxy-protocol']
-  // ingress-nginx has no idle timeout here, and nginx's default of ten minutes would close idle WebSockets.
-  const timeout = directive('proxy_timeout', '7d')
-  const halfClose = directive('proxy_half_close', 'on')
+  const hosts = servers.map((server) => passthroughHost(server, options, paths)).filter((host) => host !== undefined)
   const source = renderHopSource(sharedSource(model), options.httpsPort, {
-    variable: '$passthrough_target',
+    variable: targetVariable,
     terminating: httpsServer.text,
   })
-  const recorded = renderRecordedTarget('$passthrough_target', httpsServer.text, recordsSessions)
+  const recorded = renderRecordedTarget(targetVariable, httpsServer.text, recordsSessions)
   return [
     ...source.stream,
     ...recorded.stream,
     ...hosts.flatMap(({ nodes }) => nodes),
-    block(
-      'map',
-      ['$ssl_preread_server_name', '$passthrough_target'],
-      [
-        directive('default', httpsServer),
-        ...[...entries].map(([host, target]) =>
-          directive(host.startsWith('*.') ? wildcardPattern(host).text.replace('~', '~*') : mapKey(host), target),
-        ),
-      ],
-    ),
-    block(
-      'server',
-      [],
-      [
-        ...listenAddresses(model).map((address) =>
-          directive(
-            'listen',
-            listenArgument(address, options.httpsPort),
-            ...(isProxied ? ['proxy_protocol'] : []),
-            ...backlogOf(options),
-            firstHopKeepalive,
-          ),
-        ),
-        ...(isProxied
-          ? settings['proxy-real-ip-cidr'].map((range) => directive('set_real_ip_from', literal(range)))
-          : []),
-        ...renderHeaderTimeout(isProxied, settings),
-        directive('access_log', 'off'),
-        directive('ssl_preread', 'on'),
-        directive('proxy_protocol', 'on'),
-        ...source.server,
-        halfClose,
-        timeout,
-        recorded.pass,
-      ],
-    ),
-    // The second hops: one server for each distinct target.
-    ...[...new Map(hosts.map(({ target, pass }) => [target, pass]))]
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([target, pass]) =>
-        block(
-          'server',
-          [],
-          [
-            directive('listen', socketOf(target), 'proxy_protocol'),
-            directive('set_real_ip_from', 'unix:'),
-            halfClose,
-            timeout,
-            ...pass,
-          ],
-        ),
-      ),
+    renderSniMap(model, hosts, httpsServer, paths.streamDir),
+    renderFirstHop(model, source.server, recorded.pass),
+    ...renderSecondHops(hosts, paths.streamDir),
   ]
+}
+
+/** The variable that contains the address to which the first hop forwards a connection. */
+const targetVariable = '$passthrough_target'
+
+// ingress-nginx has no idle timeout here, and nginx's default of ten minutes would close idle WebSockets.
+const idleTimeout = directive('proxy_timeout', '7d')
+const halfClose = directive('proxy_half_close', 'on')
+
+/** Returns `undefined` if the server does not use passthrough. */
+function passthroughHost(
+  { host, passthrough, passthroughBackend: headlessBackend, locations }: Server,
+  options: Model['options'],
+  { streamScript }: ConfigPaths,
+): PassthroughHost | undefined {
+  if (passthrough === undefined) return undefined
+  const target = joinHostPort(passthrough.address, passthrough.port)
+  // nginx must balance the endpoints of a headless Service itself.
+  if (headlessBackend !== undefined) {
+    if (streamScript !== undefined)
+      return { host, target, pass: [connectTimeout, ...renderHeadlessPass(headlessBackend, options)], nodes: [] }
+    const { value, nodes } = renderChoice([{ weight: 1, backend: headlessBackend }], options)
+    return { host, target, pass: [connectTimeout, directive('proxy_pass', value)], nodes }
+  }
+  if (parseIp(passthrough.address) !== undefined)
+    return { host, target, pass: [directive('proxy_pass', literal(target))], nodes: [] }
+  // The DNS lookup counts against the quota of a namespace. Use that of the Ingress for `/`, which is the last location
+  // because they are sorted longest first.
+  const namespace = locations.at(-1)?.route.ingress?.namespace ?? 'default'
+  return { host, target, pass: renderNamedTarget(passthrough, namespace, options), nodes: [] }
+}
+
+/** The socket is named after its target, so that after a reload the old workers still reach the same backend. */
+function secondHopSocket(target: string, streamDir: string): Argument {
+  return literal(`unix:${streamDir}/${hashText(target).slice(0, 16)}.sock`)
+}
+
+function renderSniMap(
+  model: Model,
+  hosts: readonly PassthroughHost[],
+  httpsServer: Argument,
+  streamDir: string,
+): ConfigNode {
+  const nextHops = new Map(hosts.map(({ host, target }) => [host, secondHopSocket(target, streamDir)]))
+  for (const name of namesUnderWildcards(model, [...nextHops.keys()]))
+    if (!nextHops.has(name)) nextHops.set(name, httpsServer)
+  // Adds the TLSRoutes of Gateways that have no ports of their own, and therefore share this first hop.
+  for (const gatewayPort of model.gateway?.passthrough ?? [])
+    if (gatewayPort.own === undefined)
+      for (const { hostname } of gatewayPort.hosts) nextHops.set(hostname, secondHop(gatewayPort, streamDir))
+  const entries = [...nextHops].map(([host, nextHop]) => directive(sniKey(host), nextHop))
+  return block('map', ['$ssl_preread_server_name', targetVariable], [directive('default', httpsServer), ...entries])
+}
+
+/** Returns the map key for a host. A wildcard becomes a case-insensitive regex (`~*`). */
+function sniKey(host: string): string {
+  return host.startsWith('*.') ? wildcardPattern(host).text.replace('~', '~*') : mapKey(host)
+}
+
+function renderFirstHop(model: Model, proxyBind: readonly ConfigNode[], proxyPass: ConfigNode): ConfigNode {
+  const { options, settings } = model
+  const usesProxyProtocol = settings['use-proxy-protocol']
+  const listen = [...(usesProxyProtocol ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
+  const trusted = usesProxyProtocol ? settings['proxy-real-ip-cidr'] : []
+  const children = [
+    ...listenAddresses(model).map((address) =>
+      directive('listen', listenArgument(address, options.httpsPort), ...listen),
+    ),
+    ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
+    ...renderHeaderTimeout(usesProxyProtocol, settings),
+    directive('access_log', 'off'),
+    directive('ssl_preread', 'on'),
+    directive('proxy_protocol', 'on'),
+    ...proxyBind,
+    halfClose,
+    idleTimeout,
+    proxyPass,
+  ]
+  return block('server', [], children)
+}
+
+/** Renders one server for each distinct target. */
+function renderSecondHops(hosts: readonly PassthroughHost[], streamDir: string): readonly ConfigNode[] {
+  const passByTarget = new Map(hosts.map(({ target, pass }) => [target, pass]))
+  return [...passByTarget]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([target, pass]) => {
+      const listen = directive('listen', secondHopSocket(target, streamDir), 'proxy_protocol')
+      return block('server', [], [listen, directive('set_real_ip_from', 'unix:'), halfClose, idleTimeout, ...pass])
+    })
 }
 
 /**

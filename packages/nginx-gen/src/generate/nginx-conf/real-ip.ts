@@ -8,7 +8,7 @@
 // With SSL passthrough, a stream server (the "hop", see passthrough.ts) accepts all HTTPS connections. It forwards them
 // to the HTTPS server over loopback, with the address of its own peer in a PROXY header.
 
-import { parseCidrSloppy } from '@kubewire/kube-model'
+import { type Ip, ipOf, parseCidrSloppy, parseIp } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, interpolated, list, literal } from '../../language/syntax/node.ts'
 import type { GatewayPort } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
@@ -61,7 +61,8 @@ export function gatewaySource(
   const { trustedProxies, usesProxyProtocol = shared.usesProxyProtocol } = parameters
   if (trustedProxies === undefined && usesProxyProtocol === shared.usesProxyProtocol) return { ...shared, isBehindHop }
   // A Gateway uses one source only: the PROXY protocol if it is enabled, or else X-Forwarded-For from its proxies.
-  const header = trustedProxies === undefined || usesProxyProtocol ? undefined : 'X-Forwarded-For'
+  const readsHeader = trustedProxies !== undefined && !usesProxyProtocol
+  const header = readsHeader ? 'X-Forwarded-For' : undefined
   return { trusted: trustedProxies ?? [], usesProxyProtocol, header, isBehindHop }
 }
 
@@ -86,13 +87,13 @@ export function renderPeerTrust(source: ClientSource, variable: string): ConfigN
  * Renders a block that sets `variable` to 1 if the sender of the HTTP headers is a trusted proxy, and to 0 otherwise. A
  * load balancer that uses the PROXY protocol only relays the headers, so it does not count as their sender.
  *
- * @param isPeerTrusted - the variable that `renderPeerTrust` sets; it is read only with the PROXY protocol
+ * @param peerTrustVariable - the variable that `renderPeerTrust` sets; it is read only with the PROXY protocol
  */
-export function renderSenderTrust(source: ClientSource, variable: string, isPeerTrusted: string): ConfigNode {
+export function renderSenderTrust(source: ClientSource, variable: string, peerTrustVariable: string): ConfigNode {
   // Avoids `$remote_addr`: it is not final before the second try, and nginx would cache the value read here.
   if (usesProtocolAndHeader(source)) {
     const entries = [directive('default', 0), directive('1:1', 1)]
-    return block('map', [interpolated(`${isPeerTrusted}:$proxy_protocol_addr_trusted`), variable], entries)
+    return block('map', [interpolated(`${peerTrustVariable}:$proxy_protocol_addr_trusted`), variable], entries)
   }
   const peer = isHiddenByHop(source) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
   return renderMembership(source.usesProxyProtocol ? '$remote_addr' : peer, variable, source.trusted)
@@ -145,15 +146,16 @@ export function renderHopSource(
   { variable: target, terminating }: { readonly variable: string; readonly terminating: string },
 ): Record<'stream' | 'server', readonly ConfigNode[]> {
   if (!isHiddenByHop(source)) return { stream: [], server: [] }
-  const [byPeer, bound] = [`$hop_address_${port}`, `$hop_bind_${port}`]
+  const sourceAddress = `$hop_address_${port}`
+  const bindAddress = `$hop_bind_${port}`
   const entries = source.trusted.map((range) => directive(range, hop.trusted))
   return {
     stream: [
-      block('geo', [byPeer], [directive('default', hop.untrusted), ...entries]),
+      block('geo', [sourceAddress], [directive('default', hop.untrusted), ...entries]),
       // Binds only when connecting to the HTTPS server, because the other targets are Unix sockets.
-      block('map', [target, bound], [directive(terminating, byPeer)]),
+      block('map', [target, bindAddress], [directive(terminating, sourceAddress)]),
     ],
-    server: [directive('proxy_bind', bound)],
+    server: [directive('proxy_bind', bindAddress)],
   }
 }
 
@@ -182,12 +184,18 @@ function renderTry(header: string | undefined, trusted: readonly string[]): read
  */
 function withoutUntrustedHop(range: string): readonly string[] {
   const cidr = parseCidrSloppy(range.includes('/') ? range : `${range}/32`)
-  const address = hop.untrusted.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0)
-  if (cidr?.family !== 4 || address < cidr.first || address > cidr.last) return [range]
-  return Array.from({ length: 32 - cidr.bits }, (_, hostBits) => {
-    const first = ((address >>> hostBits) ^ 1) << hostBits
-    return `${[24, 16, 8, 0].map((shift) => (first >>> shift) & 255).join('.')}/${32 - hostBits}`
-  })
+  const address = (parseIp(hop.untrusted) as Ip).value
+  if (cidr?.family !== 4) return [range]
+  if (address < cidr.first || address > cidr.last) return [range]
+  // Halves the range repeatedly. Each time, the half without the address is kept, and the other is halved again.
+  const kept: string[] = []
+  for (let prefixLength = cidr.bits + 1; prefixLength <= 32; prefixLength++) {
+    const size = 2n ** BigInt(32 - prefixLength)
+    const halfWithAddress = address - (address % size)
+    const otherHalf = halfWithAddress ^ size
+    kept.unshift(`${ipOf(4, otherHalf).text}/${prefixLength}`)
+  }
+  return kept
 }
 
 /**

@@ -48,7 +48,7 @@ export interface RenderModel {
   /** Caches the rendered server blocks. */
   readonly servers: WeakMap<Server, RenderedServer>
   /** Caches the previous location, whose `set` directives the next one can often reuse. */
-  readonly neighbour: LastLocationCache
+  readonly lastLocation: LastLocationCache
 }
 
 /** A cache key for the inputs of a location's settings, other than its annotation values. */
@@ -75,30 +75,30 @@ export interface RenderedSettings {
 const inheritedSlots: ReadonlySet<string> = new Set(['body', 'proxy', 'response', 'after-pass'])
 
 /**
- * Computes the values that all locations share. The caches of `before` are reused if the options, settings and paths
+ * Computes the values that all locations share. The caches of `previous` are reused if the options, settings and paths
  * are unchanged.
  */
 export function renderModelOf(
   model: Model,
   paths: ConfigPaths,
-  before: RenderModel | undefined,
+  previous: RenderModel | undefined,
   hoists: boolean,
 ): RenderModel {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend]))
-  if (before?.hoists === hoists && hasSameGlobalInputs(before, model, paths)) {
+  if (previous?.hoists === hoists && hasSameGlobalInputs(previous, model, paths)) {
     // Without Lua, a location's directives depend on the endpoints of its backend, so most cached results may be stale.
     if (!hasLua(model.options))
       return {
-        ...before,
+        ...previous,
         model,
         paths,
         backends,
         rendered: new WeakMap(),
-        servers: unchangedServers(before, model, backends),
+        servers: unchangedServers(previous, model, backends),
       }
     // An extension's annotations may depend on parts of a location that the cache key does not cover.
-    const rendered = model.options.extraFamilies.length === 0 ? before.rendered : new WeakMap()
-    return { ...before, model, paths, backends, rendered }
+    const rendered = model.options.extraFamilies.length === 0 ? previous.rendered : new WeakMap()
+    return { ...previous, model, paths, backends, rendered }
   }
   const headers = commonRequestHeaders(model)
   const filePath = (name: string): string => `${paths.filesDir}/${name}`
@@ -124,7 +124,7 @@ export function renderModelOf(
     inherited: inheritedFrom(hoists ? defaults : []),
     rendered: new WeakMap(),
     servers: new WeakMap(),
-    neighbour: { last: undefined },
+    lastLocation: { last: undefined },
   }
 }
 
@@ -133,28 +133,30 @@ export function renderModelOf(
  * on the endpoints and canaries of its backends.
  */
 function unchangedServers(
-  before: RenderModel,
+  previous: RenderModel,
   model: Model,
   backends: RenderModel['backends'],
 ): RenderModel['servers'] {
-  const isSameBackend = (name: string): boolean => deepEqual(before.backends.get(name), backends.get(name))
+  const isSameBackend = (name: string): boolean => deepEqual(previous.backends.get(name), backends.get(name))
   // Thousands of locations share a few feature objects, so each pair of them is compared only once.
-  const isSameFeatures = oncePerObject((now: FeatureValues) =>
-    oncePerObject((old: FeatureValues) => deepEqual(old, now)),
+  const isSameFeatures = oncePerObject((current: FeatureValues) =>
+    oncePerObject((old: FeatureValues) => deepEqual(old, current)),
   )
-  const isSameLocation = (now: Location, old: Location | undefined): boolean =>
+  const isSameLocation = (current: Location, old: Location | undefined): boolean =>
     old !== undefined &&
-    isSameFeatures(now.features)(old.features) &&
-    deepEqual({ ...now, features: old.features }, old)
-  const isSameServer = (now: Server, old: Server): boolean =>
-    now.locations.length === old.locations.length &&
-    now.locations.every((one, at) => isSameLocation(one, old.locations[at])) &&
-    deepEqual({ ...now, locations: old.locations }, old)
-  const byHost = new Map(before.model.servers.map((server) => [server.host, server]))
+    isSameFeatures(current.features)(old.features) &&
+    deepEqual({ ...current, features: old.features }, old)
+  const isSameServer = (current: Server, old: Server): boolean =>
+    current.locations.length === old.locations.length &&
+    current.locations.every((location, index) => isSameLocation(location, old.locations[index])) &&
+    deepEqual({ ...current, locations: old.locations }, old)
+  const byHost = new Map(previous.model.servers.map((server) => [server.host, server]))
   const kept: RenderModel['servers'] = new WeakMap()
   for (const server of model.servers) {
     const old = byHost.get(server.host)
-    const rendered = old && (old === server || isSameServer(server, old)) && before.servers.get(old)
+    if (old === undefined) continue
+    if (old !== server && !isSameServer(server, old)) continue
+    const rendered = previous.servers.get(old)
     const hasSameBackends = server.locations.every(
       ({ route: { backend } }) =>
         isSameBackend(backend) && (backends.get(backend)?.alternatives ?? []).every(isSameBackend),
@@ -164,20 +166,20 @@ function unchangedServers(
   return kept
 }
 
-function hasSameGlobalInputs(before: RenderModel, model: Model, paths: ConfigPaths): boolean {
-  const globalInputs = (one: Model, configPaths: ConfigPaths): unknown => [
+function hasSameGlobalInputs(previous: RenderModel, model: Model, paths: ConfigPaths): boolean {
+  const globalInputs = (compared: Model, configPaths: ConfigPaths): unknown => [
     // The dictionary sizes change with the amount of data, but no server or location depends on them.
     { ...configPaths, sharedDicts: undefined },
-    one.options,
-    one.settings,
-    one.global,
-    one.defaults,
-    hasTenantDefaultContext(one),
+    compared.options,
+    compared.settings,
+    compared.global,
+    compared.defaults,
+    hasTenantDefaultContext(compared),
   ]
   // Without Lua, servers are compared by value, which is unreliable if an extension has stored arbitrary values in
   // them.
   const isComparable = hasLua(model.options) || model.options.extraFamilies.length === 0
-  return isComparable && deepEqual(globalInputs(before.model, before.paths), globalInputs(model, paths))
+  return isComparable && deepEqual(globalInputs(previous.model, previous.paths), globalInputs(model, paths))
 }
 
 /**
@@ -201,17 +203,28 @@ function defaultDirectives(
     }
     return [...families, ...model.options.extraFamilies]
       .flatMap((family) => family.render?.(featureOf(model.defaults, family), context) ?? [])
-      .flatMap((one) => (one.kind === 'location' && inheritedSlots.has(one.slot) ? one.nodes : []))
+      .flatMap((output) => (output.kind === 'location' && inheritedSlots.has(output.slot) ? output.nodes : []))
   })
   // The two renderings have most directives in common, so duplicates are removed.
-  const seen = new Set<string>()
-  return nodes.filter((node) => {
-    // `proxy_redirect default` refers to a `proxy_pass`, so it is invalid outside a location.
-    if (node.kind === 'directive' && node.name === 'proxy_redirect' && JSON.stringify(node.args).includes('"default"'))
-      return false
+  return unique(nodes.filter((node) => !isDefaultProxyRedirect(node)))
+}
+
+/** `proxy_redirect default` refers to a `proxy_pass`, so it is invalid outside a location. */
+function isDefaultProxyRedirect(node: ConfigNode): boolean {
+  if (node.kind !== 'directive' || node.name !== 'proxy_redirect') return false
+  return JSON.stringify(node.args).includes('"default"')
+}
+
+/** Removes nodes that are structurally equal to an earlier one, and keeps the order. */
+export function unique(nodes: readonly ConfigNode[]): readonly ConfigNode[] {
+  if (nodes.length === 0) return nodes
+  const byText = new Map<string, ConfigNode>()
+  // Many nodes are the same object, which needs to be serialized only once.
+  for (const node of new Set(nodes)) {
     const text = JSON.stringify(node)
-    return seen.has(text) ? false : seen.add(text)
-  })
+    if (!byText.has(text)) byText.set(text, node)
+  }
+  return [...byText.values()]
 }
 
 function defaultLocation(model: Model): Location {

@@ -44,11 +44,16 @@ export interface Renderer {
  * Most programs need `generateNginx`, whose option `previous` uses such a cache.
  */
 export function createRenderer(): Renderer {
-  let before: RenderModel | undefined
+  let previous: RenderModel | undefined
   return {
     render: (model, paths = {}) => {
-      const render = renderModelOf(model, { ...defaultConfigPaths, ...definedOptions(paths) }, before, mayHoist(model))
-      before = render
+      const render = renderModelOf(
+        model,
+        { ...defaultConfigPaths, ...definedOptions(paths) },
+        previous,
+        mayHoist(model),
+      )
+      previous = render
       return renderTree(render)
     },
   }
@@ -67,14 +72,14 @@ export function renderTree(render: RenderModel, router?: Router, withBlocksOnly:
 
 function renderMain({ model, paths }: RenderModel): ConfigNode[] {
   const { settings, options } = model
+  // The `main-snippet` may already load the njs module, and nginx rejects a module that is loaded twice.
+  const snippetLoadsNjs = /^[^#\n]*ngx_stream_js_module/m.test(settings['main-snippet'])
+  const needsNjs = paths.streamScript !== undefined && !snippetLoadsNjs
   const modules = [
     ...(hasLua(model.options) ? ['ndk_http_module', 'ngx_http_lua_module'] : []),
     'ngx_http_headers_more_filter_module',
     'ngx_stream_module',
-    // The `main-snippet` may already load the njs module, and nginx rejects a module that is loaded twice.
-    ...(paths.streamScript === undefined || /^[^#\n]*ngx_stream_js_module/m.test(settings['main-snippet'])
-      ? []
-      : ['ngx_stream_js_module']),
+    ...(needsNjs ? ['ngx_stream_js_module'] : []),
     ...(options.modules.brotli ? ['ngx_http_brotli_filter_module'] : []),
     ...(usesGeoip2(settings, options) ? ['ngx_http_geoip2_module'] : []),
     ...(options.modules.modsecurity === undefined ? [] : ['ngx_http_modsecurity_module']),

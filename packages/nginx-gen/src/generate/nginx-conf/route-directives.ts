@@ -24,37 +24,37 @@ export interface LastLocationCache {
     | undefined
 }
 
-/** Returns one `set` directive for each route variable, followed by `settings`. Updates `neighbour`. */
+/** Returns one `set` directive for each route variable, followed by `settings`. Updates `lastLocation`. */
 export function withRoute(
   route: Route,
   settings: readonly ConfigNode[],
   variables: readonly RouteVariable[],
-  neighbour: LastLocationCache,
+  lastLocation: LastLocationCache,
 ): readonly ConfigNode[] {
-  const { last } = neighbour
+  const { last } = lastLocation
   if (last !== undefined && last.settings === settings && isSameRoute(last.route, route)) return last.nodes
   const sets: Directive[] = []
-  for (const [at, variable] of variables.entries()) {
+  for (const [index, variable] of variables.entries()) {
     const value = variable.of(route)
-    const isKnown = last !== undefined && variable.of(last.route) === value
-    sets.push(isKnown ? (last.sets[at] as Directive) : setVariable(variable, value))
+    const isUnchanged = last !== undefined && variable.of(last.route) === value
+    sets.push(isUnchanged ? (last.sets[index] as Directive) : setVariable(variable, value))
   }
   const nodes = [...sets, ...settings]
-  neighbour.last = { route, settings, sets, nodes }
+  lastLocation.last = { route, settings, sets, nodes }
   return nodes
 }
 
 // Nearly every location sets each variable, so all of them share one argument object for the variable's name.
 function setVariable(variable: RouteVariable, value: string): Directive {
-  let name = names.get(variable)
+  let name = nameArguments.get(variable)
   if (name === undefined) {
     name = word(`$${variable.name}`)
-    names.set(variable, name)
+    nameArguments.set(variable, name)
   }
   return { kind: 'directive', name: 'set', args: [name, literal(value)] }
 }
 
-const names = new WeakMap<RouteVariable, TextArgument>()
+const nameArguments = new WeakMap<RouteVariable, TextArgument>()
 
 // Ignores the match type and the matched path, because no variable contains them.
 function isSameRoute(a: Route, b: Route): boolean {

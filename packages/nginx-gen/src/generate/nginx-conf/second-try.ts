@@ -2,7 +2,7 @@
 // "second try": the realip module's second attempt to replace the client address, just before the access checks.
 // real-ip.ts explains when it is needed.
 
-import { type Argument, type ConfigNode, type TextArgument, word } from '../../language/syntax/node.ts'
+import { type Argument, type Block, type ConfigNode, type TextArgument, word } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
 import { replaceTexts } from '../../language/syntax/replace-texts.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
@@ -29,42 +29,44 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
     if (node.kind !== 'block') return [isAddressHidden ? replaceTexts(node, replaceRemoteAddr) : node]
     // The blocks that define the `$kubewire_*` variables must keep reading the real `$remote_addr`.
     if (isOwnVariable(node.args.at(-1))) return [node]
-    if (
-      !isAddressHidden &&
-      node.children.some((child) => child.kind === 'raw' && hasDirective(child, 'real_ip_header'))
-    ) {
+    const hasOwnHeader = node.children.some((child) => child.kind === 'raw' && hasDirective(child, 'real_ip_header'))
+    if (hasOwnHeader && !isAddressHidden) {
       // A snippet here sets its own `real_ip_header`. It relies on the ConfigMap's trusted proxies unless it lists its
       // own.
       const hasProxies = node.children.some((child) => hasDirective(child, 'set_real_ip_from'))
-      const proxies = hasProxies ? [] : realIpDirectives.filter((one) => hasDirective(one, 'set_real_ip_from'))
+      const proxies = hasProxies
+        ? []
+        : realIpDirectives.filter((directive) => hasDirective(directive, 'set_real_ip_from'))
       return [{ ...node, children: [...node.children, ...proxies] }]
     }
-    // A `geo` block with one argument implicitly tests the connection's address. That source is made explicit, so that
-    // it can be replaced below. A block with a single entry, its default, tests no address.
-    const isByConnection = node.name === 'geo' && node.args.length === 1 && node.children.length > 1
-    const args = [...(isByConnection ? [word('$remote_addr')] : []), ...node.args]
+
     // nginx rejects a location that has these directives twice.
     const needsDirectives =
       node.name === 'location' &&
       !node.children.some((child) => hasDirective(child, 'real_ip_header', 'real_ip_recursive'))
-    return [
-      {
-        ...node,
-        args: isAddressHidden ? args.map((arg) => (arg.kind === 'list' ? arg : replaceRemoteAddr(arg))) : node.args,
-        children: [
-          ...node.children.flatMap((child) =>
-            child.kind === 'block' && child.name === 'server' ? withSecondTryOnce(child, source) : rewriteNode(child),
-          ),
-          ...(needsDirectives ? realIpDirectives : []),
-        ],
-      },
-    ]
+    const children = node.children.flatMap((child) =>
+      isServer(child) ? withSecondTryOnce(child, source) : rewriteNode(child),
+    )
+    if (needsDirectives) children.push(...realIpDirectives)
+    return [{ ...node, args: isAddressHidden ? argsWithClientAddress(node) : node.args, children }]
   }
   return nodes.flatMap(rewriteNode)
 }
 
 /** Cached, so that an unchanged server remains the same object and is not printed again. */
 const withSecondTryOnce = oncePerTerms((node: ConfigNode, source: ClientSource) => withSecondTry([node], source))
+
+function isServer(node: ConfigNode): boolean {
+  return node.kind === 'block' && node.name === 'server'
+}
+
+/** Returns the arguments of a block with `$kubewire_remote_addr` in place of `$remote_addr`. */
+function argsWithClientAddress({ name, args, children }: Block): readonly Argument[] {
+  // A `geo` block with one argument implicitly tests `$remote_addr`, unless its only entry is the default.
+  const isImplicitGeo = name === 'geo' && args.length === 1
+  const explicitArgs = isImplicitGeo && children.length > 1 ? [word('$remote_addr'), ...args] : args
+  return explicitArgs.map((arg) => (arg.kind === 'list' ? arg : replaceRemoteAddr(arg)))
+}
 
 function isOwnVariable(argument: Argument | undefined): boolean {
   return argument?.kind === 'word' && argument.text.startsWith('$kubewire_')
@@ -73,10 +75,12 @@ function isOwnVariable(argument: Argument | undefined): boolean {
 /** Reports whether a node is one of the named directives, or a snippet that contains one. */
 function hasDirective(node: ConfigNode, ...names: readonly string[]): boolean {
   const directives = node.kind === 'raw' ? snippetDirectives(node.text) : [node]
-  return directives.some((one) => 'name' in one && names.includes(one.name))
+  return directives.some((directive) => 'name' in directive && names.includes(directive.name))
 }
 
 function replaceRemoteAddr(argument: TextArgument): TextArgument {
-  const text = argument.text.replaceAll(/\$(\{?)remote_addr\b/g, '$$$1kubewire_remote_addr')
+  const text = argument.text.replaceAll(/\$\{?remote_addr\b/g, (variable) =>
+    variable.replace('remote_addr', 'kubewire_remote_addr'),
+  )
   return argument.kind === 'literal' || text === argument.text ? argument : { ...argument, text }
 }

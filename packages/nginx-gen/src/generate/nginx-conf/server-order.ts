@@ -35,14 +35,6 @@ export function orderServers(servers: readonly Server[], listed: readonly NamePa
     wildcards.some((wildcard) => mayOverlap(alias, wildcard))
   if (!aliased.flatMap(patternAliases).some(overlapsWildcardHost)) return { early: servers, late: [] }
   const hasWildcardHost = ({ host }: Server): boolean => hostPattern(host).match === 'one-label'
-  const exactAliases = (server: Server): readonly string[] =>
-    server.aliases.filter((alias) => patternsOf(alias).length === 0)
-  // Late servers are sorted by their longest wildcard alias, because nginx would prefer the longest wildcard.
-  const longest = (server: Server): number =>
-    patternAliases(server).reduce(
-      (maxLength, { match, name }) => Math.max(maxLength, match === 'regex' ? 0 : name.length),
-      0,
-    )
   // A server with a wildcard host must stay in the early group, so its wildcard and regex aliases move to a second
   // server block.
   return {
@@ -50,8 +42,9 @@ export function orderServers(servers: readonly Server[], listed: readonly NamePa
       if (patternAliases(server).length === 0) return server
       return hasWildcardHost(server) ? { ...server, aliases: exactAliases(server) } : []
     }),
+    // Sorted as nginx would rank the aliases, which is longest wildcard first.
     late: aliased
-      .sort((a, b) => longest(b) - longest(a))
+      .sort((a, b) => longestWildcardAlias(b) - longestWildcardAlias(a))
       .map((server) => ({
         ...server,
         aliases: [
@@ -65,6 +58,15 @@ export function orderServers(servers: readonly Server[], listed: readonly NamePa
 /** Returns the aliases of a server that are wildcards or regexes. */
 function patternAliases({ aliases }: Server): readonly NamePattern[] {
   return aliases.flatMap(patternsOf)
+}
+
+function exactAliases({ aliases }: Server): readonly string[] {
+  return aliases.filter((alias) => patternsOf(alias).length === 0)
+}
+
+function longestWildcardAlias(server: Server): number {
+  const wildcards = patternAliases(server).filter(({ match }) => match !== 'regex')
+  return wildcards.reduce((maxLength, { name }) => Math.max(maxLength, name.length), 0)
 }
 
 function patternsOf(alias: string): readonly NamePattern[] {

@@ -19,7 +19,7 @@ import { defaultBackendName } from '../../read/model/backend.ts'
 import { type ClientAuth, catchAllHost, type Server, type WwwRedirect } from '../../read/model/server.ts'
 import { renderListeners } from './listeners.ts'
 import { renderLocation } from './location.ts'
-import { type RenderedServer, type RenderModel, renderOwnBodyLimit } from './render-model.ts'
+import { type RenderedServer, type RenderModel, renderOwnBodyLimit, unique } from './render-model.ts'
 import { renderRedirectContext, renderTlsContext } from './tls-context.ts'
 import { wildcardPattern } from './variables.ts'
 
@@ -45,13 +45,13 @@ function renderServerUncached(server: Server, render: RenderModel): RenderedServ
     ...(isDenied ? [directive('return', 403)] : renderClientAuth(server.clientAuth, render)),
     ...(server.proxyTls === undefined || isDenied ? [] : renderServerProxyTls(server.proxyTls, render.filePath)),
     ...(server.snippet === undefined ? [] : [snippetNode(server.snippet)]),
-    ...unique([...locations.flatMap((one) => one.server), ...globalErrorPages(render)]),
-    ...locations.map((one) => one.location),
+    ...unique([...locations.flatMap((rendered) => rendered.server), ...globalErrorPages(render)]),
+    ...locations.map((rendered) => rendered.location),
     ...(server.host === catchAllHost ? renderBuiltInLocations(render) : []),
     // COMPAT: the ConfigMap's snippet comes last, so nginx tries the regex locations of Ingresses before the snippet's.
     ...(model.settings['server-snippet'] === '' ? [] : [snippetNode(model.settings['server-snippet'])]),
   ]
-  return { server: block('server', [], children), http: locations.flatMap((one) => one.http) }
+  return { server: block('server', [], children), http: locations.flatMap((rendered) => rendered.http) }
 }
 
 /**
@@ -73,16 +73,6 @@ export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel
       directive('return', model.settings['http-redirect-code'], target),
     ],
   )
-}
-
-/** Removes nodes that are structurally equal to an earlier one, and keeps the order. */
-export function unique(nodes: readonly ConfigNode[]): readonly ConfigNode[] {
-  if (nodes.length === 0) return nodes
-  const seen = new Set<string>()
-  return [...new Set(nodes)].filter((node) => {
-    const text = JSON.stringify(node)
-    return seen.has(text) ? false : seen.add(text)
-  })
 }
 
 function serverNames({ host, aliases }: Server): Argument[] {

@@ -59,10 +59,10 @@ export function renderSessionRecord(context: RenderContext): readonly Placed[] {
   const { location, server, settings, options } = context
   if (!watchesSessions(options)) return []
   const requirements = readAccessRequirements(location.features, location.route.path, settings, server.snippet)
-  const isAddressLate = mayChangeAddress(context)
+  const addressMayChange = mayChangeAddress(context)
   const fields = [
     `@${listRuleTokens(requirements, context).join(' ')}`,
-    isAddressLate ? '' : '$remote_addr',
+    addressMayChange ? '' : '$remote_addr',
     server.clientAuth?.kind === 'verify' ? '$ssl_client_s_dn' : '',
     '$kubewire_request',
   ]
@@ -71,7 +71,7 @@ export function renderSessionRecord(context: RenderContext): readonly Placed[] {
   if (requirements.satisfiesAny && requirements.logins.length > 0)
     return [record, ...renderUsedAuthMethod(requirements)]
   // If the address is not final yet, it is omitted above. A value in `$kubewire_login` tells Lua to read it later.
-  return isAddressLate ? [record, at('variables', directive('set', '$kubewire_login', 'none'))] : [record]
+  return addressMayChange ? [record, at('variables', directive('set', '$kubewire_login', 'none'))] : [record]
 }
 
 /**
@@ -80,12 +80,10 @@ export function renderSessionRecord(context: RenderContext): readonly Placed[] {
  */
 function mayChangeAddress(context: RenderContext): boolean {
   const { settings, options } = context
+  if (settings['use-proxy-protocol'] && settings['use-forwarded-headers']) return true
+  if ('hasExtension' in options && options.hasExtension === true) return true
   const readsHeader = settings['use-forwarded-headers'] || settings['enable-real-ip']
-  return (
-    (settings['use-proxy-protocol'] && settings['use-forwarded-headers']) ||
-    ('hasExtension' in options && options.hasExtension === true) ||
-    isInSnippets(context, readsHeader ? /real_ip|input_headers/ : /real_ip/)
-  )
+  return isInSnippets(context, readsHeader ? /real_ip|input_headers/ : /real_ip/)
 }
 
 /**
@@ -118,12 +116,13 @@ function listRuleTokens(requirements: AccessRequirements, context: RenderContext
  * contains it. lua/kubewire/requests.lua reads it.
  */
 function renderUsedAuthMethod(requirements: AccessRequirements): readonly Placed[] {
-  const [first = '', second] = requirements.logins
+  const [firstMethod = '', secondMethod] = requirements.logins
   const byAddress = `kubewire_login_${hashText(JSON.stringify(requirements)).slice(0, 16)}`
-  const hasList = requirements.allowed.length > 0
-  const placed = [at('variables', directive('set', '$kubewire_login', hasList ? byAddress : first))]
-  if (hasList) placed.push(inHttp(renderAuthMethodByAddress(`$${byAddress}`, requirements, first)))
-  if (second !== undefined) placed.push(at('auth', directive('auth_request_set', '$kubewire_login', second)))
+  const hasAllowList = requirements.allowed.length > 0
+  const placed = [at('variables', directive('set', '$kubewire_login', hasAllowList ? byAddress : firstMethod))]
+  if (hasAllowList) placed.push(inHttp(renderAuthMethodByAddress(`$${byAddress}`, requirements, firstMethod)))
+  if (secondMethod !== undefined)
+    placed.push(at('auth', directive('auth_request_set', '$kubewire_login', secondMethod)))
   return placed
 }
 
@@ -158,8 +157,11 @@ function renderAuthMethodByAddress(
  */
 function passthroughNames({ servers, gateway, options }: Model): ReadonlyMap<number, ReadonlyMap<string, string>> {
   const byPort = new Map<number, Map<string, string>>()
-  const add = (port: number, name: string, origin: string): void =>
-    void byPort.set(port, (byPort.get(port) ?? new Map()).set(name, origin))
+  const add = (port: number, name: string, origin: string): void => {
+    const origins = byPort.get(port) ?? new Map<string, string>()
+    origins.set(name, origin)
+    byPort.set(port, origins)
+  }
   for (const { host, passthrough, locations } of options.sslPassthrough ? servers : []) {
     // Locations are sorted longest first, so the last is `/`, whose Service gets the connections.
     const root = locations.at(-1)?.route

@@ -23,7 +23,7 @@ const singleValued =
  * one, and restores protected variables after a snippet that sets them.
  */
 export function withSnippetContext(body: readonly ConfigNode[]): readonly ConfigNode[] {
-  const texts = body.flatMap((node) => (node.kind === 'raw' ? [node.text] : []))
+  const texts = body.filter((node) => node.kind === 'raw').map(({ text }) => text)
   if (texts.length === 0) return body
   const names = new Set(texts.flatMap(snippetDirectives).map(({ name }) => name))
   const defined = texts.flatMap(definedVariables)
@@ -44,7 +44,8 @@ export function withSnippetContext(body: readonly ConfigNode[]): readonly Config
  * cookie directives may be repeated, so only their one-argument forms, such as `off`, are dropped.
  */
 function yieldsToSnippet({ name, args }: Directive): boolean {
-  return singleValued.test(name) || (/^proxy_(?:redirect|cookie_path|cookie_domain)$/.test(name) && args.length === 1)
+  const isRepeatable = /^proxy_(?:redirect|cookie_path|cookie_domain)$/.test(name)
+  return isRepeatable ? args.length === 1 : singleValued.test(name)
 }
 
 /**
@@ -76,12 +77,8 @@ function globalText({ settings, global }: Model): string {
 export function overridesHsts(server: Server, { settings, global }: Model): boolean {
   const isHsts = (text: string): boolean => /^strict-transport-security\b/i.test(text)
   const outer = [server.snippet, settings['server-snippet'], settings['http-snippet']].flatMap(snippetDirectives)
-  return (
-    global.responseHeaders.some(([name]) => isHsts(name)) ||
-    // A directive with an option such as `-s 404` applies only to some responses, so it does not count.
-    outer.some(
-      ({ name, args }) =>
-        /^more_(?:set|clear)_headers$/.test(name) && args.some(isHsts) && !args.some((arg) => arg.startsWith('-')),
-    )
-  )
+  if (global.responseHeaders.some(([name]) => isHsts(name))) return true
+  const headerDirectives = outer.filter(({ name }) => /^more_(?:set|clear)_headers$/.test(name))
+  // A directive with an option such as `-s 404` applies only to some responses, so it does not count.
+  return headerDirectives.some(({ args }) => args.some(isHsts) && !args.some((arg) => arg.startsWith('-')))
 }

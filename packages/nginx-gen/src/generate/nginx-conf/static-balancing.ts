@@ -20,6 +20,7 @@ import {
 import type { SslRedirect } from '../../read/annotations/ssl-redirect.ts'
 import type { Backend, CanaryPolicy } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
+import { headerVariable } from './request-headers.ts'
 
 /** The backends of the model, keyed by name. */
 export type Backends = ReadonlyMap<string, Backend>
@@ -83,57 +84,54 @@ export function renderStaticChoices(backends: Backends): readonly ConfigNode[] {
 function renderChoice(main: Backend, backends: Backends): readonly ConfigNode[] {
   const canaryBackend = canaryOf(main.name, backends)
   if (canaryBackend === undefined) return []
-  const { alternative, policy } = canaryBackend
+  const { canary, policy } = canaryBackend
   const id = idOf(main.name)
-  const names: Choice = { id, main: literal(main.name), alternative: literal(alternative) }
+  const names: Choice = { id, main: literal(main.name), canary: literal(canary) }
   const byWeight = renderWeight(policy, names)
-  const unweighted = byWeight === undefined ? names.main : word(`$canary_weight_${id}`)
-  const byCookie = renderSwitch('cookie', cookieVariable(policy.cookie), unweighted, [], names)
-  const undecided = byCookie === undefined ? unweighted : word(`$canary_cookie_${id}`)
-  const header = policy.header === undefined ? undefined : `$http_${policy.header.toLowerCase().replaceAll('-', '_')}`
-  const byHeader = renderSwitch('header', header, undecided, headerKeys(policy), names)
-  const chosen = byHeader === undefined ? undecided : word(`$canary_header_${id}`)
+  const resultOfWeight = byWeight === undefined ? names.main : word(`$canary_weight_${id}`)
+  const byCookie = renderSwitch('cookie', cookieVariable(policy.cookie), resultOfWeight, [], names)
+  const resultOfCookie = byCookie === undefined ? resultOfWeight : word(`$canary_cookie_${id}`)
+  const header = policy.header === undefined ? undefined : headerVariable(policy.header)
+  const byHeader = renderSwitch('header', header, resultOfCookie, headerKeys(policy), names)
+  const resultOfHeader = byHeader === undefined ? resultOfCookie : word(`$canary_header_${id}`)
   const nodes = [byWeight, byCookie, byHeader].filter((node) => node !== undefined)
   // This map has only a default, so its source is irrelevant. It serves to define the variable.
-  return [...nodes, block('map', ['$request_id', `$upstream_${id}`], [directive('default', chosen)])]
+  return [...nodes, block('map', ['$request_id', `$upstream_${id}`], [directive('default', resultOfHeader)])]
 }
 
-/** The two upstreams to choose between (`alternative` is the canary), and the suffix of their variable names. */
+/** The two upstreams to choose between, and the suffix of their variable names. */
 interface Choice {
   readonly id: string
   readonly main: TextArgument
-  readonly alternative: TextArgument
+  readonly canary: TextArgument
 }
 
 /** Renders the random split by canary weight. Returns `undefined` if the weight is 0. */
-function renderWeight(
-  { weight, weightTotal }: CanaryPolicy,
-  { id, main, alternative }: Choice,
-): ConfigNode | undefined {
+function renderWeight({ weight, weightTotal }: CanaryPolicy, { id, main, canary }: Choice): ConfigNode | undefined {
   const share = Math.min(Math.max(weight / weightTotal, 0), 1)
   if (share === 0) return undefined
-  const part = share === 1 ? [] : [directive(`${(share * 100).toFixed(2)}%`, alternative)]
-  const rest = directive('*', share === 1 ? alternative : main)
+  const part = share === 1 ? [] : [directive(`${(share * 100).toFixed(2)}%`, canary)]
+  const rest = directive('*', share === 1 ? canary : main)
   return block('split_clients', ['$request_id', `$canary_weight_${id}`], [...part, rest])
 }
 
 /**
  * Renders a map that chooses the backend by a cookie or header. A value in `keys` selects the canary. If `keys` is
- * empty, `always` selects the canary and `never` the main backend. Any other value gives `undecided`.
+ * empty, `always` selects the canary and `never` the main backend. Any other value gives `fallback`.
  */
 function renderSwitch(
   kind: 'cookie' | 'header',
   source: string | undefined,
-  undecided: TextArgument,
+  fallback: TextArgument,
   keys: readonly string[],
-  { id, main, alternative }: Choice,
+  { id, main, canary }: Choice,
 ): ConfigNode | undefined {
   if (source === undefined) return undefined
   const decisions =
     keys.length > 0
-      ? keys.map((key) => directive(key, alternative))
-      : [directive('always', alternative), directive('never', main)]
-  return block('map', [word(source), `$canary_${kind}_${id}`], [directive('default', undecided), ...decisions])
+      ? keys.map((key) => directive(key, canary))
+      : [directive('always', canary), directive('never', main)]
+  return block('map', [word(source), `$canary_${kind}_${id}`], [directive('default', fallback), ...decisions])
 }
 
 function headerKeys({ headerValue, headerPattern }: CanaryPolicy): readonly string[] {
@@ -154,10 +152,10 @@ function cookieVariable(name: string | undefined): string | undefined {
 function canaryOf(
   name: string,
   backends: Backends,
-): { readonly alternative: string; readonly policy: CanaryPolicy } | undefined {
-  const alternative = backends.get(backends.get(name)?.alternatives[0] ?? '')
-  if (alternative?.canary === undefined || staticEndpoints(alternative).length === 0) return undefined
-  return { alternative: alternative.name, policy: alternative.canary }
+): { readonly canary: string; readonly policy: CanaryPolicy } | undefined {
+  const backend = backends.get(backends.get(name)?.alternatives[0] ?? '')
+  if (backend?.canary === undefined || staticEndpoints(backend).length === 0) return undefined
+  return { canary: backend.name, policy: backend.canary }
 }
 
 function idOf(backend: string): string {

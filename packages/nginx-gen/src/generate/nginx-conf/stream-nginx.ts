@@ -55,14 +55,13 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
   const settings = { ...model.settings, 'max-worker-connections': streamConnectionsOf(model) }
   // Whether workers close open sessions that the current access rules deny. This needs the njs script to record the
   // sessions, and Lua to close them.
-  const isWatched = hasNjs && watchesSessions(options)
+  const closesDeniedSessions = hasNjs && watchesSessions(options)
   const modules = ['ngx_stream_module']
   if (hasNjs) modules.push('ngx_stream_js_module')
-  if (isWatched) modules.push('ndk_http_module', 'ngx_http_lua_module')
-  const moreModules = statementsOf(model.settings['main-snippet']).filter(
-    ({ name, text }) =>
-      name === 'load_module' && text.includes('ngx_stream_') && !modules.some((one) => text.includes(one)),
-  )
+  if (closesDeniedSessions) modules.push('ndk_http_module', 'ngx_http_lua_module')
+  const snippetModules = statementsOf(model.settings['main-snippet'])
+    .filter(({ name, text }) => name === 'load_module' && text.includes('ngx_stream_'))
+    .filter(({ text }) => !modules.some((loaded) => text.includes(loaded)))
   // The `server` and `upstream` blocks of stream snippets run in the HTTP nginx, where the controller can use `nginx
   // -t` to find the Ingress with a broken snippet. Only the snippets' other directives are copied here.
   const defaults = streamSnippetsOf(model)
@@ -70,14 +69,13 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
     .filter(({ name }) => name !== 'server' && name !== 'upstream')
   // Without the script, the hostnames of TLS listeners are keys of `map` blocks, whose hash tables must be large
   // enough.
-  const hostnameCount = (model.gateway?.streams ?? []).flatMap(({ protocol, hosts }) =>
-    protocol === 'TLS' ? hosts : [],
-  ).length
+  const tlsPorts = (model.gateway?.streams ?? []).filter(({ protocol }) => protocol === 'TLS')
+  const hostnameCount = tlsPorts.flatMap(({ hosts }) => hosts).length
   return [
     ...modules.map((name) => directive('load_module', literal(`${paths.modulesDir}/${name}.so`))),
-    ...moreModules.map(({ text }) => raw(text)),
+    ...snippetModules.map(({ text }) => raw(text)),
     ...renderProcess({ ...model, options, settings }, { ...paths, pidFile: `${directory}/nginx.pid` }, ''),
-    renderStatus(directory, isWatched ? luaStreamWatch(paths.luaDir) : []),
+    renderStatus(directory, closesDeniedSessions ? luaStreamWatch(paths.luaDir) : []),
     block(
       'stream',
       [],
@@ -120,10 +118,13 @@ function statementsOf(snippet: string): readonly { readonly name: string; readon
   const nodes = parseConfig(snippet).value.flatMap((node) => {
     if (node.kind === 'raw' || node.position === undefined) return []
     const { line, column } = node.position
-    const start = lines.slice(0, line - 1).reduce((sum, { length }) => sum + length + 1, column - 1)
+    const lineStart = lines.slice(0, line - 1).reduce((offset, text) => offset + text.length + '\n'.length, 0)
+    const start = lineStart + column - 1
     return { name: node.kind === 'comment' ? undefined : node.name, start }
   })
-  return nodes.flatMap(({ name, start }, at) =>
-    name === undefined ? [] : { name, text: snippet.slice(start, nodes[at + 1]?.start).trim() },
-  )
+  // Comments are skipped only now, because they end the statement before them.
+  return nodes.flatMap(({ name, start }, index) => {
+    const end = nodes[index + 1]?.start
+    return name === undefined ? [] : { name, text: snippet.slice(start, end).trim() }
+  })
 }

@@ -34,7 +34,7 @@ interface Share {
 }
 
 /** The exclusive upper bound of the random number that the script draws for each session. */
-const draws = 1e9
+const drawLimit = 1e9
 /** The number of IPv6 addresses that fit into one DNS name (see `withFailoverTargets`). */
 const groupSize = 6
 /**
@@ -57,17 +57,16 @@ export function renderStreamTables(
   const addBackend = (name: string, isUdp: boolean, listed: readonly BackendEndpoint[]): string => {
     if (tables.has(name)) return name
     const endpoints = listed
-      .flatMap(({ address, port }) =>
-        (parseIp(address) ? [address] : resolve(address)).map((one) => ({ address: one, port })),
-      )
-      .filter((one) => whyForbidden({ ...one, use: 'endpoint' }, model.options) === undefined)
+      .flatMap(({ address: host, port }) => {
+        const addresses = parseIp(host) ? [host] : resolve(host)
+        return addresses.map((address) => ({ address, port }))
+      })
+      .filter((endpoint) => whyForbidden({ ...endpoint, use: 'endpoint' }, model.options) === undefined)
     if (endpoints.length === 0) return ''
-    tables.set(
-      name,
-      printRows(
-        isUdp ? endpoints.map(({ address, port }) => joinHostPort(address, port)) : withFailoverTargets(endpoints),
-      ),
-    )
+    const targets = isUdp
+      ? endpoints.map(({ address, port }) => joinHostPort(address, port))
+      : withFailoverTargets(endpoints)
+    tables.set(name, printRows(targets))
     return name
   }
   for (const { protocol, port, endpoints } of model.stream) {
@@ -75,12 +74,13 @@ export function renderStreamTables(
     tables.set(`${protocol.toLowerCase()}-${port}`, printRows(rowsOf('*', [{ weight: 1, backend }])))
   }
   // Cached, because all hostnames of a route share its backends.
-  const nameOf = oncePerObject((one: StreamBackend) =>
-    addBackend(tableName(one), one.protocol === 'UDP', one.endpoints),
+  const backendFile = oncePerObject((backend: StreamBackend) =>
+    addBackend(tableName(backend), backend.protocol === 'UDP', backend.endpoints),
   )
   const shareOf = (route: ObjectRef | undefined, { weight, backend }: StreamTarget): Share => {
-    const name = backend ? nameOf(backend) : ''
-    if (name === '' || route === undefined || !watchesSessions(model.options)) return { weight, backend: name }
+    const name = backend ? backendFile(backend) : ''
+    const recordsOrigin = route !== undefined && watchesSessions(model.options)
+    if (name === '' || !recordsOrigin) return { weight, backend: name }
     const text = printOrigin(route, backend && [backend.service])
     tables.set(hashText(text), text)
     return { weight, backend: name, origin: hashText(text) }
@@ -92,38 +92,43 @@ export function renderStreamTables(
         targets.map((target) => shareOf(route, target)),
       ),
     )
-    const port = `${stream.protocol === 'UDP' ? 'udp' : 'tcp'}-${stream.localPort}`
+    const transport = stream.protocol === 'UDP' ? 'udp' : 'tcp'
+    const portFile = `${transport}-${stream.localPort}`
     const { allowed, denied } = rangesOf(stream, model)
     const ranges = [
       ...rangeRows('allow', allowed.length > 0 ? allowed : ['0.0.0.0/0', '::/0']),
       ...rangeRows('deny', denied),
     ]
-    tables.set(`${port}.ranges`, printRows(ranges))
-    tables.set(port, printRows(rows.sort()))
+    tables.set(`${portFile}.ranges`, printRows(ranges))
+    tables.set(portFile, printRows(rows.sort()))
   }
   // nginx.conf refers to these files directly, so a backend without endpoints needs an empty file.
-  for (const backend of headless) if (nameOf(backend) === '') tables.set(tableName(backend), '')
+  for (const backend of headless) if (backendFile(backend) === '') tables.set(tableName(backend), '')
   return tables
 }
 
 /** Converts valid CIDRs and addresses into sorted rows, and omits ranges that another range covers. */
 function rangeRows(action: 'allow' | 'deny', ranges: readonly string[]): readonly string[] {
   const spans = ranges.map((range) => {
-    const [address = '', length] = range.split('/')
-    const [family, bits] = address.includes(':') ? [6, 128] : [4, 32]
-    const [value, hostMask] = [BigInt(`0x${hexOf(address)}`), (1n << BigInt(bits - Number(length ?? bits))) - 1n]
+    const [address = '', prefixLength] = range.split('/')
+    const family = address.includes(':') ? 6 : 4
+    const bits = family === 6 ? 128 : 32
+    const hostBits = prefixLength === undefined ? 0 : bits - Number(prefixLength)
+    const hostMask = 2n ** BigInt(hostBits) - 1n
+    const value = parseIp(address)?.value ?? 0n
     const keyOf = (end: bigint): string => `${action}${family}-${end.toString(16).padStart(bits / 4, '0')}`
     return { first: keyOf(value & ~hostMask), last: keyOf(value | hostMask) }
   })
   // The end of the last range that was kept. The keys have a fixed width, so they can be compared as text.
   let covered = ''
-  return spans
-    .sort((a, b) => compareText(a.first, b.first) || compareText(b.last, a.last))
-    .flatMap(({ first, last }) => {
-      if (last <= covered) return []
-      covered = last
-      return `${last} ${first}`
-    })
+  spans.sort((a, b) => compareText(a.first, b.first) || compareText(b.last, a.last))
+  const rows: string[] = []
+  for (const { first, last } of spans) {
+    if (last <= covered) continue
+    covered = last
+    rows.push(`${last} ${first}`)
+  }
+  return rows
 }
 
 /**
@@ -133,15 +138,17 @@ function rangeRows(action: 'allow' | 'deny', ranges: readonly string[]): readonl
 function rowsOf(hostname: string, shares: readonly Share[]): string[] {
   const key = hashText(hostname)
   const total = shares.reduce((sum, { weight }) => sum + weight, 0)
-  if (total === 0) return [`${key} ${draws - 1}`]
-  let sum = 0
-  return shares.flatMap(({ weight, backend, origin }) => {
-    sum += weight
-    const last = Math.ceil((sum / total) * draws) - 1
-    const row = `${key} ${String(last).padStart(9, '0')} ${backend}`
-    if (weight === 0) return []
-    return origin === undefined ? row : `${row} ${origin}`
-  })
+  if (total === 0) return [`${key} ${drawLimit - 1}`]
+  const rows: string[] = []
+  let cumulativeWeight = 0
+  for (const { weight, backend, origin } of shares) {
+    if (weight === 0) continue
+    cumulativeWeight += weight
+    const lastDraw = Math.ceil((cumulativeWeight / total) * drawLimit) - 1
+    const row = `${key} ${String(lastDraw).padStart(9, '0')} ${backend}`
+    rows.push(origin === undefined ? row : `${row} ${origin}`)
+  }
+  return rows
 }
 
 /**
@@ -150,21 +157,27 @@ function rowsOf(hostname: string, shares: readonly Share[]): string[] {
  * addresses of a group of endpoints, and the script's DNS server decodes it.
  */
 function withFailoverTargets(endpoints: readonly BackendEndpoint[]): readonly string[] {
-  return [...groupBy(endpoints, ({ port }) => port)].flatMap(([port, all]) => {
-    const groups = Math.ceil(all.length / groupSize)
-    const members = groupBy([...all.entries()], ([at]) => at % groups)
-    return [...members.values()].flatMap((group) => {
-      const labels = group.map(([, { address }]) => hexOf(address))
-      return group.map(([, { address }], at) => {
-        // nginx rotates the addresses of a cached answer, but all sessions that were waiting for an answer get its
-        // first address. To spread those too, each endpoint gets a name that starts with its own address. Above
-        // `maxOwnNames` endpoints, a group shares one name.
-        const first = all.length <= maxOwnNames ? at : 0
-        const name = [...labels.slice(first), ...labels.slice(0, first), 'addresses.invalid'].join('.')
-        return joinHostPort(all.length === 1 ? address : name, port)
-      })
-    })
+  return [...groupBy(endpoints, ({ port }) => port)].flatMap(([port, endpointsOfPort]) => {
+    const addresses = endpointsOfPort.map(({ address }) => address)
+    const hosts = addresses.length === 1 ? addresses : failoverNames(addresses)
+    return hosts.map((host) => joinHostPort(host, port))
   })
+}
+
+/** Distributes the addresses evenly over groups, and returns for each address a DNS name that encodes its group. */
+function failoverNames(addresses: readonly string[]): readonly string[] {
+  const groupCount = Math.ceil(addresses.length / groupSize)
+  const groups = Array.from({ length: groupCount }, (): string[] => [])
+  for (const [index, address] of addresses.entries()) groups[index % groupCount]?.push(hexOf(address))
+  return groups.flatMap((labels) =>
+    labels.map((_, index) => {
+      // nginx rotates the addresses of a cached answer, but all sessions that were waiting for an answer get its first
+      // address. To spread those too, each endpoint gets a name that starts with its own address. Above `maxOwnNames`
+      // endpoints, a group shares one name.
+      const first = addresses.length <= maxOwnNames ? index : 0
+      return [...labels.slice(first), ...labels.slice(0, first), 'addresses.invalid'].join('.')
+    }),
+  )
 }
 
 function hexOf(address: string): string {

@@ -3,7 +3,14 @@
 
 import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
-import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
+import {
+  block,
+  type ConfigNode,
+  directive,
+  interpolated,
+  literal,
+  type TextArgument,
+} from '../../language/syntax/node.ts'
 import { destinationName, renderDestinationResolver } from '../../read/destinations/query-name.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import type { BackendEndpoint } from '../../read/model/backend.ts'
@@ -53,7 +60,7 @@ export function renderNamedTarget(
  * Renders a `proxy_pass` through a variable. `value` is an address, a DNS name, an upstream or a variable that contains
  * one.
  */
-export function renderPass(value: ReturnType<typeof literal>, options: ControllerOptions): readonly ConfigNode[] {
+export function renderPass(value: TextArgument, options: ControllerOptions): readonly ConfigNode[] {
   return [
     ...(options.host?.hasResolver ? [renderDestinationResolver(options)] : []),
     // `set` runs before the SNI name is read, so a value with variables must go directly into `proxy_pass`.
@@ -71,10 +78,13 @@ export function renderChoice(
   targets: readonly StreamTarget[],
   options: ControllerOptions,
   hopOf: (target: StreamTarget) => PassTarget | undefined = () => undefined,
-): { readonly value: ReturnType<typeof literal>; readonly nodes: readonly ConfigNode[] } {
-  const picked = targets.map((one) => ({ ...(hopOf(one) ?? targetOf(one, options)), weight: one.weight }))
-  const shares = picked.map(({ address, weight }) => ({ address, weight }))
-  const upstreams = picked.flatMap(({ upstream }) => upstream ?? [])
+): { readonly value: TextArgument; readonly nodes: readonly ConfigNode[] } {
+  const weighted = targets.map((target) => {
+    const passTarget = hopOf(target) ?? targetOf(target, options)
+    return { ...passTarget, weight: target.weight }
+  })
+  const shares = weighted.map(({ address, weight }) => ({ address, weight }))
+  const upstreams = weighted.flatMap(({ upstream }) => upstream ?? [])
   if (shares[0] === undefined) return { value: literal(noEndpoints), nodes: [closingUpstream] }
   if (shares.length === 1) return { value: literal(shares[0].address), nodes: upstreams }
   const total = shares.reduce((sum, { weight }) => sum + weight, 0)

@@ -13,9 +13,9 @@ import { listenAddresses, listenArgument, renderHeaderTimeout } from './listener
 import { renderErrorLog, renderStreamLogs } from './logs.ts'
 import { renderPassthrough } from './passthrough.ts'
 import type { ConfigPaths } from './paths.ts'
-import type { RenderModel } from './render-model.ts'
+import { type RenderModel, unique } from './render-model.ts'
 import { renderResolver } from './resolver.ts'
-import { unique } from './server.ts'
+
 import { recordsPassthrough, renderPassthroughRecording } from './sessions.ts'
 import { renderScript, renderScriptedPass } from './stream-script.ts'
 import { renderNamedTarget, renderUpstream, type StreamMode } from './stream-target.ts'
@@ -30,7 +30,8 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
     gatewayPorts.flatMap(({ hosts }) => hosts).length + model.servers.filter(({ passthrough }) => passthrough).length
   const hasMaps = options.sslPassthrough || gatewayPorts.some(({ protocol }) => protocol === 'TLS')
   const hasPorts = model.stream.length + gatewayPorts.length > 0 || options.sslPassthrough
-  if (!hasPorts && snippets.length === 0 && !hasLogToTest(model)) return []
+  const isNeeded = hasPorts || snippets.length > 0 || hasLogToTest(model)
+  if (!isNeeded) return []
   const recordsSessions = paths.streamScript !== undefined && recordsPassthrough(model)
   return [
     block(

@@ -38,21 +38,23 @@ export function withTlsPool(
   const scheme = target?.kind === 'word' ? /^(https|grpcs|\$scheme):/.exec(target.text)?.[1] : undefined
   if (pass === undefined || scheme === undefined) return { body, http: [] }
   const prefix = pass.name.replace('pass', 'ssl')
-  const outer = [model.settings['http-snippet'], model.settings['server-snippet'], server.snippet].flatMap(
+  const snippetNodes = [model.settings['http-snippet'], model.settings['server-snippet'], server.snippet].flatMap(
     snippetDirectives,
   )
-  const ofServer = server.proxyTls === undefined ? [] : renderServerProxyTls(server.proxyTls, filePath)
+  const serverDirectives = server.proxyTls === undefined ? [] : renderServerProxyTls(server.proxyTls, filePath)
   // All `proxy_ssl_*` or `grpc_ssl_*` directives that apply. Locations may share a pool only if these are equal.
-  const tlsDirectives = [...outer, ...plainTree([...ofServer, ...body])].filter(({ name }) => name.startsWith(prefix))
+  const tlsDirectives = [...snippetNodes, ...plainTree([...serverDirectives, ...body])].filter(({ name }) =>
+    name.startsWith(prefix),
+  )
   if (tlsDirectives.length === 0) return { body, http: [] }
   // Returns the body with `upstream` as its target, and with those `defaults` that no existing directive sets.
   const passTo = (upstream: string, defaults: readonly Directive[]): readonly ConfigNode[] => [
     ...body.map((node) => (node === pass ? directive(pass.name, `${scheme}://${upstream}`) : node)),
     ...defaults.filter((node) => !tlsDirectives.some(({ name }) => name === node.name)),
   ]
-  const text = JSON.stringify([scheme, tlsDirectives])
+  const tlsSettingsText = JSON.stringify([scheme, tlsDirectives])
   // If the TLS settings contain a variable, they can differ between requests, so connections must not be reused.
-  const hasVariable = text.includes('$')
+  const hasVariable = tlsSettingsText.includes('$')
   const withoutReuse = renderWithoutReuse(model.options, hasVariable)
   // Without Lua, each backend and canary gets a second upstream, `tls~NAME`, which never reuses connections.
   if (!hasLua(model.options)) {
@@ -68,7 +70,7 @@ export function withTlsPool(
     }
   }
   const keepalive = hasVariable ? withoutReuse : renderKeepalive(model)
-  const name = `upstream_balancer_${hashText(text + JSON.stringify(keepalive))}`
+  const name = `upstream_balancer_${hashText(tlsSettingsText + JSON.stringify(keepalive))}`
   return {
     // nginx uses the upstream's name as the default TLS server name. Keep the name that the shared upstream would give.
     body: passTo(name, [directive(`${prefix}_name`, 'upstream_balancer')]),

@@ -6,6 +6,7 @@ import {
   block,
   type ConfigNode,
   directive,
+  interpolated,
   literal,
   regex,
   type TextArgument,
@@ -100,7 +101,8 @@ function renderScheme(trustsForwarded: boolean, usesProxyProtocol: boolean): rea
 function renderHsts({ settings }: Model): readonly ConfigNode[] {
   if (!settings.hsts) return []
   const subdomains = settings['hsts-include-subdomains'] ? '; includeSubDomains' : ''
-  const value = `max-age=${settings['hsts-max-age']}${subdomains}${settings['hsts-preload'] ? '; preload' : ''}`
+  const preload = settings['hsts-preload'] ? '; preload' : ''
+  const value = `max-age=${settings['hsts-max-age']}${subdomains}${preload}`
   return [
     block(
       'map',
@@ -139,7 +141,9 @@ function renderBlocked(source: string, name: string, patterns: readonly string[]
 
 /** Removes duplicate map keys, which nginx rejects. nginx compares keys other than regexes case-insensitively. */
 function withoutDuplicateKeys(keys: readonly string[]): readonly string[] {
-  return [...new Map(keys.map((key) => [key.startsWith('~') ? key : key.toLowerCase(), key] as const)).values()]
+  const distinct = new Map<string, string>()
+  for (const key of keys) distinct.set(key.startsWith('~') ? key : key.toLowerCase(), key)
+  return [...distinct.values()]
 }
 
 /** Escapes a map key with a backslash if nginx would read it as a keyword, such as `default`. */
@@ -148,20 +152,14 @@ export function mapKey(text: string): string {
 }
 
 function map(source: string, name: string, ...entries: readonly (readonly [string, string])[]): ConfigNode {
-  return block(
-    'map',
-    [source, name],
-    // A value with a comma is a list such as `$a, $b`, which must be quoted with its variables still expanded.
-    entries.map(([key, value]) => directive(key, value.includes(',') ? literalOrVariables(value) : argumentOf(value))),
-  )
+  const lines = entries.map(([key, value]) => directive(key, mapValue(value)))
+  return block('map', [source, name], lines)
 }
 
-function argumentOf(value: string): TextArgument {
+function mapValue(value: string): TextArgument {
+  // A list such as `$a, $b` must be quoted, with its variables still expanded.
+  if (value.includes(',')) return interpolated(value)
   return value === '' ? literal('') : word(value)
-}
-
-function literalOrVariables(value: string): TextArgument {
-  return { kind: 'interpolated', text: value }
 }
 
 /**

@@ -79,16 +79,24 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
   const { model } = render
   if (whyNoRouter(model) !== undefined) return undefined
   // `hosts` has one plan for each server, in the same order.
-  const routed = model.servers.filter((_, at) => hosts[at]?.kind === 'routed')
-  const withBlocks = model.servers.filter((_, at) => hosts[at]?.kind !== 'routed')
-  const [asServers, asRoutes] = areRedirectsServers(model) ? [model.wwwRedirects, []] : [[], model.wwwRedirects]
+  const routed = model.servers.filter((_, index) => hosts[index]?.kind === 'routed')
+  const withBlocks = model.servers.filter((_, index) => hosts[index]?.kind !== 'routed')
+  const redirectsNeedBlocks = areRedirectsServers(model)
+  const redirectServers = redirectsNeedBlocks ? model.wwwRedirects : []
+  const redirectRoutes = redirectsNeedBlocks ? [] : model.wwwRedirects
   // A server block with a wildcard or regex name could capture routed hosts. An additional server (`listing`) lists
   // such hosts in its `server_name`, and passes their requests to the router.
-  const names = listedNames([...namesOfHosts(routed, asRoutes), ...otherNames(model)], withBlocks, asServers)
+  const names = listedNames(
+    [...namesOfHosts(routed, redirectRoutes), ...otherNames(model)],
+    withBlocks,
+    redirectServers,
+  )
   // The router is nginx's default server, unless the catch-all host needs a server block.
   const isDefaultServer = routed.some(({ host }) => host === catchAllHost)
-  if (!isDefaultServer && names.length === 0 && !model.gateway?.ports.length) return undefined
-  const blocksRender = { ...render, model: { ...model, servers: withBlocks, wwwRedirects: asServers } }
+  const hasGatewayPorts = Boolean(model.gateway?.ports.length)
+  const needsRouter = isDefaultServer || names.length > 0 || hasGatewayPorts
+  if (!needsRouter) return undefined
+  const blocksRender = { ...render, model: { ...model, servers: withBlocks, wwwRedirects: redirectServers } }
   // A client must not reach a host that requires client certificates over a TLS connection to another host. nginx
   // rejects that (421) only if the connection's SNI name matched some `server_name`, so the router's server must then
   // match every name.
@@ -98,21 +106,28 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
   const treeWith = (classes: readonly SettingsClass[]): ConfigTree => {
     const { gateway } = model
     const shared = gateway ? renderSharedRouter(model) : { head: [], router: luaRoute() }
-    const serverOf = (name: string, more: readonly ConfigNode[]): RenderedServer => {
-      const head = [...routerParts(render, name).head, ...more, ...shared.head]
-      return routerServer({ head, own: [] }, classes, matchesEverySni && name === catchAllHost, shared.router)
+    const serverOf = (name: string, extraNodes: readonly ConfigNode[]): RenderedServer => {
+      const head = [...routerParts(render, name).head, ...extraNodes, ...shared.head]
+      return routerServer(head, classes, matchesEverySni && name === catchAllHost, shared.router)
     }
     const listing = names.length > 0 || !isDefaultServer ? serverOf(listingName, renderNames(names)) : undefined
-    const last = isDefaultServer
+    const defaultServer = isDefaultServer
       ? serverOf(catchAllHost, [])
       : { server: comment('an Ingress has the default server'), http: listing?.http ?? [] }
-    const tree = renderTree(render, { ...last, listing: listing && { server: listing.server, names } }, blocksRender)
-    const more = gateway === undefined ? [] : renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render)
-    return withRouterHttp(withSharedAddress(tree, model, classes), more)
+    const tree = renderTree(
+      render,
+      { ...defaultServer, listing: listing && { server: listing.server, names } },
+      blocksRender,
+    )
+    const gatewayHttp =
+      gateway === undefined ? [] : renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render)
+    return withRouterHttp(withSharedAddress(tree, model, classes), gatewayHttp)
   }
-  const { table, used } = routesOf(routed, asRoutes, routing)
+  const { table, used } = routesOf(routed, redirectRoutes, routing)
   // Adds the built-in classes, so `used` is never empty when there is a router.
-  const builtIn = routerParts(render).own.map(({ settingsClass }) => [settingsClass.name, settingsClass] as const)
+  const builtIn = routerParts(render).builtInPaths.map(
+    ({ settingsClass }) => [settingsClass.name, settingsClass] as const,
+  )
   return { table, used: new Map([...used, ...builtIn]), treeWith }
 }
 
@@ -128,8 +143,8 @@ function withSharedAddress(tree: ConfigTree, model: Model, classes: readonly Set
 }
 
 function renderNames(names: readonly NamePattern[]): readonly ConfigNode[] {
-  return names.map((one) =>
-    directive('server_name', one.match === 'exact' ? literal(one.name) : regex(patternRegex(one))),
+  return names.map((pattern) =>
+    directive('server_name', pattern.match === 'exact' ? literal(pattern.name) : regex(patternRegex(pattern))),
   )
 }
 
@@ -145,22 +160,22 @@ function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Rendere
   const unmatched = hasCatchAllIngress(render.model) ? [] : servers.filter(({ host }) => host === catchAllHost)
   const aliases = servers.flatMap((server) => server.aliases.flatMap(aliasPatterns))
   const overlapsAlias = createNeedsListing(aliases.filter(({ match }) => match !== 'exact'))
-  const solvers = servers.filter((_, at) => hosts[at]?.kind === 'routed')
+  const solvers = servers.filter((_, index) => hosts[index]?.kind === 'routed')
   const blocksRender = {
     ...render,
-    model: { ...render.model, servers: servers.filter((one) => !solvers.includes(one)) },
+    model: { ...render.model, servers: servers.filter((server) => !solvers.includes(server)) },
   }
   const names = [
     ...listedNames(otherNames(render.model).filter(overlapsAlias), servers, render.model.wwwRedirects),
     ...namesOfHosts(solvers, []),
   ]
-  const treeWith = (all: readonly SettingsClass[]): ConfigTree => {
+  const treeWith = (classes: readonly SettingsClass[]): ConfigTree => {
     const listing =
-      names.length > 0 ? { server: renderListingServer(renderNames(names), all, render), names } : undefined
-    const router = { server: comment('only Gateways are routed'), http: all.flatMap(({ http }) => http), listing }
-    return withRouterHttp(withSharedAddress(renderTree(render, router, blocksRender), render.model, all), [
-      ...withSecondTry(renderSharedServers(gateway, all, render), sharedSource(render.model)),
-      ...renderGatewayHttp(gateway, all.filter(isGatewaySettingsClass), render),
+      names.length > 0 ? { server: renderListingServer(renderNames(names), classes, render), names } : undefined
+    const router = { server: comment('only Gateways are routed'), http: classes.flatMap(({ http }) => http), listing }
+    return withRouterHttp(withSharedAddress(renderTree(render, router, blocksRender), render.model, classes), [
+      ...withSecondTry(renderSharedServers(gateway, classes, render), sharedSource(render.model)),
+      ...renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render),
     ])
   }
   return { ...routesOf([...unmatched, ...solvers], [], routing), treeWith }
@@ -171,11 +186,12 @@ function withoutRouter({ render }: Routing): RenderedParts {
   return { treeWith: () => tree, table: {}, used: new Map() }
 }
 
-function planModel({ render: { model }, inspectServer: inspectHost }: Routing): readonly HostPlan[] {
+function planModel({ render: { model }, inspectServer }: Routing): readonly HostPlan[] {
   const noRouterReason = whyNoRouter(model)
   const solvers = new Set(noRouterReason === undefined ? [] : solversOnRouteHosts(model))
   return model.servers.map((server): HostPlan => {
-    const reason = (solvers.has(server) ? undefined : noRouterReason) ?? inspectHost(server).reason
+    const globalReason = solvers.has(server) ? undefined : noRouterReason
+    const reason = globalReason ?? inspectServer(server).reason
     return reason === undefined ? { host: server.host, kind: 'routed' } : { host: server.host, kind: 'static', reason }
   })
 }
@@ -187,26 +203,29 @@ function planModel({ render: { model }, inspectServer: inspectHost }: Routing): 
 function solversOnRouteHosts(model: Model): readonly Server[] {
   if (whyNoGateways(model) !== undefined) return []
   const names = otherNames(model)
-  const isNamed = createOverlapTest(names)
+  const isRouteHost = createOverlapTest(names)
   // A route without hostnames (pattern `unclaimed`) gets the requests for every host that nothing else names.
   const hasHostlessRoute = !hasCatchAllIngress(model) && names.some(({ match }) => match === 'unclaimed')
-  const isCovered = createOverlapTest(blockPatterns(model.servers).filter(({ match }) => match === 'one-label'))
+  const isUnderWildcardHost = createOverlapTest(
+    blockPatterns(model.servers).filter(({ match }) => match === 'one-label'),
+  )
   return model.servers.filter((server) => {
+    if (solverPaths(server) === undefined) return false
     const name = hostPattern(server.host)
-    return solverPaths(server) !== undefined && (hasHostlessRoute || isNamed(name)) && !isCovered(name)
+    const hasRoute = hasHostlessRoute || isRouteHost(name)
+    return hasRoute && !isUnderWildcardHost(name)
   })
 }
 
-function withRouterHttp(tree: ConfigTree, more: readonly ConfigNode[]): ConfigTree {
+function withRouterHttp(tree: ConfigTree, extraNodes: readonly ConfigNode[]): ConfigTree {
   // Each worker compiles a path regex once and caches it, so the cache must be large.
-  return withInHttp(withServingName(withInHttp(tree, more)), [
-    directive('lua_regex_cache_max_entries', 16384),
-    servingName,
-  ])
+  const regexCache = directive('lua_regex_cache_max_entries', 16384)
+  const renamed = withServingName(appendToHttp(tree, extraNodes))
+  return appendToHttp(renamed, [regexCache, servingName])
 }
 
-function withInHttp(tree: ConfigTree, more: readonly ConfigNode[]): ConfigTree {
+function appendToHttp(tree: ConfigTree, extraNodes: readonly ConfigNode[]): ConfigTree {
   return tree.map((node) =>
-    node.kind === 'block' && node.name === 'http' ? block('http', [], [...node.children, ...more]) : node,
+    node.kind === 'block' && node.name === 'http' ? block('http', [], [...node.children, ...extraNodes]) : node,
   )
 }

@@ -25,10 +25,11 @@ export function renderForwardedOrigin(
   source: ClientSource,
   { settings }: Model,
 ): Record<'http' | 'router', readonly ConfigNode[]> {
-  const hasParameter = parameters?.usesForwardedProto === true
-  if (!hasParameter && !settings['use-forwarded-headers']) return { http: [], router: [] }
+  const usesForwardedProto = parameters?.usesForwardedProto === true
+  if (!usesForwardedProto && !settings['use-forwarded-headers']) return { http: [], router: [] }
   const id = String(localPort)
-  const readsProxyPort = !hasParameter && settings['use-proxy-protocol'] && source.usesProxyProtocol
+  const usesGlobalProxyProtocol = settings['use-proxy-protocol'] && source.usesProxyProtocol
+  const readsProxyPort = usesGlobalProxyProtocol && !usesForwardedProto
   const forRedirects = [
     directive('set', '$gateway_forwarded_scheme', `$gateway_scheme_${id}`),
     directive('set', '$gateway_forwarded_port', `$gateway_port_${id}`),
@@ -40,7 +41,7 @@ export function renderForwardedOrigin(
     // address of the Ingresses.
     router: [
       directive('set', '$pass_access_scheme', `$gateway_scheme_${id}`),
-      ...(hasParameter || isAssumedShared ? forRedirects : []),
+      ...(usesForwardedProto || isAssumedShared ? forRedirects : []),
     ],
   }
 }
@@ -55,25 +56,25 @@ const portNumber = '6553[0-5]|655[0-2][0-9]|65[0-4][0-9]{2}|6[0-4][0-9]{3}|[1-5]
  * port 443 then means HTTPS
  */
 function renderMaps(id: string, source: ClientSource, readsProxyPort: boolean): readonly ConfigNode[] {
-  const isTrusted = `$gateway_trusts_${id}`
-  const isPeerTrusted = `$gateway_trusts_peer_${id}`
+  const senderTrust = `$gateway_trusts_${id}`
+  const peerTrust = `$gateway_trusts_peer_${id}`
   const proxyPort = `$gateway_proxy_port_${id}`
   // Each map's key joins several variables with colons, so that one regex can test them together. In a key, `1` means
   // that the sender is trusted.
   const map = (key: string, variable: string, ...entries: readonly ConfigNode[]): ConfigNode =>
     block('map', [interpolated(key), variable], entries)
-  const ofProxyHeader = map(
-    `${isPeerTrusted}:$proxy_protocol_server_port`,
+  const proxyPortMap = map(
+    `${peerTrust}:$proxy_protocol_server_port`,
     proxyPort,
     directive('default', literal('')),
     directive('~^1:', '$proxy_protocol_server_port'),
   )
   return [
-    ...(source.usesProxyProtocol ? [renderPeerTrust(source, isPeerTrusted)] : []),
-    renderSenderTrust(source, isTrusted, isPeerTrusted),
-    ...(readsProxyPort ? [ofProxyHeader] : []),
+    ...(source.usesProxyProtocol ? [renderPeerTrust(source, peerTrust)] : []),
+    renderSenderTrust(source, senderTrust, peerTrust),
+    ...(readsProxyPort ? [proxyPortMap] : []),
     map(
-      `${readsProxyPort ? proxyPort : ''}:${isTrusted}:$http_x_forwarded_proto`,
+      `${readsProxyPort ? proxyPort : ''}:${senderTrust}:$http_x_forwarded_proto`,
       `$gateway_scheme_${id}`,
       directive('default', '$scheme'),
       directive('~^443:', 'https'),
@@ -81,7 +82,7 @@ function renderMaps(id: string, source: ClientSource, readsProxyPort: boolean): 
       directive('~*^[0-9]*:1:https$', 'https'),
     ),
     map(
-      `${isTrusted}:$http_x_forwarded_port:$http_x_forwarded_proto`,
+      `${senderTrust}:$http_x_forwarded_port:$http_x_forwarded_proto`,
       `$gateway_port_${id}`,
       directive('default', readsProxyPort ? proxyPort : literal('')),
       directive(`~^1:(?<forwarded_port>${portNumber}):`, '$forwarded_port'),

@@ -27,19 +27,19 @@ export function actionOf(
   // gRPC clients interpret 503 as UNAVAILABLE.
   if (failure !== undefined) return { status: isGrpc ? 503 : 500 }
   const { redirect, rewrite, cors } = filters
-  const { path, ...target } = redirect ?? rewrite ?? {}
-  const host: readonly HeaderChange[] =
+  const { path, ...redirectTarget } = redirect ?? rewrite ?? {}
+  const hostChange: readonly HeaderChange[] =
     rewrite?.hostname === undefined ? [] : [{ action: 'set', name: 'Host', value: rewrite.hostname }]
   const variableOf = (name: string): string | undefined =>
-    managed.some((one) => one.name.toLowerCase() === name.toLowerCase()) ? managedVariable(name) : undefined
+    managed.some((header) => header.name.toLowerCase() === name.toLowerCase()) ? managedVariable(name) : undefined
   const hasTimeout = (rule.requestTimeoutMs ?? rule.backendTimeoutMs) !== undefined
   const action: ActionEntry = {
-    redirect: redirect && target,
+    redirect: redirect && redirectTarget,
     // False becomes `undefined` here and below, so that the field is omitted from the JSON.
     redirectsLate: redirectsLate(filters, features) || undefined,
     path: path && pathOf(path),
     request: unlessEmpty(
-      [...filters.requestHeaders, ...host].map((change) => ({ ...change, variable: variableOf(change.name) })),
+      [...filters.requestHeaders, ...hostChange].map((change) => ({ ...change, variable: variableOf(change.name) })),
     ),
     response: unlessEmpty(filters.responseHeaders),
     cors: cors && corsOf(cors),
@@ -58,9 +58,8 @@ export function actionOf(
         : undefined,
     isChallenge: isExempt || undefined,
   }
-  return Object.values(action).every((value) => value === undefined)
-    ? undefined
-    : { ...action, isHttp2: backend?.isHttp2 }
+  const isEmpty = Object.values(action).every((value) => value === undefined)
+  return isEmpty ? undefined : { ...action, isHttp2: backend?.isHttp2 }
 }
 
 function authOf(
@@ -72,9 +71,8 @@ function authOf(
   const { requestHeaders: changes = [], rewrite } = before ?? {}
   // A route must not be able to choose the client address that its Gateway's source ranges check. A change to a header
   // that carries this address, and every later change, is therefore applied after the access checks.
-  const addressVariables = [settings['forwarded-for-header'], settings['forwarded-for-proxy-protocol-header']].map(
-    headerVariable,
-  )
+  const addressHeaders = [settings['forwarded-for-header'], settings['forwarded-for-proxy-protocol-header']]
+  const addressVariables = addressHeaders.map(headerVariable)
   const firstUnsafe = changes.findIndex(({ name }) => addressVariables.includes(`$${valueVariable(name, managed)}`))
   return {
     sent: requestHeaders.filter(isUsualAuthHeader).map((name) => [sentVariable(name), valueVariable(name, managed)]),
@@ -102,7 +100,9 @@ export function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
 const longestTimeoutMs = 2 ** 31 - 1000
 
 function secondsOf(ms: number | undefined): number | undefined {
-  return ms === undefined ? undefined : Math.min(ms || longestTimeoutMs, longestTimeoutMs) / 1000
+  if (ms === undefined) return undefined
+  const limitedMs = ms === 0 ? longestTimeoutMs : Math.min(ms, longestTimeoutMs)
+  return limitedMs / 1000
 }
 
 /** Percent-encodes a replacement path and gives it a leading slash. Escapes that it already has are kept. */
@@ -127,15 +127,15 @@ function corsOf({
   const origins = allowOrigins.map((origin) => origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2'))
   // Browsers take `*` literally in a request with credentials, so the response echoes the requested methods or headers
   // instead.
-  const listOr = (list: readonly string[], echoes: string): string | Echo =>
+  const listOrEcho = (list: readonly string[], echoes: string): string | Echo =>
     list.join() === '*' ? { echoes } : list.join(', ')
   return {
     origins: wholeMatch(originsRegex(origins, 'many-labels')),
     response: corsHeaders({
       origin: { echoes: 'origin' },
       credentials: allowCredentials,
-      methods: listOr(allowMethods, 'access-control-request-method'),
-      headers: listOr(allowHeaders, 'access-control-request-headers'),
+      methods: listOrEcho(allowMethods, 'access-control-request-method'),
+      headers: listOrEcho(allowHeaders, 'access-control-request-headers'),
       exposeHeaders: exposeHeaders.filter((name) => name !== '*' || !allowCredentials).join(', '),
       maxAgeSeconds: maxAge,
     }),

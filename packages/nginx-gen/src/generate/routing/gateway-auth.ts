@@ -33,6 +33,7 @@ export function renderAuth(
 ): Omit<RenderedSettings, 'redirects'> {
   const { settings, options } = render.model
   const pool = renderPool('proxy', tls, render)
+  const scheme = tls === undefined ? 'http' : 'https'
   const children = [
     directive('internal'),
     ...(settings['enable-auth-access-log'] ? [] : [directive('access_log', 'off')]),
@@ -59,7 +60,7 @@ export function renderAuth(
       directive(`proxy_${name}_timeout`, `${settings[`proxy-${name}-timeout`]}s`),
     ),
     ...(tls === undefined ? [] : renderBackendTls('proxy', tls, render)),
-    directive('proxy_pass', `http${tls === undefined ? '' : 's'}://${pool.name}$gateway_auth_target`),
+    directive('proxy_pass', `${scheme}://${pool.name}$gateway_auth_target`),
   ]
   const path = `/_gateway-auth-${hashText(JSON.stringify(children))}`
   return {

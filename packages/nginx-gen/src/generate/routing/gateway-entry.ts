@@ -62,7 +62,7 @@ export function partKey(key: string, part: number): string {
 export function partOf(path: string): number {
   let sum = 0
   // A simple string hash. 65,521 is the largest prime below 2¹⁶.
-  for (let at = 0; at < path.length; at++) sum = (sum * 31 + path.charCodeAt(at)) % 65_521
+  for (let i = 0; i < path.length; i++) sum = (sum * 31 + path.charCodeAt(i)) % 65_521
   return 1 + (sum % partCount)
 }
 
@@ -211,24 +211,32 @@ export function printRulesEntry(
   const paths: IndexedPath[] = []
   // A chain holds the matches with the same path. Each regex gets its own chain, because another regex may rank between
   // two equal ones.
-  const chains = groupBy(matches, (match) =>
-    match.pattern === undefined ? (match.exact ?? `prefix ${match.prefix}`) : match,
-  )
+  const chains = groupBy(matches, (match) => {
+    if (match.pattern !== undefined) return match
+    return match.exact ?? `prefix ${match.prefix}`
+  })
   for (const chain of chains.values()) {
     const route = routes.length
     const { exact, prefix, pattern } = chain[0] as StoredMatch
     if (pattern !== undefined) paths.push({ start: '', pattern, route })
-    else paths.push({ match: exact === undefined ? 'prefix' : 'exact', path: exact ?? `${prefix}/`, route })
-    // Each match is already JSON text, so `next` is inserted before its closing brace.
-    for (const [at, { text }] of chain.entries())
-      routes.push(at + 1 < chain.length ? `${text.slice(0, -1)},"next":${route + at + 1}}` : text)
+    else if (exact !== undefined) paths.push({ match: 'exact', path: exact, route })
+    else paths.push({ match: 'prefix', path: `${prefix}/`, route })
+    for (const match of chain) {
+      const isLast = routes.length === route + chain.length - 1
+      routes.push(isLast ? match.text : withJsonField(match.text, 'next', String(routes.length + 1)))
+    }
   }
   const index = { ...indexPaths(paths), routes: [], isBySegment: true, isCaseSensitive: true }
   // `needs` lists the settings classes (shared named locations) that the entry uses. The controller's `classesIn` finds
   // them by searching the text for `"class"` fields.
-  const needs = classes.map((item) => ({ class: item }))
+  const needs = classes.map((className) => ({ class: className }))
   const head = JSON.stringify({ name, needs, parts, ...withoutEmptyPaths(index), routes: undefined })
-  return `${head.slice(0, -1)},"routes":[${routes.join()}]}`
+  return withJsonField(head, 'routes', `[${routes.join()}]`)
+}
+
+/** Appends a field to the JSON text of a non-empty object, without parsing it. */
+function withJsonField(objectJson: string, name: string, valueJson: string): string {
+  return `${objectJson.slice(0, -1)},"${name}":${valueJson}}`
 }
 
 /**
@@ -251,29 +259,31 @@ interface PrintedEntry extends Omit<RulesEntry, 'routes'> {
  */
 export function parseRulesEntry(entryKey: string, table: RouteTable): RulesEntry {
   const parsed = new Map<string, unknown>()
-  const read = <T>(key: string): T => {
+  const readJson = <T>(key: string): T => {
     if (!parsed.has(key)) parsed.set(key, JSON.parse(table[key] ?? ''))
     return parsed.get(key) as T
   }
-  const complete = ({ path, targets: key, ...match }: PrintedEntry['routes'][number]): MatchEntry => {
-    const { source, targets } = read<StoredTargets>(key)
+  const withTargets = ({ path, targets: key, ...match }: PrintedEntry['routes'][number]): MatchEntry => {
+    const { source, targets } = readJson<StoredTargets>(key)
     const withPath = targets.map(({ action, ...target }) => ({
       ...target,
       set: [...target.set, 'location_path', path ?? match.prefix ?? ''],
-      ...(action === undefined ? {} : { action: read<ActionEntry>(action) }),
+      ...(action === undefined ? {} : { action: readJson<ActionEntry>(action) }),
     }))
     return { ...match, source, targets: withPath }
   }
-  const { parts = 0, ...head } = { ...emptyParts, ...read<PrintedEntry>(entryKey) }
-  const [exact, prefix, routes] = [{ ...head.exact }, { ...head.prefix }, head.routes.map(complete)]
+  const { parts = 0, ...head } = { ...emptyParts, ...readJson<PrintedEntry>(entryKey) }
+  const exact = { ...head.exact }
+  const prefix = { ...head.prefix }
+  const routes = head.routes.map(withTargets)
   for (let part = 1; part <= parts; part++) {
-    const item = { ...emptyParts, ...read<PrintedEntry>(partKey(entryKey, part)) }
+    const partEntry = { ...emptyParts, ...readJson<PrintedEntry>(partKey(entryKey, part)) }
     // Each part counts its routes from 0, so its indexes are shifted when the parts are merged.
     const offset = routes.length
-    for (const [path, at] of Object.entries(item.exact)) exact[path] = offset + at
-    for (const [path, at] of Object.entries(item.prefix)) prefix[path] = offset + at
-    for (const match of item.routes)
-      routes.push(complete(match.next === undefined ? match : { ...match, next: offset + match.next }))
+    for (const [path, routeIndex] of Object.entries(partEntry.exact)) exact[path] = offset + routeIndex
+    for (const [path, routeIndex] of Object.entries(partEntry.prefix)) prefix[path] = offset + routeIndex
+    for (const match of partEntry.routes)
+      routes.push(withTargets(match.next === undefined ? match : { ...match, next: offset + match.next }))
   }
   return { ...head, exact, prefix, routes }
 }

@@ -13,7 +13,10 @@ import type { ActionEntry } from './gateway-entry.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** The kinds of header that a server accepts in addition to what the ConfigMap allows. */
-type AcceptedHeaders = readonly [underscores: boolean, longLines: boolean]
+interface AcceptedHeaders {
+  readonly underscores: boolean
+  readonly longLines: boolean
+}
 
 /**
  * Returns the additional kinds of header that a Gateway's own ports accept. A kind is false if the ConfigMap already
@@ -25,11 +28,11 @@ export function acceptedHeaders({ settings }: Model): AcceptedHeaders {
   const snippetUsesHeaders =
     /\$http_|location|_lua|underscores_in|error_page/.test(snippet) ||
     /input_headers|req\.\w+_header/.test([settings['http-snippet'], snippet, settings['location-snippet']].join())
-  return [
-    !settings['enable-underscores-in-headers'] && !snippetUsesHeaders,
+  return {
+    underscores: !settings['enable-underscores-in-headers'] && !snippetUsesHeaders,
     // `4 8k` is the default, so the administrator has not chosen a limit.
-    settings['large-client-header-buffers'] === '4 8k' && !snippet.includes('client_header_buffer'),
-  ]
+    longLines: settings['large-client-header-buffers'] === '4 8k' && !snippet.includes('client_header_buffer'),
+  }
 }
 
 /**
@@ -42,15 +45,16 @@ function acceptedOnSharedAddress(model: Model): AcceptedHeaders {
   const isShared = options.gateway?.serviceType === undefined || (options.gateway.shared?.length ?? 0) > 0
   // A server in the `http-snippet` could listen on this address, and would not get the hook that restores the defaults.
   const canRestoreDefaults = isShared && !/\blisten\b|server_rewrite_by_lua/.test(settings['http-snippet'])
-  const [underscores, longLines] = acceptedHeaders(model)
-  return [
-    canRestoreDefaults && underscores && settings['ignore-invalid-headers'],
-    canRestoreDefaults && longLines && settings['client-header-buffer-size'] === '1k',
-  ]
+  if (!canRestoreDefaults) return { underscores: false, longLines: false }
+  const { underscores, longLines } = acceptedHeaders(model)
+  return {
+    underscores: underscores && settings['ignore-invalid-headers'],
+    longLines: longLines && settings['client-header-buffer-size'] === '1k',
+  }
 }
 
 /** Renders the directives that make a server accept these kinds of header. */
-export function renderAcceptedHeaders([underscores, longLines]: AcceptedHeaders): readonly ConfigNode[] {
+export function renderAcceptedHeaders({ underscores, longLines }: AcceptedHeaders): readonly ConfigNode[] {
   return [
     ...(underscores ? [directive('underscores_in_headers', 'on')] : []),
     ...(longLines ? [directive('large_client_header_buffers', 4, '32k')] : []),
@@ -67,7 +71,7 @@ export function renderSharedRouter(model: Model): {
   const accepted = acceptedOnSharedAddress(model)
   return {
     head: renderAcceptedHeaders(accepted),
-    router: lua('rewrite_by_lua_block', `kubewire.route_shared(${accepted})`),
+    router: lua('rewrite_by_lua_block', `kubewire.route_shared(${accepted.underscores},${accepted.longLines})`),
   }
 }
 
@@ -77,38 +81,42 @@ export function renderSharedRouter(model: Model): {
  * one selected by SNI.
  */
 export function withDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree {
-  const [underscores, longLines] = acceptedOnSharedAddress(model)
+  const { underscores, longLines } = acceptedOnSharedAddress(model)
   const restore = (node: ConfigNode): ConfigNode => {
     if (node.kind !== 'block') return node
     if (node.name === 'http') return { ...node, children: node.children.map(restore) }
-    const serverText = node.children
-      .map((one) => (one.kind === 'raw' ? one.text : 'name' in one ? one.name : ''))
-      .join(' ')
-    if (node.name !== 'server' || !/\bserver_name\b/.test(serverText) || serverText.includes('server_rewrite_by_lua'))
-      return node
+    if (node.name !== 'server') return node
+    const serverText = node.children.map(nameOrSnippetText).join(' ')
+    if (!/\bserver_name\b/.test(serverText) || serverText.includes('server_rewrite_by_lua')) return node
     // A setting is restored only if the server does not configure it itself.
-    const args = [
-      underscores && !/underscores_in|ignore_invalid/.test(serverText),
-      longLines && !/header_buffer/.test(serverText),
-    ]
-    const hook = lua('server_rewrite_by_lua_block', `kubewire.restore_defaults(${args})`)
-    return args.includes(true) ? { ...node, children: [...node.children, hook] } : node
+    const restoresUnderscores = underscores && !/underscores_in|ignore_invalid/.test(serverText)
+    const restoresLongLines = longLines && !/header_buffer/.test(serverText)
+    if (!restoresUnderscores && !restoresLongLines) return node
+    const hook = lua(
+      'server_rewrite_by_lua_block',
+      `kubewire.restore_defaults(${restoresUnderscores},${restoresLongLines})`,
+    )
+    return { ...node, children: [...node.children, hook] }
   }
   return underscores || longLines ? tree.map(restore) : tree
 }
+
+function nameOrSnippetText(node: ConfigNode): string {
+  if (node.kind === 'raw') return node.text
+  return 'name' in node ? node.name : ''
+}
+
+/** Matches a directive that sets or clears a request header, and captures the header's name. */
+const headerDirective = /(?:_set_header|more_(?:set|clear)_input_headers)\s+(?:-r\s+)?["']?([\w-]+)/g
 
 /**
  * Returns the request headers that a settings class (a named location shared by routes) sets or clears, including those
  * in auth subrequests and snippets.
  */
-const namesSetBy = oncePerObject(({ location, server }: SettingsClass) =>
-  Array.from(
-    printConfig([location, ...server]).matchAll(
-      /(?:_set_header|more_(?:set|clear)_input_headers)\s+(?:-r\s+)?["']?([\w-]+)/g,
-    ),
-    ([, name = '']) => name,
-  ),
-)
+const namesSetBy = oncePerObject(({ location, server }: SettingsClass) => {
+  const matches = printConfig([location, ...server]).matchAll(headerDirective)
+  return Array.from(matches, ([, name = '']) => name)
+})
 
 /**
  * Returns JSON for `drop_aliases` in Lua, listing the headers that a client must not send in another spelling, such as

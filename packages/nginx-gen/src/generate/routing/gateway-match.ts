@@ -91,8 +91,8 @@ export function matchEntries(
   const entries = names.flatMap((name) => rulesEntry(rulesKey(socket, listener, name)) ?? [])
   // A host of a rejected Gateway (`closedKey`) must not fall through to catch-all rules. It is served only by rules
   // whose listener or route has a hostname.
-  const isNamed = entries.some(({ name }) => name !== anyHostname || listener !== anyHostname)
-  const isRejectedHost = !isNamed && names.some((name) => hasEntry(closedKey(socket, name)))
+  const hasOnlyCatchAllRules = entries.every(({ name }) => name === anyHostname && listener === anyHostname)
+  const isRejectedHost = hasOnlyCatchAllRules && names.some((name) => hasEntry(closedKey(socket, name)))
   if (isRejectedHost) return undefined
   const { uri } = request
   let isUncertain = entries.some(({ patterns }) => patterns.some(({ pattern }) => cannotEvaluate(pattern, uri)))
@@ -103,21 +103,25 @@ export function matchEntries(
     return compilePattern(pattern, false)?.test(actual) ?? false
   }
   const parameters = new URLSearchParams(request.args)
+  const satisfiesHeader = (condition: ValueEntry): boolean =>
+    isUnknown(condition.name) || isSatisfied(condition, request.headers?.get(condition.name))
+  const satisfiesParameter = (condition: ValueEntry): boolean =>
+    isSatisfied(condition, parameters.get(condition.name) ?? undefined)
   const matches = entries
     .flatMap((entry) => Array.from(candidateRoutes(entry, uri), ({ route }) => route))
-    .filter(
-      ({ suffix = '', method = request.method, headers = [], query = [] }) =>
-        uri.endsWith(suffix) &&
-        method === request.method &&
-        headers.every((one) => isUnknown(one.name) || isSatisfied(one, request.headers?.get(one.name))) &&
-        query.every((one) => isSatisfied(one, parameters.get(one.name) ?? undefined)),
-    )
+    .filter(({ suffix = '', method = request.method, headers = [], query = [] }) => {
+      if (!uri.endsWith(suffix) || method !== request.method) return false
+      return headers.every(satisfiesHeader) && query.every(satisfiesParameter)
+    })
   const [first] = matches
-  // On the shared address (`http` or `https`), a route without hostnames must not serve a host that another namespace
-  // owns. `source[1]` is the route's namespace.
+  // On the shared address, a route without hostnames must not serve a host that another namespace owns.
+  const isSharedAddress = socket.startsWith('http')
   const isHostless = first !== undefined && entries.find(({ routes }) => routes.includes(first))?.name === anyHostname
-  const isForeign =
-    isHostless && socket.startsWith('http') && names.some((name) => hasEntry(foreignKey(first.source[1], name)))
+  let isForeign = false
+  if (isSharedAddress && isHostless) {
+    const [, routeNamespace] = first.source
+    isForeign = names.some((name) => hasEntry(foreignKey(routeNamespace, name)))
+  }
   return {
     listener,
     hostnames: entries.map(({ name }) => name),

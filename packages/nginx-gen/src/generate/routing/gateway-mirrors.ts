@@ -39,7 +39,7 @@ export function renderMirrors(
   ]
   const path = `/_gateway-mirror-${hashText(JSON.stringify(children))}/`
   return {
-    body: Array.from({ length: slots }, (_, at) => directive('mirror', `${path}${at + 1}`)),
+    body: Array.from({ length: slots }, (_, index) => directive('mirror', `${path}${index + 1}`)),
     server: [block('location', [path], children)],
     http: [pool.node],
   }

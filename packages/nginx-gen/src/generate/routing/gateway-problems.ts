@@ -55,7 +55,8 @@ export function gatewayFaults(model: Model): readonly ObjectFault[] {
  */
 export function gatewayProblem(condition: ObjectFault, options?: GatewayOptions): Problem {
   const { object, path = '', message, reason, type } = condition
-  if (options?.assumesCertificates && condition.isMissing && reason === 'InvalidCertificateRef')
+  const lacksCertificate = condition.isMissing && reason === 'InvalidCertificateRef'
+  if (options?.assumesCertificates && lacksCertificate)
     return {
       code: 'NGX_GATEWAY',
       severity: 'warning',
@@ -116,18 +117,21 @@ export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = 
     // its host.
     return routing.inspectServer(server).reason !== undefined
   }
-  const named = new Map<string, IngressHost>()
+  const byName = new Map<string, IngressHost>()
   for (const { host, aliases, locations } of servers.filter(keepsHost)) {
     const refs = locations.flatMap(({ route }) => route.ingress ?? [])
     const ingress = refs[0] ? printRef(refs[0]) : 'an Ingress'
     const solverNamespaces = [...new Set(refs.map(({ namespace = 'default' }) => namespace))]
     // A wildcard or regex alias gets only the hosts that no route names, so it takes nothing from routes.
     const exact = aliases.filter((alias) => aliasPatterns(alias)[0]?.match === 'exact')
-    for (const name of [host, ...exact]) named.set(name, { name, ingress, solverNamespaces })
+    for (const name of [host, ...exact]) byName.set(name, { name, ingress, solverNamespaces })
   }
-  for (const { from: name, to } of wwwRedirects)
-    if (!named.has(name)) named.set(name, { ingress: '', solverNamespaces: [], ...named.get(to), name })
-  return named
+  for (const { from: name, to } of wwwRedirects) {
+    if (byName.has(name)) continue
+    const target = byName.get(to) ?? { ingress: '', solverNamespaces: [] }
+    byName.set(name, { ...target, name })
+  }
+  return byName
 })
 
 /** A lookup in the result of `ingressHosts`. */
@@ -162,8 +166,9 @@ export function withShadowedHost(
     for (const host of servedHostnames(route.hostnames, hostname).toReversed()) {
       const owner = ownerOf(hosts, hasCatchAll && host === anyHostname ? catchAllHost : host)
       // An ACME solver route may answer challenges on the host of an Ingress, so that is not a conflict.
-      if (owner === undefined || route.challenges?.some((one) => one.host === host)) continue
-      const message = `${owner.ingress} serves ${host === anyHostname ? 'all other hosts' : host} on the same address`
+      if (owner === undefined || route.challenges?.some((challenge) => challenge.host === host)) continue
+      const hostText = host === anyHostname ? 'all other hosts' : host
+      const message = `${owner.ingress} serves ${hostText} on the same address`
       conflicts.set(printRef(ref), {
         type: shadowedCondition,
         status: 'True',
@@ -194,10 +199,10 @@ export function withShadowedHosts(
   const tlsListeners = resolution.gateways
     .filter(({ object }) => model.options.gateway && sharesAddress(model.options.gateway, object))
     .flatMap(({ listeners }) => listeners.filter(({ object }) => object.protocol === 'TLS'))
-  const attachments = [
-    ...ports.flatMap(({ localPort, listeners }) => (localPort === undefined ? listeners : [])),
-    ...tlsListeners,
-  ].flatMap((listener) => listener.routes.map(({ ref }) => ({ ref, listener })))
+  const httpListeners = ports.filter(({ localPort }) => localPort === undefined).flatMap(({ listeners }) => listeners)
+  const attachments = [...httpListeners, ...tlsListeners].flatMap((listener) =>
+    listener.routes.map(({ ref }) => ({ ref, listener })),
+  )
   const byRoute = groupBy(attachments, ({ ref }) => printRef(ref))
   const routes = resolution.routes.map((route) =>
     withShadowedHost(
@@ -233,14 +238,14 @@ export function withConflicts(
           path: `spec.rules[${index}]`,
           message,
         } as const
-        const conditions = parent.conditions.map((one) =>
-          one.type === 'ResolvedRefs' ? { type: one.type, ...condition } : one,
+        const conditions = parent.conditions.map((existing) =>
+          existing.type === 'ResolvedRefs' ? { type: existing.type, ...condition } : existing,
         )
         return { ...parent, conditions }
       }
     return parent
   })
-  return parents.every((parent, at) => parent === route.parents[at]) ? route : { ...route, parents }
+  return parents.every((parent, index) => parent === route.parents[index]) ? route : { ...route, parents }
 }
 
 /** Applies `withConflicts` to every route of a resolution. */

@@ -46,7 +46,7 @@ export interface RenderedRoute {
 /** One match of a rendered route. */
 export interface RenderedMatch extends StoredMatch, Contender {
   /** For a GRPCRoute, a copy of the match that accepts only gRPC calls. See grpc-ties.ts. */
-  readonly forCalls?: RenderedMatch | undefined
+  readonly grpcOnlyCopy?: RenderedMatch | undefined
 }
 
 /** The Gateway, port and ConfigMap settings that a route is rendered with. */
@@ -78,79 +78,128 @@ export function commonClasses(
 /** Renders every match of a route, and collects the shared entries and settings classes that the matches need. */
 export function renderRoute(route: RestrictedRoute, context: RulesContext): RenderedRoute {
   // `foreignHosts` are hostnames of other namespaces, which a route without hostnames must not serve.
-  const { ref, rules, foreignHosts = [], hasClientValidation } = route
-  const shared = new Map(foreignHosts.map((name) => [foreignKey(ref.namespace ?? '', name), '{}']))
-  const classes = new Set<SettingsClass>()
-  const keys = new Map<string, string>()
-  // Adds a value to the shared entries and returns its key.
-  const store = (text: string): string => {
-    const key = keys.get(text) ?? sharedKey(text)
-    keys.set(text, key)
-    shared.set(key, text)
-    return key
-  }
-  // Stores the list of headers that nginx sets for a target, and that clients must not send with underscores instead of
-  // hyphens. Cached, because a list may have thousands of headers, and a route has up to 2,048 pairs of a match and a
-  // target.
-  const reserved = new Map<string, string>()
-  const reservedOf = (settingsClass: SettingsClass, { action, key }: StoredAction): string => {
-    const id = `${settingsClass.name} ${key}`
-    if (!reserved.has(id)) reserved.set(id, store(printReserved(settingsClass, context.headers, action)))
-    return reserved.get(id) as string
-  }
+  const { ref, rules, foreignHosts = [] } = route
+  const output = new RouteOutput(context.headers)
+  for (const name of foreignHosts) output.shared.set(foreignKey(ref.namespace ?? '', name), '{}')
   const targetContext = { ...context, features: context.gateway.features }
   const isGuarded = hasAccessRules(route, context.gateway.features)
   const matches = rules.flatMap((rule) => {
     const served = rule.targets.map((target) => serveTarget(targetContext, ref.namespace, rule, target))
     const actions = actionsOf(ref, rule, served, context)
-    for (const { key, text } of actions) if (key !== undefined) shared.set(key, text)
+    for (const { key, text } of actions) if (key !== undefined) output.shared.set(key, text)
     return rule.matches.map((match) => {
-      const conditions = conditionsOf(match)
-      const targets = served.map((target, at) => {
-        const { action, key } = actions[at] as StoredAction
-        const entryFor = (change: Partial<TargetTransport>): RouteEntry & { readonly reserved: string } => {
-          const { route: entry, settingsClass, data } = splitTarget(ref, rule, match, target, action, context, change)
-          classes.add(settingsClass)
-          if (data !== undefined) shared.set(data.key, data.text)
-          // `set` alternates names and values. `location_path` is removed because it is stored with the match, so that
-          // all matches of a rule can share one list of targets.
-          const set = entry.set.toSpliced(
-            entry.set.findIndex((name, i) => i % 2 === 0 && name === 'location_path'),
-            2,
-          )
-          return { ...entry, set, reserved: reservedOf(settingsClass, actions[at] as StoredAction) }
-        }
-        const { backend, weight } = target.target
-        return {
-          ...entryFor({}),
-          ...{ weight, backend: backend && targetBackendName(backend, target.features), action: key },
-          ...(hasClientValidation && { identity: identityHeaders(context.validatesClients, target.features) }),
-          ...(featureOf(target.features, affinity).isOn && { isSticky: true }),
-          // For an h2c (cleartext HTTP/2) backend, WebSocket requests need a second settings class that uses HTTP/1.1,
-          // because nginx can upgrade only HTTP/1.1 connections.
-          ...(backend?.isHttp2 && ref.kind === 'HTTPRoute' && { websocket: entryFor({ isHttp2: false }) }),
-          // gRPC calls are not mirrored, because a mirror would wait for the end of the stream.
-          ...(backend?.isHttp2 && action?.mirrors && { grpc: entryFor({ mirrorSlots: 0 }) }),
-        }
-      })
+      const source = { route, rule, match }
+      const targets = served.map((target, index) =>
+        renderTarget(source, target, actions[index] as StoredAction, context, output),
+      )
       const stored: StoredTargets = { source: [ref.kind, ref.namespace ?? '', ref.name, rule.index], targets }
-      // The value of `$location_path`. It is omitted for a non-empty prefix match, where it equals the prefix.
-      const path = conditions.prefix ? undefined : match.path || '/'
-      const entry = { ...conditions, path, targets: store(JSON.stringify(stored)) }
-      const { exact, prefix, pattern, headers = [] } = conditions
-      // A hostname with many routes is split into parts by path. Regexes stay in the main entry, part 0.
-      const part = pattern === undefined ? partOf(match.path) : 0
-      const rendered = (fields: object, forCalls?: RenderedMatch): RenderedMatch => {
-        const text = JSON.stringify(fields)
-        // Without an object spread, V8 gives all matches the same hidden class.
-        return { match, route: ref, hasAccessRules: isGuarded, text, exact, prefix, pattern, part, forCalls }
-      }
-      if (ref.kind !== 'GRPCRoute') return rendered(entry)
-      // A gRPC match gets a copy that accepts only gRPC calls, which can be ranked before a tied HTTPRoute match.
-      return rendered(entry, rendered({ ...entry, method: 'POST', headers: [...headers, grpcContentType] }))
+      return renderMatch(match, ref, isGuarded, output.store(JSON.stringify(stored)))
     })
   })
-  return { matches, shared, classes }
+  return { matches, shared: output.shared, classes: output.classes }
+}
+
+/** Collects the shared table entries and the settings classes of one route. */
+class RouteOutput {
+  readonly shared = new Map<string, string>()
+  readonly classes = new Set<SettingsClass>()
+  readonly #managedHeaders: readonly RequestHeader[]
+  readonly #keyByText = new Map<string, string>()
+  readonly #reservedHeaderKeys = new Map<string, string>()
+
+  constructor(managedHeaders: readonly RequestHeader[]) {
+    this.#managedHeaders = managedHeaders
+  }
+
+  /** Adds a value to the shared entries and returns its key. */
+  store(text: string): string {
+    const key = this.#keyByText.get(text) ?? sharedKey(text)
+    this.#keyByText.set(text, key)
+    this.shared.set(key, text)
+    return key
+  }
+
+  /**
+   * Stores the list of headers that nginx sets for a target, and that clients must not send with underscores instead of
+   * hyphens. Cached, because a list may have thousands of headers, and a route has up to 2,048 pairs of a match and a
+   * target.
+   */
+  storeReservedHeaders(settingsClass: SettingsClass, { action, key: actionKey }: StoredAction): string {
+    const cacheKey = `${settingsClass.name} ${actionKey}`
+    const key =
+      this.#reservedHeaderKeys.get(cacheKey) ?? this.store(printReserved(settingsClass, this.#managedHeaders, action))
+    this.#reservedHeaderKeys.set(cacheKey, key)
+    return key
+  }
+}
+
+/** One match, with the rule and route that contain it. */
+interface MatchSource {
+  readonly route: RestrictedRoute
+  readonly rule: ResolvedRule
+  readonly match: ResolvedMatch
+}
+
+function renderTarget(
+  { route: { ref, hasClientValidation }, rule, match }: MatchSource,
+  served: ServedTarget,
+  storedAction: StoredAction,
+  context: RulesContext,
+  output: RouteOutput,
+): StoredTargets['targets'][number] {
+  const { action, key: actionKey } = storedAction
+  const { backend, weight } = served.target
+  const entryFor = (change: Partial<TargetTransport>): RouteEntry & { readonly reserved: string } => {
+    const { route: entry, settingsClass, data } = splitTarget(ref, rule, match, served, action, context, change)
+    output.classes.add(settingsClass)
+    if (data !== undefined) output.shared.set(data.key, data.text)
+    return {
+      ...entry,
+      set: withoutLocationPath(entry.set),
+      reserved: output.storeReservedHeaders(settingsClass, storedAction),
+    }
+  }
+  return {
+    ...entryFor({}),
+    weight,
+    backend: backend && targetBackendName(backend, served.features),
+    action: actionKey,
+    ...(hasClientValidation && { identity: identityHeaders(context.validatesClients, served.features) }),
+    ...(featureOf(served.features, affinity).isOn && { isSticky: true }),
+    // For an h2c (cleartext HTTP/2) backend, WebSocket requests need a second settings class that uses HTTP/1.1,
+    // because nginx can upgrade only HTTP/1.1 connections.
+    ...(backend?.isHttp2 && ref.kind === 'HTTPRoute' && { websocket: entryFor({ isHttp2: false }) }),
+    // gRPC calls are not mirrored, because a mirror would wait for the end of the stream.
+    ...(backend?.isHttp2 && action?.mirrors && { grpc: entryFor({ mirrorSlots: 0 }) }),
+  }
+}
+
+/**
+ * Removes `location_path` from a list of alternating variable names and values. It is stored with the match instead, so
+ * that all matches of a rule can share one list of targets.
+ */
+function withoutLocationPath(namesAndValues: readonly string[]): readonly string[] {
+  const position = namesAndValues.findIndex((text, index) => index % 2 === 0 && text === 'location_path')
+  return namesAndValues.toSpliced(position, 2)
+}
+
+function renderMatch(match: ResolvedMatch, route: ObjectRef, isGuarded: boolean, targetsKey: string): RenderedMatch {
+  const conditions = conditionsOf(match)
+  const { exact, prefix, pattern, headers = [] } = conditions
+  // The value of `$location_path`. It is omitted for a non-empty prefix match, where it equals the prefix.
+  const path = prefix ? undefined : match.path || '/'
+  const entry = { ...conditions, path, targets: targetsKey }
+  // A hostname with many routes is split into parts by path. Regexes stay in the main entry, part 0.
+  const part = pattern === undefined ? partOf(match.path) : 0
+  const render = (fields: object, grpcOnlyCopy?: RenderedMatch): RenderedMatch => {
+    const text = JSON.stringify(fields)
+    // Without an object spread, V8 gives all matches the same hidden class.
+    return { match, route, hasAccessRules: isGuarded, text, exact, prefix, pattern, part, grpcOnlyCopy }
+  }
+  if (route.kind !== 'GRPCRoute') return render(entry)
+  // A gRPC match gets a copy that accepts only gRPC calls, which can be ranked before a tied HTTPRoute match.
+  const grpcOnlyCopy = render({ ...entry, method: 'POST', headers: [...headers, grpcContentType] })
+  return render(entry, grpcOnlyCopy)
 }
 
 interface StoredAction {
@@ -166,7 +215,7 @@ function actionsOf(
   served: readonly ServedTarget[],
   context: RulesContext,
 ): readonly StoredAction[] {
-  const all: StoredAction[] = []
+  const actions: StoredAction[] = []
   for (const servedTarget of served) {
     const { target } = servedTarget
     const sameActionIndex = served.findIndex(
@@ -182,9 +231,9 @@ function actionsOf(
       const text = JSON.stringify(action ?? null)
       return { action, text, key: action && sharedKey(text) }
     }
-    all.push(all[sameActionIndex] ?? create())
+    actions.push(actions[sameActionIndex] ?? create())
   }
-  return all
+  return actions
 }
 
 function conditionsOf({
@@ -198,16 +247,21 @@ function conditionsOf({
   const entryOf = ({ type, name, value }: ValueMatch): ValueEntry =>
     type === 'RegularExpression' ? { name, pattern: wholeMatch(value) } : { name, value }
   return {
-    ...(pathType === 'Exact'
-      ? { exact: path }
-      : pathType === 'PathPrefix'
-        ? { prefix: path }
-        : { pattern: wholeMatch(path) }),
+    ...pathCondition(pathType, path),
     suffix: pathSuffix,
     method,
     headers: unlessEmpty(headers.map(entryOf)),
     query: unlessEmpty(queryParams.map(entryOf)),
   }
+}
+
+function pathCondition(
+  pathType: ResolvedMatch['pathType'],
+  path: string,
+): Pick<MatchEntry, 'exact' | 'prefix' | 'pattern'> {
+  if (pathType === 'Exact') return { exact: path }
+  if (pathType === 'PathPrefix') return { prefix: path }
+  return { pattern: wholeMatch(path) }
 }
 
 /** Splits a target into its settings class and its table entry. `change` overrides parts of its transport settings. */
@@ -255,9 +309,10 @@ function routeOf(
   const isRegex = pathType === 'RegularExpression'
   // As on an Ingress, a `rewrite-target` that equals the path has no effect.
   const isRewritten = rewriteTarget !== undefined && rewriteTarget !== (path || '/')
+  const literalPath = isRewritten ? `^${quoteRegex(path)}` : path
   return {
     match: isRegex || isRewritten ? 'regex' : 'prefix',
-    path: isRegex ? wholeMatch(path) : isRewritten ? `^${quoteRegex(path)}` : path,
+    path: isRegex ? wholeMatch(path) : literalPath,
     rulePath: path || '/',
     pathType: pathType === 'Exact' ? 'Exact' : 'Prefix',
     backend: backend === undefined ? '' : targetBackendName(backend, features),

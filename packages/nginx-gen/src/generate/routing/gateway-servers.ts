@@ -38,40 +38,56 @@ export function renderGatewayHttp(
   render: RenderModel,
 ): readonly ConfigNode[] {
   // Only Gateways with their own Service have a `localPort`. The others share the address of the Ingresses.
-  const own = ports.filter(({ localPort }) => localPort !== undefined)
+  const ownPorts = ports.filter(({ localPort }) => localPort !== undefined)
   // The default server's directives, without its listeners and certificate hooks, because each Gateway has its own.
-  const shared = routerParts(render).head.filter(
-    (node) => !('name' in node && /^(listen|ssl_reject_handshake|ssl_\w+_by_lua_block)$/.test(node.name)),
-  )
-  const servers = [
-    ...groupBy(own, ({ clientValidation, parameters = {}, isBehindPassthrough, isAssumedShared }) =>
-      JSON.stringify([
-        clientValidation,
-        parameters.trustedProxies,
-        parameters.usesProxyProtocol,
-        parameters.usesForwardedProto,
-        isBehindPassthrough,
-        isAssumedShared,
-      ]),
-    ).values(),
-  ].flatMap((group) => {
-    const source = gatewaySource(group[0] as GatewayPort, render.model)
-    const origin = renderForwardedOrigin(group[0] as GatewayPort, source, render.model)
-    const router = [...origin.router, luaRoute('route_gateway')]
-    const head = [
-      ...group.flatMap((port) => renderListen(port, render.model)),
-      ...shared,
-      ...renderAcceptedHeaders(acceptedHeaders(render.model)),
-      // Directives inherited from `http` are not repeated, because a server-snippet may set them too.
-      ...(isInherited(source, render.model) ? [] : renderFirstTry(source)),
-      lua(
-        'ssl_certificate_by_lua_block',
-        `kubewire.gateway_certificate(${render.model.settings['ssl-reject-handshake']})`,
-      ),
-      ...renderValidation(group[0]?.clientValidation, shared, router, render),
-    ]
-    return [...origin.http, ...withSecondTry([gatewayServer(head, classes, router, render)], source)]
-  })
+  const common = routerParts(render).head.filter((node) => !isListenerDirective(node))
+  const groups = [...groupBy(ownPorts, serverKeyOf).values()]
+  const servers = groups.flatMap((group) => renderOwnServer(group, common, classes, render))
+  return [...renderGatewayVariables(render), ...renderSharedOrigin(render.model), ...servers]
+}
+
+function isListenerDirective(node: ConfigNode): boolean {
+  return 'name' in node && /^(listen|ssl_reject_handshake|ssl_\w+_by_lua_block)$/.test(node.name)
+}
+
+/** Ports with the same key can share one server. */
+function serverKeyOf({ clientValidation, parameters = {}, isBehindPassthrough, isAssumedShared }: GatewayPort): string {
+  const { trustedProxies, usesProxyProtocol, usesForwardedProto } = parameters
+  return JSON.stringify([
+    clientValidation,
+    trustedProxies,
+    usesProxyProtocol,
+    usesForwardedProto,
+    isBehindPassthrough,
+    isAssumedShared,
+  ])
+}
+
+/** Renders the server for a group of ports with the same `serverKeyOf`, preceded by the maps that it needs. */
+function renderOwnServer(
+  group: readonly GatewayPort[],
+  common: readonly ConfigNode[],
+  classes: readonly SettingsClass[],
+  render: RenderModel,
+): readonly ConfigNode[] {
+  const { model } = render
+  const firstPort = group[0] as GatewayPort
+  const source = gatewaySource(firstPort, model)
+  const origin = renderForwardedOrigin(firstPort, source, model)
+  const router = [...origin.router, luaRoute('route_gateway')]
+  const head = [
+    ...group.flatMap((port) => renderListen(port, model)),
+    ...common,
+    ...renderAcceptedHeaders(acceptedHeaders(model)),
+    // Directives inherited from `http` are not repeated, because a server-snippet may set them too.
+    ...(isInherited(source, model) ? [] : renderFirstTry(source)),
+    lua('ssl_certificate_by_lua_block', `kubewire.gateway_certificate(${model.settings['ssl-reject-handshake']})`),
+    ...renderValidation(firstPort.clientValidation, common, router, render),
+  ]
+  return [...origin.http, ...withSecondTry([gatewayServer(head, classes, router, render)], source)]
+}
+
+function renderGatewayVariables(render: RenderModel): readonly ConfigNode[] {
   // Lua keeps per-request state in these variables, and each map declares one of them.
   const stateNames = ['action', 'prefix', 'port', 'auth_answer', 'forwarded_scheme']
   const variables = [...stateNames, 'target', 'mirror_target', 'auth_target', 'auth_host', 'forwarded_port'].map(
@@ -85,13 +101,14 @@ export function renderGatewayHttp(
   const addresses = render.headers
     .filter(hasClientAddress)
     .map(({ name, value }) => block('map', [literal(''), `$${managedVariable(name)}`], [directive('default', value)]))
-  return [...variables, ...addresses, reader, ...renderSharedOrigin(render.model), ...servers]
+  return [...variables, ...addresses, reader]
 }
 
 /** Reports whether an Ingress without a host uses the default server. */
 export function hasCatchAllIngress({ servers }: Model): boolean {
   const { locations, snippet, clientAuth } = servers.find(({ host }) => host === catchAllHost) ?? defaultServer
-  return (snippet ?? clientAuth) !== undefined || locations.some(({ route }) => route.ingress !== undefined)
+  if (snippet !== undefined || clientAuth !== undefined) return true
+  return locations.some(({ route }) => route.ingress !== undefined)
 }
 
 /**
@@ -143,7 +160,8 @@ function serverNames(ports: readonly GatewayPort[], model: Model): readonly stri
     .filter(({ socket }) => socket === ports[0]?.scheme)
     .flatMap(({ hostname, routes }) => routes.flatMap((route) => servedHostnames(route.hostnames, hostname)))
   const rejectsUnknown = ports[0]?.scheme === 'https' && model.settings['ssl-reject-handshake']
-  if (!hasCatchAllIngress(model) && (!rejectsUnknown || served.includes(anyHostname))) return ['~.']
+  const acceptsEveryName = !rejectsUnknown || served.includes(anyHostname)
+  if (acceptsEveryName && !hasCatchAllIngress(model)) return ['~.']
   return [...new Set(served)]
     .filter((name) => name !== anyHostname)
     .sort()
@@ -157,16 +175,12 @@ function gatewayServer(
   { model: { settings, options } }: RenderModel,
 ): ConfigNode {
   // The ConfigMap's `server-snippet` runs before the router, and reads `$route_host` in place of `$server_name`.
-  const name = settings['server-snippet'] === '' ? [] : [directive('set', '$route_host', '$host')]
+  const setRouteHost = settings['server-snippet'] === '' ? [] : [directive('set', '$route_host', '$host')]
   // ModSecurity is off in the router's location, so that it inspects a request only once, in the route's own named
   // location.
-  return routerServer(
-    { head: [...name, ...head], own: [] },
-    classes,
-    false,
-    ...withoutModsecurity(settings, options),
-    ...router,
-  ).server
+  const routerBody = [...withoutModsecurity(settings, options), ...router]
+  const matchesEverySni = false
+  return routerServer([...setRouteHost, ...head], classes, matchesEverySni, ...routerBody).server
 }
 
 /** Reports whether the realip directives of the `http` block already suit this port. */
@@ -175,14 +189,15 @@ function isInherited(source: ClientSource, model: Model): boolean {
 }
 
 function renderListen(
-  { localPort = 0, scheme, parameters: own, isBehindPassthrough }: GatewayPort,
+  { localPort = 0, scheme, parameters: gatewayParameters, isBehindPassthrough }: GatewayPort,
   model: Model,
 ): readonly ConfigNode[] {
   const { settings, options } = model
-  const tls =
-    scheme === 'https' ? ['ssl', ...(settings['use-http2'] && !hasHttp2Directive(options) ? ['http2'] : [])] : []
+  const http2 = settings['use-http2'] && !hasHttp2Directive(options) ? ['http2'] : []
+  const tls = scheme === 'https' ? ['ssl', ...http2] : []
+  const usesProxyProtocol = gatewayParameters?.usesProxyProtocol ?? settings['use-proxy-protocol']
   const parameters = [
-    ...((own?.usesProxyProtocol ?? settings['use-proxy-protocol']) ? ['proxy_protocol'] : []),
+    ...(usesProxyProtocol ? ['proxy_protocol'] : []),
     ...(settings['reuse-port'] ? ['reuseport'] : []),
     ...backlogOf(options),
     ...tls,

@@ -64,6 +64,8 @@ function listCommonTransports(isHttp2: boolean): readonly TargetTransport[] {
 /** Splits a route's target into its settings class and its entry in the routing table. */
 export type SplitTarget = (route: Route, features: FeatureValues, transport: TargetTransport) => SplitLocation
 
+const maxCachedTransports = 256
+
 /** Creates a `SplitTarget` function that renders each distinct set of settings only once. */
 export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): SplitTarget {
   // The ConfigMap's `hsts` applies only to Ingresses.
@@ -72,7 +74,7 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
   const plain: RenderModel = { ...base, model, rendered: new WeakMap() }
   const headers = base.headers.map(({ name }) => ({ name, value: word(`$${managedVariable(name)}`) }))
   const withVariables: RenderModel = { ...plain, headers, rendered: new WeakMap() }
-  const knownTransports = oncePerObject((_: RenderedSettings) => new Map<string, RenderedSettings>())
+  const transportCacheOf = oncePerObject((_: RenderedSettings) => new Map<string, RenderedSettings>())
   const buffered = oncePerObject((features: FeatureValues) => withHeaderBuffer(features, base))
   return (route, routeFeatures, transport) => {
     const features = buffered(routeFeatures)
@@ -85,10 +87,10 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
     }
     const common = locationSettings(location, defaultServer, transport.hasAction ? withVariables : plain)
     const key = JSON.stringify(transport)
-    const byTransport = knownTransports(common)
+    const byTransport = transportCacheOf(common)
     const settings = byTransport.get(key) ?? withTransport(common, transport, routeFeatures, base)
     // Bounds the cache, which can outlive many versions of the routes.
-    if (byTransport.size >= 256) byTransport.clear()
+    if (byTransport.size >= maxCachedTransports) byTransport.clear()
     byTransport.set(key, settings)
     return splitLocation(location, settings, defaultServer, plain, splitOnce)
   }
@@ -99,13 +101,11 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
  * with `gateway_`.
  */
 export function isGatewaySettingsClass({ http }: SettingsClass): boolean {
-  return http.some(
-    (node) =>
-      node.kind === 'block' &&
-      node.name === 'upstream' &&
-      node.args[0]?.kind === 'word' &&
-      node.args[0].text.startsWith('gateway_'),
-  )
+  return http.some((node) => {
+    if (node.kind !== 'block' || node.name !== 'upstream') return false
+    const [name] = node.args
+    return name?.kind === 'word' && name.text.startsWith('gateway_')
+  })
 }
 
 /** Sets the backend protocol to `GRPC`, because nginx's gRPC module is the one that speaks HTTP/2 to a backend. */
@@ -193,7 +193,8 @@ function renderPass(
   if (tls !== undefined) body.push(...renderBackendTls(module, tls, render))
 
   const pool = renderPool(module, tls, render)
-  const scheme = `${isHttp2 ? 'grpc' : 'http'}${tls === undefined ? '' : 's'}`
+  const protocol = isHttp2 ? 'grpc' : 'http'
+  const scheme = tls === undefined ? protocol : `${protocol}s`
   // `grpc_pass` does not accept a URI.
   const uri = hasAction && !isHttp2 ? '$gateway_target' : ''
   body.push(directive(`${module}_pass`, `${scheme}://${pool.name}${uri}`))
@@ -235,16 +236,19 @@ function hasDefaultBuffers(features: FeatureValues, { model }: RenderModel): boo
  * `satisfy any`, where a Lua access handler would admit every client, and if a snippet controls access.
  */
 function renderHooks(features: FeatureValues, settings: Settings): readonly (Directive | LuaBlock)[] {
-  const ofResponse = [
+  const responseHooks = [
     lua('header_filter_by_lua_block', 'kubewire.gateway.change_response()'),
     lua('body_filter_by_lua_block', 'return kubewire.gateway.watch_body()'),
   ]
   if (featureOf(features, sourceRanges).satisfy === 'any' || snippetControlsAccess(settings))
-    return [lua('rewrite_by_lua_block', 'kubewire.gateway.begin()\nkubewire.gateway.change_request()'), ...ofResponse]
+    return [
+      lua('rewrite_by_lua_block', 'kubewire.gateway.begin()\nkubewire.gateway.change_request()'),
+      ...responseHooks,
+    ]
   return [
     lua('rewrite_by_lua_block', 'kubewire.gateway.begin()'),
     directive('satisfy', 'all'),
     lua('access_by_lua_block', 'kubewire.gateway.change_request()'),
-    ...ofResponse,
+    ...responseHooks,
   ]
 }

@@ -42,7 +42,7 @@ export function whyNoGateways({ options, settings }: Model): string | undefined 
   if (!hasLua(options)) return 'routes need the Lua module, which --dynamic=false turns off'
   for (const key of snippetKeys) {
     const name = inheritedNames(settings, key).find(
-      (one) => replacedHooks.test(one) || unsupportedDirectives[key]?.test(one),
+      (directiveName) => replacedHooks.test(directiveName) || unsupportedDirectives[key]?.test(directiveName),
     )
     if (name !== undefined) return `the ${key} of the ConfigMap uses ${name}, which cannot be applied to routes`
   }
@@ -78,6 +78,7 @@ export function snippetSettings(settings: Settings): readonly string[] {
 
 /** Reports whether a snippet sets one of the buffer sizes that nginx validates against each other. */
 export function setsBuffers(snippet: string): boolean {
+  // `bu` is the start of `buffer_size`, `buffers` and `busy_buffers_size`.
   return /(?:proxy|grpc)_(?:bu(?!ffering)|temp_file|max_temp)/.test(snippet)
 }
 
@@ -87,6 +88,7 @@ export function setsBuffers(snippet: string): boolean {
  */
 export function explicitlyDeniedRanges(snippets: readonly string[]): readonly string[] | undefined {
   const denied = snippets.flatMap(snippetDirectives).flatMap(({ name, args }) => (name === 'deny' ? args : []))
-  const named = denied.filter((range) => !['all', '0.0.0.0/0', '::/0'].includes(range))
-  return named.length < denied.length ? named : undefined
+  const explicit = denied.filter((range) => !['all', '0.0.0.0/0', '::/0'].includes(range))
+  const deniesAll = explicit.length < denied.length
+  return deniesAll ? explicit : undefined
 }

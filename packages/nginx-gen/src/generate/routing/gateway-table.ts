@@ -43,14 +43,16 @@ export function renderGatewayTable(
   split: SplitTarget,
 ): GatewayTable {
   const entries = new Map<string, string>()
-  const classes = new Map(commonClasses(gateway, split, settings).map((one) => [one.name, one]))
+  const classes = new Map(
+    commonClasses(gateway, split, settings).map((settingsClass) => [settingsClass.name, settingsClass]),
+  )
   for (const port of gateway.ports) {
     const { clientPairFile, policy } = port
     const validatesClients = port.clientValidation !== undefined
-    const rendered = oncePerObject((route: ResolvedRoute) => {
+    const renderOnce = oncePerObject((route: ResolvedRoute) => {
       const result = renderRoute(route, { gateway, clientPairFile, validatesClients, policy, settings, headers, split })
       for (const [key, text] of result.shared) entries.set(key, text)
-      for (const one of result.classes) classes.set(one.name, one)
+      for (const settingsClass of result.classes) classes.set(settingsClass.name, settingsClass)
       return result
     })
     for (const listener of port.listeners) {
@@ -60,7 +62,7 @@ export function renderGatewayTable(
         JSON.stringify({ name: listener.hostname, port: listener.object.port }),
       )
       for (const [key, routes] of routesByKey(listener, socket))
-        for (const one of splitEntry(key, routes.map(rendered))) entries.set(one.key, entryOf(one))
+        for (const source of splitEntry(key, routes.map(renderOnce))) entries.set(source.key, entryOf(source))
     }
   }
   // Passthrough hostnames get a listener entry on the HTTPS port too. `ownPorts` is absent on the shared address.
@@ -110,7 +112,8 @@ export function closedListeners({ resolution }: ListenerSource): readonly Resolv
     .flatMap(({ listeners }) => listeners)
     .flatMap((listener) => {
       const { fault: error, heldSocket: socket } = listener
-      return error !== undefined && (socket === 'http' || socket === 'https') ? { ...listener, socket } : []
+      const isShared = socket === 'http' || socket === 'https'
+      return error !== undefined && isShared ? { ...listener, socket } : []
     })
 }
 
@@ -169,7 +172,7 @@ export function splitEntry<R extends RouteMatches>(key: string, routes: readonly
   // Adds each route once to every part in which it has a match.
   for (const route of routes)
     for (const { part } of route.matches) if (parts[part]?.at(-1) !== route) parts[part]?.push(route)
-  return parts.map((some, part) => ({ key: partKey(key, part), routes: some, classes, part }))
+  return parts.map((routesOfPart, part) => ({ key: partKey(key, part), routes: routesOfPart, classes, part }))
 }
 
 /** Serializes one entry. Its routes must be in order of precedence. */

@@ -38,12 +38,13 @@ export const grpcContentType = { name: 'content-type', pattern: '(?i)^applicatio
  */
 export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: GatewayModel['features']): boolean {
   const hasProtectingFilter = ({ index }: ResolvedRule): boolean => {
-    const written = object.spec?.rules?.[index] ?? {}
-    return [written, ...(written.backendRefs ?? [])].some(({ filters }) => filters?.some(mayProtect))
+    const ruleSpec = object.spec?.rules?.[index] ?? {}
+    return [ruleSpec, ...(ruleSpec.backendRefs ?? [])].some(({ filters }) => filters?.some(mayProtect))
   }
   return rules.some((rule) =>
     rule.targets.some(({ filters, failure }) => {
-      if (filters.externalAuth !== undefined || (failure !== undefined && hasProtectingFilter(rule))) return true
+      if (filters.externalAuth !== undefined) return true
+      if (failure !== undefined && hasProtectingFilter(rule)) return true
       return isGiven(features[extensionKey(ref.namespace, filters.extensions)] ?? {}, ...accessAnnotations)
     }),
   )
@@ -51,21 +52,21 @@ export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: 
 
 /**
  * Takes the matches of one hostname in order of precedence. For each GRPCRoute match that wins its ties, inserts
- * `forCalls`, a copy of it that matches only gRPC calls, before the tied HTTPRoute matches.
+ * `grpcOnlyCopy`, a copy of it that matches only gRPC calls, before the tied HTTPRoute matches.
  */
-export function withCallsFirst<T extends Contender & { readonly forCalls?: T | undefined }>(
+export function withCallsFirst<T extends Contender & { readonly grpcOnlyCopy?: T | undefined }>(
   sorted: readonly T[],
 ): readonly T[] {
-  if (sorted.every(({ forCalls }) => forCalls === undefined)) return sorted
+  if (sorted.every(({ grpcOnlyCopy }) => grpcOnlyCopy === undefined)) return sorted
   const byPath = httpMatchesByPath(sorted)
   // Groups the winning gRPC matches by the first HTTPRoute match that they tie with. All others get the key
   // `undefined`.
   const moved = groupBy(sorted, (contender) => {
-    const tiedMatches = contender.forCalls === undefined ? [] : tiedHttpMatches(contender.match, byPath)
+    const tiedMatches = contender.grpcOnlyCopy === undefined ? [] : tiedHttpMatches(contender.match, byPath)
     return tiedMatches.every((httpMatch) => yieldsTo(httpMatch, contender.route)) ? tiedMatches[0] : undefined
   })
   return sorted.flatMap((contender) => [
-    ...(moved.get(contender) ?? []).flatMap(({ forCalls }) => forCalls ?? []),
+    ...(moved.get(contender) ?? []).flatMap(({ grpcOnlyCopy }) => grpcOnlyCopy ?? []),
     contender,
   ])
 }
@@ -92,7 +93,7 @@ export function withLostTies(route: ResolvedRoute, listeners: readonly Contested
       .flatMap((listener) => lostTies(route, listener))
     return lost === undefined ? parent : { ...parent, conditions: [...parent.conditions, lost] }
   })
-  return parents.every((parent, at) => parent === route.parents[at]) ? route : { ...route, parents }
+  return parents.every((parent, index) => parent === route.parents[index]) ? route : { ...route, parents }
 }
 
 /** Applies `withLostTies` to every GRPCRoute of a resolution. */
@@ -130,13 +131,13 @@ function lostTies({ ref, hostnames, rules }: ResolvedRoute, listener: ContestedL
           .flatMap((match) => tiedHttpMatches(match, byPath))
           .find((httpMatch) => !yieldsTo(httpMatch, ref))
         if (winner === undefined) return []
-        const why = winner.route.namespace === ref.namespace ? 'has access rules' : 'is in another namespace'
+        const explanation = winner.route.namespace === ref.namespace ? 'has access rules' : 'is in another namespace'
         return {
           type: lostTieCondition,
           status: 'True',
           reason: 'MatchConflict',
           path: `spec.rules[${index}]`,
-          message: `${printRef(winner.route)} gets the calls for ${name}: it has a match of the same precedence, and ${why}`,
+          message: `${printRef(winner.route)} gets the calls for ${name}: it has a match of the same precedence, and ${explanation}`,
         } as const
       })
     })
@@ -148,8 +149,8 @@ function yieldsTo(httpMatch: Contender, { namespace }: ObjectRef): boolean {
 }
 
 function httpMatchesByPath<T extends Contender>(all: readonly T[]): ReadonlyMap<string, readonly T[]> {
-  const ofHttp = all.filter(({ route }) => route.kind === 'HTTPRoute')
-  return groupBy(ofHttp, ({ match }) => match.path)
+  const httpMatches = all.filter(({ route }) => route.kind === 'HTTPRoute')
+  return groupBy(httpMatches, ({ match }) => match.path)
 }
 
 /**
@@ -160,18 +161,20 @@ function tiedHttpMatches<T extends Contender>(
   grpc: ResolvedMatch,
   byPath: ReadonlyMap<string, readonly T[]>,
 ): readonly T[] {
-  const tied = (byPath.get(grpc.path) ?? []).filter(
-    ({ match }) => compareMatches(match, grpc) === 0 && (match.method ?? 'POST') === 'POST' && !excludes(match, grpc),
-  )
+  const tied = (byPath.get(grpc.path) ?? []).filter(({ match }) => {
+    const acceptsPost = (match.method ?? 'POST') === 'POST'
+    const acceptsCall = acceptsPost && !haveConflictingHeaders(match, grpc)
+    return acceptsCall && compareMatches(match, grpc) === 0
+  })
   const byHeaders = groupBy(tied, ({ match }) => JSON.stringify(match.headers))
   return [...byHeaders.values()].flatMap(([first]) => first ?? [])
 }
 
 /** Reports whether two matches require different values for the same header. */
-function excludes(a: ResolvedMatch, b: ResolvedMatch): boolean {
+function haveConflictingHeaders(a: ResolvedMatch, b: ResolvedMatch): boolean {
   const exactOf = ({ headers }: ResolvedMatch): ResolvedMatch['headers'] =>
     headers.filter(({ type }) => type !== 'RegularExpression')
-  return exactOf(a).some((contender) =>
-    exactOf(b).some(({ name, value }) => name === contender.name && value !== contender.value),
+  return exactOf(a).some((header) =>
+    exactOf(b).some(({ name, value }) => name === header.name && value !== header.value),
   )
 }

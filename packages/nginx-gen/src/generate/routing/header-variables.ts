@@ -22,8 +22,8 @@ export function hasClientAddress({ name }: RequestHeader): boolean {
  * that nginx sends and not the client's.
  */
 export function valueVariable(header: string, managed: readonly RequestHeader[]): string {
-  const own = managed.find(({ name }) => name.toLowerCase() === header.toLowerCase().replaceAll('_', '-'))
-  return own === undefined ? headerVariable(header).slice(1) : managedVariable(own.name)
+  const managedHeader = managed.find(({ name }) => name.toLowerCase() === header.toLowerCase().replaceAll('_', '-'))
+  return managedHeader === undefined ? headerVariable(header).slice(1) : managedVariable(managedHeader.name)
 }
 
 /**

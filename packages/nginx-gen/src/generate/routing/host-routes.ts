@@ -33,13 +33,13 @@ export function hostRoutes(
   render: RenderModel,
   splitOnce: SplitOnce,
 ): RoutedHost {
-  const locations = server.locations.map((location, at) => {
-    return splitLocation(location, settings[at] as RenderedSettings, server, render, splitOnce)
+  const locations = server.locations.map((location, index) => {
+    return splitLocation(location, settings[index] as RenderedSettings, server, render, splitOnce)
   })
-  const { routes, numbers: routeIndexes } = withoutDuplicateRoutes(locations)
-  const paths = server.locations.map((location, at): IndexedPath => {
+  const { routes, routeIndexes } = withoutDuplicateRoutes(locations)
+  const paths = server.locations.map((location, index): IndexedPath => {
     const { match, path } = location.route
-    const route = routeIndexes[at] ?? 0
+    const route = routeIndexes[index] ?? 0
     return match === 'regex' ? patternOf(location, route) : { match, path, route }
   })
   // Set only if the host has nothing but ACME challenge paths. Gateway API routes may then serve its other paths.
@@ -83,7 +83,7 @@ export function withBuiltInPaths(
   return {
     ...entry,
     odd: added
-      .map(({ path }, at) => [path, entry.routes.length + at] as const)
+      .map(({ path }, index) => [path, entry.routes.length + index] as const)
       .sort(([a], [b]) => byteLength(b) - byteLength(a)),
     routes: [...entry.routes, ...added.map(({ route }) => route)],
   }
@@ -93,7 +93,7 @@ export function withBuiltInPaths(
 function redirectsOf(locations: readonly SplitLocation[]): HostRoutes['redirects'] {
   const byPath = new Map<string, HostRedirect>()
   for (const { settings } of locations) {
-    for (const one of settings.redirects) if (!byPath.has(one.path)) byPath.set(one.path, one)
+    for (const redirect of settings.redirects) if (!byPath.has(redirect.path)) byPath.set(redirect.path, redirect)
   }
   return [...byPath.values()].map(({ path, status, target }) => ({ path, status, target: parseTemplate(target.text) }))
 }
@@ -103,17 +103,19 @@ function redirectsOf(locations: readonly SplitLocation[]): HostRoutes['redirects
 // `slash`, the redirect that adds a missing slash.
 function withoutDuplicateRoutes(locations: readonly SplitLocation[]): {
   readonly routes: readonly RouteEntry[]
-  readonly numbers: readonly number[]
+  readonly routeIndexes: readonly number[]
 } {
-  const all = locations.map(({ route }) => route)
-  if (all.length === 1) return { routes: all, numbers: [0] }
-  const known = new Map<string, number>()
+  const allRoutes = locations.map(({ route }) => route)
+  if (allRoutes.length === 1) return { routes: allRoutes, routeIndexes: [0] }
+  const indexByText = new Map<string, number>()
   const routes: RouteEntry[] = []
-  const routeIndexes = all.map((route) => {
+  const routeIndexes = allRoutes.map((route) => {
     const text = JSON.stringify(route)
-    const routeIndex = known.get(text) ?? routes.push(route) - 1
-    known.set(text, routeIndex)
-    return routeIndex
+    const existing = indexByText.get(text)
+    if (existing !== undefined) return existing
+    indexByText.set(text, routes.length)
+    routes.push(route)
+    return routes.length - 1
   })
-  return { routes, numbers: routeIndexes }
+  return { routes, routeIndexes }
 }

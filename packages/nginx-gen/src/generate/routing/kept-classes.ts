@@ -31,12 +31,12 @@ const maxUnused = 64
 /** Creates a `ClassKeeper` with an empty cache. */
 export function createClassKeeper(): ClassKeeper {
   // Each class is stored with the `http` maps that existed when it was last used.
-  const remembered = new Map<string, { readonly one: SettingsClass; readonly maps: readonly ConfigNode[] }>()
+  const remembered = new Map<string, { readonly settingsClass: SettingsClass; readonly maps: readonly ConfigNode[] }>()
   return (used, running, { model, paths }) => {
     const maps = renderVariables(model)
-    const all = new Set(running.all)
-    for (const one of used.values()) remembered.set(one.name, { one, maps })
-    for (const name of remembered.keys()) if (!used.has(name) && !all.has(name)) remembered.delete(name)
+    const runningNames = new Set(running.all)
+    for (const settingsClass of used.values()) remembered.set(settingsClass.name, { settingsClass, maps })
+    for (const name of remembered.keys()) if (!used.has(name) && !runningNames.has(name)) remembered.delete(name)
 
     const defined = new Set(maps.map(variableOf))
     const entered = new Set(running.entered)
@@ -44,13 +44,16 @@ export function createClassKeeper(): ClassKeeper {
     return running.all.flatMap((name) => {
       const old = remembered.get(name)
       if (old === undefined || used.has(name)) return []
-      const text = JSON.stringify(old.one)
+      const text = JSON.stringify(old.settingsClass)
       // A ConfigMap change may have removed a map that the class reads, such as the one for `$hsts`.
       const removedMaps = old.maps.filter((map) => !defined.has(variableOf(map)) && text.includes(variableOf(map)))
       // A class that the running routes still use is always kept, together with any such map.
-      if (entered.has(name)) return [{ ...old.one, http: [...old.one.http, ...removedMaps] }]
+      if (entered.has(name)) return [{ ...old.settingsClass, http: [...old.settingsClass.http, ...removedMaps] }]
       // An unused class that refers to a file is dropped, because unused files are deleted after the reload.
-      return removedMaps.length === 0 && !text.includes(paths.filesDir) && remaining-- > 0 ? [old.one] : []
+      if (removedMaps.length > 0 || text.includes(paths.filesDir)) return []
+      if (remaining === 0) return []
+      remaining--
+      return [old.settingsClass]
     })
   }
 }

@@ -84,11 +84,10 @@ export function listedNames(
   const isIngressHost = createOverlapTest(
     namesOfHosts(blocks, redirectBlocks).filter(({ match }) => match === 'exact' || match === 'one-label'),
   )
-  const listed = names.filter(
-    (one) => needsListing(one) && !(one.isRoute && one.match === 'exact' && isIngressHost(one)),
-  )
+  const isTakenByIngress = (name: TableName): boolean => name.match === 'exact' && isIngressHost(name)
+  const listed = names.filter(needsListing).filter((name: TableName) => !name.isRoute || !isTakenByIngress(name))
   const byKey = new Map(listed.map(({ match, name }) => [`${name} ${match}`, { match, name }]))
-  return [...byKey].sort(([a], [b]) => compareText(a, b)).map(([, one]) => one)
+  return [...byKey].sort(([a], [b]) => compareText(a, b)).map(([, pattern]) => pattern)
 }
 
 /**
@@ -104,7 +103,8 @@ export function namesUnderAliases(model: Model): readonly string[] {
   const wildcardAliasSet = new Set(wildcardAliases)
   return [...namesOfHosts(model.servers, model.wwwRedirects), ...otherNames(model)].flatMap(
     ({ match, name, isRoute }: TableName) => {
-      if (match === 'exact') return wildcardAliasSet.has(name.replace(/^[^.]+/, '*')) ? name : []
+      const parentWildcard = name.replace(/^[^.]+/, '*')
+      if (match === 'exact') return wildcardAliasSet.has(parentWildcard) ? [name] : []
       return isRoute ? wildcardAliases.filter((wildcardAlias) => coversHostname(name, wildcardAlias)) : []
     },
   )

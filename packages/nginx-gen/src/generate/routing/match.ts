@@ -76,7 +76,7 @@ export function variablesOf(
   // For a wildcard host, `$subdomain` is the label that `*` matched.
   if (entry.name === `*${request.host.slice(label.length)}`) set['subdomain'] = label
   // `route.set` is a flat list of alternating names and values.
-  for (let at = 0; at < route.set.length; at += 2) set[route.set[at] ?? ''] = route.set[at + 1] ?? ''
+  for (let i = 0; i < route.set.length; i += 2) set[route.set[i] ?? ''] = route.set[i + 1] ?? ''
   if (route.data !== undefined) set['route_data'] = route.data
   const groups = route.pattern === undefined ? null : compilePattern(route.pattern, false)?.exec(request.uri)
   const variable = (name: string): string => set[name] ?? request.variable(name)
@@ -85,7 +85,8 @@ export function variablesOf(
   }
   // These two variables make the settings class answer at once, with 413 or with a redirect that adds the slash.
   if (route.maxBody !== undefined && (request.bodyBytes ?? 0) > route.maxBody) set['route_too_large'] = '1'
-  if (lacksSlash) set['route_slash'] = `${route.slash}${request.args === '' ? '' : `?${request.args}`}`
+  const query = request.args === '' ? '' : `?${request.args}`
+  if (lacksSlash) set['route_slash'] = `${route.slash}${query}`
   return set
 }
 

@@ -42,11 +42,11 @@ export function indexPaths(paths: readonly IndexedPath[]): Paths {
   const byMatch = { exact: new Map<string, number>(), prefix: new Map<string, number>() }
   const patterns: PathPattern[] = []
   let longest = 0
-  for (const one of paths) {
-    if ('pattern' in one) patterns.push(one)
+  for (const indexed of paths) {
+    if ('pattern' in indexed) patterns.push(indexed)
     else {
-      byMatch[one.match].set(one.path, one.route)
-      if (one.match === 'prefix') longest = Math.max(longest, byteLength(one.path))
+      byMatch[indexed.match].set(indexed.path, indexed.route)
+      if (indexed.match === 'prefix') longest = Math.max(longest, byteLength(indexed.path))
     }
   }
   return {
@@ -74,24 +74,26 @@ export function* candidateRoutes<R extends IndexedRoute>(
   uri: string,
 ): Generator<RouteCandidate<R>> {
   const { routes, exact, prefix } = index
+  const routeAt = (position: number | undefined): R | undefined =>
+    position === undefined ? undefined : routes[position]
   // Yields the route at an index, and then the routes that are chained to it by `next`.
   function* chainFrom(first: number | undefined): Generator<RouteCandidate<R>> {
-    for (let route = routes[first ?? -1]; route !== undefined; route = routes[route.next ?? -1])
+    for (let route = routeAt(first); route !== undefined; route = routeAt(route.next))
       yield { route, lacksSlash: false }
   }
   yield* chainFrom(lookUp(exact, uri))
-  const odd = index.odd.find(([path]) => uri.startsWith(path))
+  const [slashlessPrefix, slashlessRoute] = index.odd.find(([path]) => uri.startsWith(path)) ?? []
   // As in nginx, `/a` is redirected to a location `/a/` before regexes are tried, unless `/a` is a location itself.
-  const routeWithSlash = routes[lookUp(prefix, `${uri}/`) ?? lookUp(exact, `${uri}/`) ?? -1]
-  if (routeWithSlash?.slash !== undefined && odd?.[0] !== uri) yield { route: routeWithSlash, lacksSlash: true }
+  const routeWithSlash = routeAt(lookUp(prefix, `${uri}/`) ?? lookUp(exact, `${uri}/`))
+  if (routeWithSlash?.slash !== undefined && slashlessPrefix !== uri) yield { route: routeWithSlash, lacksSlash: true }
   for (const { pattern, route } of index.patterns)
     if (compilePattern(pattern, !index.isCaseSensitive)?.test(uri)) yield* chainFrom(route)
   const path = index.isBySegment ? `${uri}/` : uri
-  // Try the prefixes that end in a slash, longest first. If a prefix without a slash (`odd`) matches, it outranks the
+  // Try the prefixes that end in a slash, longest first. If a prefix without a slash matches, it outranks the
   // shorter ones, so stop at its length and yield it last.
-  for (let end = path.length; end >= (odd?.[0].length ?? 1); end--)
+  for (let end = path.length; end >= (slashlessPrefix?.length ?? 1); end--)
     if (path[end - 1] === '/') yield* chainFrom(lookUp(prefix, path.slice(0, end)))
-  yield* chainFrom(odd?.[1])
+  yield* chainFrom(slashlessRoute)
 }
 
 function lookUp(entries: { readonly [path: string]: number }, path: string): number | undefined {

@@ -4,7 +4,7 @@
 // A host needs a block if it has settings that nginx reads before the request arrives, or that nginx supports only per
 // server.
 
-import type { ConfigNode } from '../../language/syntax/node.ts'
+import type { Argument, ConfigNode } from '../../language/syntax/node.ts'
 import { namedGroups } from '../../language/syntax/snippet.ts'
 import { snippets } from '../../read/annotations/snippets.ts'
 import { aliasPatterns } from '../../read/claims/name-pattern.ts'
@@ -44,8 +44,8 @@ export function whyStatic(server: Server, model: Model, rendered: readonly Rende
   if (server.snippet !== undefined) return 'it has a server-snippet'
   if (server.aliases.flatMap(aliasPatterns).some(({ match }) => match !== 'exact')) return 'an alias is a pattern'
   for (const { features } of server.locations) {
-    const why = whyNoNamedLocation(featureOf(features, snippets).location)
-    if (why !== undefined) return `its configuration-snippet ${why}`
+    const reason = whyNoNamedLocation(featureOf(features, snippets).location)
+    if (reason !== undefined) return `its configuration-snippet ${reason}`
   }
   if (server.usesRegex && server.locations.some(({ route }) => namedGroups(route.path).length > 0))
     return 'a path has a named capture group'
@@ -55,7 +55,8 @@ export function whyStatic(server: Server, model: Model, rendered: readonly Rende
   if (rendered.some(({ body }) => body.some((node) => node.kind === 'directive' && node.name === 'modsecurity'))) {
     return 'ModSecurity inspects a request in the location that it enters first'
   }
-  if (rendered.some((one) => one.server.some((node) => node.kind !== 'block' || node.name !== 'location'))) {
+  const serverNodes = rendered.flatMap((settings) => settings.server)
+  if (serverNodes.some((node) => node.kind !== 'block' || node.name !== 'location')) {
     return 'a feature adds directives to its server'
   }
   return undefined
@@ -77,15 +78,15 @@ const needsCaptures = oncePerObject(({ body, server, redirects }: RenderedSettin
     if (node.kind === 'raw') return readsCaptures(node.text)
     if (node.kind === 'block') return node.children.some(reads)
     if (node.kind !== 'directive' || node.name === 'rewrite') return false
-    // A `carrier` marks an argument that is stored with the route in the routing table, instead of in nginx.conf.
-    return node.args
-      .flatMap((arg) => (arg.kind === 'list' && arg.items[0]?.carrier ? arg.items : arg))
-      .some(
-        (arg) =>
-          arg.kind === 'interpolated' &&
-          readsCaptures(arg.text) &&
-          !(arg.carrier?.kind === 'variable' && arg.carrier.pattern),
-      )
+    return node.args.some(argumentReadsCaptures)
   }
   return body.some(reads) || server.some(reads) || redirects.some(({ target }) => readsCaptures(target.text))
 })
+
+// A `carrier` marks an argument that is stored with the route in the routing table, instead of in nginx.conf.
+function argumentReadsCaptures(arg: Argument): boolean {
+  if (arg.kind === 'list') return arg.items[0]?.carrier !== undefined && arg.items.some(argumentReadsCaptures)
+  const hasOwnPattern = arg.carrier?.kind === 'variable' && Boolean(arg.carrier.pattern)
+  if (arg.kind !== 'interpolated' || hasOwnPattern) return false
+  return readsCaptures(arg.text)
+}

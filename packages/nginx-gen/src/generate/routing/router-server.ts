@@ -5,8 +5,8 @@
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal, regex } from '../../language/syntax/node.ts'
 import { catchAllHost } from '../../read/model/server.ts'
-import { defaultServer, type RenderedServer, type RenderModel } from '../nginx-conf/render-model.ts'
-import { renderServer, unique } from '../nginx-conf/server.ts'
+import { defaultServer, type RenderedServer, type RenderModel, unique } from '../nginx-conf/render-model.ts'
+import { renderServer } from '../nginx-conf/server.ts'
 import type { RouteEntry } from './route.ts'
 import { earlyResponses, type SettingsClass } from './settings-class.ts'
 
@@ -18,7 +18,11 @@ export interface RouterParts {
    * The paths that nginx answers itself on the catch-all host, such as the health check. Each has its own settings
    * class.
    */
-  readonly own: readonly { readonly path: string; readonly route: RouteEntry; readonly settingsClass: SettingsClass }[]
+  readonly builtInPaths: readonly {
+    readonly path: string
+    readonly route: RouteEntry
+    readonly settingsClass: SettingsClass
+  }[]
 }
 
 /** The first `server_name` of the server that lists names from the routing table (see listed-names.ts). */
@@ -31,7 +35,7 @@ export function routerParts(render: RenderModel, name: string = catchAllHost): R
   const isBuiltIn = (node: ConfigNode): boolean => builtInPath(node) !== undefined
   return {
     head: children.filter((node) => !isBuiltIn(node)),
-    own: children.filter(isBuiltIn).map((node) => builtInLocation(node, builtInPath(node) ?? '')),
+    builtInPaths: children.filter(isBuiltIn).map((node) => builtInLocation(node, builtInPath(node) ?? '')),
   }
 }
 
@@ -43,7 +47,7 @@ export function routerParts(render: RenderModel, name: string = catchAllHost): R
  * `server_name`.
  */
 export function routerServer(
-  { head }: RouterParts,
+  head: readonly ConfigNode[],
   classes: readonly SettingsClass[],
   matchesEverySni: boolean,
   ...router: readonly ConfigNode[]
@@ -80,13 +84,13 @@ function renderDeclarations(): ConfigNode {
 // other nodes, including named locations and those with a modifier.
 function builtInPath(node: ConfigNode): string | undefined {
   if (node.kind !== 'block' || node.name !== 'location') return undefined
-  const [first, second] = node.args
-  const path = second === undefined && first?.kind !== 'list' ? (first?.text ?? '') : ''
-  return path.startsWith('/') ? path : undefined
+  const [path] = node.args
+  if (node.args.length !== 1 || path === undefined) return undefined
+  return path.kind !== 'list' && path.text.startsWith('/') ? path.text : undefined
 }
 
 /** Converts a built-in location into a settings class and a route that leads to it. */
-function builtInLocation(node: ConfigNode, path: string): RouterParts['own'][number] {
+function builtInLocation(node: ConfigNode, path: string): RouterParts['builtInPaths'][number] {
   const children = node.kind === 'block' ? node.children : []
   const name = `@class-${hashText(JSON.stringify([path, children]))}`
   const location = block('location', [name], children)

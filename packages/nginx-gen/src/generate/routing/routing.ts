@@ -20,11 +20,11 @@ import { createSplitter, type SplitOnce } from './split.ts'
 import { type RouteTable, routeTable } from './table.ts'
 
 /** The functions and caches for building the routing table of one model (the translated Ingresses and Gateways). */
-/** The model with its rendering caches, which stay valid while its options and settings are unchanged. */
 export interface Routing {
+  /** The model with its rendering caches, which stay valid while its options and settings are unchanged. */
   readonly render: RenderModel
   /** The variant of `render` that is used to render settings classes. */
-  readonly ofClasses: RenderModel
+  readonly classRender: RenderModel
   /** Splits the settings of an Ingress location into a settings class and per-route values, with a cache. */
   readonly splitOnce: SplitOnce
   /** Splits the settings of a Gateway API rule's target in the same way. */
@@ -37,29 +37,29 @@ export interface Routing {
 }
 
 /**
- * Prepares a model for dynamic routing. The caches of `before` are reused if the options and settings are unchanged.
+ * Prepares a model for dynamic routing. The caches of `previous` are reused if the options and settings are unchanged.
  */
-export function routingOf(model: Model, paths: ConfigPaths, before: Routing | undefined): Routing {
+export function routingOf(model: Model, paths: ConfigPaths, previous: Routing | undefined): Routing {
   // `false` keeps the location defaults out of `http`, so that each settings class has all its own directives.
-  const render = renderModelOf(model, paths, before?.render, false)
+  const render = renderModelOf(model, paths, previous?.render, false)
   // `rendered` caches the rendered settings of locations. Settings classes have their own such cache, which is kept
   // whenever that of `render` was kept.
-  const rendered = before?.render.rendered === render.rendered ? before.ofClasses.rendered : new WeakMap()
-  const ofClasses = { ...render, rendered, form: chooseForm(model.options, 'data') }
+  const rendered = previous?.render.rendered === render.rendered ? previous.classRender.rendered : new WeakMap()
+  const classRender = { ...render, rendered, form: chooseForm(model.options, 'data') }
   const inspectServer = oncePerObject((server: Server) => {
-    const settings = server.locations.map((location) => locationSettings(location, server, ofClasses))
+    const settings = server.locations.map((location) => locationSettings(location, server, classRender))
     return { settings, reason: whyStatic(server, model, settings) }
   })
   // `renderModelOf` keeps the same `servers` cache only if the options and settings are unchanged.
-  if (before !== undefined && render.servers === before.render.servers)
-    return { ...before, render, ofClasses, inspectServer }
+  if (previous !== undefined && render.servers === previous.render.servers)
+    return { ...previous, render, classRender, inspectServer }
   const outer: readonly ConfigNode[] = [
     ...render.defaults,
     { kind: 'raw', text: model.settings['http-snippet'] },
     { kind: 'raw', text: model.settings['server-snippet'] },
   ]
   const splitOnce = createSplitter(outer)
-  return { render, ofClasses, splitOnce, splitTarget: createTargetSplitter(ofClasses, splitOnce), inspectServer }
+  return { render, classRender, splitOnce, splitTarget: createTargetSplitter(classRender, splitOnce), inspectServer }
 }
 
 /**
@@ -69,23 +69,25 @@ export function routingOf(model: Model, paths: ConfigPaths, before: Routing | un
 export function routesOf(
   servers: readonly Server[],
   redirects: Model['wwwRedirects'],
-  { render, ofClasses, splitOnce, splitTarget, inspectServer }: Routing,
+  { render, classRender, splitOnce, splitTarget, inspectServer }: Routing,
 ): { readonly table: RouteTable; readonly used: ReadonlyMap<string, SettingsClass> } {
   const { model } = render
   const used = new Map<string, SettingsClass>()
   const shared = new Map<string, string>()
   const entries = servers.map((server) => {
-    const { entry, classes, locations } = hostRoutes(server, inspectServer(server).settings, ofClasses, splitOnce)
+    const { entry, classes, locations } = hostRoutes(server, inspectServer(server).settings, classRender, splitOnce)
     for (const { data } of locations) if (data !== undefined) shared.set(data.key, data.text)
-    for (const one of classes) used.set(one.name, one)
+    for (const settingsClass of classes) used.set(settingsClass.name, settingsClass)
     // Only the catch-all host has built-in paths, such as the health check.
     if (server.host !== catchAllHost) return { server, entry }
-    const { own: builtInPaths } = routerParts(render)
+    const { builtInPaths } = routerParts(render)
     for (const { settingsClass } of builtInPaths) used.set(settingsClass.name, settingsClass)
     return { server, entry: withBuiltInPaths(entry, builtInPaths) }
   })
   const gateways = model.gateway && renderGatewayTable(model.gateway, render, splitTarget)
-  for (const one of gateways?.classes ?? []) used.set(one.name, one)
-  const moved = redirects.map((one) => [one.from, movedHost(one, model.settings['http-redirect-code'])] as const)
+  for (const settingsClass of gateways?.classes ?? []) used.set(settingsClass.name, settingsClass)
+  const moved = redirects.map(
+    (redirect) => [redirect.from, movedHost(redirect, model.settings['http-redirect-code'])] as const,
+  )
   return { table: routeTable(entries, moved, new Map([...shared, ...(gateways?.entries ?? [])])), used }
 }

@@ -33,7 +33,7 @@ function renamedNode(node: ConfigNode): ConfigNode {
       )
     case 'block': {
       const children = node.children.map(withServingNameIn)
-      return children.every((child, at) => child === node.children[at]) ? node : { ...node, children }
+      return children.every((child, index) => child === node.children[index]) ? node : { ...node, children }
     }
     default:
       return node
@@ -43,5 +43,5 @@ function renamedNode(node: ConfigNode): ConfigNode {
 const serverName = /\$\{?server_name\b/
 
 function renamed(text: string): string {
-  return text.replaceAll(/\$(\{?)server_name\b/g, '$$$1serving_name')
+  return text.replaceAll(/\$\{?server_name\b/g, (variable) => variable.replace('server_name', 'serving_name'))
 }

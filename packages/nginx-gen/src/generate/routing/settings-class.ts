@@ -61,7 +61,7 @@ export function splitSettings(settings: RenderedSettings, outer: readonly Config
   // stay in the class.
   const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
   // A regex and the texts that use its capture groups must either all move to the routing table or all stay.
-  const keepsPatterns = setsVariables || usesUnsettledPattern(settings)
+  const keepsPatterns = setsVariables || mustKeepPattern(settings)
   // `carrier` marks an argument that may be stored with the route. Its kind is `matched` for the regex of a `rewrite`.
   const replaceCarried = (text: TextArgument): TextArgument => {
     const { carrier } = text
@@ -100,14 +100,14 @@ function renderEarlyResponses(): readonly ConfigNode[] {
 
 // Reports whether all variables in a text have their final value when the router runs. The router expands carried texts
 // before the class runs, so a text with any other variable must stay in the class.
-function isSettled({ kind, text }: TextArgument): boolean {
+function hasOnlyFinalVariables({ kind, text }: TextArgument): boolean {
   if (kind !== 'interpolated') return true
   return parseTemplate(text).every(
-    (part) => typeof part === 'string' || 'group' in part || isSettledName(part.variable),
+    (part) => typeof part === 'string' || 'group' in part || isFinalVariable(part.variable),
   )
 }
 
-function isSettledName(name: string): boolean {
+function isFinalVariable(name: string): boolean {
   if (/^(?:http|cookie)_/.test(name)) return true
   return /^(?:host|best_http_host|scheme|request_uri|request_method|subdomain|namespace|ingress_name|service_name|service_port|location_path)$/.test(
     name,
@@ -116,25 +116,25 @@ function isSettledName(name: string): boolean {
 
 // Reports whether some text that uses capture groups must stay in the class. If so, the regex stays there too, along
 // with all other texts that use its groups.
-function usesUnsettledPattern({ body, server }: RenderedSettings): boolean {
-  let isUnsettled = false
+function mustKeepPattern({ body, server }: RenderedSettings): boolean {
+  let mustKeep = false
   for (const node of [...body, ...server]) {
     replaceTexts(node, (text) => {
       const { carrier } = text
       if (carrier?.kind === 'variable' && carrier.pattern !== undefined) {
         // nginx splits the query string from a rewrite target when it reads the configuration, so a `?` cannot come
         // from a variable.
-        isUnsettled ||= !isSettled(text) || text.text.includes('?')
+        mustKeep ||= !hasOnlyFinalVariables(text) || text.text.includes('?')
       }
       return text
     })
   }
-  return isUnsettled
+  return mustKeep
 }
 
 function staysInClass(text: TextArgument, carrier: Carrier, keepsPatterns: boolean): boolean {
   if (carrier.kind === 'matched') return keepsPatterns
-  return carrier.pattern === undefined ? !isSettled(text) : keepsPatterns
+  return carrier.pattern === undefined ? !hasOnlyFinalVariables(text) : keepsPatterns
 }
 
 /** Returns the argument without its `carrier` mark. */

@@ -45,14 +45,14 @@ export function readsCaptures(text: string): boolean {
  */
 export function whyServerBlocks({ settings, options }: Model): string | undefined {
   for (const key of ['location-snippet', 'server-snippet'] as const) {
-    const why = whyNoNamedLocation(settings[key])
-    if (why !== undefined) return `the ${key} of the ConfigMap ${why}`
+    const reason = whyNoNamedLocation(settings[key])
+    if (reason !== undefined) return `the ${key} of the ConfigMap ${reason}`
   }
   const runsBeforeRouter = snippetDirectives(settings['server-snippet']).some(({ name }) => rewritePhase.test(name))
-  if (
-    runsBeforeRouter &&
-    /\$\{?(?:server_name|subdomain)\b/i.test(settings['server-snippet'] + settings['http-snippet'])
-  ) {
+  const readsServerName = /\$\{?(?:server_name|subdomain)\b/i.test(
+    settings['server-snippet'] + settings['http-snippet'],
+  )
+  if (runsBeforeRouter && readsServerName) {
     return 'the server-snippet of the ConfigMap may read the server name before the route is known'
   }
   const ports = [options.httpPort, options.httpsPort, options.passthroughProxyPort]
@@ -65,9 +65,13 @@ export function whyServerBlocks({ settings, options }: Model): string | undefine
   return unsafe && `the http-snippet of the ConfigMap uses ${unsafe.name}`
 }
 
+const defaultListenPort = 80
+
 function listenPorts({ children = [] }: PlainNode): readonly number[] {
-  const ports = children
-    .filter(({ name }) => name === 'listen')
-    .map(({ args }) => Number(/(?:^|:)(\d+)$/.exec(args[0] ?? '')?.[1] ?? 80))
-  return ports.length === 0 ? [80] : ports
+  const listens = children.filter(({ name }) => name === 'listen')
+  if (listens.length === 0) return [defaultListenPort]
+  return listens.map(({ args: [address = ''] }) => {
+    const port = /(?:^|:)(\d+)$/.exec(address)?.[1]
+    return port === undefined ? defaultListenPort : Number(port)
+  })
 }

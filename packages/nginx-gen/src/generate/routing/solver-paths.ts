@@ -7,12 +7,12 @@ import { catchAllHost, type Server } from '../../read/model/server.ts'
 
 /** Returns the challenge paths of a host that has no other paths, or `undefined` for any other host. */
 export function solverPaths({ host, aliases, locations, passthrough }: Server): readonly string[] | undefined {
-  const isPlain = host !== catchAllHost && !host.startsWith('*') && aliases.length === 0 && passthrough === undefined
+  if (host === catchAllHost || host.startsWith('*')) return undefined
+  if (aliases.length > 0 || passthrough !== undefined) return undefined
   // Ignores the `/` location that every server gets by default, unless the Ingress has its own default backend.
   const ruleLocations = locations.filter(
     ({ isDefaultBackend, route }) => !isDefaultBackend || route.backend !== defaultBackendName,
   )
-  const isSolver =
-    isPlain && ruleLocations.length > 0 && ruleLocations.every(({ route }) => challengePath.test(route.rulePath))
+  const isSolver = ruleLocations.length > 0 && ruleLocations.every(({ route }) => challengePath.test(route.rulePath))
   return isSolver ? [...new Set(ruleLocations.map(({ route }) => route.rulePath))] : undefined
 }

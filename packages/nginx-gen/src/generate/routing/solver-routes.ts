@@ -11,8 +11,8 @@ import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import type { Challenge, GatewayModel } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { sharedSource } from '../nginx-conf/real-ip.ts'
+import { unique } from '../nginx-conf/render-model.ts'
 import { withSecondTry } from '../nginx-conf/second-try.ts'
-import { unique } from '../nginx-conf/server.ts'
 import { wildcardPattern } from '../nginx-conf/variables.ts'
 import { type IngressHosts, ownerOf } from './gateway-problems.ts'
 import { explicitlyDeniedRanges, setsBuffers } from './gateway-snippets.ts'
@@ -58,7 +58,8 @@ export function withChallenges(
   const paths = route.rules.flatMap(({ matches }) => matches.map(({ path }) => path))
   const challenges = route.hostnames.flatMap((host) => {
     const owner = ownerOf(hosts, host)
-    if (owner === undefined || host.startsWith('*') || !listeners().some((one) => coversHostname(one, host))) return []
+    if (owner === undefined || host.startsWith('*')) return []
+    if (!listeners().some((hostname) => coversHostname(hostname, host))) return []
     const trustsSolver = (ingressNamespace: string): boolean =>
       ingressNamespace === namespace ||
       coveringHostnames(host).some((name) => isAttached(attachmentKey(ingressNamespace, name, namespace)))
@@ -92,7 +93,7 @@ export function withChallengeLocations(
     // Skip the Lua router's own server blocks, which already match the challenges. Only they have the location
     // `@route-variables`.
     if (node.name !== 'server' || hasArgument(node.children, 'location', '@route-variables')) return node
-    const paths = challenges.filter((one) => needsLocation(node.children, one)).map(({ path }) => path)
+    const paths = challenges.filter((challenge) => needsLocation(node.children, challenge)).map(({ path }) => path)
     if (paths.length === 0) return node
     return { ...node, children: withLocations(node.children, [...new Set(paths)].sort(), classes, model) }
   })
@@ -111,9 +112,10 @@ function needsLocation(server: readonly ConfigNode[], { serverName, path }: Chal
 }
 
 function hasArgument(nodes: readonly ConfigNode[], name: string, text: string): boolean {
-  return nodes.some(
-    (node) => 'args' in node && node.name === name && node.args.some((arg) => arg.kind !== 'list' && arg.text === text),
-  )
+  return nodes.some((node) => {
+    if (!('args' in node) || node.name !== name) return false
+    return node.args.some((arg) => arg.kind !== 'list' && arg.text === text)
+  })
 }
 
 /**
@@ -134,13 +136,13 @@ function withLocations(
   const snippets = server.flatMap((node) => (node.kind === 'raw' ? node.text : []))
   // The Ingress may already have the same helper locations, and nginx rejects duplicates.
   const present = new Set(server.map((node) => JSON.stringify(node)))
-  const ofClasses = classes
+  const classNodes = classes
     .toSorted((a, b) => compareText(a.name, b.name))
-    .flatMap((one) => [...one.server, withoutDenyAll(one.location, snippets, model)])
+    .flatMap((settingsClass) => [...settingsClass.server, withoutDenyAll(settingsClass.location, snippets, model)])
     .filter((node) => !present.has(JSON.stringify(node)))
   const locations = [
     ...paths.map((path) => block('location', ['=', literal(path)], [luaRoute('route_challenge')])),
-    ...(snippets.some(setsBuffers) ? ofClasses.map(withoutBuffers) : ofClasses),
+    ...(snippets.some(setsBuffers) ? classNodes.map(withoutBuffers) : classNodes),
   ]
   return unique([
     ...server.flatMap((node) => (isRedirect(node) ? [...exceptions, node] : node)),
@@ -166,5 +168,5 @@ function withoutDenyAll(location: ConfigNode, snippets: readonly string[], { set
  */
 function withoutBuffers(node: ConfigNode): ConfigNode {
   if (node.kind !== 'block') return node
-  return { ...node, children: node.children.filter((one) => one.kind !== 'directive' || !setsBuffers(one.name)) }
+  return { ...node, children: node.children.filter((child) => child.kind !== 'directive' || !setsBuffers(child.name)) }
 }

@@ -30,23 +30,23 @@ export type SplitOnce = (settings: RenderedSettings) => SplitSettings
  * `client_max_body_size`.
  */
 export function createSplitter(outer: readonly ConfigNode[]): SplitOnce {
-  const known = new WeakMap<RenderedSettings, SplitSettings>()
+  const cache = new WeakMap<RenderedSettings, SplitSettings>()
   return (settings) => {
-    const found = known.get(settings) ?? splitSettings(settings, outer)
-    known.set(settings, found)
-    return found
+    const split = cache.get(settings) ?? splitSettings(settings, outer)
+    cache.set(settings, split)
+    return split
   }
 }
 
-/** Splits one location of a server. `own` contains the location's rendered settings. */
+/** Splits one location of a server. `locationSettings` contains the location's rendered settings. */
 export function splitLocation(
   location: Location,
-  own: RenderedSettings,
+  locationSettings: RenderedSettings,
   server: Server,
   render: RenderModel,
   splitOnce: SplitOnce,
 ): SplitLocation {
-  const settings = withServerSettings(own, server, render)
+  const settings = withServerSettings(locationSettings, server, render)
   const split = splitOnce(settings)
   return { settings, settingsClass: split.settingsClass, data: split.data, route: routeOf(location, split) }
 }
@@ -55,16 +55,16 @@ export function splitLocation(
 // server block to inherit them from.
 function withServerSettings(settings: RenderedSettings, { proxyTls }: Server, render: RenderModel): RenderedSettings {
   if (proxyTls === undefined) return settings
-  const own = new Set(settings.body.map((node) => ('name' in node ? node.name : '')))
+  const ownNames = new Set(settings.body.map((node) => ('name' in node ? node.name : '')))
   const inherited = renderServerProxyTls(proxyTls, render.filePath).filter(
-    (node) => node.kind === 'directive' && !own.has(node.name),
+    (node) => node.kind === 'directive' && !ownNames.has(node.name),
   )
   return { ...settings, body: [...inherited, ...settings.body] }
 }
 
-/** Returns the index entry for a regex location whose route is at index `at`. */
-export function patternOf({ route }: Location, at: number): PathPattern {
-  return { start: literalStart(route.path), pattern: `^${route.path}`, route: at }
+/** Returns the index entry for a regex location whose route is at index `routeIndex`. */
+export function patternOf({ route }: Location, routeIndex: number): PathPattern {
+  return { start: literalStart(route.path), pattern: `^${route.path}`, route: routeIndex }
 }
 
 function routeOf(
@@ -75,17 +75,18 @@ function routeOf(
   for (const { name: variable, of } of routeVariables) set.push(variable, of(route))
   // `carried` has the values that are stored with the route. Constants go into `set`, and templates into `fill`.
   for (const { variable, text } of carried) if (!isTemplate(text)) set.push(variable, text.text)
-  const filled = carried.filter(({ text }) => isTemplate(text))
-  const pattern = filled.find((one) => one.pattern !== undefined)?.pattern
+  const templates = carried.filter(({ text }) => isTemplate(text))
+  const pattern = templates.find((template) => template.pattern !== undefined)?.pattern
   // nginx adds a missing trailing slash by a redirect only for a location that ends in a slash and proxies.
-  const hasSlash = route.match !== 'regex' && route.path.endsWith('/') && denied === undefined
+  const endsInSlash = route.match !== 'regex' && route.path.endsWith('/')
+  const redirectsToSlash = endsInSlash && denied === undefined
   const entry: { -readonly [Key in keyof RouteEntry]: RouteEntry[Key] } = { class: name, set }
-  if (filled.length > 0)
-    entry.fill = filled.map(({ variable, text }) => ({ variable, parts: parseTemplate(text.text) }))
+  if (templates.length > 0)
+    entry.fill = templates.map(({ variable, text }) => ({ variable, parts: parseTemplate(text.text) }))
   if (pattern !== undefined) entry.pattern = pattern
   if (data !== undefined) entry.data = data.key
   if (maxBodyBytes !== 0) entry.maxBody = maxBodyBytes
-  if (hasSlash && route.path !== '/') entry.slash = escapePath(route.path)
+  if (redirectsToSlash && route.path !== '/') entry.slash = escapePath(route.path)
   return entry
 }
 

@@ -6,8 +6,9 @@
 // target denies all requests. Redirects and ACME challenges are exempt from some rules; see `forRedirects` and
 // `forChallenges`.
 
-import { type Cidr, deepEqual, parseCidrSloppy } from '@kubewire/kube-model'
+import { type Cidr, deepEqual } from '@kubewire/kube-model'
 import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
+import { parseRanges } from '../../read/annotations/access-requirements.ts'
 import { basicAuth } from '../../read/annotations/basic-auth.ts'
 import { externalAuth } from '../../read/annotations/external-auth.ts'
 import { type SourceRanges, sourceRanges } from '../../read/annotations/source-ranges.ts'
@@ -71,7 +72,8 @@ export function redirectsLate(
 ): boolean {
   const { allowed, denied } = featureOf(features, sourceRanges)
   const hasRanges = allowed.length + denied.length > 0 && !satisfiesAny(features)
-  return redirect !== undefined && (hasRanges || (filter !== undefined && filter.before?.redirect === undefined))
+  const authenticatesFirst = filter !== undefined && filter.before?.redirect === undefined
+  return redirect !== undefined && (hasRanges || authenticatesFirst)
 }
 
 /**
@@ -94,8 +96,8 @@ export function conflictOf(
   const { policy, settings } = context
   const routeFeatures = ownFeatures(context, namespace, target)
   const hasFilter = target.filters.externalAuth !== undefined
-  if (hasFilter && (isGiven(routeFeatures, 'auth-url') || satisfiesAny(routeFeatures)))
-    return 'an ExternalAuth filter cannot be combined with auth-url or satisfy: any'
+  const routeExcludesFilter = isGiven(routeFeatures, 'auth-url') || satisfiesAny(routeFeatures)
+  if (hasFilter && routeExcludesFilter) return 'an ExternalAuth filter cannot be combined with auth-url or satisfy: any'
   if (hasFilter && snippetExcludesAuth(settings))
     return "an ExternalAuth filter cannot be combined with satisfy, auth_request or access_by_lua in a snippet of the controller's ConfigMap"
   if (policy === undefined || !isGiven(policy.features, ...accessKeys)) return undefined
@@ -104,11 +106,13 @@ export function conflictOf(
     isGiven(features, key) &&
     isGiven(routeFeatures, key) &&
     !deepEqual(featureOf(features, family), featureOf(routeFeatures, family))
-  if (differs('auth-url', externalAuth) || (hasFilter && isGiven(features, 'auth-url')))
+  const filterConflicts = hasFilter && isGiven(features, 'auth-url')
+  if (differs('auth-url', externalAuth) || filterConflicts)
     return `the Gateway has auth-url in ${source}, so a rule cannot have another external authentication`
   if (differs('auth-type', basicAuth))
     return `the Gateway has auth-type in ${source}, so a rule cannot have another basic authentication`
-  if (satisfiesAny(features) && (hasFilter || isGiven(routeFeatures, ...accessKeys)))
+  const routeHasAccessRules = hasFilter || isGiven(routeFeatures, ...accessKeys)
+  if (satisfiesAny(features) && routeHasAccessRules)
     return `the Gateway has satisfy: any in ${source}, which would let requests pass the access rules of the route`
   if (satisfiesAny(routeFeatures) && !satisfiesAny(features))
     return `satisfy: any would let requests pass the Gateway's access rules in ${source}`
@@ -152,14 +156,17 @@ const underPolicy = oncePerObject(({ features }: GatewayPolicy) =>
  * ConfigMap. If both have a list, both apply.
  */
 function combinedRanges(gateway: FeatureValues, routeFeatures: FeatureValues): SourceRanges {
-  const [outer, inner] = [featureOf(gateway, sourceRanges), featureOf(routeFeatures, sourceRanges)]
+  const gatewayRanges = featureOf(gateway, sourceRanges)
+  const routeRanges = featureOf(routeFeatures, sourceRanges)
   const combined = (
     list: 'allowed' | 'denied',
     keys: readonly string[],
-    both: typeof intersection,
+    merge: typeof intersection,
   ): readonly string[] => {
-    if (!isGiven(gateway, ...keys)) return inner[list]
-    return isGiven(routeFeatures, ...keys) ? [...new Set(both(outer[list], inner[list]))].sort() : outer[list]
+    if (!isGiven(gateway, ...keys)) return routeRanges[list]
+    return isGiven(routeFeatures, ...keys)
+      ? [...new Set(merge(gatewayRanges[list], routeRanges[list]))].sort()
+      : gatewayRanges[list]
   }
   const allowed = combined('allowed', allowKeys, intersection)
   const denied = combined('denied', ['denylist-source-range'], (a, b) => [...a, ...b])
@@ -168,27 +175,32 @@ function combinedRanges(gateway: FeatureValues, routeFeatures: FeatureValues): S
   return {
     allowed,
     denied: deniesAll ? ['0.0.0.0/0', '::/0'] : denied,
-    satisfy: isGiven(gateway, ...accessKeys) ? outer.satisfy : inner.satisfy,
+    satisfy: isGiven(gateway, ...accessKeys) ? gatewayRanges.satisfy : routeRanges.satisfy,
   }
 }
 
 /** Returns the CIDRs that both lists cover. It relies on the fact that two CIDRs are either disjoint or nested. */
 function intersection(a: readonly string[], b: readonly string[]): readonly string[] {
-  const parse = (texts: readonly string[]): readonly Cidr[] =>
-    texts.flatMap(
-      (text) => parseCidrSloppy(text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`) ?? [],
-    )
-  const ordered = [...parse(a).map((cidr) => ({ cidr, side: 0 })), ...parse(b).map((cidr) => ({ cidr, side: 1 }))].sort(
-    ({ cidr: x }, { cidr: y }) => x.family - y.family || Number(x.first - y.first) || x.bits - y.bits,
-  )
-  // In this order, each CIDR comes after all those that contain it. `widest` has the current outermost CIDR of each
-  // list, and a CIDR is in the intersection if that of the other list contains it.
-  const widest: (Cidr | undefined)[] = []
-  return ordered.flatMap(({ cidr, side }) => {
-    const contains = (outer: Cidr | undefined): boolean => outer?.family === cidr.family && outer.last >= cidr.last
-    if (!contains(widest[side])) widest[side] = cidr
-    return contains(widest[1 - side]) ? cidr.text : []
-  })
+  const ordered = [
+    ...parseRanges(a).map((cidr) => ({ cidr, list: 'a', otherList: 'b' })),
+    ...parseRanges(b).map((cidr) => ({ cidr, list: 'b', otherList: 'a' })),
+  ].sort((x, y) => compareCidrs(x.cidr, y.cidr))
+  // In this order, each CIDR comes after all those that contain it. So a CIDR is in the intersection if the current
+  // outermost CIDR of the other list contains it.
+  const outermost = new Map<string, Cidr>()
+  const common: string[] = []
+  for (const { cidr, list, otherList } of ordered) {
+    const isInside = (container: Cidr | undefined): boolean =>
+      container?.family === cidr.family && container.last >= cidr.last
+    if (!isInside(outermost.get(list))) outermost.set(list, cidr)
+    if (isInside(outermost.get(otherList))) common.push(cidr.text)
+  }
+  return common
+}
+
+/** Orders CIDRs by family, then by first address, then widest first. */
+function compareCidrs(a: Cidr, b: Cidr): number {
+  return a.family - b.family || Number(a.first - b.first) || a.bits - b.bits
 }
 
 /**
@@ -206,11 +218,9 @@ export const withoutGlobalAuth: (features: FeatureValues) => FeatureValues = onc
  */
 function isSolver({ matches }: ResolvedRule, { filters }: RuleTarget): boolean {
   const { extensions, requestHeaders, mirrors, rewrite, externalAuth: filter } = filters
-  return (
-    extensions.length + requestHeaders.length + mirrors.length === 0 &&
-    (rewrite ?? filter) === undefined &&
-    matches.every(({ pathType, path }) => pathType === 'Exact' && challengePath.test(path))
-  )
+  if (extensions.length + requestHeaders.length + mirrors.length > 0) return false
+  if (rewrite !== undefined || filter !== undefined) return false
+  return matches.every(({ pathType, path }) => pathType === 'Exact' && challengePath.test(path))
 }
 
 /**

@@ -8,16 +8,16 @@ export type TemplatePart = string | { readonly variable: string } | { readonly g
 /** Splits a text into its parts: `/$1?h=$host` gives `/`, group 1, `?h=` and the variable `host`. */
 export function parseTemplate(text: string): readonly TemplatePart[] {
   const parts: TemplatePart[] = []
-  let at = 0
+  let offset = 0
   for (const match of text.matchAll(/\$(?:([1-9])|\{(\w+)\}|([A-Za-z_]\w*))/g)) {
-    if (match.index > at) parts.push(text.slice(at, match.index))
-    at = match.index + match[0].length
+    if (match.index > offset) parts.push(text.slice(offset, match.index))
+    offset = match.index + match[0].length
     const [, digit, braced, bare] = match
     const name = braced ?? bare ?? ''
     if (digit !== undefined || /^[1-9]$/.test(name)) parts.push({ group: Number(digit ?? name) })
     else parts.push({ variable: name })
   }
-  if (at < text.length) parts.push(text.slice(at))
+  if (offset < text.length) parts.push(text.slice(offset))
   return parts
 }
 

@@ -43,7 +43,7 @@ export type ResolveName = (name: string) => readonly string[]
  * @param routes - the `table` that `renderRouted` returned
  */
 export function dynamicData(model: Model, resolve: ResolveName = () => [], routes: RouteTable = {}): DynamicData {
-  const certificates = model.tls.certificates.map((one) => [one.id, pemOf(one)] as const)
+  const certificates = model.tls.certificates.map((certificate) => [certificate.id, pemOf(certificate)] as const)
   const servers = Object.entries(model.tls.hosts).map(([host, id]) => [host.toLowerCase(), id] as const)
   // The value is a placeholder: only the presence of the key matters.
   for (const name of namesUnderAliases(model)) servers.push([`C ${name}`, 'claimed'])
@@ -51,7 +51,8 @@ export function dynamicData(model: Model, resolve: ResolveName = () => [], route
     for (const [hostname, id] of Object.entries(port.certificates))
       servers.push([listenerKey(socketName(port), hostname), id])
     for (const [hostname, ids] of Object.entries(port.moreCertificates ?? {}))
-      for (const [at, id] of ids.entries()) servers.push([`M${at + 1} ${listenerKey(socketName(port), hostname)}`, id])
+      for (const [index, id] of ids.entries())
+        servers.push([`M${index + 1} ${listenerKey(socketName(port), hostname)}`, id])
   }
   return {
     backends: backendTexts(model.backends, resolve, model.options),
@@ -71,24 +72,24 @@ export function backendTexts(
   options: ControllerOptions = defaultControllerOptions,
 ): { readonly [name: string]: string } {
   return Object.fromEntries(
-    backends.flatMap((one) => {
+    backends.flatMap((backend) => {
       // A backend without DNS names does not depend on `resolve`, so its JSON can be cached.
-      const hasOnlyAddresses = one.endpoints.every(({ address }) => isAddress(address))
-      const entry = [
-        one.name,
-        hasOnlyAddresses ? fixedText(one) : JSON.stringify(backendData(resolved(one, resolve, options))),
-      ] as const
+      const hasOnlyAddresses = backend.endpoints.every(({ address }) => isAddress(address))
+      const json = hasOnlyAddresses
+        ? cachedJson(backend)
+        : JSON.stringify(backendData(withResolvedEndpoints(backend, resolve, options)))
+      const entry = [backend.name, json] as const
       // Two Services can have the same backend name, such as `shop/eu-api` and `shop-eu/api`. Their backends then have
       // a suffix, and an `ambiguous` entry under the plain name tells Lua to add the route's namespace and Service.
-      const name = backendLabel(one.name)
-      return name === one.name ? [entry] : [entry, [name, JSON.stringify({ name, ambiguous: true })] as const]
+      const name = backendLabel(backend.name)
+      return name === backend.name ? [entry] : [entry, [name, JSON.stringify({ name, ambiguous: true })] as const]
     }),
   )
 }
 
 const pemOf = oncePerObject(({ certificate, key }: Certificate) => `${certificate.trim()}\n${key.trim()}\n`)
 
-const fixedText = oncePerObject((backend: Backend) => JSON.stringify(backendData(backend)))
+const cachedJson = oncePerObject((backend: Backend) => JSON.stringify(backendData(backend)))
 
 /** Returns the sorted DNS names among a model's endpoints. The caller must resolve them for `dynamicData`. */
 export function externalNames(model: Model): readonly string[] {
@@ -99,12 +100,13 @@ export function externalNames(model: Model): readonly string[] {
 function backendData(backend: Backend): { readonly [key: string]: unknown } {
   const { balancing, affinity, canary } = backend
   const algorithm = algorithmOf(balancing, affinity)
+  // Among the backends of Services, only those of Gateway API routes have an underscore in their name.
+  const isRouteBackend = backend.service !== undefined && backend.name.includes('_')
   return {
     name: backendLabel(backend.name),
     algorithm,
-    // Selects the balancer of lua/kubewire/failover.lua for the Services of Gateway API routes. No other Service
-    // backend has an underscore in its name.
-    failover: (algorithm === 'round_robin' && backend.name.includes('_') && backend.service !== undefined) || undefined,
+    // Selects the balancer of lua/kubewire/failover.lua. `undefined` omits the field.
+    failover: isRouteBackend && algorithm === 'round_robin' ? true : undefined,
     hashBy: balancing.kind === 'hash' ? balancing.key : undefined,
     subsetSize: balancing.kind === 'hash' ? balancing.subsetSize : undefined,
     endpoints: backend.endpoints.map(({ address, port }) => ({ address, port: String(port) })),
@@ -160,7 +162,7 @@ export function forbiddenAddresses(
   )
 }
 
-function resolved(backend: Backend, resolve: ResolveName, options: ControllerOptions): Backend {
+function withResolvedEndpoints(backend: Backend, resolve: ResolveName, options: ControllerOptions): Backend {
   // Only the backends created for `auth-keepalive` have DNS names but no Service.
   const use = backend.service === undefined ? 'auth' : 'endpoint'
   const endpoints = backend.endpoints.flatMap(({ address: name, port }) =>

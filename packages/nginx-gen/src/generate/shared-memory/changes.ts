@@ -69,10 +69,10 @@ export function reloadCauses(before: Model, after: Model): readonly ReloadCause[
   const ifChanged = (
     partOf: (model: Model) => unknown,
     kind: ReloadCause['kind'],
-    what: string,
-  ): readonly ReloadCause[] => (deepEqual(partOf(before), partOf(after)) ? [] : [cause(kind, `${what} changed`)])
+    subject: string,
+  ): readonly ReloadCause[] => (deepEqual(partOf(before), partOf(after)) ? [] : [cause(kind, `${subject} changed`)])
   const streamsOf = ({ stream }: Model): object =>
-    Object.fromEntries(stream.map((one) => [`${one.protocol} ${one.port}`, one]))
+    Object.fromEntries(stream.map((service) => [`${service.protocol} ${service.port}`, service]))
   const causes = [
     ...changedKeys(before.settings, after.settings).map((key) => cause('setting', `setting ${key} changed`)),
     ...serverReasons(before.servers, after.servers),
@@ -100,14 +100,14 @@ function gatewayPortsOf({ gateway }: Model): unknown {
 }
 
 function serverReasons(before: readonly Server[], after: readonly Server[]): ReloadCause[] {
-  const old = new Map(before.map((server) => [server.host, server]))
-  const now = new Map(after.map((server) => [server.host, server]))
+  const oldByHost = new Map(before.map((server) => [server.host, server]))
+  const newByHost = new Map(after.map((server) => [server.host, server]))
   const reasons: ReloadCause[] = []
-  for (const host of old.keys()) if (!now.has(host)) reasons.push(cause('host', `host ${host} removed`))
-  for (const [host, server] of now) {
-    const was = old.get(host)
-    if (was === undefined) reasons.push(cause('host', `host ${host} added`))
-    else if (!deepEqual(was, server)) reasons.push(...hostReasons(was, server))
+  for (const host of oldByHost.keys()) if (!newByHost.has(host)) reasons.push(cause('host', `host ${host} removed`))
+  for (const [host, server] of newByHost) {
+    const oldServer = oldByHost.get(host)
+    if (oldServer === undefined) reasons.push(cause('host', `host ${host} added`))
+    else if (!deepEqual(oldServer, server)) reasons.push(...hostReasons(oldServer, server))
   }
   return reasons
 }
@@ -119,7 +119,9 @@ function hostReasons(before: Server, after: Server): ReloadCause[] {
 }
 
 function byPath(server: Server): { readonly [path: string]: unknown } {
-  return Object.fromEntries(server.locations.map((one) => [`${one.route.match} ${one.route.path}`, one]))
+  return Object.fromEntries(
+    server.locations.map((location) => [`${location.route.match} ${location.route.path}`, location]),
+  )
 }
 
 function namesOf(files: Model['files']): { readonly [name: string]: unknown } {
@@ -127,7 +129,8 @@ function namesOf(files: Model['files']): { readonly [name: string]: unknown } {
 }
 
 function changedKeys(before: object, after: object): string[] {
-  const was = before as { readonly [key: string]: unknown }
-  const is = after as { readonly [key: string]: unknown }
-  return [...new Set([...Object.keys(was), ...Object.keys(is)])].filter((key) => !deepEqual(was[key], is[key])).sort()
+  const oldValues = before as { readonly [key: string]: unknown }
+  const newValues = after as { readonly [key: string]: unknown }
+  const keys = new Set([...Object.keys(oldValues), ...Object.keys(newValues)])
+  return [...keys].filter((key) => !deepEqual(oldValues[key], newValues[key])).sort()
 }

@@ -36,12 +36,14 @@ export function grownDictionaries(
     // The 16 pages leave room for the allocator's own data and its partly filled pages.
     const minimum = 2 * bytes(kind as keyof DynamicData) + 16 * pageBytes
     const current = bytesOf(before[name] ?? '0')
-    const needed = 8 * minimum < current ? minimum : Math.max(minimum, current)
-    if (needed > configured) grown[name] = `${2 ** Math.max(0, Math.ceil(Math.log2(needed / 2 ** 20)))}m`
+    const shrinks = minimum < current / 8
+    const needed = shrinks ? minimum : Math.max(minimum, current)
+    if (needed > configured) grown[name] = `${nextPowerOfTwo(Math.ceil(needed / mebibyte))}m`
   }
   return grown
 }
 
+const mebibyte = 1024 * 1024
 const pageBytes = 4096
 /** The overhead of one entry: its tree node and the prefix of its key. */
 const entryBytes = 80
@@ -53,5 +55,11 @@ const entryBytes = 80
 export function storedBytes(key: string, text: string | undefined): number {
   if (text === undefined) return 0
   const bytes = entryBytes + byteLength(key) + byteLength(text)
-  return bytes > pageBytes / 2 ? Math.ceil(bytes / pageBytes) * pageBytes : 2 ** (32 - Math.clz32(bytes - 1))
+  return bytes > pageBytes / 2 ? Math.ceil(bytes / pageBytes) * pageBytes : nextPowerOfTwo(bytes)
+}
+
+function nextPowerOfTwo(min: number): number {
+  let power = 1
+  while (power < min) power *= 2
+  return power
 }

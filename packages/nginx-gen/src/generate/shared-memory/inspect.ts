@@ -27,17 +27,19 @@ export function inspectState(
     case 'conf':
       return state.text + serverSections(model)
     case 'backends list':
-      return model.backends.map((one) => `${one.name}\n`).join('')
+      return model.backends.map((backend) => `${backend.name}\n`).join('')
     case 'backends all':
       return json(model.backends.map(describeBackend))
     case 'backends get': {
-      const backend = model.backends.find((one) => one.name === name)
+      const backend = model.backends.find((candidate) => candidate.name === name)
       return backend === undefined ? 'A backend of this name was not found.\n' : json(describeBackend(backend))
     }
     case 'certs get': {
       const id = data.servers[name] ?? data.servers[name.replace(/^[^.]+/, '*')]
       const certificate =
-        id === defaultCertificateId ? model.tls.defaultCertificate : model.tls.certificates.find((one) => one.id === id)
+        id === defaultCertificateId
+          ? model.tls.defaultCertificate
+          : model.tls.certificates.find((candidate) => candidate.id === id)
       return certificate === undefined
         ? `No cert found for host ${name}\n`
         : `${certificate.certificate.trim()}\n${certificate.key.trim()}\n`
@@ -61,7 +63,7 @@ function describeBackend({
     name,
     service: { metadata: { namespace: service?.namespace, name: service?.name } },
     port: /^\d*$/.test(port) ? Number(port) : port,
-    endpoints: endpoints.map((one) => ({ address: one.address, port: String(one.port) })),
+    endpoints: endpoints.map((endpoint) => ({ address: endpoint.address, port: String(endpoint.port) })),
     sessionAffinityConfig: {
       name: affinity ? 'cookie' : '',
       mode: affinity?.mode ?? '',
