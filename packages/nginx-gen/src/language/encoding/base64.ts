@@ -12,7 +12,7 @@ export function decodeBase64Bytes(data: string | undefined): Uint8Array | undefi
   try {
     const text = atob(data.replaceAll(/\s/g, ''))
     const bytes = new Uint8Array(text.length)
-    for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at)
+    for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index)
     return bytes
   } catch {
     return undefined

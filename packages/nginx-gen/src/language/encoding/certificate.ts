@@ -5,6 +5,27 @@
 import { decodeBase64Bytes } from './base64.ts'
 import { childrenOf, type DerElement, readElements, readOid, readText, readTime } from './der.ts'
 
+const tags = {
+  integer: 0x02,
+  octetString: 0x04,
+  sequence: 0x30,
+  // The remaining tags are context-specific: their meaning depends on the structure that contains them.
+  certificateVersion: 0xa0,
+  certificateExtensions: 0xa3,
+  dnsName: 0x82,
+  ipAddress: 0x87,
+  ecPublicKey: 0xa1,
+}
+
+const oids = {
+  commonName: '2.5.4.3',
+  organization: '2.5.4.10',
+  subjectAltName: '2.5.29.17',
+  rsa: '1.2.840.113549.1.1.1',
+  ecdsa: '1.2.840.10045.2.1',
+  ed25519: '1.3.101.112',
+}
+
 /** Returns the DER contents of the PEM blocks whose label matches `label`, in order. */
 export function pemBlocks(pem: string, label: RegExp): Uint8Array[] {
   const blocks = pem.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----([A-Za-z0-9+/=\s]+?)-----END \1-----/g)
@@ -37,7 +58,7 @@ export function isWholeBundle(pem: string, label: RegExp): boolean {
  */
 export function readCertificate(pem: string): CertificateFacts | undefined {
   try {
-    return describeCertificate(tbsOf(pem))
+    return describeCertificate(certificateFields(pem))
   } catch {
     return undefined
   }
@@ -52,13 +73,13 @@ export function keyMatches(certificatePem: string, keyPem: string): boolean {
   try {
     const [key] = pemBlocks(keyPem, /PRIVATE KEY$/)
     if (key === undefined || /ENCRYPTED/.test(keyPem)) return false
-    // The public key is a BIT STRING, whose first byte only counts the unused bits.
-    const publicBits = (childrenOf(publicKeyInfo(tbsOf(certificatePem)))[1]?.content ?? new Uint8Array()).subarray(1)
-    const fields = childrenOf(readElements(key)[0])
-    const algorithm = readOid(childrenOf(childrenOf(publicKeyInfo(tbsOf(certificatePem)))[0])[0])
-    // A PKCS#8 key names its algorithm in a SEQUENCE (tag 0x30), which must be that of the certificate.
-    if (fields[1]?.tag === 0x30 && readOid(childrenOf(fields[1])[0]) !== algorithm) return false
-    return containsPublicKey(fields, publicBits)
+    const [certificateAlgorithm, publicKey] = childrenOf(publicKeyInfo(certificateFields(certificatePem)))
+    const fields = firstElementFields(key)
+    // A PKCS#8 key names its algorithm, which must be that of the certificate.
+    const [, keyAlgorithm] = fields
+    if (keyAlgorithm?.tag === tags.sequence && algorithmOid(keyAlgorithm) !== algorithmOid(certificateAlgorithm))
+      return false
+    return containsPublicKey(fields, bitStringBytes(publicKey?.content ?? new Uint8Array()))
   } catch {
     return false
   }
@@ -73,9 +94,12 @@ export function coversHost(facts: CertificateFacts, host: string): boolean {
 /**
  * Reports whether a subject alternative name matches `host`. Go's verification ignores the common name in the same way.
  */
-export function listsHost(facts: CertificateFacts, host: string): boolean {
+export function listsHost(certificate: CertificateFacts, host: string): boolean {
   const name = hostText(host)
-  return facts.ipAddresses.includes(name) || facts.dnsNames.some((pattern) => matchesName(pattern.toLowerCase(), name))
+  return (
+    certificate.ipAddresses.includes(name) ||
+    certificate.dnsNames.some((pattern) => matchesName(pattern.toLowerCase(), name))
+  )
 }
 
 function hostText(host: string): string {
@@ -90,31 +114,46 @@ function matchesName(pattern: string, host: string): boolean {
   return dot > 0 && host.slice(dot) === pattern.slice(1)
 }
 
-/** Returns the fields of the first certificate's TBSCertificate, starting at the serial number. */
-function tbsOf(pem: string): DerElement[] {
+/** Returns the fields of the SEQUENCE at the start of `der`. */
+function firstElementFields(der: Uint8Array): DerElement[] {
+  return childrenOf(readElements(der)[0])
+}
+
+/** The first byte of a BIT STRING only counts the unused bits. */
+function bitStringBytes(content: Uint8Array): Uint8Array {
+  return content.subarray(1)
+}
+
+function algorithmOid(algorithmIdentifier: DerElement | undefined): string {
+  return readOid(childrenOf(algorithmIdentifier)[0])
+}
+
+/** Returns the fields of the first certificate's signed part (TBSCertificate), starting at the serial number. */
+function certificateFields(pem: string): DerElement[] {
   const [certificate] = pemBlocks(pem, /^(?:X509 |TRUSTED )?CERTIFICATE$/)
   if (certificate === undefined) throw new RangeError('no certificate')
-  const fields = childrenOf(childrenOf(readElements(certificate)[0])[0])
-  // The version field is optional and has the tag [0]. Skipping it gives the other fields fixed positions.
-  return fields[0]?.tag === 0xa0 ? fields.slice(1) : fields
+  const [signedPart] = firstElementFields(certificate)
+  const fields = childrenOf(signedPart)
+  // The version field is optional. Skipping it gives the other fields fixed positions.
+  return fields[0]?.tag === tags.certificateVersion ? fields.slice(1) : fields
 }
 
 function describeCertificate(fields: readonly DerElement[]): CertificateFacts {
   const [serial, , issuer, validity, subject] = fields
   const [notBefore, notAfter] = childrenOf(validity)
   const names = alternativeNames(fields)
-  const facts: CertificateFacts = {
-    commonName: attribute(subject, '2.5.4.3'),
+  const certificate: CertificateFacts = {
+    commonName: attribute(subject, oids.commonName),
     ...names,
     notBeforeMs: readTime(notBefore),
     notAfterMs: readTime(notAfter),
     serialNumber: BigInt(`0x${hex(serial?.content ?? new Uint8Array()) || '0'}`).toString(),
-    issuerCommonName: attribute(issuer, '2.5.4.3') ?? '',
-    issuerOrganization: attribute(issuer, '2.5.4.10') ?? '',
+    issuerCommonName: attribute(issuer, oids.commonName) ?? '',
+    issuerOrganization: attribute(issuer, oids.organization) ?? '',
     publicKeyAlgorithm: algorithmOf(publicKeyInfo(fields)),
   }
-  if (Number.isNaN(facts.notAfterMs)) throw new RangeError('no validity')
-  return facts
+  if (Number.isNaN(certificate.notAfterMs)) throw new RangeError('no validity')
+  return certificate
 }
 
 function publicKeyInfo(fields: readonly DerElement[]): DerElement | undefined {
@@ -122,13 +161,13 @@ function publicKeyInfo(fields: readonly DerElement[]): DerElement | undefined {
 }
 
 function algorithmOf(info: DerElement | undefined): CertificateFacts['publicKeyAlgorithm'] {
-  const oid = readOid(childrenOf(childrenOf(info)[0])[0])
-  if (oid === '1.2.840.113549.1.1.1') return 'RSA'
-  if (oid === '1.2.840.10045.2.1') return 'ECDSA'
-  return oid === '1.3.101.112' ? 'Ed25519' : 'unknown'
+  const oid = algorithmOid(childrenOf(info)[0])
+  if (oid === oids.rsa) return 'RSA'
+  if (oid === oids.ecdsa) return 'ECDSA'
+  return oid === oids.ed25519 ? 'Ed25519' : 'unknown'
 }
 
-/** Returns an attribute of a distinguished name. OID 2.5.4.3 is the common name, and 2.5.4.10 the organization. */
+/** Returns an attribute of a distinguished name. */
 function attribute(name: DerElement | undefined, oid: string): string | undefined {
   for (const set of childrenOf(name)) {
     for (const pair of childrenOf(set)) {
@@ -139,21 +178,19 @@ function attribute(name: DerElement | undefined, oid: string): string | undefine
   return undefined
 }
 
-/**
- * Reads the extension subjectAltName (OID 2.5.29.17). Tag 0xa3 marks the list of extensions, 0x82 a DNS name, and 0x87
- * an IP address. Only IPv4 addresses are returned.
- */
+/** Reads the extension subjectAltName. Of its IP addresses, only IPv4 ones are returned. */
 function alternativeNames(fields: readonly DerElement[]): Pick<CertificateFacts, 'dnsNames' | 'ipAddresses'> {
-  const extensions = childrenOf(childrenOf(fields.find(({ tag }) => tag === 0xa3))[0])
-  for (const extension of extensions) {
+  const [extensionList] = childrenOf(fields.find(({ tag }) => tag === tags.certificateExtensions))
+  for (const extension of childrenOf(extensionList)) {
     const parts = childrenOf(extension)
-    if (readOid(parts[0]) !== '2.5.29.17') continue
-    const names = childrenOf(childrenOf(parts.at(-1))[0])
+    if (readOid(parts[0]) !== oids.subjectAltName) continue
+    const [nameList] = childrenOf(parts.at(-1))
+    const names = childrenOf(nameList)
     return {
-      dnsNames: names.filter(({ tag }) => tag === 0x82).map(readText),
+      dnsNames: names.filter(({ tag }) => tag === tags.dnsName).map(readText),
       ipAddresses: names
-        .filter(({ tag, content }) => tag === 0x87 && content.length === 4)
-        .map((n) => n.content.join('.')),
+        .filter(({ tag, content }) => tag === tags.ipAddress && content.length === 4)
+        .map(({ content }) => content.join('.')),
     }
   }
   return { dnsNames: [], ipAddresses: [] }
@@ -167,21 +204,21 @@ function containsPublicKey(fields: readonly DerElement[], publicBits: Uint8Array
   const [version, second, third] = fields
   if (version === undefined || second === undefined) return false
   // PKCS#8: version, algorithm, OCTET STRING with the actual key.
-  if (second.tag === 0x30 && third?.tag === 0x04) {
+  if (second.tag === tags.sequence && third?.tag === tags.octetString) {
     const inner = third.content
     // For Ed25519 and similar keys, the actual key is an OCTET STRING without a public half.
-    return inner[0] === 0x30 ? containsPublicKey(childrenOf(readElements(inner)[0]), publicBits) : true
+    return inner[0] === tags.sequence ? containsPublicKey(firstElementFields(inner), publicBits) : true
   }
-  if (second.tag === 0x02) {
+  if (second.tag === tags.integer) {
     // PKCS#1: version, modulus; the public key is SEQUENCE { modulus, exponent }.
-    const modulus = childrenOf(readElements(publicBits)[0])[0]
+    const [modulus] = firstElementFields(publicBits)
     return modulus !== undefined && hex(modulus.content) === hex(second.content)
   }
   // SEC1: version, OCTET STRING, [0] parameters, [1] BIT STRING with the public key.
-  const publicKey = fields.find(({ tag }) => tag === 0xa1)
-  return (
-    publicKey === undefined || hex((childrenOf(publicKey)[0]?.content ?? publicBits).subarray(1)) === hex(publicBits)
-  )
+  const publicKey = fields.find(({ tag }) => tag === tags.ecPublicKey)
+  if (publicKey === undefined) return true
+  const [bitString] = childrenOf(publicKey)
+  return hex(bitStringBytes(bitString?.content ?? publicBits)) === hex(publicBits)
 }
 
 function hex(bytes: Uint8Array): string {

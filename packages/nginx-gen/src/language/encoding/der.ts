@@ -11,10 +11,10 @@ export interface DerElement {
 /** Parses consecutive DER elements. Throws a RangeError if one is truncated. */
 export function readElements(bytes: Uint8Array): DerElement[] {
   const elements: DerElement[] = []
-  for (let at = 0; at < bytes.length; ) {
-    const { start, end } = readHeader(bytes, at)
-    elements.push({ tag: bytes[at] ?? 0, content: bytes.subarray(start, end), bytes: bytes.subarray(at, end) })
-    at = end
+  for (let offset = 0; offset < bytes.length; ) {
+    const { start, end } = readHeader(bytes, offset)
+    elements.push({ tag: bytes[offset] ?? 0, content: bytes.subarray(start, end), bytes: bytes.subarray(offset, end) })
+    offset = end
   }
   return elements
 }
@@ -34,9 +34,10 @@ export function readOid(element: DerElement | undefined): string {
     value = value * 128 + (byte & 0x7f)
     if (byte & 0x80) continue
     // The first number encodes two components, as 40 * first + second.
-    if (parts.length === 0)
-      parts.push(Math.min(Math.floor(value / 40), 2), value - Math.min(Math.floor(value / 40), 2) * 40)
-    else parts.push(value)
+    if (parts.length === 0) {
+      const first = Math.min(Math.floor(value / 40), 2)
+      parts.push(first, value - 40 * first)
+    } else parts.push(value)
     value = 0
   }
   return parts.join('.')
@@ -56,23 +57,24 @@ export function readTime(element: DerElement | undefined): number {
   if (match === null) return Number.NaN
   const [, year = '', month, day, hour, minute, second] = match
   // RFC 5280, 4.1.2.5.1: a two-digit year below 50 is in the 21st century.
-  const fullYear = year.length === 4 ? Number(year) : Number(year) + (Number(year) < 50 ? 2000 : 1900)
+  const century = Number(year) < 50 ? 2000 : 1900
+  const fullYear = year.length === 4 ? Number(year) : century + Number(year)
   return Date.UTC(fullYear, Number(month) - 1, Number(day), Number(hour), Number(minute), Number(second))
 }
 
-/** Returns the offsets of the content of the element that begins at `at`. */
-function readHeader(bytes: Uint8Array, at: number): { readonly start: number; readonly end: number } {
-  const lengthByte = bytes[at + 1] ?? 0x80
-  // If the top bit is set, the other bits count the length bytes that follow. 0x80 alone means an indefinite length,
-  // which DER forbids.
-  const lengthBytes = lengthByte & 0x80 ? lengthByte & 0x7f : 0
-  let length = lengthByte & 0x7f
-  if (lengthBytes > 0) {
-    length = 0
-    for (let i = 0; i < lengthBytes; i++) length = length * 256 + (bytes[at + 2 + i] ?? 0)
-  }
-  const start = at + 2 + lengthBytes
-  if (lengthByte === 0x80 || lengthBytes > 4 || start + length > bytes.length)
-    throw new RangeError('DER element is cut off')
+/** The length byte of an element of indefinite length, which DER forbids. */
+const indefiniteLength = 0x80
+
+/** Returns the offsets of the content of the element that begins at `offset`. */
+function readHeader(bytes: Uint8Array, offset: number): { readonly start: number; readonly end: number } {
+  const lengthByte = bytes[offset + 1] ?? indefiniteLength
+  // If the top bit is set, the other bits count the length bytes that follow. Otherwise the byte is the length.
+  const isLongForm = (lengthByte & 0x80) !== 0
+  const lengthBytes = isLongForm ? lengthByte & 0x7f : 0
+  let length = isLongForm ? 0 : lengthByte
+  for (let i = 0; i < lengthBytes; i++) length = length * 256 + (bytes[offset + 2 + i] ?? 0)
+  const start = offset + 2 + lengthBytes
+  const hasValidLength = lengthByte !== indefiniteLength && lengthBytes <= 4
+  if (!hasValidLength || start + length > bytes.length) throw new RangeError('DER element is cut off')
   return { start, end: start + length }
 }

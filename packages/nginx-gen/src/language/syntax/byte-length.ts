@@ -3,12 +3,14 @@
 
 /** Returns the number of bytes in the UTF-8 encoding of `text`. */
 export function byteLength(text: string): number {
-  let bytes = text.length
-  for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at)
-    // `text.length` counted one byte for each UTF-16 unit. A character below U+0800 takes two bytes, and others three.
-    // A surrogate pair takes four, so each of its halves counts as two.
-    if (code > 0x7f) bytes += code < 0x800 || (code >= 0xd800 && code <= 0xdfff) ? 1 : 2
+  let bytes = 0
+  for (let index = 0; index < text.length; index++) {
+    const code = text.charCodeAt(index)
+    if (code < 0x80) bytes += 1
+    else if (code < 0x800) bytes += 2
+    // A surrogate pair takes four bytes, so each of its halves counts as two.
+    else if (code >= 0xd800 && code <= 0xdfff) bytes += 2
+    else bytes += 3
   }
   return bytes
 }

@@ -4,6 +4,7 @@
 import type { ObjectRef, Problem } from '@kubewire/kube-model'
 import { quoteFound } from '@kubewire/kube-model'
 import type { NginxProblemCode } from '../../problem-codes.ts'
+import type { ArgumentPosition } from './argument-position.ts'
 import { byteLength } from './byte-length.ts'
 import { type DirectiveRule, directiveRule, expandsVariables, hasKeys, type NginxContext } from './directives.ts'
 import type { Argument, Block, ConfigNode, ConfigTree, Directive, Origin } from './node.ts'
@@ -21,16 +22,33 @@ import { argumentText } from './quote.ts'
  */
 export function checkConfig(tree: ConfigTree): readonly Problem[] {
   const problems: Problem[] = []
-  checkChildren(tree, { place: 'M', name: '' }, problems)
+  checkChildren(tree, { context: contexts.main, name: '' }, problems)
   return problems
 }
 
 // nginx reads the file through a buffer of 4096 bytes, and each argument must fit into it (NGX_CONF_BUFFER).
 const maxArgumentBytes = 4096
 
+/** The letters that `DirectiveRule.contexts` uses for the nginx contexts. */
+const contexts = {
+  main: 'M',
+  events: 'E',
+  http: 'H',
+  server: 'S',
+  location: 'L',
+  ifInServer: 'J',
+  ifInLocation: 'I',
+  limitExcept: 'X',
+  upstream: 'U',
+  stream: 'T',
+  streamServer: 'V',
+  streamUpstream: 'W',
+} as const
+
+type Report = (message: string) => void
+
 interface EnclosingBlock {
-  /** The nginx context as a letter, such as `M` for main or `L` for location (see directives.ts). */
-  readonly place: NginxContext
+  readonly context: NginxContext
   readonly name: string
   /**
    * The origin of the nearest enclosing block that has one. Nodes that several locations share have no origin of their
@@ -51,55 +69,48 @@ function checkNode(node: Directive | Block, parent: EnclosingBlock, problems: Pr
   checkArguments(node, parent.name, report)
   // The entries of `map` and similar blocks are not directives.
   if (hasKeys(parent.name)) return
-  // `server` is a block in `http` and `stream`, but a simple directive in an upstream (contexts `U` and `W`).
-  const rule = node.name === 'server' && 'UW'.includes(parent.place) ? upstreamServer : directiveRule(node.name)
+  // `server` is a block in `http` and `stream`, but a simple directive in an upstream.
+  const isInUpstream = upstreamServer.contexts.includes(parent.context)
+  const rule = node.name === 'server' && isInUpstream ? upstreamServer : directiveRule(node.name)
   if (rule === undefined) report(`unknown directive ${quoteFound(node.name)}`)
   else checkRule(node, rule, parent, report)
   if (node.kind === 'block') {
     const origin = node.origin ?? parent.origin
-    const inside = { place: contextInside(node.name, parent.place), name: node.name }
+    const inside = { context: contextInside(node.name, parent.context), name: node.name }
     checkChildren(node.children, origin === undefined ? inside : { ...inside, origin }, problems)
   }
 }
 
-function checkRule(
-  node: Directive | Block,
-  rule: DirectiveRule,
-  parent: EnclosingBlock,
-  report: (m: string) => void,
-): void {
-  if (!rule.contexts.includes(parent.place)) report(`directive ${node.name} is not allowed in ${parent.name || 'main'}`)
+function checkRule(node: Directive | Block, rule: DirectiveRule, parent: EnclosingBlock, report: Report): void {
+  if (!rule.contexts.includes(parent.context))
+    report(`directive ${node.name} is not allowed in ${parent.name || 'main'}`)
   if (rule.isBlock !== (node.kind === 'block')) {
     report(rule.isBlock ? `directive ${node.name} needs a block` : `directive ${node.name} takes no block`)
   }
   const count = node.args.length
   if (count < rule.minArgs || count > rule.maxArgs) report(`directive ${node.name} does not take ${count} arguments`)
-  else if (
-    rule.isFlag &&
-    !/^(?:on|off)$/i.test(argumentText(node.args[0] as Argument, argumentPosition(node, 0, parent.name)))
-  ) {
-    report(`directive ${node.name} takes "on" or "off"`)
+  else if (rule.isFlag) {
+    const value = argumentText(node.args[0] as Argument, argumentPosition(node, 0, parent.name))
+    if (!/^(?:on|off)$/i.test(value)) report(`directive ${node.name} takes "on" or "off"`)
   }
 }
 
-function checkArguments(node: Directive | Block, parent: string, report: (m: string) => void): void {
+function checkArguments(node: Directive | Block, parent: string, report: Report): void {
   node.args.forEach((arg, index) => {
     const argPosition = argumentPosition(node, index, parent)
     const text = argumentText(arg, argPosition)
     if (byteLength(text) >= maxArgumentBytes) report(`argument of ${node.name} is longer than nginx reads (4 KiB)`)
     if (text.includes('\0')) report(`argument of ${node.name} holds a NUL character`)
-    const isPattern = node.name.startsWith('proxy_cookie_') && text.startsWith('~')
-    // Report a `$` without a variable name, or a `${` that is not closed. In a cookie regex, `$` is an anchor.
-    if (
-      scriptedDirectives.has(node.name) &&
-      !isPattern &&
-      expandsVariables(argPosition) &&
-      /\$(?!\{?\w)|\$\{\w*(?![\w}])/.test(text)
-    ) {
+    // In a cookie regex, `$` is an anchor.
+    const isCookieRegex = node.name.startsWith('proxy_cookie_') && text.startsWith('~')
+    if (!scriptedDirectives.has(node.name) || isCookieRegex) return
+    if (expandsVariables(argPosition) && malformedVariable.test(text))
       report(`invalid variable name in ${quoteFound(text)}`)
-    }
   })
 }
+
+/** Matches a `$` without a variable name, or a `${` that is not closed. */
+const malformedVariable = /\$(?!\{?\w)|\$\{\w*(?![\w}])/
 
 // Directives whose arguments nginx compiles as scripts, and which therefore reject a `$` without a variable name. Only
 // these are checked.
@@ -122,7 +133,7 @@ const scriptedDirectives: ReadonlySet<string> = new Set([
 ])
 
 const upstreamServer: DirectiveRule = {
-  contexts: 'UW',
+  contexts: contexts.upstream + contexts.streamUpstream,
   minArgs: 1,
   maxArgs: Number.MAX_SAFE_INTEGER,
   isBlock: false,
@@ -132,37 +143,33 @@ const upstreamServer: DirectiveRule = {
 function checkLua(name: string, node: ConfigNode, parent: EnclosingBlock, problems: Problem[]): void {
   const rule = directiveRule(name)
   if (rule === undefined) problems.push(problemAt(node, `unknown directive ${quoteFound(name)}`, parent.origin))
-  else if (!rule.contexts.includes(parent.place)) {
+  else if (!rule.contexts.includes(parent.context)) {
     problems.push(problemAt(node, `directive ${name} is not allowed in ${parent.name || 'main'}`, parent.origin))
   }
 }
 
-/** Returns the context inside a block. directives.ts explains the letters. */
 function contextInside(name: string, outer: NginxContext): NginxContext {
-  const inStream = outer === 'T'
+  const inStream = outer === contexts.stream
   switch (name) {
     case 'events':
-      return 'E'
     case 'http':
-      return 'H'
     case 'stream':
-      return 'T'
-    case 'server':
-      return inStream ? 'V' : 'S'
-    case 'upstream':
-      return inStream ? 'W' : 'U'
     case 'location':
-      return 'L'
+      return contexts[name]
+    case 'server':
+      return inStream ? contexts.streamServer : contexts.server
+    case 'upstream':
+      return inStream ? contexts.streamUpstream : contexts.upstream
     case 'limit_except':
-      return 'X'
+      return contexts.limitExcept
     case 'if':
-      return outer === 'S' ? 'J' : 'I'
+      return outer === contexts.server ? contexts.ifInServer : contexts.ifInLocation
     default:
       return outer
   }
 }
 
-function argumentPosition(node: Directive | Block, index: number, parent: string): Parameters<typeof argumentText>[1] {
+function argumentPosition(node: Directive | Block, index: number, parent: string): ArgumentPosition {
   return { directive: node.name, index, parent }
 }
 

@@ -26,8 +26,8 @@ export interface DirectiveRule {
 
 /** Returns the syntax of a directive, or `undefined` for an unknown name. */
 export function directiveRule(name: string): DirectiveRule | undefined {
-  const found = ruleCache.get(name)
-  if (found !== undefined) return found
+  const cached = ruleCache.get(name)
+  if (cached !== undefined) return cached
   const row = Object.hasOwn(directiveTable, name) ? directiveTable[name] : rareDirectives.get(name)
   if (row === undefined) return undefined
   const rule = readRow(row)
@@ -41,9 +41,11 @@ export function directiveRule(name: string): DirectiveRule | undefined {
  */
 export function expandsVariables({ directive, index, parent }: ArgumentPosition): boolean {
   // Among the key-value blocks, only `map` expands variables, and only in an entry's value.
-  if (keyedBlocks.has(parent)) return parent === 'map' && directive !== 'default' ? index === 0 : parent === 'map'
+  if (parent === 'map') return directive === 'default' || index === 0
+  if (keyedBlocks.has(parent)) return false
   const literalIndexes = plainArguments[directive]
-  return literalIndexes === undefined || (literalIndexes !== 'all' && !literalIndexes.includes(index))
+  if (literalIndexes === undefined) return true
+  return literalIndexes !== 'all' && !literalIndexes.includes(index)
 }
 
 /** Reports whether a block contains key-value entries instead of directives, as `map` and `geo` do. */
@@ -100,7 +102,7 @@ function readRow(row: string): DirectiveRule {
   const isFlag = count === 'flag'
   const [minArgs = '1', maxArgs = minArgs] = isFlag ? ['1'] : count.split('-')
   return {
-    contexts: contexts,
+    contexts,
     minArgs: Number(minArgs),
     maxArgs: maxArgs === '' ? Number.MAX_SAFE_INTEGER : Number(maxArgs),
     isBlock: mark === '{',

@@ -7,48 +7,49 @@
  */
 export function endOfLua(text: string, from: number): number {
   let depth = 1
-  let at = from
-  while (at < text.length) {
-    const skipped = skipLuaText(text, at)
-    if (skipped > at) {
-      at = skipped
+  let offset = from
+  while (offset < text.length) {
+    const skipped = skipLuaText(text, offset)
+    if (skipped > offset) {
+      offset = skipped
       continue
     }
-    const c = text[at]
-    if (c === '{') depth++
-    if (c === '}' && --depth === 0) return at
-    at++
+    const char = text[offset]
+    if (char === '{') depth++
+    if (char === '}') depth--
+    if (depth === 0) return offset
+    offset++
   }
   return -1
 }
 
-// Returns the offset after the comment, string or long bracket that starts at `at`, or `at` itself if none starts
+// Returns the offset after the comment, string or long bracket that starts at `offset`, or `offset` itself if none starts
 // there.
-function skipLuaText(text: string, at: number): number {
-  if (text.startsWith('--', at)) {
-    const long = longBracket(text, at + 2)
-    if (long > 0) return long
-    const end = text.indexOf('\n', at)
+function skipLuaText(text: string, offset: number): number {
+  if (text.startsWith('--', offset)) {
+    const longCommentEnd = endOfLongBracket(text, offset + 2)
+    if (longCommentEnd > 0) return longCommentEnd
+    const end = text.indexOf('\n', offset)
     return end === -1 ? text.length : end + 1
   }
-  const c = text[at]
-  if (c === '"' || c === "'") return endOfString(text, at, c)
-  if (c === '[') return longBracket(text, at) || at
-  return at
+  const char = text[offset]
+  if (char === '"' || char === "'") return endOfString(text, offset, char)
+  if (char === '[') return endOfLongBracket(text, offset) || offset
+  return offset
 }
 
 function endOfString(text: string, from: number, quote: string): number {
-  for (let at = from + 1; at < text.length; at++) {
-    if (text[at] === '\\') at++
-    else if (text[at] === quote) return at + 1
+  for (let offset = from + 1; offset < text.length; offset++) {
+    if (text[offset] === '\\') offset++
+    else if (text[offset] === quote) return offset + 1
   }
   return text.length
 }
 
-// Returns the offset after a long bracket such as `[==[ … ]==]`, or 0 if none starts at `at`.
-function longBracket(text: string, at: number): number {
-  const open = /^\[(=*)\[/.exec(text.slice(at, at + 32))
+// Returns the offset after a long bracket such as `[==[ … ]==]`, or 0 if none starts at `offset`.
+function endOfLongBracket(text: string, offset: number): number {
+  const open = /^\[(=*)\[/.exec(text.slice(offset, offset + 32))
   if (open === null) return 0
-  const close = text.indexOf(`]${open[1]}]`, at + open[0].length)
+  const close = text.indexOf(`]${open[1]}]`, offset + open[0].length)
   return close === -1 ? text.length : close + open[0].length
 }

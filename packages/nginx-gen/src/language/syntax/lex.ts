@@ -18,31 +18,32 @@ export interface ConfigStatement {
 /** Reads the statement that begins at or after `offset`. */
 export function lexStatement(text: string, offset: number): ConfigStatement {
   const words: string[] = []
-  let at = offset
+  let position = offset
   let start = -1
   for (;;) {
-    at = skipSpace(text, at)
-    if (start === -1) start = at
-    const c = text[at]
-    if (c === undefined) {
-      if (words.length === 0) return { kind: 'end', words: [], start, next: at }
-      return failure('expected ";" or "}", found the end of the file', start, at)
+    position = skipSpace(text, position)
+    if (start === -1) start = position
+    const char = text[position]
+    if (char === undefined) {
+      if (words.length === 0) return { kind: 'end', words: [], start, next: position }
+      return failure('expected ";" or "}", found the end of the file', start, position)
     }
-    if (c === '#') {
-      const end = endOfLine(text, at)
-      if (words.length === 0) return { kind: 'comment', words: [text.slice(at + 1, end).trim()], start: at, next: end }
-      at = end
-    } else if (c === ';' || c === '{') {
-      if (words.length === 0) return failure(`unexpected "${c}"`, start, at + 1)
-      return { kind: c === ';' ? 'simple' : 'open', words, start, next: at + 1 }
-    } else if (c === '}') {
-      if (words.length > 0) return failure('unexpected "}", expected ";" before it', start, at)
-      return { kind: 'close', words: [], start, next: at + 1 }
+    if (char === '#') {
+      const end = endOfLine(text, position)
+      if (words.length === 0)
+        return { kind: 'comment', words: [text.slice(position + 1, end).trim()], start: position, next: end }
+      position = end
+    } else if (char === ';' || char === '{') {
+      if (words.length === 0) return failure(`unexpected "${char}"`, start, position + 1)
+      return { kind: char === ';' ? 'simple' : 'open', words, start, next: position + 1 }
+    } else if (char === '}') {
+      if (words.length > 0) return failure('unexpected "}", expected ";" before it', start, position)
+      return { kind: 'close', words: [], start, next: position + 1 }
     } else {
-      const token = c === '"' || c === "'" ? lexQuoted(text, at) : lexBare(text, at)
-      if ('error' in token) return failure(token.error, at, token.next)
+      const token = char === '"' || char === "'" ? lexQuoted(text, position) : lexBare(text, position)
+      if ('error' in token) return failure(token.error, position, token.next)
       words.push(token.word)
-      at = token.next
+      position = token.next
     }
   }
 }
@@ -51,43 +52,46 @@ type LexResult = { readonly word: string; readonly next: number } | { readonly e
 
 function lexQuoted(text: string, from: number): LexResult {
   const quote = text[from]
-  for (let at = from + 1; at < text.length; at++) {
-    if (text[at] === '\\') at++
-    else if (text[at] === quote) {
-      const after = text[at + 1]
+  for (let position = from + 1; position < text.length; position++) {
+    if (text[position] === '\\') position++
+    else if (text[position] === quote) {
+      const after = text[position + 1]
       // A quoted token must be followed by white space, `;`, `{` or the `)` of a condition.
       if (after !== undefined && !/[ \t\r\n;{)]/.test(after)) {
-        return { error: `unexpected ${JSON.stringify(after)} after a quoted word`, next: at + 1 }
+        return { error: `unexpected ${JSON.stringify(after)} after a quoted word`, next: position + 1 }
       }
-      return { word: unescapeToken(text.slice(from + 1, at)), next: at + 1 }
+      return { word: unescapeToken(text.slice(from + 1, position)), next: position + 1 }
     }
   }
   return { error: 'expected the closing quote, found the end of the file', next: text.length }
 }
 
 function lexBare(text: string, from: number): LexResult {
-  let at = from
-  for (; at < text.length; at++) {
-    const c = text[at] as string
-    if (c === '\\') at++
+  let position = from
+  for (; position < text.length; position++) {
+    const char = text[position] as string
+    if (char === '\\') position++
     // The `{` of `${name}` does not open a block.
-    else if (c === '$' && text[at + 1] === '{') at++
-    else if (/[ \t\r\n;{]/.test(c)) break
+    else if (char === '$' && text[position + 1] === '{') position++
+    else if (/[ \t\r\n;{]/.test(char)) break
   }
-  return { word: unescapeToken(text.slice(from, Math.min(at, text.length))), next: Math.min(at, text.length) }
+  return {
+    word: unescapeToken(text.slice(from, Math.min(position, text.length))),
+    next: Math.min(position, text.length),
+  }
 }
 
 function unescapeToken(text: string): string {
   if (!text.includes('\\')) return text
-  return text.replaceAll(/\\(["'\\trn])/g, (_, c: string) => escaped[c] ?? c)
+  return text.replaceAll(/\\(["'\\trn])/g, (_, char: string) => escaped[char] ?? char)
 }
 
 const escaped: { readonly [character: string]: string } = { t: '\t', r: '\r', n: '\n' }
 
 function skipSpace(text: string, from: number): number {
-  let at = from
-  while (at < text.length && ' \t\r\n'.includes(text[at] as string)) at++
-  return at
+  let position = from
+  while (position < text.length && ' \t\r\n'.includes(text[position] as string)) position++
+  return position
 }
 
 function endOfLine(text: string, from: number): number {

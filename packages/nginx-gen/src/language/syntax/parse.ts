@@ -15,7 +15,7 @@ import { type Argument, type ConfigNode, type ConfigPosition, type ConfigTree, i
  * @returns the tree, with an `NGX_CONFIG_SYNTAX` problem for each syntax error
  */
 export function parseConfig(text: string, fileName = 'nginx.conf'): WithProblems<ConfigTree> {
-  const state: ParserState = { text, fileName, problems: [], lines: lineStarts(text), at: 0, depth: 0 }
+  const state: ParserState = { text, fileName, problems: [], lines: lineStarts(text), offset: 0, depth: 0 }
   const nodes: ConfigNode[] = []
   for (;;) {
     const { children, isClosed } = parseChildren(state)
@@ -23,7 +23,7 @@ export function parseConfig(text: string, fileName = 'nginx.conf'): WithProblems
     if (state.depth > maxDepth) return { value: [], problems: state.problems }
     for (const node of children) nodes.push(node)
     if (!isClosed) return { value: nodes, problems: state.problems }
-    report(state, 'unexpected "}"', state.at - 1)
+    report(state, 'unexpected "}"', state.offset - 1)
   }
 }
 
@@ -33,7 +33,7 @@ interface ParserState {
   readonly problems: Problem[]
   /** The offset at which each line starts. */
   readonly lines: readonly number[]
-  at: number
+  offset: number
   depth: number
 }
 
@@ -44,8 +44,8 @@ const maxDepth = 1250
 function parseChildren(state: ParserState): { readonly children: ConfigNode[]; readonly isClosed: boolean } {
   const children: ConfigNode[] = []
   for (;;) {
-    const statement = lexStatement(state.text, state.at)
-    state.at = statement.next
+    const statement = lexStatement(state.text, state.offset)
+    state.offset = statement.next
     if (statement.kind === 'end' || statement.kind === 'close')
       return { children, isClosed: statement.kind === 'close' }
     if (statement.kind === 'error') report(state, statement.words[0] ?? '', statement.start)
@@ -60,9 +60,10 @@ function parseStatement(state: ParserState, statement: ConfigStatement): ConfigN
   const args = tokens.map(interpolated)
   if (statement.kind === 'simple') return { kind: 'directive', name, args, position }
   if (/^\w+_by_lua_block$/.test(name)) return parseLua(state, name, position)
-  if (++state.depth > maxDepth) {
+  state.depth++
+  if (state.depth > maxDepth) {
     report(state, `blocks are nested more than ${maxDepth} levels deep`, statement.start, 'nothing is read')
-    state.at = state.text.length
+    state.offset = state.text.length
   }
   const { children, isClosed } = parseChildren(state)
   if (isClosed) state.depth--
@@ -73,10 +74,10 @@ function parseStatement(state: ParserState, statement: ConfigStatement): ConfigN
 }
 
 function parseLua(state: ParserState, name: string, position: ConfigPosition): ConfigNode {
-  const end = endOfLua(state.text, state.at)
-  if (end === -1) report(state, `expected "}" that closes ${name}, found the end of the file`, state.at)
-  const code = state.text.slice(state.at, end === -1 ? undefined : end)
-  state.at = end === -1 ? state.text.length : end + 1
+  const end = endOfLua(state.text, state.offset)
+  if (end === -1) report(state, `expected "}" that closes ${name}, found the end of the file`, state.offset)
+  const code = state.text.slice(state.offset, end === -1 ? undefined : end)
+  state.offset = end === -1 ? state.text.length : end + 1
   return { kind: 'lua', name, code: dedent(code), position }
 }
 
@@ -100,7 +101,7 @@ function dedent(code: string): string {
   while (lines[0] === '') lines.shift()
   while (lines.at(-1) === '') lines.pop()
   const indents = lines.filter((line) => line !== '').map((line) => line.length - line.trimStart().length)
-  const indent = indents.reduce((least, one) => Math.min(least, one), Number.MAX_SAFE_INTEGER)
+  const indent = indents.reduce((min, width) => Math.min(min, width), Number.MAX_SAFE_INTEGER)
   return lines.map((line) => line.slice(indent)).join('\n')
 }
 
@@ -118,7 +119,7 @@ function report(state: ParserState, message: string, offset: number, fallback = 
 
 function lineStarts(text: string): number[] {
   const starts = [0]
-  for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) starts.push(at + 1)
+  for (let offset = text.indexOf('\n'); offset !== -1; offset = text.indexOf('\n', offset + 1)) starts.push(offset + 1)
   return starts
 }
 
@@ -127,7 +128,7 @@ function positionAt(state: ParserState, offset: number): ConfigPosition {
   let low = 0
   let high = state.lines.length - 1
   while (low < high) {
-    const middle = (low + high + 1) >> 1
+    const middle = Math.ceil((low + high) / 2)
     if ((state.lines[middle] as number) <= offset) low = middle
     else high = middle - 1
   }

@@ -52,8 +52,8 @@ function printNodes(
 }
 
 function printServer(node: Block, parent: string, indent: string, lastLocation: LastLocationCache): string {
-  const known = serverTextCache.get(node)
-  if (known !== undefined && known.parent === parent && known.indent === indent) return known.text
+  const cached = serverTextCache.get(node)
+  if (cached !== undefined && cached.parent === parent && cached.indent === indent) return cached.text
   const out: string[] = []
   printBlock(node, parent, indent, out, lastLocation)
   // `join` gives one flat string. A string built by many concatenations uses much more memory in the cache.
@@ -76,18 +76,18 @@ function printBlock(node: Block, parent: string, indent: string, out: string[], 
 function printLocationBody(lastLocation: LastLocationCache, nodes: ConfigTree, indent: string): string {
   const hasSameIndent = lastLocation.indent === indent
   if (hasSameIndent && lastLocation.nodes === nodes) return lastLocation.text
-  let all = ''
-  for (let at = 0; at < nodes.length; at++) {
-    const node = nodes[at] as Exclude<ConfigNode, Block>
-    const same = hasSameIndent && lastLocation.nodes[at] === node ? lastLocation.texts[at] : undefined
-    const text = same ?? printNode(node, 'location', indent)
-    lastLocation.texts[at] = text
-    all += text
+  let body = ''
+  for (let index = 0; index < nodes.length; index++) {
+    const node = nodes[index] as Exclude<ConfigNode, Block>
+    const cachedText = hasSameIndent && lastLocation.nodes[index] === node ? lastLocation.texts[index] : undefined
+    const text = cachedText ?? printNode(node, 'location', indent)
+    lastLocation.texts[index] = text
+    body += text
   }
   lastLocation.nodes = nodes
   lastLocation.indent = indent
-  lastLocation.text = all
-  return all
+  lastLocation.text = body
+  return body
 }
 
 function printNode(node: Exclude<ConfigNode, Block>, parent: string, indent: string): string {
@@ -117,7 +117,9 @@ function printHead(node: Directive | Block, parent: string): string {
   if (name === 'if' && node.kind === 'block') {
     const condition = printArguments(node, parent, '')
     // nginx recognizes a quote only at the start of a token, so a space must separate it from the parenthesis.
-    return `if (${/^["'()]/.test(condition) ? ' ' : ''}${condition}${/[()]$/.test(condition) ? ' ' : ''})`
+    const open = /^["'()]/.test(condition) ? '( ' : '('
+    const close = /[()]$/.test(condition) ? ' )' : ')'
+    return `if ${open}${condition}${close}`
   }
   // Names are quoted too, because inside `map` and `geo` the name is a key, which may contain any character.
   return args.length === 0 ? quoteText(name) : printArguments(node, parent, quoteText(name))

@@ -10,14 +10,14 @@ import type { Argument, ConfigNode, TextArgument } from './node.ts'
 export function replaceTexts(node: ConfigNode, replace: (text: TextArgument) => TextArgument): ConfigNode {
   if (node.kind !== 'directive' && node.kind !== 'block') return node
   const args = node.args.map((arg) => replaceArgument(arg, replace))
-  const isSame = args.every((arg, at) => arg === node.args[at])
+  const isSame = args.every((arg, index) => arg === node.args[index])
   if (node.kind === 'directive') return isSame ? node : { ...node, args }
   const children = node.children.map((child) => replaceTexts(child, replace))
-  return isSame && children.every((child, at) => child === node.children[at]) ? node : { ...node, args, children }
+  return isSame && children.every((child, index) => child === node.children[index]) ? node : { ...node, args, children }
 }
 
 function replaceArgument(arg: Argument, replace: (text: TextArgument) => TextArgument): Argument {
   if (arg.kind !== 'list') return replace(arg)
   const items = arg.items.map(replace)
-  return items.every((item, at) => item === arg.items[at]) ? arg : { ...arg, items }
+  return items.every((item, index) => item === arg.items[index]) ? arg : { ...arg, items }
 }

@@ -19,14 +19,16 @@ const expressions: ReadonlyMap<string, string> = new Map([
 export function snippetNode(text: string): Raw {
   let rewritten = ''
   let copiedUpTo = 0
-  for (let at = 0; at < text.length; ) {
-    const { kind, words, start, next } = lexStatement(text, at)
+  for (let offset = 0; offset < text.length; ) {
+    const { kind, words, start, next } = lexStatement(text, offset)
     // With one argument, the directive transforms the variable in place.
     const [name = '', target, source = target] = words
-    // Skip the code of a Lua block, and always advance by at least one character.
-    at = Math.max(next, at + 1, kind === 'open' && name.endsWith('_by_lua_block') ? endOfLua(text, next) : 0)
+    offset = Math.max(next, offset + 1)
+    const isLuaBlock = kind === 'open' && name.endsWith('_by_lua_block')
+    if (isLuaBlock) offset = Math.max(offset, endOfLua(text, next))
     const expression = expressions.get(name)
-    if (kind !== 'simple' || expression === undefined || target === undefined || source === undefined) continue
+    if (kind !== 'simple' || expression === undefined) continue
+    if (target === undefined || source === undefined) continue
     const args = [target, `return ${expression}`, source, ...(name === 'set_if_empty' ? [target] : [])]
     rewritten += `${text.slice(copiedUpTo, start)}set_by_lua ${args.map(quoteText).join(' ')};`
     copiedUpTo = next

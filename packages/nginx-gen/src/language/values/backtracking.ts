@@ -5,13 +5,15 @@
 // other choice multiplies the work.
 
 /**
- * A set of characters as a bit mask: 128 bits for ASCII, one for all other characters, one for the end of the subject,
- * and one for the end of the pattern.
+ * A set of characters as a bit mask. Bits 0 to 127 are the ASCII characters. Three more bits stand for any non-ASCII
+ * character, the end of the subject, and the end of the pattern.
  */
 type Characters = bigint
+const nonAscii = 1n << 128n
 const endOfSubject = 1n << 129n
 const endOfPattern = 1n << 130n
-const anyCharacter = (1n << 130n) - 1n
+/** All bits below `endOfPattern`. */
+const anyCharacter = endOfPattern - 1n
 
 /** The analysis of one part of a pattern. */
 interface Part {
@@ -22,14 +24,14 @@ interface Part {
    * Returns a bound on the number of ways in which this part can match. `follow` has the characters that the rest of
    * the pattern can start with: for `a*` in `a*[bc]`, these are `b` and `c`.
    */
-  readonly ways: (follow: Characters) => MatchCount
+  readonly matchCount: (follow: Characters) => MatchCount
 }
 
 /** Maps the length of the subject to the number of different matches that the engine may have to try. */
 type MatchCount = (length: number) => number
 
 const singleMatch: MatchCount = () => 1
-const empty: Part = { first: 0n, mayBeEmpty: true, ways: () => singleMatch }
+const empty: Part = { first: 0n, mayBeEmpty: true, matchCount: () => singleMatch }
 
 /**
  * Splits a pattern into back references, escapes, character classes, group openers, quantifiers and single characters.
@@ -43,43 +45,51 @@ const tokenPattern =
  */
 export function backtrackingSteps(source: string): (length: number) => number {
   const tokens = source.match(tokenPattern) ?? []
-  let at = 0
-  // Parses tokens up to the next `)`, and returns one part for each alternative. A group opener that ends in `=` or `!`
-  // is a look-around.
+  const remaining = tokens.values()
+  // Consumes the tokens up to the next `)`, and returns one part for each alternative.
   const alternatives = (): Part[] => {
     const options: Part[][] = [[]]
-    for (let text = tokens[at++]; text !== undefined && text !== ')'; text = tokens[at++]) {
+    for (const text of remaining) {
+      if (text === ')') break
       const items = options.at(-1) as Part[]
       const counts = countsOf(text)
       if (text === '|') options.push([])
       else if (counts !== undefined) items.push(repeat(items.pop() ?? empty, counts))
-      else if (text[0] !== '(') items.push(atom(text))
-      else items.push(/[=!]$/.test(text) ? lookAround(choice(alternatives())) : choice(alternatives()))
+      else if (text.startsWith('(')) {
+        const group = choice(alternatives())
+        const isLookAround = /[=!]$/.test(text)
+        items.push(isLookAround ? lookAround(group) : group)
+      } else items.push(atom(text))
     }
     return options.map(sequence)
   }
   const options = alternatives()
-  const ways = choice(options).ways(endOfPattern)
+  const matchCount = choice(options).matchCount(endOfPattern)
   const isAnchored = tokens[0] === '^' && options.length === 1
   // Each attempt scans the subject, which costs one factor of `length + 1`. An unanchored pattern is retried at every
   // position, which costs a second. The last factor accounts for the size of the pattern.
-  return (length) => ways(length) * (length + 1) ** (isAnchored ? 1 : 2) * (1 + tokens.length / 8)
+  return (length) => matchCount(length) * (length + 1) ** (isAnchored ? 1 : 2) * (1 + tokens.length / 8)
 }
 
 /** Parses a quantifier, such as `*` or `{2,5}`. Returns `undefined` for any other token. */
 function countsOf(text: string): readonly [min: number, max: number] | undefined {
-  if (/^[*+?]/.test(text)) return [text[0] === '+' ? 1 : 0, text[0] === '?' ? 1 : Infinity]
+  if (text.startsWith('*')) return [0, Infinity]
+  if (text.startsWith('+')) return [1, Infinity]
+  if (text.startsWith('?')) return [0, 1]
   const [, min, comma, max] = /^\{(\d+)(,?)(\d*)\}/.exec(text) ?? []
-  return min === undefined ? undefined : [Number(min), comma === '' ? Number(min) : Number(max || Infinity)]
+  if (min === undefined) return undefined
+  if (comma === '') return [Number(min), Number(min)]
+  return [Number(min), max === '' ? Infinity : Number(max)]
 }
 
 function atom(text: string): Part {
   if (text === '^' || text === '\\b' || text === '\\B') return empty
   // A back reference.
-  if (/^\\(?:[1-9]|k<)/.test(text)) return { first: anyCharacter, mayBeEmpty: true, ways: () => (length) => length + 1 }
-  // `$` also matches before a final newline (character 10).
-  const first = text === '$' ? endOfSubject | (1n << 10n) : charactersOf(text)
-  return { first, mayBeEmpty: false, ways: () => singleMatch }
+  if (/^\\(?:[1-9]|k<)/.test(text))
+    return { first: anyCharacter, mayBeEmpty: true, matchCount: () => (length) => length + 1 }
+  // `$` also matches before a final newline.
+  const first = text === '$' ? endOfSubject | bitOf('\n'.charCodeAt(0)) : charactersOf(text)
+  return { first, mayBeEmpty: false, matchCount: () => singleMatch }
 }
 
 /**
@@ -90,16 +100,16 @@ function charactersOf(text: string): Characters {
   if (text.length === 1 && text !== '.')
     return bitOf(text.toLowerCase().charCodeAt(0)) | bitOf(text.toUpperCase().charCodeAt(0))
   const matchers = [new RegExp(text, 's'), new RegExp(text, 'is')]
-  // Bit 128 stands for all non-ASCII characters. Set it if the token may match one: `.`, a negated class, `\s`, `\S`,
-  // `\D`, `\W`, a numeric escape (`\x`, `\u` or octal), or a non-ASCII literal.
-  let characters = /^\.|^\[\^|\\[sSDWxu0-7]|[^\0-\x7f]/.test(text) ? bitOf(128) : 0n
+  // These tokens may match a non-ASCII character: `.`, a negated class, `\s`, `\S`, `\D`, `\W`,
+  // a numeric escape (`\x`, `\u` or octal), or a non-ASCII literal.
+  let characters = /^\.|^\[\^|\\[sSDWxu0-7]|[^\0-\x7f]/.test(text) ? nonAscii : 0n
   for (let code = 0; code < 128; code++)
-    if (matchers.some((one) => one.test(String.fromCharCode(code)))) characters |= bitOf(code)
+    if (matchers.some((matcher) => matcher.test(String.fromCharCode(code)))) characters |= bitOf(code)
   return characters
 }
 
 function bitOf(code: number): Characters {
-  return 1n << BigInt(Math.min(code, 128))
+  return code < 128 ? 1n << BigInt(code) : nonAscii
 }
 
 /**
@@ -114,18 +124,18 @@ function sequence(items: readonly Part[]): Part {
   return {
     first: items.reduceRight((follow, item) => startOf(item, follow), 0n),
     mayBeEmpty: items.every(({ mayBeEmpty }) => mayBeEmpty),
-    ways: (follow) => {
+    matchCount: (follow) => {
       const factors: MatchCount[] = []
       let next = follow
       // Go from right to left, because each item needs the characters that may follow it.
       for (const item of items.toReversed()) {
-        factors.push(item.ways(next))
+        factors.push(item.matchCount(next))
         next = startOf(item, next)
       }
-      const choices = factors.filter((ways) => ways !== singleMatch)
+      const choices = factors.filter((matchCount) => matchCount !== singleMatch)
       return choices.length === 0
         ? singleMatch
-        : (length) => choices.reduce((product, ways) => product * ways(length), 1)
+        : (length) => choices.reduce((product, matchCount) => product * matchCount(length), 1)
     },
   }
 }
@@ -134,8 +144,8 @@ function choice(options: readonly Part[]): Part {
   return {
     first: options.reduce((all, { first }) => all | first, 0n),
     mayBeEmpty: options.some(({ mayBeEmpty }) => mayBeEmpty),
-    ways: (follow) => {
-      const all = options.map((option) => ({ start: startOf(option, follow), ways: option.ways(follow) }))
+    matchCount: (follow) => {
+      const all = options.map((option) => ({ start: startOf(option, follow), matchCount: option.matchCount(follow) }))
       // The engine may have to try all alternatives that can start with the same character, so their counts add up. The
       // largest such sum is the bound.
       const overlapping = all.map(({ start }) => all.filter((other) => (other.start & start) !== 0n))
@@ -145,36 +155,38 @@ function choice(options: readonly Part[]): Part {
 }
 
 function groupTotals(
-  groups: readonly (readonly { ways: MatchCount }[])[],
-  all: readonly { ways: MatchCount }[],
+  groups: readonly (readonly { matchCount: MatchCount }[])[],
+  all: readonly { matchCount: MatchCount }[],
   length: number,
 ): number[] {
-  const values = new Map(all.map((one) => [one, one.ways(length)]))
-  return groups.map((group) => group.reduce((sum, one) => sum + (values.get(one) ?? 1), 0))
+  const values = new Map(all.map((option) => [option, option.matchCount(length)]))
+  return groups.map((group) => group.reduce((sum, option) => sum + (values.get(option) ?? 1), 0))
 }
 
 function lookAround(body: Part): Part {
-  const ways = body.ways(endOfPattern)
-  return { ...empty, ways: () => (length) => ways(length) * (length + 1) }
+  const matchCount = body.matchCount(endOfPattern)
+  return { ...empty, matchCount: () => (length) => matchCount(length) * (length + 1) }
 }
 
 function repeat(body: Part, [min, max]: readonly [number, number]): Part {
   return {
     first: body.first,
     mayBeEmpty: min === 0 || body.mayBeEmpty,
-    ways: (follow) => {
-      const inner = body.ways(max > 1 ? body.first | follow : follow)
+    matchCount: (follow) => {
+      const inner = body.matchCount(max > 1 ? body.first | follow : follow)
       // The number of repetitions is ambiguous if the next character could either repeat the body or continue after it.
       const hasChoice = min < max && (body.mayBeEmpty || (body.first & follow) !== 0n)
       return (length) => {
         const rounds = Math.min(max, Math.max(min, length))
         // A repeated body that may be empty, as in `(a?)*`, counts as at least two ways: it consumes text, or it does
         // not.
-        const each = Math.max(inner(length), body.mayBeEmpty && max > 1 ? 2 : 1)
+        const countPerRound = Math.max(inner(length), body.mayBeEmpty && max > 1 ? 2 : 1)
         // If the body matches in only one way, the engine tries at most each number of repetitions. Otherwise, the
         // body's ways multiply with every repetition. With `hasChoice`, the engine also tries fewer repetitions, which
         // at most doubles the total: 1 + 2 + 4 + 8 is less than 2 * 8.
-        return each === 1 ? (hasChoice ? rounds + 1 : 1) : each ** rounds * (hasChoice ? 2 : 1)
+        if (countPerRound === 1) return hasChoice ? rounds + 1 : 1
+        const total = countPerRound ** rounds
+        return hasChoice ? 2 * total : total
       }
     },
   }

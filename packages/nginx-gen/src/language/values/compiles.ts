@@ -12,14 +12,14 @@ const maxPatternLength = 1024
 /** Reports whether PCRE2 will compile `pattern`, which is given without nginx's `~` prefix. */
 export function compiles(pattern: string): boolean {
   if (pattern.length > maxPatternLength) return false
-  const plain = pcreSource(pattern)?.source
-  if (plain === undefined || lenientInJavaScript.some((trap) => trap.test(plain))) return false
+  const source = pcreSource(pattern)?.source
+  if (source === undefined || lenientInJavaScript.some((syntax) => syntax.test(source))) return false
   try {
-    new RegExp(plain)
+    new RegExp(source)
     // Counts the capture groups, plus one for the whole match. The empty alternative matches first, so the pattern
     // itself never runs.
-    const groupCount = new RegExp(`|${plain}`).exec('')?.length ?? 1
-    return backReferences(plain).every((number) => number < groupCount)
+    const groupCount = new RegExp(`|${source}`).exec('')?.length ?? 1
+    return backReferences(source).every((number) => number < groupCount)
   } catch {
     return false
   }

@@ -37,9 +37,8 @@ export const missingCoreRules = 'the OWASP core rule set is not installed (modse
  */
 export function whyVariablesIgnored(rules: string, version: string | undefined): string | undefined {
   if (version === undefined) return undefined
-  const [otherVersion, variable] = version.startsWith('3.')
-    ? ([4, version4Variable] as const)
-    : ([3, version3Variable] as const)
+  const otherVersion = version.startsWith('3.') ? 4 : 3
+  const variable = otherVersion === 4 ? version4Variable : version3Variable
   const names = new Set(withoutComments(rules).toLowerCase().match(variable))
   if (names.size === 0) return undefined
   return `only core rule set ${otherVersion} reads ${[...names].join(', ')}, and version ${version} is installed`

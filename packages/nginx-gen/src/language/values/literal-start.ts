@@ -7,11 +7,11 @@
  */
 export function literalStart(pattern: string): string {
   if (hasTopLevelAlternation(pattern) || pattern.includes('(?') || pattern.includes('\\Q')) return ''
-  const [plain = ''] = /^[A-Za-z0-9/_~!@%&=:;,'"<>#-]*/.exec(pattern) ?? []
-  const next = pattern[plain.length] ?? ''
+  const [prefix = ''] = /^[A-Za-z0-9/_~!@%&=:;,'"<>#-]*/.exec(pattern) ?? []
+  const next = pattern[prefix.length] ?? ''
   // A quantifier such as `?` makes the last literal character optional.
   const isOptional = next !== '' && '?*{'.includes(next)
-  return (isOptional ? plain.slice(0, -1) : plain).toLowerCase()
+  return (isOptional ? prefix.slice(0, -1) : prefix).toLowerCase()
 }
 
 /**
@@ -19,22 +19,29 @@ export function literalStart(pattern: string): string {
  * no suffix is certain.
  */
 export function literalEnd(pattern: string): string {
-  // Inline options, comments, verbs, quoting and unusual character classes could hide a `|` from `hasTopLevelAlternation`.
-  if (hasTopLevelAlternation(pattern) || /\(\?(?!:|P?<\w)|\(\*|\\[Qc]|\[\^?\]|\[[:.=]\w/.test(pattern)) return ''
-  // Take the literal characters before the final `$`. Only the last 256 characters are searched, to bound the work.
-  const [, backslash, plain = ''] = /(\\(?![.-])|)((?:[\w-]|\\[.-])*)\$$/.exec(pattern.slice(-256)) ?? []
-  // The leading word characters may be the rest of an escape sequence, like the `d` of `\d`. Drop them if they follow a
-  // backslash, or if the pattern was truncated.
-  const whole = backslash === '' && pattern.length <= 256 ? plain : plain.replace(/^[\w-]*/, '')
-  return whole.replaceAll('\\', '').toLowerCase()
+  if (hasTopLevelAlternation(pattern) || mayHideAlternation.test(pattern)) return ''
+  const [, backslash, suffix = ''] = literalsBeforeEnd.exec(pattern.slice(-maxSearchedLength)) ?? []
+  // After a backslash or a cut, the leading word characters may be the rest of an escape, like the `d` of `\d`.
+  const mayStartInEscape = backslash !== '' || pattern.length > maxSearchedLength
+  const certainSuffix = mayStartInEscape ? suffix.replace(/^[\w-]*/, '') : suffix
+  return certainSuffix.replaceAll('\\', '').toLowerCase()
 }
+
+/** Matches inline options, comments, verbs, quoting and unusual character classes, which could hide a `|`. */
+const mayHideAlternation = /\(\?(?!:|P?<\w)|\(\*|\\[Qc]|\[\^?\]|\[[:.=]\w/
+
+/** Matches the literal characters before a final `$` (group 2), and a backslash that precedes them (group 1). */
+const literalsBeforeEnd = /(\\(?![.-])|)((?:[\w-]|\\[.-])*)\$$/
+
+/** Only this many characters at the end of a pattern are searched, to bound the work. */
+const maxSearchedLength = 256
 
 function hasTopLevelAlternation(pattern: string): boolean {
   let depth = 0
   let isInClass = false
-  for (let at = 0; at < pattern.length; at++) {
-    const char = pattern[at]
-    if (char === '\\') at++
+  for (let index = 0; index < pattern.length; index++) {
+    const char = pattern[index]
+    if (char === '\\') index++
     else if (isInClass) isInClass = char !== ']'
     else if (char === '[') isInClass = true
     else if (char === '(') depth++

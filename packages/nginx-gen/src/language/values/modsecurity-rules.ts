@@ -13,7 +13,8 @@ export function enforcesRules(rules: string): boolean {
  * COMPAT: ingress-nginx writes the rules between single quotes, so users write nginx's escapes in them.
  */
 export function quotedText(text: string): string | null {
-  const { words, next, kind } = lexStatement(`'${text}';`, 0)
-  // The statement must cover the whole input: the text, two quotes and the semicolon.
-  return kind === 'simple' && words.length === 1 && next === text.length + 3 ? (words[0] ?? '') : null
+  const statement = `'${text}';`
+  const { words, next, kind } = lexStatement(statement, 0)
+  const isOneStatement = kind === 'simple' && next === statement.length
+  return isOneStatement && words.length === 1 ? (words[0] ?? '') : null
 }

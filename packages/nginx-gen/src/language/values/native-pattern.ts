@@ -19,10 +19,10 @@ const unsupported: NativePattern = { regex: undefined, steps: () => Infinity }
 /** Compiles and caches a PCRE pattern. `ignoresCase` corresponds to nginx's `~*`. */
 export function nativePattern(pattern: string, ignoresCase: boolean): NativePattern {
   const key = `${ignoresCase ? 'i' : ''}/${pattern}`
-  const found = cache.get(key) ?? compile(pattern, ignoresCase)
+  const compiled = cache.get(key) ?? compile(pattern, ignoresCase)
   if (cache.size > maxCached) cache.clear()
-  cache.set(key, found)
-  return found
+  cache.set(key, compiled)
+  return compiled
 }
 
 function compile(pattern: string, ignoresCase: boolean): NativePattern {
@@ -32,7 +32,9 @@ function compile(pattern: string, ignoresCase: boolean): NativePattern {
   const rewritten = pcreSource(canDropInlineFlag ? pattern.replaceAll('(?i)', '').replaceAll('(?i:', '(?:') : pattern)
   if (rewritten === undefined) return unsupported
   try {
-    const regex = new RegExp(rewritten.source, [...new Set(rewritten.flags + (ignoresCase ? 'i' : ''))].join(''))
+    const flags = new Set(rewritten.flags)
+    if (ignoresCase) flags.add('i')
+    const regex = new RegExp(rewritten.source, [...flags].join(''))
     const bound = backtrackingSteps(rewritten.source)
     const stepsByLength = new Map<number, number>()
     const steps = (length: number): number => {

@@ -78,8 +78,8 @@ function compileLinear({ source, flags }: RegExp): Pick<Pattern, 'exec'> | undef
       exec: (subject) => {
         const matcher = compiled.matcher(subject)
         if (!matcher.find()) return null
-        const texts = Array.from({ length: compiled.groupCount() + 1 }, (_, at) => matcher.group(at) ?? undefined)
-        const named = Object.entries(compiled.namedGroups()).map(([name, at]) => [name, texts[Number(at)]])
+        const texts = Array.from({ length: compiled.groupCount() + 1 }, (_, index) => matcher.group(index) ?? undefined)
+        const named = Object.entries(compiled.namedGroups()).map(([name, index]) => [name, texts[Number(index)]])
         return Object.assign(texts, { groups: Object.fromEntries(named) })
       },
     }

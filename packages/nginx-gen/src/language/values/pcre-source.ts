@@ -61,7 +61,8 @@ export function pcreSource(pattern: string): PcreSource | undefined {
     if (text.startsWith('\\Q')) return text.slice(2).replace(/\\E$/, '').replaceAll(/\W/g, '\\$&')
     // Reject unknown escapes, and Unicode properties other than the general categories.
     if (/^\\[FIJLMOTUYijlmquyCg]|^\\[pP]\{(?!\^?[CLMNPSZ][a-z]?\})/.test(text)) isValid = false
-    return escapes[text] ?? (/^\\(?:[pPKRXGvVE]|x\{)/.test(text) ? approximate('.') : text)
+    const isPcreOnly = /^\\(?:[pPKRXGvVE]|x\{)/.test(text)
+    return isPcreOnly ? approximate('.') : (escapes[text] ?? text)
   }
   const rewriteClass = (text: string): string => {
     // PCRE2 rejects a POSIX class name outside a class, a collating element, and an unterminated class.
@@ -70,31 +71,34 @@ export function pcreSource(pattern: string): PcreSource | undefined {
       text
         // PCRE2 takes a `]` at the start of a class literally, but JavaScript needs it escaped.
         .replace(/^(\[\^?)\]/, '$1\\]')
-        .replaceAll(/\\.|\[:(\^?)([a-z]+):\]/gs, (part, not?: string, name?: string) => {
+        .replaceAll(/\\.|\[:(\^?)([a-z]+):\]/gs, (part, negation?: string, name?: string) => {
           if (name === undefined) return /[pPhHvVQEea]/.test(part) ? approximate(part) : part
           const members = posixClasses.get(name)
           if (members === undefined) isValid = false
-          return not === '' ? (members ?? '') : complementOf(members ?? '')
+          return negation === '' ? (members ?? '') : complementOf(members ?? '')
         })
     )
   }
-  const rewriteGroup = (text: string, at: number): string => {
+  const rewriteGroup = (text: string, offset: number): string => {
     if (text === '(?P<') return '(?<'
-    if (text[2] === "'") return `(?<${text.slice(3, -1)}>`
-    if (text[2] === '#') return ''
+    if (text.startsWith("(?'")) return `(?<${text.slice(3, -1)}>`
+    if (text.startsWith('(?#')) return ''
+    // An atomic group, or a group with its own flags.
     if (!text.endsWith(')')) return approximate('(?:')
     // An inline flag such as `(?i)` applies from its position onwards, but JavaScript's flags apply to the whole
     // pattern. So only `i`, `m` and `s` translate exactly, and only if nothing but `^`, `/` or other flags precedes
     // them.
-    if (!/^\(\?[ims]+\)$/.test(text) || !/^(?:[\^/]|\(\?[ims]+\))*$/.test(pattern.slice(0, at))) return approximate('')
+    const isSupportedFlag = /^\(\?[ims]+\)$/.test(text)
+    const isAtStart = /^(?:[\^/]|\(\?[ims]+\))*$/.test(pattern.slice(0, offset))
+    if (!isSupportedFlag || !isAtStart) return approximate('')
     flags += text.slice(2, -1)
     return ''
   }
-  const source = pattern.replaceAll(tokenPattern, (text, at: number) => {
+  const source = pattern.replaceAll(tokenPattern, (text, offset: number) => {
     if (text[0] === '\\') return rewriteEscape(text)
     if (text[0] === '[') return rewriteClass(text)
     // A token that does not start with `(` is a possessive quantifier, such as `*+`, which loses its `+`.
-    return text[0] === '(' ? rewriteGroup(text, at) : approximate(text.slice(0, -1))
+    return text[0] === '(' ? rewriteGroup(text, offset) : approximate(text.slice(0, -1))
   })
   return isValid ? { source, flags, isExact } : undefined
 }

@@ -32,15 +32,16 @@ export interface ValueParser<T> {
 export function parseValue<T>(parser: ValueParser<T>, text: string, validates: boolean): T | undefined {
   if (parser.multiline) return parser.parse(text)
   const activeParser = validates ? parser : (parser.unvalidated ?? parser)
-  const line = (
-    activeParser.foldsLines || !validates
-      ? text
-          .split(/[\t\r\n]+/)
-          .map((part) => part.trim())
-          .join(' ')
-      : text
-  ).trim()
+  const foldsLines = activeParser.foldsLines || !validates
+  const line = (foldsLines ? joinLines(text) : text).trim()
   return controlCharacters.test(line) ? undefined : activeParser.parse(line)
+}
+
+function joinLines(text: string): string {
+  return text
+    .split(/[\t\r\n]+/)
+    .map((part) => part.trim())
+    .join(' ')
 }
 
 /**
@@ -71,8 +72,9 @@ export const anyLine: ValueParser<string> = textOf(/^/, 'text on one line')
  */
 export function argumentsOf(text: string): readonly string[] | undefined {
   const { kind, words, next } = lexStatement(`${text};`, 0)
-  const isWhole = kind === 'simple' && next > text.length && text.length <= maxValueLength
-  return isWhole && !words.some((one) => controlCharacters.test(one)) ? words : undefined
+  const isOneStatement = kind === 'simple' && next > text.length
+  if (!isOneStatement || text.length > maxValueLength) return undefined
+  return words.some((token) => controlCharacters.test(token)) ? undefined : words
 }
 
 /**
@@ -113,19 +115,21 @@ export const flag: ValueParser<boolean> = {
   },
 }
 
+const maxInt32 = 0x7fffffff
+
 /** Accepts a 32-bit integer with an optional sign. */
 export const integer: ValueParser<number> = {
   expected: 'a whole number',
   parse: (text) => {
     const value = /^[+-]?[0-9]{1,10}$/.test(text) ? Number(text) : Number.NaN
-    return Math.abs(value) <= 0x7fffffff ? value : undefined
+    return Math.abs(value) <= maxInt32 ? value : undefined
   },
 }
 
 /** Creates a parser for an integer from `min` to `max`, inclusive. */
-export function integerFrom(min: number, max = 0x7fffffff): ValueParser<number> {
+export function integerFrom(min: number, max: number = maxInt32): ValueParser<number> {
   return {
-    expected: max === 0x7fffffff ? `a whole number of at least ${min}` : `a whole number from ${min} to ${max}`,
+    expected: max === maxInt32 ? `a whole number of at least ${min}` : `a whole number from ${min} to ${max}`,
     parse: (text) => {
       const value = integer.parse(text)
       return value !== undefined && value >= min && value <= max ? value : undefined
@@ -318,5 +322,6 @@ export function hostOfUrl(text: string): string | undefined {
     /^https?:\/\/(\[[0-9a-fA-F:]+\]|[^/:?#@[\] ]+)(?::(?:[0-9]{1,5}(?:\$[a-z_]+)?|\$[a-z_]+))?(?:[/?].*)?$/i.exec(text)
   // In `http://host$request_uri`, the variable is the path and not part of the host.
   const host = match?.[1]?.replace(/\$(?:request_)?uri\b.*/, '')
-  return !host || host.toLowerCase() === 'unix' || host.includes('..') || text.includes(' ') ? undefined : host
+  if (!host || text.includes(' ')) return undefined
+  return host.toLowerCase() === 'unix' || host.includes('..') ? undefined : host
 }
