@@ -17,32 +17,43 @@ export interface AccessCheck {
   readonly fact: NonNullable<TraceStep['fact']>
 }
 
+interface AccessResult {
+  /** The checks that ran. */
+  readonly checks: readonly AccessCheck[]
+  /** The status of a denial, or `undefined` if the request continues. */
+  readonly status: number | undefined
+  /** The trace tag of the deciding check. */
+  readonly fact: TraceStep['fact']
+}
+
 /**
- * Runs the access checks that apply to a request. Returns the checks that ran, the status of a denial (`undefined` if
- * the request continues), and the tag of the deciding check.
+ * Runs the access checks that apply to a request.
  *
  * @param levels - the directives of `http`, the server and each location, outermost first
  */
-export function checkAccess(
-  levels: readonly (readonly SourceNode[])[],
-  state: RequestState,
-): { readonly checks: readonly AccessCheck[]; readonly status: number | undefined; readonly fact: TraceStep['fact'] } {
+export function checkAccess(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessResult {
   const checks = [addressCheck(levels, state), passwordCheck(levels, state), subrequestCheck(levels, state)].filter(
     (check) => check !== undefined,
   )
-  const denials = checks.filter((check) => check.result === 'refused')
   const satisfiesAny = effectiveDirectives(levels, 'satisfy')[0]?.args[0] === 'any'
-  // With `satisfy all`, the first denial ends the phase, and later checks do not run.
-  const [first] = denials
-  if (!satisfiesAny && first !== undefined) {
-    return { checks: checks.slice(0, checks.indexOf(first) + 1), status: first.status, fact: first.fact }
-  }
-  const isAdmitted = satisfiesAny && checks.some(({ result }) => result === 'allowed')
-  const fact = isAdmitted ? undefined : checks.findLast(({ result }) => result !== 'allowed')?.fact
-  if (satisfiesAny && checks.some((check) => check.result !== 'refused')) return { checks, status: undefined, fact }
-  // With `satisfy any`, 401 takes precedence over 403, because the client may still authenticate.
-  const status = denials.find((check) => satisfiesAny && check.status === 401)?.status ?? denials[0]?.status
-  return { checks, status, fact }
+  return satisfiesAny ? decideAny(checks) : decideAll(checks)
+}
+
+/** With `satisfy all`, the first denial ends the phase, and later checks do not run. */
+function decideAll(checks: readonly AccessCheck[]): AccessResult {
+  const denial = checks.find(({ result }) => result === 'refused')
+  if (denial !== undefined)
+    return { checks: checks.slice(0, checks.indexOf(denial) + 1), status: denial.status, fact: denial.fact }
+  return { checks, status: undefined, fact: checks.findLast(({ result }) => result === 'unknown')?.fact }
+}
+
+function decideAny(checks: readonly AccessCheck[]): AccessResult {
+  if (checks.some(({ result }) => result === 'allowed')) return { checks, status: undefined, fact: undefined }
+  const fact = checks.at(-1)?.fact
+  if (checks.some(({ result }) => result === 'unknown')) return { checks, status: undefined, fact }
+  // Every check denied the request. 401 takes precedence over 403, because the client may still authenticate.
+  const denial = checks.find(({ status }) => status === 401) ?? checks[0]
+  return { checks, status: denial?.status, fact }
 }
 
 // `allow` and `deny` form one list, which comes from the innermost block that has either directive.
@@ -59,8 +70,8 @@ function addressCheck(levels: readonly (readonly SourceNode[])[], state: Request
     // For `allow 10.0.0.0/8; deny all`, say that the client "is in none of 10.0.0.0/8" rather than "is in all". The
     // same applies to `allow all` after `deny` rules.
     const oppositeRanges = unmatchedRules.filter(({ name }) => name !== node.name).map(({ args }) => args[0])
-    const where = range === 'all' && oppositeRanges.length > 0 ? `none of ${oppositeRanges.join(', ')}` : range
-    const what = `${state.request.clientAddress} is in ${where}`
+    const rangeText = range === 'all' && oppositeRanges.length > 0 ? `none of ${oppositeRanges.join(', ')}` : range
+    const what = `${state.request.clientAddress} is in ${rangeText}`
     return { node, result: isAllowed ? 'allowed' : 'refused', status: 403, what, fact: 'address-denied' }
   }
   return undefined

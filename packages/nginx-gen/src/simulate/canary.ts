@@ -31,16 +31,15 @@ export function servingBackends(
   const main = backends.get(upstream ?? '')
   if (main === undefined) return []
   const canaryBackend = backends.get(main.alternatives[0] ?? '')
-  const share =
-    canaryBackend === undefined || canaryBackend.endpoints.length === 0
-      ? undefined
-      : (affinityShare(main, canaryBackend, request) ?? canaryShare(canaryBackend, request))
-  if (canaryBackend === undefined || share === undefined) return [{ backend: main, probability: 1 }]
+  const onlyMain = [{ backend: main, probability: 1 }]
+  if (canaryBackend === undefined || canaryBackend.endpoints.length === 0) return onlyMain
+  const share = affinityShare(main, canaryBackend, request) ?? canaryShare(canaryBackend, request)
+  if (share === undefined) return onlyMain
   const pair = [
     { backend: main, ...share, probability: 1 - share.probability },
     { backend: canaryBackend, ...share },
   ]
-  return pair.filter((one) => one.probability > 0)
+  return pair.filter(({ probability }) => probability > 0)
 }
 
 const indexCache = new WeakMap<Model, ReadonlyMap<string, Backend>>()
@@ -104,7 +103,8 @@ function headerDecision(value: string, wanted: string | undefined, pattern: stri
     if (compiled === undefined) return 0
     return compiled.test(value) ? 1 : undefined
   }
-  return value === 'always' ? 1 : value === 'never' ? 0 : undefined
+  if (value === 'always') return 1
+  return value === 'never' ? 0 : undefined
 }
 
 function cookieValue(header: string | undefined, name: string): string | undefined {

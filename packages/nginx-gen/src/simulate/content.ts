@@ -17,14 +17,14 @@ export function contentOf(
   state: RequestState,
 ): { readonly node: SourceNode | undefined; readonly outcome: RequestOutcome } {
   // Content handlers are not inherited from `http` or the server, but an `if` block inherits its location's handler.
-  const handlers = levels.slice(2)
+  const [, , ...locationLevels] = levels
   const pass =
-    effectiveDirectives(handlers, 'proxy_pass')[0] ??
-    effectiveDirectives(handlers, 'grpc_pass')[0] ??
-    effectiveDirectives(handlers, 'fastcgi_pass')[0]
+    effectiveDirectives(locationLevels, 'proxy_pass')[0] ??
+    effectiveDirectives(locationLevels, 'grpc_pass')[0] ??
+    effectiveDirectives(locationLevels, 'fastcgi_pass')[0]
   if (pass !== undefined) return { node: pass, outcome: proxyOutcome(pass, levels, locationText, state) }
   for (const name of ['content_by_lua_block', 'stub_status', 'try_files', 'alias', 'root']) {
-    const node = effectiveDirectives(name === 'root' ? levels : handlers, name)[0]
+    const node = effectiveDirectives(name === 'root' ? levels : locationLevels, name)[0]
     if (node === undefined) continue
     const fallback = name === 'try_files' ? node.args.at(-1) : undefined
     return { node, outcome: { kind: 'other', by: name, ...(fallback === undefined ? {} : { otherwise: fallback }) } }
@@ -61,8 +61,9 @@ function applyMoreSetHeaders(node: SourceNode, headers: { [name: string]: string
     const colon = arg.indexOf(':')
     const name = arg.slice(0, colon).trim().toLowerCase()
     const value = expand(arg.slice(colon + 1), state).trim()
-    if (colon > 0 && value !== '') headers[name] = value
-    else if (colon > 0) delete headers[name]
+    if (colon <= 0) continue
+    if (value === '') delete headers[name]
+    else headers[name] = value
   }
 }
 
@@ -74,8 +75,8 @@ function proxyOutcome(
 ): RequestOutcome {
   const rawTarget = pass.args[0] ?? ''
   const target = expand(rawTarget, state)
-  const url = /^(?:[a-z]+:\/\/)?([^/]*)(\/.*)?$/s.exec(target)
-  const name = state.values.get('proxy_upstream_name')
+  const [, host = target, uri] = /^(?:[a-z]+:\/\/)?([^/]*)(\/.*)?$/s.exec(target) ?? []
+  const upstreamName = state.values.get('proxy_upstream_name')
   const setHeader = pass.name === 'grpc_pass' ? 'grpc_set_header' : 'proxy_set_header'
   const headers: { [name: string]: string } = {}
   for (const node of effectiveDirectives(levels, setHeader)) {
@@ -85,9 +86,9 @@ function proxyOutcome(
     kind: 'proxy',
     by: pass.name,
     target,
-    upstream: name !== undefined && name !== '' ? name : (url?.[1] ?? target),
+    upstream: upstreamName || host,
     method: expand(effectiveDirectives(levels, 'proxy_method')[0]?.args[0] ?? state.request.method, state),
-    path: backendPath(url?.[2], rawTarget, locationText, state),
+    path: backendPath(uri, rawTarget, locationText, state),
     headers,
   }
 }

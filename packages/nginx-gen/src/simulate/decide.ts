@@ -62,16 +62,16 @@ export function decideRequest(
   const location = isPassthrough
     ? server?.locations.find(({ route }) => route.rulePath === '/')
     : locationIn(server, trace)
-  const main = backendsByName(model).get(
-    (isPassthrough ? location?.route.backend : variables['proxy_upstream_name']) ?? '',
-  )
+  const backendName = isPassthrough ? location?.route.backend : variables['proxy_upstream_name']
+  const main = backendsByName(model).get(backendName ?? '')
   const targets =
     main && isPassthrough ? [{ backend: main, probability: 1 }] : servingBackends(model, main?.name, request)
   const chosen = outcome.kind === 'proxy' ? servingBackends(model, outcome.upstream, request) : []
   // In a canary pair, the share of a backend without endpoints gets 503, so that backend is omitted.
   const backends = chosen.length > 1 ? chosen.filter(({ backend }) => backend.endpoints.length > 0) : chosen
   const isBuiltIn = backends.length > 0 && backends.every(({ backend }) => isBuiltInBackend(backend))
-  const status = outcome.kind === 'answer' ? outcome.status : isBuiltIn ? 404 : undefined
+  const builtInStatus = isBuiltIn ? 404 : undefined
+  const status = outcome.kind === 'answer' ? outcome.status : builtInStatus
   const details = { status, targets, backends, server, location }
   return { ...details, ...outcomeOf(request, trace, details, problems) }
 }
@@ -103,8 +103,8 @@ function outcomeOf(
   if (url !== undefined) return { kind: 'redirected', url }
   // The simulated client has no certificate, so a server that checks the common name rejects it with `return 403`.
   // Report that as missing credentials.
-  if (clientAuth?.matchCn !== undefined || (request.scheme === 'https' && clientAuth?.verifyClient === 'on'))
-    return { kind: 'needs-credentials', by: 'certificate' }
+  const verifiesCertificate = request.scheme === 'https' && clientAuth?.verifyClient === 'on'
+  if (clientAuth?.matchCn !== undefined || verifiesCertificate) return { kind: 'needs-credentials', by: 'certificate' }
   if (outcome.kind === 'other') return { kind: 'unknown', by: 'content' }
   if (outcome.kind === 'answer')
     return { kind: 'denied', by: status === 404 && location === undefined ? 'no-rule' : 'directive' }

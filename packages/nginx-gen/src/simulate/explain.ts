@@ -21,17 +21,15 @@ export function explainRequest(trace: Trace): Explanation {
       ...trace.steps.map(explainStep),
       ...headerSteps('response header', trace.responseHeaders),
       ...(trace.outcome.kind === 'proxy' ? headerSteps('request header', trace.outcome.headers) : []),
-      ...(trace.unknownVariables.length === 0
-        ? []
-        : [
-            {
-              where: 'unknown',
-              kind: 'detail' as const,
-              what: `only a running nginx knows ${trace.unknownVariables.map((v) => `$${v}`).join(', ')}`,
-            },
-          ]),
+      ...unknownVariableSteps(trace.unknownVariables),
     ],
   }
+}
+
+function unknownVariableSteps(names: readonly string[]): Explanation[] {
+  if (names.length === 0) return []
+  const variables = names.map((name) => `$${name}`).join(', ')
+  return [{ where: 'unknown', kind: 'detail', what: `only a running nginx knows ${variables}` }]
 }
 
 /** Describes an outcome in one line, such as `answers 308 to https://shop.example.org/api`. */
@@ -46,7 +44,9 @@ export function printOutcome(outcome: RequestOutcome): string {
     case 'proxy':
       return `goes to ${outcome.upstream} as ${outcome.method} ${outcome.path}`
     case 'other':
-      return `is answered by ${outcome.by}${outcome.otherwise === undefined ? '' : `, by ${outcome.otherwise} where it finds no file`}`
+      return outcome.otherwise === undefined
+        ? `is answered by ${outcome.by}`
+        : `is answered by ${outcome.by}, by ${outcome.otherwise} where it finds no file`
   }
 }
 

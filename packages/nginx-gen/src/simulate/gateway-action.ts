@@ -27,7 +27,8 @@ export function beginAction(
   const { request, values } = state
   const { status, redirect, cors, path } = action
   if (status !== undefined) return { kind: 'answer', status, what: 'the rule cannot be served' }
-  if (action.isChallenge && (!['GET', 'HEAD'].includes(request.method) || request.target !== state.uri))
+  const isPlainGet = ['GET', 'HEAD'].includes(request.method) && request.target === state.uri
+  if (action.isChallenge && !isPlainGet)
     return {
       kind: 'answer',
       status: 403,
@@ -43,11 +44,12 @@ export function beginAction(
     const { hostname = hostName(request.host), statusCode = 302 } = redirect
     const defaultPort = scheme === 'https' ? 443 : 80
     const redirectPort = redirect.port ?? (redirect.scheme === undefined ? port : defaultPort)
+    const authority = redirectPort === defaultPort ? hostname : `${hostname}:${redirectPort}`
     return {
       kind: 'answer',
       followsAccess: action.redirectsLate ?? false,
       status: statusCode,
-      location: `${scheme}://${hostname}${redirectPort === defaultPort ? '' : `:${redirectPort}`}${target}`,
+      location: `${scheme}://${authority}${target}`,
       what: 'the RequestRedirect filter answers',
     }
   }
@@ -105,7 +107,9 @@ function requestChanges({ auth, request = [] }: ActionEntry): NonNullable<Action
 }
 
 function changedValue(old: string | undefined, { action, name, value = '' }: HeaderChange): string {
-  return action === 'add' && old ? `${old}${/^cookie$/i.test(name) ? '; ' : ','}${value}` : value
+  if (action !== 'add' || !old) return value
+  const separator = /^cookie$/i.test(name) ? '; ' : ','
+  return `${old}${separator}${value}`
 }
 
 /**
@@ -113,12 +117,12 @@ function changedValue(old: string | undefined, { action, name, value = '' }: Hea
  * taken from the normalized URI instead if the path has a dot segment, or does not literally start with the prefix.
  */
 function changedTarget(change: ActionEntry['path'], prefix: string, { request, uri }: RequestState): string {
-  const [, raw = '', query = ''] = /^([^?#]*)([^#]*)/.exec(request.target) ?? []
-  if (!change?.isPrefix) return (change?.value ?? raw) + query
-  const keepsEncoding = `${raw}/`.startsWith(`${prefix}/`) && !hasDotSegment(raw)
-  return (
-    (change.value + (keepsEncoding ? raw.slice(prefix.length) : escapePath(uri.slice(prefix.length))) || '/') + query
-  )
+  const [, rawPath = '', query = ''] = /^([^?#]*)([^#]*)/.exec(request.target) ?? []
+  if (!change?.isPrefix) return (change?.value ?? rawPath) + query
+  const keepsEncoding = `${rawPath}/`.startsWith(`${prefix}/`) && !hasDotSegment(rawPath)
+  const rest = keepsEncoding ? rawPath.slice(prefix.length) : escapePath(uri.slice(prefix.length))
+  const path = `${change.value}${rest}` || '/'
+  return path + query
 }
 
 function hasDotSegment(path: string): boolean {

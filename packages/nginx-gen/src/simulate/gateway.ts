@@ -84,70 +84,98 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   // On the host of an Ingress, a route can serve only ACME challenges.
   if (isIngressHost && !challengePath.test(target.uri)) return undefined
   const { table } = runningConfig(model)
-  const routes = routesByName(model.gateway)
   const normalized = { ...full, ...target, host }
   const [best, ...otherCandidates] = candidates(model.gateway, table, normalized, gateway, isIngressHost).filter(
     ({ port }) => !isPassedThrough(model, port, host),
   )
   if (best === undefined) return undefined
-  const { port, listener, found } = best
-  const rejectsUnknown = full.scheme === 'https' && model.settings['ssl-reject-handshake']
-  if (isOnSharedAddress && rejectsUnknown && found.hostnames.length === 0) return undefined
+  const { port, listener, gatewayMatch } = best
+  if (isOnSharedAddress && isLeftToIngresses(model, table, normalized, gatewayMatch)) return undefined
+  const rules = matchedRules(model.gateway, gatewayMatch.matches)
+  const branches = traceBranches(model, model.gateway, request, port, rules[0], isIngressHost)
+  const others = otherCandidates
+    .filter((other) => other.gatewayMatch.matches.length > 0)
+    .map((other) => other.port.gateway)
+  return { port, listener, rules, branches, others, isUncertain: gatewayMatch.isUncertain }
+}
+
+/** Reports whether the servers of Ingresses get a request on the shared address, although a listener covers its host. */
+function isLeftToIngresses(
+  model: Model,
+  table: RouteTable,
+  request: GatewayRequest & FullRequest,
+  { listener, hostnames }: GatewayMatch,
+): boolean {
+  const { host } = request
+  const hasRoutes = hostnames.length > 0
+  const rejectsUnknown = request.scheme === 'https' && model.settings['ssl-reject-handshake']
+  if (rejectsUnknown && !hasRoutes) return true
+  const isHostNamed = [listener, ...hostnames].some((name) => name !== anyHostname)
+  if (hasRoutes && isHostNamed) return false
   // No listener or route names this host, so an Ingress's alias or an Ingress without a host takes precedence.
-  if (
-    isOnSharedAddress &&
-    (found.hostnames.length === 0 || [found.listener, ...found.hostnames].every((name) => name === anyHostname))
-  ) {
-    const aliases = model.servers.flatMap((server) => server.aliases).flatMap(aliasPatterns)
-    if (aliases.some((alias) => matchesHost(alias, host))) return undefined
-    // If the host's Ingress has only ACME challenge paths, look its other paths up on the catch-all host.
-    const hasSolverIngress = found.hostnames.length > 0 && solversOf(model).get(host) !== undefined
-    const ingressMatch = matchRoute(lookupIn(table), {
-      ...normalized,
-      host: hasSolverIngress ? catchAllHost : host,
-      variable: () => '',
-    })
-    // `class` means that the routing table has a match, and `ingress_name` is set if it belongs to an Ingress. If there
-    // is no match, an Ingress has the default server as a server block, which is not in the table.
-    if (ingressMatch.kind !== 'class' || ingressMatch.set['ingress_name']) return undefined
-  }
-  // A GRPCRoute match that wins a tie with an HTTPRoute is in the routing table twice: once more for gRPC calls only.
-  const isRepeated = (match: MatchEntry, at: number): boolean =>
-    match.source[0] === 'GRPCRoute' && found.matches.findIndex(({ source }) => source === match.source) < at
-  const distinct = found.matches.filter((match, at) => !isRepeated(match, at))
-  const rules = distinct.flatMap((match) => {
-    const [kind, namespace, name, index] = match.source
+  const aliases = model.servers.flatMap((server) => server.aliases).flatMap(aliasPatterns)
+  if (aliases.some((alias) => matchesHost(alias, host))) return true
+  // If the host's Ingress has only ACME challenge paths, look its other paths up on the catch-all host.
+  const hasSolverIngress = hasRoutes && solversOf(model).get(host) !== undefined
+  const ingressMatch = matchRoute(lookupIn(table), {
+    ...request,
+    host: hasSolverIngress ? catchAllHost : host,
+    variable: () => '',
+  })
+  // Without a route in the table, an Ingress has the default server as a server block.
+  if (ingressMatch.kind !== 'class') return true
+  return Boolean(ingressMatch.set['ingress_name'])
+}
+
+/** Looks up the route and the rule of each match. */
+function matchedRules(gateway: GatewayModel, matches: readonly MatchEntry[]): GatewayTrace['rules'] {
+  const routes = routesByName(gateway)
+  return matches.flatMap((match, position) => {
+    const [kind, namespace, name, ruleIndex] = match.source
+    // A GRPCRoute match that wins a tie with an HTTPRoute is in the routing table twice: once more for gRPC calls only.
+    const isRepeated = matches.findIndex(({ source }) => source === match.source) < position
+    if (kind === 'GRPCRoute' && isRepeated) return []
     const route = routes.get(printRef({ kind, namespace, name }))
-    const rule = route?.rules.find((one) => one.index === index)
+    const rule = route?.rules.find(({ index }) => index === ruleIndex)
     return route && rule ? { route: route.ref, rule, match } : []
   })
-  const [winner] = rules
-  const context = { features: model.gateway.features, policy: port.policy, settings: model.settings }
-  const targetEntryAt = (at: number): TargetEntry | undefined => {
-    const entry = winner?.match.targets[at]
-    return entry && isIngressHost ? { ...entry, action: { ...entry.action, isChallenge: true } } : entry
-  }
-  const total = winner?.rule.targets.reduce((sum, { weight }) => sum + weight, 0) ?? 1
-  const [first = { probability: 1, trace: traceTarget(model, request, port, undefined, '') }, ...more] =
-    winner?.rule.targets.map(
-      (one, at): GatewayBranch => ({
-        probability: one.weight / total,
-        trace: traceTarget(model, request, port, targetEntryAt(at), winner.match.prefix ?? ''),
-        ...serveTarget(context, winner.route.namespace, winner.rule, one),
-      }),
-    ) ?? []
-  const others = otherCandidates.filter((one) => one.found.matches.length > 0).map((one) => one.port.gateway)
-  return { port, listener, rules, branches: [first, ...more], others, isUncertain: found.isUncertain }
+}
+
+/** Traces the request once for each weighted backend of the winning rule. */
+function traceBranches(
+  model: Model,
+  { features }: GatewayModel,
+  request: SimulatedRequest,
+  port: GatewayPort,
+  winner: GatewayTrace['rules'][number] | undefined,
+  isChallenge: boolean,
+): GatewayTrace['branches'] {
+  const notFound = (): GatewayBranch => ({ probability: 1, trace: traceTarget(model, request, port, undefined, '') })
+  if (winner === undefined) return [notFound()]
+  const { route, rule, match } = winner
+  const context = { features, policy: port.policy, settings: model.settings }
+  const totalWeight = rule.targets.reduce((sum, { weight }) => sum + weight, 0)
+  const [first = notFound(), ...rest] = rule.targets.map((target, index): GatewayBranch => {
+    const stored = match.targets[index]
+    const entry = stored && isChallenge ? { ...stored, action: { ...stored.action, isChallenge } } : stored
+    return {
+      probability: target.weight / totalWeight,
+      trace: traceTarget(model, request, port, entry, match.prefix ?? ''),
+      ...serveTarget(context, route.namespace, rule, target),
+    }
+  })
+  return [first, ...rest]
 }
 
 /** Reports whether a TLS passthrough listener takes the connections for a host before they reach this HTTPS port. */
 export function isPassedThrough({ gateway }: Model, { scheme, localPort }: GatewayPort, host: string): boolean {
+  if (scheme !== 'https') return false
   const names = coveringHostnames(host)
-  return (scheme === 'https' ? (gateway?.passthrough ?? []) : []).some(({ own, hosts }) => {
-    if (own?.httpsPort !== localPort) return false
+  return (gateway?.passthrough ?? []).some(({ own: ownPorts, hosts }) => {
+    if (ownPorts?.httpsPort !== localPort) return false
     const isPassed = (name: string | undefined): boolean => hosts.some(({ hostname }) => hostname === name)
     // The most specific hostname decides, whether it belongs to a passthrough listener or to an HTTPS one.
-    return isPassed(names.find((name) => isPassed(name) || own?.httpsHostnames.includes(name)))
+    return isPassed(names.find((name) => isPassed(name) || ownPorts?.httpsHostnames.includes(name)))
   })
 }
 
@@ -169,24 +197,25 @@ function candidates(
   request: GatewayRequest & FullRequest,
   gateway: string | undefined,
   isIngressHost: boolean,
-): readonly { readonly port: GatewayPort; readonly listener: ResolvedListener; readonly found: GatewayMatch }[] {
+): readonly { readonly port: GatewayPort; readonly listener: ResolvedListener; readonly gatewayMatch: GatewayMatch }[] {
   const names = coveringHostnames(request.host)
   // Ranks by hostname only, because DNS sends a host to one Gateway regardless of the path.
   const rank = ({ listener, hostnames: [name] }: GatewayMatch): number =>
     name === undefined ? names.length : Math.min(names.indexOf(listener), names.indexOf(name))
+  const acceptsRequest = (port: GatewayPort): boolean => {
+    if (isIngressHost) return socketName(port) === 'http'
+    return port.port === request.port && port.scheme === request.scheme
+  }
   return ports
-    .filter(
-      (one) =>
-        (isIngressHost ? socketName(one) === 'http' : one.port === request.port && one.scheme === request.scheme) &&
-        (gateway === undefined || gateway === objectKey(one.gateway.namespace, one.gateway.name)),
-    )
+    .filter(acceptsRequest)
+    .filter((port) => gateway === undefined || gateway === objectKey(port.gateway.namespace, port.gateway.name))
     .flatMap((port) => {
-      const found = matchGateway(table, isIngressHost ? challengeSocket : socketName(port), request)
-      if (isIngressHost && found?.matches.length === 0) return []
-      const listener = port.listeners.find(({ hostname }) => hostname === found?.listener)
-      return found && listener ? { port, listener, found } : []
+      const gatewayMatch = matchGateway(table, isIngressHost ? challengeSocket : socketName(port), request)
+      if (isIngressHost && gatewayMatch?.matches.length === 0) return []
+      const listener = port.listeners.find(({ hostname }) => hostname === gatewayMatch?.listener)
+      return gatewayMatch && listener ? { port, listener, gatewayMatch } : []
     })
-    .sort((a, b) => rank(a.found) - rank(b.found))
+    .sort((a, b) => rank(a.gatewayMatch) - rank(b.gatewayMatch))
 }
 
 /** Simulates the request in nginx.conf, with a model of the Lua router that always chooses `target`. */
@@ -229,8 +258,11 @@ function traceTarget(
     return { kind: 'enter', location: target.class, what: `the rule enters ${target.class}` }
   }
   const { httpPort, httpsPort } = model.options
-  const local = port.localPort ?? (request.scheme === 'https' ? httpsPort : httpPort)
-  const trace = { ...simulateSource(runningConfig(model).nodes, { ...request, port: local }, { lua }), isGateway: true }
+  const nginxPort = port.localPort ?? (request.scheme === 'https' ? httpsPort : httpPort)
+  const trace = {
+    ...simulateSource(runningConfig(model).nodes, { ...request, port: nginxPort }, { lua }),
+    isGateway: true,
+  }
   const requestWithIdentity = fullRequest({ ...request, headers: { ...request.headers, ...identityHeaders } })
   const finished = target?.action === undefined ? trace : finishAction(target.action, requestWithIdentity, trace)
   const { outcome } = finished

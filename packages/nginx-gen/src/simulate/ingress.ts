@@ -62,7 +62,7 @@ function withLocations(trace: Trace, server: SourceNode, routedUris: readonly st
   const uris = [...routedUris]
   const steps: TraceStep[] = []
   let location: readonly SourceNode[] = []
-  for (const [at, step] of trace.steps.entries()) {
+  for (const [index, step] of trace.steps.entries()) {
     // The tag `enters-class` marks the router's jump to a shared named location.
     if (step.fact === 'enters-class') continue
     if (step.phase !== 'location' || !callsRouter(step.node)) {
@@ -72,14 +72,14 @@ function withLocations(trace: Trace, server: SourceNode, routedUris: readonly st
     const uri = uris.shift() ?? ''
     // `isRouted` is false if the router answered with a host-wide redirect, such as that of `app-root`, which belongs
     // to no location.
-    const isRouted = trace.steps[at + 1]?.fact === 'enters-class'
+    const isRouted = trace.steps[index + 1]?.fact === 'enters-class'
     const match = isRouted ? matchLocation(server.children, uri) : undefined
     const node = match?.path.at(-1)
     if (match === undefined || node === undefined) continue
     location = match.path
     steps.push({ phase: 'location', node, what: `location ${node.args.join(' ')}`, why: match.why })
   }
-  const [last] = trace.location
-  const isShared = callsRouter(last) || last?.args[0]?.startsWith('@class-')
+  const [outermost] = trace.location
+  const isShared = callsRouter(outermost) || outermost?.args[0]?.startsWith('@class-')
   return { ...trace, steps, location: isShared ? location : trace.location }
 }

@@ -66,10 +66,8 @@ export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
     // Only Ingress routes are handled here. `simulateGateway` simulates the requests to Gateways.
     if (isRouterCall(code)) return enterRoute(dataPlane.routes ?? (() => undefined), state)
     // `count_hop` runs for an error page, which falls back to the default backend if its own has no endpoints.
-    if (
-      code.trim() === 'kubewire.count_hop()' &&
-      dataPlane.endpointCount(values.get('proxy_upstream_name') ?? '') === 0
-    )
+    const isErrorPage = code.trim() === 'kubewire.count_hop()'
+    if (isErrorPage && dataPlane.endpointCount(values.get('proxy_upstream_name') ?? '') === 0)
       values.set('proxy_upstream_name', defaultBackendName)
     if (code.trim() !== 'kubewire.rewrite()') return undefined
     const redirect = httpsRedirect(dataPlane, state)
@@ -85,7 +83,8 @@ export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
     // The substitute is the Service of the `default-backend` annotation.
     const substitute = values.get('substitute_backend') ?? ''
     const canaryShare = dataPlane.canaryShare?.(backend, state.request.headers) ?? 0
-    if (canaryShare < 1 && values.get('substitute_for') === backendLabel(backend) && hasEndpoints(substitute)) {
+    const hasSubstitute = values.get('substitute_for') === backendLabel(backend) && hasEndpoints(substitute)
+    if (canaryShare < 1 && hasSubstitute) {
       values.set('proxy_upstream_name', substitute)
       return { kind: 'note', what: `backend ${backend} has no endpoints, so ${substitute} answers` }
     }
@@ -130,22 +129,24 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
 
 function httpsRedirect(dataPlane: DataPlaneFacts, state: RequestState): LuaEffect | undefined {
   const redirectMode = variable('ssl_redirect', state)
-  if (redirectMode === '' || redirectMode === 'off' || variable('pass_access_scheme', state) !== 'http')
-    return undefined
+  if (redirectMode === '' || redirectMode === 'off') return undefined
+  if (variable('pass_access_scheme', state) !== 'http') return undefined
   const host = hostName(state.request.host)
   const wildcard = host.replace(/^[^.]+/, '*')
   const hasWildcardCertificate = dataPlane.hasCertificate(wildcard) && !dataPlane.isUnderAlias?.(host)
-  if (redirectMode === 'tls' && !dataPlane.hasCertificate(host) && !hasWildcardCertificate) return undefined
+  const hasCertificate = hasWildcardCertificate || dataPlane.hasCertificate(host)
+  if (redirectMode === 'tls' && !hasCertificate) return undefined
   const hostWithPort = variable('best_http_host', state) || state.request.host
   const target = state.request.target
   // As in ingress-nginx, the redirect drops a trailing slash unless `preserve-trailing-slash` is set.
   const uri = variable('redirect_slash', state) !== 'keep' && target.endsWith('/') ? target.slice(0, -1) : target
   const port = variable('redirect_port', state)
   const hostWithoutPort = /^\[[^\]]*\]|^[^:]*/.exec(hostWithPort)?.[0] ?? hostWithPort
+  const authority = port === '' ? hostWithoutPort : `${hostWithoutPort}:${port}`
   return {
     kind: 'answer',
     status: Number(variable('redirect_code', state) || 308),
-    location: `https://${hostWithoutPort}${port === '' ? '' : `:${port}`}${uri}`,
+    location: `https://${authority}${uri}`,
     what: redirectMode === 'tls' ? 'the host has a certificate: redirect to https' : 'redirect to https is forced',
   }
 }

@@ -23,27 +23,30 @@ export function matchLocation(level: readonly SourceNode[], uri: string): Select
   const locations = locationsOf(level)
   const exact = locations.find((location) => location.modifier === '=' && location.text === uri)
   if (exact !== undefined) return selection([exact.node], `= ${exact.text} is the URI`)
-  const slash = locations.find((location) => redirectsWithSlash(location, uri))
+  const withSlash = locations.find((location) => redirectsWithSlash(location, uri))
   const prefix = longestPrefix(locations, uri)
-  if (slash !== undefined && (prefix === undefined || prefix.text.length < uri.length)) {
-    return { ...selection([slash.node], `the URI lacks the trailing slash of ${slash.text}`), redirectsToSlash: true }
+  const isPrefixWholeUri = prefix?.text === uri
+  if (withSlash !== undefined && !isPrefixWholeUri) {
+    return {
+      ...selection([withSlash.node], `the URI lacks the trailing slash of ${withSlash.text}`),
+      redirectsToSlash: true,
+    }
   }
   const nested = prefix === undefined ? undefined : matchLocation(prefix.node.children, uri)
-  const ofPrefix = prefix && withinPrefix(prefix, nested)
-  if (nested !== undefined && skipsRegexes(nested)) return ofPrefix
-  if (prefix?.modifier === '^~') return ofPrefix
-  const expression = firstRegex(locations, uri)
-  return expression ?? ofPrefix
+  const prefixMatch = prefix && withinPrefix(prefix, nested)
+  if (nested !== undefined && skipsRegexes(nested)) return prefixMatch
+  if (prefix?.modifier === '^~') return prefixMatch
+  return firstRegex(locations, uri) ?? prefixMatch
 }
 
 const locationCache = new WeakMap<readonly SourceNode[], readonly ParsedLocation[]>()
 
 function locationsOf(level: readonly SourceNode[]): readonly ParsedLocation[] {
-  const known = locationCache.get(level)
-  if (known !== undefined) return known
-  const read = childrenNamed(level, 'location').map(readLocation)
-  locationCache.set(level, read)
-  return read
+  const cached = locationCache.get(level)
+  if (cached !== undefined) return cached
+  const parsed = childrenNamed(level, 'location').map(readLocation)
+  locationCache.set(level, parsed)
+  return parsed
 }
 
 /** Splits a location's arguments into its modifier (`=`, `^~`, `~`, `~*`, `@` or none) and its path, regex or name. */
@@ -51,9 +54,9 @@ export function readLocation(node: SourceNode): ParsedLocation {
   const [first = '', second] = node.args
   if (second !== undefined) return { node, modifier: first, text: second }
   // The modifier may be written without a space, as in `=/path`.
-  const glued = /^(=|\^~|~\*|~|@)(.*)$/s.exec(first)
-  if (glued === null) return { node, modifier: '', text: first }
-  return { node, modifier: glued[1] ?? '', text: glued[1] === '@' ? first : (glued[2] ?? '') }
+  const [, modifier = '', text = first] = /^(=|\^~|~\*|~|@)(.*)$/s.exec(first) ?? []
+  // The `@` is part of a named location's name.
+  return { node, modifier, text: modifier === '@' ? first : text }
 }
 
 interface ParsedLocation {

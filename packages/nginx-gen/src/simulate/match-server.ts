@@ -22,7 +22,7 @@ export function matchServer(http: readonly SourceNode[], request: FullRequest): 
   const host = hostName(request.host)
   const exact = listener.exact.get(host)
   if (exact !== undefined) return matchOf(exact.server, `server_name ${exact.name} is the host`)
-  const matched = wildcard(listener.wildcards, host) ?? matchRegexName(listener.expressions, host)
+  const matched = matchWildcardName(listener.wildcards, host) ?? matchRegexName(listener.regexes, host)
   if (matched !== undefined) return matched
   const { server, isDefault } = listener.fallback
   const why = isDefault ? 'no name matches; it is the default server' : 'no name matches; it is the first'
@@ -38,7 +38,7 @@ interface NamedServer {
 interface Listener {
   readonly exact: ReadonlyMap<string, NamedServer>
   readonly wildcards: readonly NamedServer[]
-  readonly expressions: readonly NamedServer[]
+  readonly regexes: readonly NamedServer[]
   readonly fallback: { readonly server: SourceNode; readonly isDefault: boolean }
 }
 
@@ -46,10 +46,10 @@ interface Listener {
 const listeners = new WeakMap<readonly SourceNode[], Map<number, Listener | undefined>>()
 
 function listenerOn(http: readonly SourceNode[], port: number): Listener | undefined {
-  const ofPorts = listeners.get(http) ?? new Map<number, Listener | undefined>()
-  listeners.set(http, ofPorts)
-  if (!ofPorts.has(port)) ofPorts.set(port, readListener(http, port))
-  return ofPorts.get(port)
+  const byPort = listeners.get(http) ?? new Map<number, Listener | undefined>()
+  listeners.set(http, byPort)
+  if (!byPort.has(port)) byPort.set(port, readListener(http, port))
+  return byPort.get(port)
 }
 
 function readListener(http: readonly SourceNode[], port: number): Listener | undefined {
@@ -59,15 +59,15 @@ function readListener(http: readonly SourceNode[], port: number): Listener | und
   const defaultServer = servers.find((server) => isDefault(server, port))
   const named = servers.flatMap((server) => namesOf(server).map((name): NamedServer => ({ server, name })))
   const exact = new Map<string, NamedServer>()
-  for (const one of named) {
+  for (const candidate of named) {
     // A name such as `.example.org` also matches `example.org` itself.
-    const host = one.name.replace(/^\./, '').toLowerCase()
-    if (!exact.has(host)) exact.set(host, one)
+    const host = candidate.name.replace(/^\./, '').toLowerCase()
+    if (!exact.has(host)) exact.set(host, candidate)
   }
   return {
     exact,
     wildcards: named.filter(({ name }) => wildcardSuffix(name) !== undefined || wildcardPrefix(name) !== undefined),
-    expressions: named.filter(({ name }) => name.startsWith('~')),
+    regexes: named.filter(({ name }) => name.startsWith('~')),
     fallback: { server: defaultServer ?? first, isDefault: defaultServer !== undefined },
   }
 }
@@ -105,14 +105,15 @@ export function listenPort(listen: SourceNode): number | undefined {
 }
 
 // Returns the longest matching name that starts with an asterisk, or else the longest that ends with one.
-function wildcard(names: readonly NamedServer[], host: string): ServerMatch | undefined {
+function matchWildcardName(names: readonly NamedServer[], host: string): ServerMatch | undefined {
   for (const fixedPartOf of [wildcardSuffix, wildcardPrefix]) {
     let best: NamedServer | undefined
-    for (const one of names) {
-      const fixed = fixedPartOf(one.name.toLowerCase())
-      if (fixed === undefined || (best !== undefined && one.name.length <= best.name.length)) continue
+    for (const candidate of names) {
+      const fixed = fixedPartOf(candidate.name.toLowerCase())
+      const isLonger = best === undefined || candidate.name.length > best.name.length
+      if (fixed === undefined || !isLonger) continue
       const matches = fixedPartOf === wildcardSuffix ? host.endsWith(fixed) : host.startsWith(fixed)
-      if (matches && host.length > fixed.length) best = one
+      if (matches && host.length > fixed.length) best = candidate
     }
     if (best !== undefined) return matchOf(best.server, `server_name ${best.name} is the longest wildcard that matches`)
   }

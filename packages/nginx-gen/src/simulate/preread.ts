@@ -49,10 +49,12 @@ export function followPreread(nodes: readonly SourceNode[], request: FullRequest
  */
 export function afterPreread(http: readonly SourceNode[], request: FullRequest, port: number): FullRequest {
   const header = childrenNamed(http, 'real_ip_header')[0]?.args[0]?.toLowerCase() ?? ''
-  const knowsClient =
-    header === 'proxy_protocol' ||
-    request.headers.has(header) ||
-    childrenNamed(http, 'geo').some(({ args }) => args[0] === '$proxy_protocol_addr' || args[0] === '$kubewire_is_hop')
+  // These `geo` blocks exist only if the configuration restores the client's address from the PROXY header.
+  const hasProxyProtocolGeo = childrenNamed(http, 'geo').some(
+    ({ args }) => args[0] === '$proxy_protocol_addr' || args[0] === '$kubewire_is_hop',
+  )
+  const readsProxyProtocol = header === 'proxy_protocol' || hasProxyProtocolGeo
+  const knowsClient = readsProxyProtocol || request.headers.has(header)
   return { ...request, port, clientAddress: knowsClient ? request.clientAddress : '127.0.0.1' }
 }
 

@@ -63,8 +63,8 @@ export function normalizeTarget(
   mergesSlashes = true,
 ): { readonly uri: string; readonly args: string } | undefined {
   const [beforeFragment = ''] = target.split('#')
-  const mark = beforeFragment.indexOf('?')
-  const path = mark === -1 ? beforeFragment : beforeFragment.slice(0, mark)
+  const queryStart = beforeFragment.indexOf('?')
+  const path = queryStart === -1 ? beforeFragment : beforeFragment.slice(0, queryStart)
   const decoded = decodePath(path)
   if (decoded === undefined || !decoded.startsWith('/')) return undefined
   const parts: string[] = []
@@ -79,7 +79,7 @@ export function normalizeTarget(
       if (isLast) parts.push('')
     } else parts.push(segment)
   }
-  return { uri: `/${parts.join('/')}`, args: mark === -1 ? '' : beforeFragment.slice(mark + 1) }
+  return { uri: `/${parts.join('/')}`, args: queryStart === -1 ? '' : beforeFragment.slice(queryStart + 1) }
 }
 
 /**

@@ -27,9 +27,9 @@ export type RecordStep = (node: SourceNode, what: string) => void
  */
 export function runRewrite(level: readonly SourceNode[], state: RequestState, recordStep: RecordStep): RewriteResult {
   const progress: Progress = { uriChanged: false, stopped: false, ifBlocks: [] }
-  const ended = runLevel(level, state, recordStep, progress)
+  const response = runLevel(level, state, recordStep, progress)
   const { ifBlocks, uriChanged } = progress
-  return ended === undefined ? { kind: 'continue', ifBlocks, uriChanged } : { ...ended, ifBlocks }
+  return response === undefined ? { kind: 'continue', ifBlocks, uriChanged } : { ...response, ifBlocks }
 }
 
 interface Progress {
@@ -52,8 +52,8 @@ function runLevel(
       if (!isConditionTrue(node, state)) continue
       recordStep(node, 'the condition holds')
       progress.ifBlocks.push(node)
-      const ended = runLevel(node.children, state, recordStep, progress)
-      if (ended !== undefined) return ended
+      const response = runLevel(node.children, state, recordStep, progress)
+      if (response !== undefined) return response
     } else if (node.name === 'set') {
       state.values.set((node.args[0] ?? '').slice(1), expand(node.args[1] ?? '', state))
     } else if (node.name === 'break') {
@@ -61,8 +61,8 @@ function runLevel(
     } else if (node.name === 'return') {
       return returnOf(node, state)
     } else if (node.name === 'rewrite') {
-      const ended = rewriteUri(node, state, recordStep, progress)
-      if (ended !== undefined) return ended
+      const response = rewriteUri(node, state, recordStep, progress)
+      if (response !== undefined) return response
     }
   }
   return undefined
@@ -98,7 +98,8 @@ function rewriteUri(
   // The request's query is appended to the new one, unless the replacement ends in a question mark.
   if (query.length > 0) {
     const newQuery = query.join('?')
-    state.args = target.endsWith('?') || state.args === '' ? newQuery.replace(/\?$/, '') : `${newQuery}&${state.args}`
+    const appendsOldQuery = state.args !== '' && !target.endsWith('?')
+    state.args = appendsOldQuery ? `${newQuery}&${state.args}` : newQuery.replace(/\?$/, '')
   }
   recordStep(node, `the URI becomes ${state.uri}${before === state.uri ? ' (as it was)' : ''}`)
   progress.uriChanged = flag !== 'break'
@@ -109,14 +110,16 @@ function rewriteUri(
 /** Evaluates the condition of an `if`. File tests such as `-f` assume that the file does not exist. */
 function isConditionTrue(node: SourceNode, state: RequestState): boolean {
   const [left = '', operator, right = ''] = node.args
-  if (left.startsWith('-') || left.startsWith('!-')) return left.startsWith('!')
+  if (left.startsWith('-')) return false
+  if (left.startsWith('!-')) return true
   const value = expand(left, state)
   if (operator === undefined) return value !== '' && value !== '0'
   if (operator === '=') return value === expand(right, state)
   if (operator === '!=') return value !== expand(right, state)
   const match = compilePattern(right, operator.endsWith('*'))?.exec(value)
   if (match) storeCaptures(match, state)
-  return Boolean(match) !== operator.startsWith('!')
+  const isNegated = operator.startsWith('!')
+  return isNegated ? !match : Boolean(match)
 }
 
 function storeCaptures(match: PatternMatch, state: RequestState): void {

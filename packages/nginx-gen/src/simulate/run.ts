@@ -5,7 +5,7 @@
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { checkAccess } from './access.ts'
 import { addedHeaders, contentOf } from './content.ts'
-import type { LuaPort } from './lua-port.ts'
+import type { LuaEffect, LuaPort } from './lua-port.ts'
 import { matchLocation, readLocation } from './match-location.ts'
 import { matchServer } from './match-server.ts'
 import { afterPreread, followPreread } from './preread.ts'
@@ -88,7 +88,7 @@ export function simulateSource(
     unknown: new Set(),
   }
   const run: Run = { state, http, server, steps, options, location: [], levels: [http, server.children] }
-  const outcome = errorPages(run, runServer(run), 0)
+  const outcome = applyErrorPages(run, runServer(run))
   steps.push(...unreadIncludeSteps(run.levels))
   const status = outcome.kind === 'answer' ? outcome.status : undefined
   return {
@@ -147,7 +147,7 @@ function runLocations(run: Run): RequestOutcome {
     }
     if (match.redirectsToSlash) {
       const query = run.state.args === '' ? '' : `?${run.state.args}`
-      return { kind: 'answer', status: 301, location: absolute(run, `${run.state.uri}/${query}`) }
+      return { kind: 'answer', status: 301, location: absoluteUrl(run, `${run.state.uri}/${query}`) }
     }
     if (match.captures.size > 0) {
       run.state.captures = match.captures
@@ -173,15 +173,15 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
   const script = effectiveDirectives(levels, 'rewrite_by_lua_block')[0]
   const effect = script === undefined ? undefined : run.options.lua?.(script.code ?? '', state)
   const deferredResponse = effect?.kind === 'answer' && effect.followsAccess ? effect : undefined
-  if (script !== undefined && effect !== undefined && deferredResponse === undefined) {
-    const fact = effect.kind === 'enter' ? 'enters-class' : effect.kind === 'answer' ? effect.fact : undefined
+  if (effect !== undefined && deferredResponse === undefined) {
+    const fact = traceTagOf(effect)
     steps.push({ phase: 'rewrite', node: script, what: effect.what, ...(fact && { fact }) })
     if (effect.kind === 'answer') return { kind: 'answer', status: effect.status, ...locationOf(effect.location) }
     if (effect.kind === 'enter') return enterNamed(run, effect.location)
   }
   const access = checkAccess(levels, state)
-  for (const { node, what, result: verdict, fact } of access.checks)
-    steps.push({ phase: 'access', node, what: `${verdict}: ${what}`, ...(fact === access.fact && { fact }) })
+  for (const { node, what, result, fact } of access.checks)
+    steps.push({ phase: 'access', node, what: `${result}: ${what}`, ...(fact === access.fact && { fact }) })
   if (access.status !== undefined) return { kind: 'answer', status: access.status }
   if (deferredResponse !== undefined) {
     steps.push({ phase: 'access', node: script, what: deferredResponse.what })
@@ -197,10 +197,15 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
   return outcome
 }
 
+function traceTagOf(effect: LuaEffect): TraceStep['fact'] {
+  if (effect.kind === 'enter') return 'enters-class'
+  return effect.kind === 'answer' ? effect.fact : undefined
+}
+
 // Applies `error_page`: a matching status is served again by the named location or URI. Error pages are not applied
 // recursively.
-function errorPages(run: Run, outcome: RequestOutcome, depth: number): RequestOutcome {
-  if (outcome.kind !== 'answer' || outcome.status < 300 || depth > 0) return outcome
+function applyErrorPages(run: Run, outcome: RequestOutcome): RequestOutcome {
+  if (outcome.kind !== 'answer' || outcome.status < 300) return outcome
   for (const node of effectiveDirectives(run.levels, 'error_page')) {
     const target = node.args.at(-1) ?? ''
     const codes = node.args.slice(0, -1).filter((arg) => !arg.startsWith('='))
@@ -209,9 +214,9 @@ function errorPages(run: Run, outcome: RequestOutcome, depth: number): RequestOu
     run.steps.push({ phase: 'error-page', node, what: `${outcome.status} is answered by ${target}` })
     const pageOutcome = errorPageOutcome(run, expand(target, run.state), outcome)
     // Without an `=` argument, a successful error page keeps the original status.
-    if (pageOutcome.kind === 'answer' && statusOverride === undefined && pageOutcome.status < 300)
-      return { ...pageOutcome, status: outcome.status }
-    return errorPages(run, pageOutcome, depth + 1)
+    const isSuccess = pageOutcome.kind === 'answer' && pageOutcome.status < 300
+    if (isSuccess && statusOverride === undefined) return { ...pageOutcome, status: outcome.status }
+    return pageOutcome
   }
   return outcome
 }
@@ -242,20 +247,21 @@ function responseOf(
   const isRedirect = [301, 302, 303, 307, 308].includes(result.status)
   if (result.text === undefined) return { kind: 'answer', status: result.status }
   return isRedirect
-    ? { kind: 'answer', status: result.status, location: absolute(run, result.text) }
+    ? { kind: 'answer', status: result.status, location: absoluteUrl(run, result.text) }
     : { kind: 'answer', status: result.status, body: result.text }
 }
 
 // Makes a redirect to a path absolute, as ngx_http_header_filter does. It prepends the scheme, the normalized host, and
 // the port unless that is the scheme's default.
-function absolute({ state, levels }: Run, target: string): string {
+function absoluteUrl({ state, levels }: Run, target: string): string {
   const isOff = (name: string): boolean => effectiveDirectives(levels, name)[0]?.args[0] === 'off'
   if (!target.startsWith('/') || isOff('absolute_redirect')) return target
   const { scheme, port, host } = state.request
   const isDefaultPort = port === (scheme === 'https' ? 443 : 80)
   const name =
     effectiveDirectives(levels, 'server_name_in_redirect')[0]?.args[0] === 'on' ? state.serverName : hostName(host)
-  return `${scheme}://${name}${isDefaultPort || isOff('port_in_redirect') ? '' : `:${port}`}${target}`
+  const authority = isDefaultPort || isOff('port_in_redirect') ? name : `${name}:${port}`
+  return `${scheme}://${authority}${target}`
 }
 
 function rewriteStepRecorder(run: Run): (node: SourceNode, what: string) => void {

@@ -30,13 +30,13 @@ export function sourceTree(tree: ConfigTree, parent = ''): readonly SourceNode[]
       case 'lua':
         return [{ name: node.name, args: [], children: [], code: node.code, source: node }]
       default: {
-        const known = parent === 'location' ? locationNodeCache.get(node) : undefined
-        if (known !== undefined) return known
+        const cached = parent === 'location' ? locationNodeCache.get(node) : undefined
+        if (cached !== undefined) return cached
         const args = node.args.map((arg, index) => argumentText(arg, { directive: node.name, index, parent }))
         const children = node.kind === 'block' ? sourceTree(node.children, node.name) : []
-        const read = [{ name: node.name, args, children, source: node }]
-        if (parent === 'location') locationNodeCache.set(node, read)
-        return read
+        const converted = [{ name: node.name, args, children, source: node }]
+        if (parent === 'location') locationNodeCache.set(node, converted)
+        return converted
       }
     }
   })
@@ -63,17 +63,17 @@ export function childrenNamed(nodes: readonly SourceNode[], name: string): reado
 function indexByName(nodes: readonly SourceNode[]): ReadonlyMap<string, readonly SourceNode[]> {
   const index = new Map<string, SourceNode[]>()
   for (const node of nodes) {
-    const same = index.get(node.name)
-    if (same === undefined) index.set(node.name, [node])
-    else same.push(node)
+    const withName = index.get(node.name)
+    if (withName === undefined) index.set(node.name, [node])
+    else withName.push(node)
   }
   return index
 }
 
 /** Returns the children of the `http` block. If there are several such blocks, their children are concatenated. */
 export function httpLevel(nodes: readonly SourceNode[]): readonly SourceNode[] {
-  const [only = none, ...more] = childrenNamed(nodes, 'http').map((node) => node.children)
-  return more.length === 0 ? only : [only, ...more].flat()
+  const [first = none, ...more] = childrenNamed(nodes, 'http').map((node) => node.children)
+  return more.length === 0 ? first : [first, ...more].flat()
 }
 
 /**
@@ -83,8 +83,8 @@ export function httpLevel(nodes: readonly SourceNode[]): readonly SourceNode[] {
  * @param levels - the children of `http`, the server and each location, outermost first
  */
 export function effectiveDirectives(levels: readonly (readonly SourceNode[])[], name: string): readonly SourceNode[] {
-  for (let at = levels.length - 1; at >= 0; at--) {
-    const found = childrenNamed(levels[at] ?? [], name)
+  for (let depth = levels.length - 1; depth >= 0; depth--) {
+    const found = childrenNamed(levels[depth] ?? [], name)
     if (found.length > 0) return found
   }
   return []

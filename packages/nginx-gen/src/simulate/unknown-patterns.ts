@@ -28,13 +28,18 @@ export function unknownPatternSteps(block: SourceNode, target: string): readonly
 const patternsOf: (block: SourceNode) => readonly UsedPattern[] = oncePerObject((block: SourceNode) =>
   block.children.flatMap((node) => {
     const inner = node.children.length === 0 ? [] : patternsOf(node)
-    const operator = node.args.at(-2) ?? ''
-    const hasRegexOperator = (node.name === 'location' || node.name === 'if') && /^!?~\*?$/.test(operator)
-    const pattern = node.name === 'rewrite' ? node.args[0] : hasRegexOperator ? node.args.at(-1) : undefined
-    if (pattern === undefined) return inner
-    return [
-      { node, pattern, isCompiled: compilePattern(pattern, hasRegexOperator && operator.endsWith('*')) !== undefined },
-      ...inner,
-    ]
+    const regex = regexOf(node)
+    if (regex === undefined) return inner
+    const isCompiled = compilePattern(regex.pattern, regex.ignoresCase) !== undefined
+    return [{ node, pattern: regex.pattern, isCompiled }, ...inner]
   }),
 )
+
+function regexOf({ name, args }: SourceNode): { readonly pattern: string; readonly ignoresCase: boolean } | undefined {
+  const pattern = name === 'rewrite' ? args[0] : args.at(-1)
+  if (pattern === undefined) return undefined
+  if (name === 'rewrite') return { pattern, ignoresCase: false }
+  if (name !== 'location' && name !== 'if') return undefined
+  const operator = args.at(-2) ?? ''
+  return /^!?~\*?$/.test(operator) ? { pattern, ignoresCase: operator.endsWith('*') } : undefined
+}

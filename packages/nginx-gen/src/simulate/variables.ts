@@ -54,47 +54,47 @@ function builtIn(name: string, state: RequestState): string | undefined {
   const { request } = state
   const simple = simpleVariables[name]
   if (simple !== undefined) return simple(state)
-  if (name.startsWith('http_')) return request.headers.get(name.slice(5).replaceAll('_', '-')) ?? ''
-  if (name.startsWith('arg_')) return argument(name.slice(4), state.args)
-  if (name.startsWith('cookie_')) return cookie(name.slice(7), request.headers.get('cookie') ?? '')
+  if (name.startsWith('http_')) return request.headers.get(name.slice('http_'.length).replaceAll('_', '-')) ?? ''
+  if (name.startsWith('arg_')) return argument(name.slice('arg_'.length), state.args)
+  if (name.startsWith('cookie_')) return cookie(name.slice('cookie_'.length), request.headers.get('cookie') ?? '')
   return undefined
 }
 
 const simpleVariables: { readonly [name: string]: (state: RequestState) => string } = {
-  args: (s) => s.args,
-  binary_remote_addr: (s) => s.request.clientAddress,
-  content_length: (s) => s.request.headers.get('content-length') ?? '',
-  content_type: (s) => s.request.headers.get('content-type') ?? '',
-  document_uri: (s) => s.uri,
-  host: (s) => hostName(s.request.host) || s.serverName,
+  args: (state) => state.args,
+  binary_remote_addr: (state) => state.request.clientAddress,
+  content_length: (state) => state.request.headers.get('content-length') ?? '',
+  content_type: (state) => state.request.headers.get('content-type') ?? '',
+  document_uri: (state) => state.uri,
+  host: (state) => hostName(state.request.host) || state.serverName,
   hostname: () => 'nginx',
-  https: (s) => (s.request.scheme === 'https' ? 'on' : ''),
-  is_args: (s) => (s.args === '' ? '' : '?'),
+  https: (state) => (state.request.scheme === 'https' ? 'on' : ''),
+  is_args: (state) => (state.args === '' ? '' : '?'),
   proxy_host: () => '',
-  proxy_add_x_forwarded_for: (s) =>
-    [s.request.headers.get('x-forwarded-for'), s.request.clientAddress].filter(Boolean).join(', '),
-  proxy_protocol_addr: (s) => s.request.proxyAddress ?? '',
+  proxy_add_x_forwarded_for: (state) =>
+    [state.request.headers.get('x-forwarded-for'), state.request.clientAddress].filter(Boolean).join(', '),
+  proxy_protocol_addr: (state) => state.request.proxyAddress ?? '',
   proxy_protocol_port: () => '',
   proxy_protocol_server_addr: () => '',
   proxy_protocol_server_port: () => '',
-  query_string: (s) => s.args,
-  realip_remote_addr: (s) => s.request.proxyAddress ?? s.request.clientAddress,
-  remote_addr: (s) => s.request.clientAddress,
+  query_string: (state) => state.args,
+  realip_remote_addr: (state) => state.request.proxyAddress ?? state.request.clientAddress,
+  remote_addr: (state) => state.request.clientAddress,
   remote_port: () => '40000',
   remote_user: () => '',
-  request: (s) => `${s.request.method} ${s.request.target} HTTP/1.1`,
-  request_method: (s) => s.request.method,
-  request_uri: (s) => s.request.target,
-  scheme: (s) => s.request.scheme,
-  server_name: (s) => s.serverName,
-  server_port: (s) => String(s.request.port),
+  request: (state) => `${state.request.method} ${state.request.target} HTTP/1.1`,
+  request_method: (state) => state.request.method,
+  request_uri: (state) => state.request.target,
+  scheme: (state) => state.request.scheme,
+  server_name: (state) => state.serverName,
+  server_port: (state) => String(state.request.port),
   server_protocol: () => 'HTTP/1.1',
-  ssl_client_verify: (s) => (s.request.scheme === 'https' ? 'NONE' : ''),
+  ssl_client_verify: (state) => (state.request.scheme === 'https' ? 'NONE' : ''),
   ssl_client_s_dn: () => '',
   ssl_client_i_dn: () => '',
   ssl_client_escaped_cert: () => '',
-  ssl_server_name: (s) => (s.request.scheme === 'https' ? hostName(s.request.host) : ''),
-  uri: (s) => s.uri,
+  ssl_server_name: (state) => (state.request.scheme === 'https' ? hostName(state.request.host) : ''),
+  uri: (state) => state.uri,
 }
 
 function argument(name: string, args: string): string {
@@ -170,7 +170,8 @@ function geoValue(geo: SourceNode, state: RequestState): string {
   let best: { readonly size: bigint; readonly value: string } | undefined
   for (const entry of geo.children) {
     const range = addressRange(entry.name)
-    if (address === undefined || range === undefined || !contains(range, address)) continue
+    if (address === undefined || range === undefined) continue
+    if (!contains(range, address)) continue
     const size = range.last - range.first
     if (best === undefined || size < best.size) best = { size, value: entry.args[0] ?? '' }
   }
