@@ -25,7 +25,7 @@ export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolea
   const tree = plainTree(value)
   const lines = tree.flatMap(linesOf)
   const hasLine = (wanted: string): boolean =>
-    (isField && text.includes(wanted)) || lines.some((line) => isLine(wanted, line))
+    (isField && text.includes(wanted)) || lines.some((line) => matchesLine(wanted, line))
   const results: CheckedFact[] = problems.map((problem) => resultOf('parses', problem.message))
   for (const wanted of spec.contains ?? [])
     results.push(resultOf(`contains ${wanted}`, hasLine(wanted) ? undefined : 'no such line'))
@@ -56,7 +56,7 @@ type BlockAssertions = NonNullable<ConfigSpec['blocks']>[number]
 // Checks the assertions about one server or location block. As nginx inherits directives, `contains` also accepts a
 // line of an enclosing block if no block further in has a directive of that name.
 function checkBlock(tree: readonly PlainNode[], block: BlockAssertions): CheckedFact[] {
-  const where = `${block.server}${block.location === undefined ? '' : ` location ${block.location}`}`
+  const where = block.location === undefined ? block.server : `${block.server} location ${block.location}`
   const http = tree.find((node) => node.name === 'http')?.children ?? []
   const server = serversOf(tree).find(
     (node) => namesOf(node).includes(block.server) && firstName(node) === block.server,
@@ -67,27 +67,22 @@ function checkBlock(tree: readonly PlainNode[], block: BlockAssertions): Checked
   // The directives of the block and of each block around it, innermost first.
   const levels =
     target === server ? [server.children ?? [], http] : [target.children ?? [], server.children ?? [], http]
-  return [
-    ...(block.contains ?? []).map((wanted) =>
-      resultOf(
-        `${where} contains ${wanted}`,
-        blockLines.some((line) => isLine(wanted, line)) || isInherited(wanted, levels) ? undefined : 'no such line',
-      ),
-    ),
-    ...(block.absent ?? []).map((wanted) =>
-      resultOf(
-        `${where} absent ${wanted}`,
-        blockLines.some((line) => isLine(wanted, line)) ? 'there is such a line' : undefined,
-      ),
-    ),
-  ]
+  const hasLine = (wanted: string): boolean => blockLines.some((line) => matchesLine(wanted, line))
+  const results: CheckedFact[] = []
+  for (const wanted of block.contains ?? []) {
+    const isPresent = hasLine(wanted) || isInherited(wanted, levels)
+    results.push(resultOf(`${where} contains ${wanted}`, isPresent ? undefined : 'no such line'))
+  }
+  for (const wanted of block.absent ?? [])
+    results.push(resultOf(`${where} absent ${wanted}`, hasLine(wanted) ? 'there is such a line' : undefined))
+  return results
 }
 
 /** Reports whether `wanted` appears in the innermost of `levels` that has a directive of the same name. */
 function isInherited(wanted: string, levels: readonly (readonly PlainNode[])[]): boolean {
   const name = wanted.split(' ')[0] ?? ''
   const level = levels.find((nodes) => nodes.some((node) => node.name === name))
-  return level?.some((node) => node.children === undefined && isLine(wanted, plainLine(node))) === true
+  return level?.some((node) => node.children === undefined && matchesLine(wanted, plainLine(node))) === true
 }
 
 function resultOf(text: string, complaint: string | undefined): CheckedFact {
@@ -95,7 +90,7 @@ function resultOf(text: string, complaint: string | undefined): CheckedFact {
 }
 
 /** Reports whether `line` equals `wanted`, or matches it if `wanted` is written as `/regex/` or `/regex/i`. */
-function isLine(wanted: string, line: string): boolean {
+function matchesLine(wanted: string, line: string): boolean {
   const pattern = /^\/(.*)\/(i?)$/s.exec(wanted)
   return pattern === null ? wanted === line : new RegExp(pattern[1] ?? '', pattern[2]).test(line)
 }

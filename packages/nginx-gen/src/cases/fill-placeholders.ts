@@ -32,7 +32,7 @@ function fillText(text: string, { certificates, n }: PlaceholderValues): string 
     })
     .replaceAll(/\{\{repeat:(.*?):(\d+)\}\}/gs, (_, repeated: string, count: string) => repeated.repeat(Number(count)))
     .replaceAll(/\{\{list:(.*?):(\d+)\}\}/gs, (_, repeated: string, count: string) =>
-      Array.from({ length: Number(count) }, (__, at) => repeated.replaceAll('%d', String(at + 1))).join(','),
+      Array.from({ length: Number(count) }, (__, index) => repeated.replaceAll('%d', String(index + 1))).join(','),
     )
     .replaceAll('{{n}}', n === undefined ? '{{n}}' : String(n))
 }

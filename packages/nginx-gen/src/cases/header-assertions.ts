@@ -23,7 +23,8 @@ export function checkHeaders(spec: RequestSpec, trace: Trace, findings: Assertio
   const dependsOnRuntime = trace.unknownVariables.some((name) => !/^(?:request_id|upstream_http_strict_.*)$/.test(name))
   // If `wanted` is `undefined`, the header must be absent. `isKnown` says whether the simulator can be sure of `found`.
   const compare = (label: string, wanted: string | undefined, found: string | undefined, isKnown: boolean): void => {
-    if (wanted === undefined ? found === undefined : fits(wanted, found)) return
+    const isAsExpected = wanted === undefined ? found === undefined : fits(wanted, found)
+    if (isAsExpected) return
     if (!isKnown || dependsOnRuntime) findings.unevaluated.push(label)
     else findings.failures.push(`${label}: expected ${wanted ?? 'none'}, found ${found ?? 'none'}`)
   }

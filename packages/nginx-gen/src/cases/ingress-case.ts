@@ -216,12 +216,13 @@ export interface StatusSpec {
 export function isIngressCase(data: Readonly<Record<string, unknown>>): boolean {
   if ('queries' in data || 'flows' in data || 'corefile' in data) return false
   // kube-proxy scenarios can have `requests` too (for health checks), but their `config` describes a node.
-  if (typeof data['config'] === 'object' && data['config'] !== null && 'nodeName' in data['config']) return false
+  const { config } = data
+  const hasConfig = typeof config === 'object' && config !== null
+  if (hasConfig && 'nodeName' in config) return false
+  if (!('cluster' in data)) return false
   const ingressKeys = ['backends', 'requests', 'configMap', 'certificates', 'admission', 'flagErrors']
   const steps: readonly (StepSpec | null)[] = Array.isArray(data['steps']) ? data['steps'] : []
-  return (
-    'cluster' in data && (ingressKeys.some((key) => key in data) || steps.some((step) => step?.requests !== undefined))
-  )
+  return ingressKeys.some((key) => key in data) || steps.some((step) => step?.requests !== undefined)
 }
 
 /** The keys that are allowed in the `expect` of a request. `anyOf` allows each listed key, with any value. */

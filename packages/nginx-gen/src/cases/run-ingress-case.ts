@@ -53,9 +53,9 @@ export function runIngressCase(
   const checkRequests = (requests: readonly RequestSpec[], current: Rendered, prefix: string): ProbeResult[] => {
     const trace = createTracer(current, routes)
     const environment = { model: current.model, backends: data.backends ?? [] }
-    return requests.map((spec, at) =>
+    return requests.map((spec, index) =>
       checkRequest(
-        requestName(spec, `${prefix}requests[${at}]`),
+        requestName(spec, `${prefix}requests[${index}]`),
         fillPlaceholders(spec, { certificates, n: 0 }),
         environment,
         trace,
@@ -64,17 +64,17 @@ export function runIngressCase(
   }
   results.push(...checkRequests(data.requests ?? [], rendered, ''))
   const admissions = Array.isArray(data.admission) ? (data.admission as readonly AdmissionSpec[]) : []
-  results.push(...admissions.map((spec, at) => runAdmission(`admission[${at}]`, spec, objects, data)))
+  results.push(...admissions.map((spec, index) => runAdmission(`admission[${index}]`, spec, objects, data)))
   const modelOf = createStepModels()
   const translateCurrent = (): Model =>
     modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(data) })
   // Translate the initial objects first. If a step makes an Ingress invalid, its last good version is then still
   // served.
   if (data.steps !== undefined) translateCurrent()
-  for (const [at, step] of (data.steps ?? []).entries()) {
+  for (const [index, step] of (data.steps ?? []).entries()) {
     objects = changeObjects(objects, step)
-    results.push(...checkRequests(step.requests ?? [], renderModel(translateCurrent()), `steps[${at}].`))
-    if (step.reload !== undefined) results.push(skip(`steps[${at}] reload`, 'needs the running controller'))
+    results.push(...checkRequests(step.requests ?? [], renderModel(translateCurrent()), `steps[${index}].`))
+    if (step.reload !== undefined) results.push(skip(`steps[${index}] reload`, 'needs the running controller'))
   }
   const hasRuntimeChecks = [data.metrics, data.status].some((part) => part !== undefined)
   if (hasRuntimeChecks) results.push(skip('metrics and status', 'need the running controller'))
@@ -100,9 +100,9 @@ function requestName({ method = 'GET', scheme = 'http', host = '', path = '/' }:
  */
 function roundTripEachIngress(objects: readonly KubeObject[], data: IngressCase): ProbeResult[] {
   return objects
-    .filter((one) => one.kind === 'Ingress')
+    .filter((candidate) => candidate.kind === 'Ingress')
     .map((ingress) => {
-      const alone = objects.filter((one) => one.kind !== 'Ingress' || one === ingress)
+      const alone = objects.filter((candidate) => candidate.kind !== 'Ingress' || candidate === ingress)
       const name = `round trip with Ingress ${ingress.metadata?.namespace}/${ingress.metadata?.name} alone`
       return roundTrip(name, renderObjects(alone, data))
     })
@@ -132,16 +132,17 @@ function configMapOf(data: { readonly [key: string]: string }): KubeObject {
 /** Returns the objects after the deletions and updates of a step. Updated objects keep their uid and creation time. */
 function changeObjects(objects: readonly KubeObject[], step: StepSpec): readonly KubeObject[] {
   const applied = [...(step.apply ?? []), ...(step.configMap === undefined ? [] : [configMapOf(step.configMap)])]
-  const isSame = (one: KubeObject, other: KubeObject): boolean => one.kind === other.kind && keyOf(one) === keyOf(other)
+  const isSame = (a: KubeObject, b: KubeObject): boolean => a.kind === b.kind && keyOf(a) === keyOf(b)
   const isDeleted = (object: KubeObject): boolean =>
     (step.delete ?? []).some((gone) =>
       isSame(object, { kind: gone.kind, metadata: { name: gone.name, namespace: gone.namespace ?? '' } } as KubeObject),
     )
   const kept = objects.filter((object) => !isDeleted(object))
-  const existingVersionOf = (object: KubeObject): KubeObject | undefined => kept.find((one) => isSame(one, object))
+  const existingVersionOf = (object: KubeObject): KubeObject | undefined =>
+    kept.find((candidate) => isSame(candidate, object))
   return [
     ...kept.map((object) => {
-      const next = applied.find((one) => isSame(one, object))
+      const next = applied.find((candidate) => isSame(candidate, object))
       return next === undefined ? object : { ...next, metadata: { ...object.metadata, ...next.metadata } }
     }),
     ...applied.filter((object) => existingVersionOf(object) === undefined).map(createObjectCompleter(objects.length)),
@@ -165,8 +166,9 @@ function runAdmission(
     optionsOf(data),
   )
   if (reject === 'either') return { probe, outcome: 'passed' }
-  const isRight = isAllowed === !reject && (!reject || spec.reason === undefined || holds(spec.reason, message))
-  return isRight
+  const hasExpectedReason = (): boolean => spec.reason === undefined || holds(spec.reason, message)
+  const isAsExpected = reject ? !isAllowed && hasExpectedReason() : isAllowed
+  return isAsExpected
     ? { probe, outcome: 'passed' }
     : { probe, outcome: 'failed', detail: `allowed: ${isAllowed}; ${message}` }
 }
@@ -175,7 +177,7 @@ function runAdmission(
 interface Rendered {
   readonly text: string
   /** The rendered tree as JSON. Parsing `text` must give the same tree. */
-  readonly wanted: string
+  readonly treeJson: string
   readonly tree: ConfigTree
   readonly model: Model
 }
@@ -196,9 +198,9 @@ function renderObjects(objects: readonly KubeObject[], data: IngressCase): Rende
   return renderModel(value)
 }
 
-function renderModel(value: Model): Rendered {
-  const tree = renderConfig(value)
-  return { text: printConfig(tree), wanted: JSON.stringify(plainTree(tree)), tree, model: value }
+function renderModel(model: Model): Rendered {
+  const tree = renderConfig(model)
+  return { text: printConfig(tree), treeJson: JSON.stringify(plainTree(tree)), tree, model }
 }
 
 /** Returns the nginx.conf for `objects` under the flags of a scenario, with one server block per host. */
@@ -210,9 +212,9 @@ export function ingressCaseText(objects: readonly KubeObject[], data: IngressCas
  * Checks that the printed nginx.conf parses back to the same tree. A difference means that a value was not quoted
  * safely.
  */
-function roundTrip(probe: string, { text, wanted }: Rendered): ProbeResult {
+function roundTrip(probe: string, { text, treeJson }: Rendered): ProbeResult {
   const { value, problems } = parseConfig(text)
   const found = JSON.stringify(plainTree(value))
-  if (problems.length === 0 && found === wanted) return { probe, outcome: 'passed' }
+  if (problems.length === 0 && found === treeJson) return { probe, outcome: 'passed' }
   return { probe, outcome: 'failed', detail: problems[0]?.message ?? 'the parsed tree differs from the printed one' }
 }

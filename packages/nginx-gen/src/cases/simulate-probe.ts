@@ -54,21 +54,10 @@ export function checkRequest(
   const reason = whyNotSimulated(spec)
   if (reason !== undefined) return { probe, outcome: 'skipped', detail: reason }
   const { model } = world
-  const { httpPort, httpsPort, sslPassthrough, passthroughProxyPort } = model.options
-  const isPassthroughHost = model.servers.some(({ host, passthrough }) => passthrough && host === spec.host)
-  // With SSL passthrough, the HTTPS port forwards the TLS connections of all other hosts to an internal port.
-  const tlsPort = sslPassthrough && !isPassthroughHost ? passthroughProxyPort : httpsPort
-  const request: SimulatedRequest = {
-    host: spec.host ?? '127.0.0.1',
-    path: spec.path ?? '/',
-    method: spec.method ?? 'GET',
-    headers: { Accept: '*/*', ...spec.headers },
-    port: spec.scheme === 'https' ? tlsPort : httpPort,
-    ...(spec.scheme === undefined ? {} : { scheme: spec.scheme }),
-    ...(spec.client === undefined ? {} : { clientAddress: spec.client }),
-  }
+  const request = requestOf(spec, model)
   // Gateway listeners are matched by the port of the URL, while Ingresses are served on nginx's own ports.
-  const port = Number(/:(\d+)$/.exec(request.host)?.[1] ?? (spec.scheme === 'https' ? 443 : 80))
+  const defaultPort = spec.scheme === 'https' ? 443 : 80
+  const port = Number(/:(\d+)$/.exec(request.host)?.[1] ?? defaultPort)
   // `branches` has one element for each possible outcome, such as the two backends of a weighted canary.
   const { gateway, branches } = simulateController(model, { ...request, port }, undefined, () =>
     traceIngresses(request),
@@ -86,7 +75,7 @@ export function checkRequest(
   const servingBackends = branches.flatMap(({ probability, trace, decision: { backends } }) => {
     checkOutcome(spec, backends, trace.outcome, world, findings)
     checkHeaders(spec, trace, findings)
-    return backends.map((one) => ({ ...one, probability: one.probability * probability }))
+    return backends.map((serving) => ({ ...serving, probability: serving.probability * probability }))
   })
   checkDistribution(spec, servingBackends, world, findings)
   const { failures, unevaluated } = findings
@@ -98,6 +87,22 @@ export function checkRequest(
     }
   if (unevaluated.length === 0) return { probe, outcome: 'passed' }
   return { probe, outcome: 'skipped', detail: `needs a running nginx: ${unevaluated.join(', ')}` }
+}
+
+function requestOf(spec: RequestSpec, { options, servers }: Model): SimulatedRequest {
+  const { httpPort, httpsPort, sslPassthrough, passthroughProxyPort } = options
+  const isPassthroughHost = servers.some(({ host, passthrough }) => passthrough && host === spec.host)
+  // With SSL passthrough, the HTTPS port forwards the TLS connections of all other hosts to an internal port.
+  const tlsPort = sslPassthrough && !isPassthroughHost ? passthroughProxyPort : httpsPort
+  return {
+    host: spec.host ?? '127.0.0.1',
+    path: spec.path ?? '/',
+    method: spec.method ?? 'GET',
+    headers: { Accept: '*/*', ...spec.headers },
+    port: spec.scheme === 'https' ? tlsPort : httpPort,
+    ...(spec.scheme === undefined ? {} : { scheme: spec.scheme }),
+    ...(spec.client === undefined ? {} : { clientAddress: spec.client }),
+  }
 }
 
 function printResult({ outcome, steps }: Trace): string {
@@ -132,17 +137,16 @@ function checkOutcome(
   world: ProbeEnvironment,
   { failures, unevaluated }: AssertionResults,
 ): void {
-  if (outcome.kind !== 'proxy') failures.push(...outcomeMismatches(expect, outcome, world))
-  else {
-    const outcomes = servingBackends.map(({ backend }) => ({ ...outcome, upstream: backend.name }))
-    failures.push(...new Set(outcomes.flatMap((one) => outcomeMismatches(expect, one, world))))
-    if (
-      (expect.status ?? expect.notStatus) !== undefined &&
-      outcomes.some((one) => echoStatus(one, world) === undefined)
-    )
-      unevaluated.push('status')
-    if (expect.location !== undefined) unevaluated.push('location')
+  if (outcome.kind !== 'proxy') {
+    failures.push(...outcomeMismatches(expect, outcome, world))
+    return
   }
+  const outcomes = servingBackends.map(({ backend }) => ({ ...outcome, upstream: backend.name }))
+  failures.push(...new Set(outcomes.flatMap((proxied) => outcomeMismatches(expect, proxied, world))))
+  const expectsStatus = (expect.status ?? expect.notStatus) !== undefined
+  const isStatusUnknown = outcomes.some((proxied) => echoStatus(proxied, world) === undefined)
+  if (expectsStatus && isStatusUnknown) unevaluated.push('status')
+  if (expect.location !== undefined) unevaluated.push('location')
 }
 
 /** Checks `expect.distribution` against the expected number of requests per backend: probability times `repeat`. */
@@ -153,12 +157,12 @@ function checkDistribution(
   { failures, unevaluated }: AssertionResults,
 ): void {
   for (const [name, [min, max]] of Object.entries(expect.distribution ?? {})) {
-    const named = servingBackends.filter(({ backend }) => namesOf(backend.name, world).includes(name))
-    const count = Math.round(repeat * named.reduce((sum, { probability }) => sum + probability, 0))
-    const isEndpoint = world.backends.some((one) => one.name === name)
+    const matching = servingBackends.filter(({ backend }) => namesOf(backend.name, world).includes(name))
+    const count = Math.round(repeat * matching.reduce((sum, { probability }) => sum + probability, 0))
+    const isEndpoint = world.backends.some((backend) => backend.name === name)
     // The simulator picks a Service, but not an endpoint within it. If the Service has several endpoints, the requests
     // of one test server cannot be counted.
-    if (isEndpoint && named.some(({ backend }) => backend.endpoints.length > 1))
+    if (isEndpoint && matching.some(({ backend }) => backend.endpoints.length > 1))
       unevaluated.push(`distribution of ${name}`)
     else if (count < min || count > max)
       failures.push(`distribution of ${name}: expected ${min} to ${max}, found ${count}`)
@@ -224,15 +228,18 @@ function whyRuntimeDependent(trace: Trace, spec: RequestSpec, { model }: ProbeEn
 function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, world: ProbeEnvironment): string[] {
   const mismatches: string[] = []
   const status = outcome.kind === 'answer' ? outcome.status : echoStatus(outcome, world)
-  const wanted = expect.status
-  if (wanted !== undefined && wanted !== null && status !== undefined) {
-    const isRight = typeof wanted === 'string' ? fits(wanted, String(status)) : [wanted].flat().includes(status)
-    if (!isRight) mismatches.push(`status: expected ${JSON.stringify(wanted)}, found ${status}`)
+  const expectedStatus = expect.status ?? undefined
+  if (expectedStatus !== undefined && status !== undefined) {
+    const isAsExpected =
+      typeof expectedStatus === 'string'
+        ? fits(expectedStatus, String(status))
+        : [expectedStatus].flat().includes(status)
+    if (!isAsExpected) mismatches.push(`status: expected ${JSON.stringify(expectedStatus)}, found ${status}`)
   }
   if (expect.location !== undefined && outcome.kind === 'refused')
     mismatches.push(`location: expected ${expect.location}, found no response`)
-  if (wanted !== undefined && wanted !== null && outcome.kind === 'refused')
-    mismatches.push(`status: expected ${JSON.stringify(wanted)}, found no response`)
+  if (expectedStatus !== undefined && outcome.kind === 'refused')
+    mismatches.push(`status: expected ${JSON.stringify(expectedStatus)}, found no response`)
   if (status !== undefined && [expect.notStatus].flat().includes(status))
     mismatches.push(`status: must not be ${status}`)
   if (expect.location !== undefined && outcome.kind === 'answer' && !fits(expect.location, outcome.location)) {
@@ -265,7 +272,7 @@ function echoStatus(outcome: RequestOutcome, world: ProbeEnvironment): number | 
 // Returns the names by which a scenario may refer to an upstream: its echo servers, its Service (`shop/tea` or
 // `shop/tea:http`), and the upstream's own name.
 function namesOf(upstream: string, world: ProbeEnvironment): readonly string[] {
-  const { service, port } = world.model.backends.find((one) => one.name === upstream) ?? {}
+  const { service, port } = world.model.backends.find((backend) => backend.name === upstream) ?? {}
   const key = service === undefined ? [] : [`${service.namespace}/${service.name}`]
   return [
     ...(world.backends.length === 0 ? [] : echoNames(upstream, world)),
@@ -280,11 +287,12 @@ function namesOf(upstream: string, world: ProbeEnvironment): readonly string[] {
  * addresses.
  */
 function echoNames(upstream: string, { model, backends }: ProbeEnvironment): readonly string[] {
-  const endpoints = model.backends.find((one) => one.name === upstream)?.endpoints ?? []
+  const endpoints = model.backends.find((backend) => backend.name === upstream)?.endpoints ?? []
   if (backends.length === 0) return endpoints.map(({ address }) => address)
   return endpoints.flatMap(({ address, port }) =>
     backends
-      .filter((one) => one.address === address && one.port === port && (one.role ?? 'echo') === 'echo')
+      .filter(({ role }) => (role ?? 'echo') === 'echo')
+      .filter((server) => server.address === address && server.port === port)
       .map(({ name }) => name),
   )
 }

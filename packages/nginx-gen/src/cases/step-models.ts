@@ -18,7 +18,10 @@ export function createStepModels(): (objects: readonly KubeObject[], options: Pa
   const pipeline = new Pipeline(
     {
       snapshot: () => snapshot,
-      slicesOf: (service) => slicesOf(...(service.split('/') as [string, string])),
+      slicesOf: (key) => {
+        const [namespace = '', name = ''] = key.split('/')
+        return slicesOf(namespace, name)
+      },
       unreadSecrets: () => new Set(),
       resolve: () => [],
     },
