@@ -7,6 +7,7 @@
 // `neighbour [blocks]` measures how long a change waits while another namespace keeps nginx reloading.
 // `deployments [MiB]` counts reloads and ended sessions under a memory limit; `route-data` compares the CPU time of requests.
 // `sessions` measures the CPU time of 10,000 idle sessions, and how long changes wait while one of them is barred.
+// It needs a limit of 20,000 open files.
 // `original OURS THEIRS [hosts]` compares with ingress-nginx; each path is the root file system of an image.
 // With `metrics` in place of the hosts, it measures only requests with metrics.
 

@@ -2,6 +2,7 @@
 // bench/ingress/deployments.ts, and prints rows as JSON.
 
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cpuMs, ownCpuMs } from '../../../bench/process-usage.ts'
 import { startProgram } from '../../harness/process.ts'
@@ -9,6 +10,10 @@ import { settle } from './isolation.ts'
 import { get, startLab, until } from './lab.ts'
 import { addresses, ingress, service, times } from './objects.ts'
 import { webSocket } from './session-clients.ts'
+
+// nginx opens 50,000 connections to one backend within a minute, which would use up the ephemeral ports while closed
+// ones are in TIME_WAIT. The setting belongs to this network namespace.
+writeFileSync('/proc/sys/net/ipv4/tcp_tw_reuse', '1')
 
 const data = { 'worker-processes': '2', 'proxy-read-timeout': '3600', 'disable-access-log': 'true' }
 const lab = await startLab(process.argv[3], [], { name: 'settings', data })
