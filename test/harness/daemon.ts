@@ -42,8 +42,11 @@ export function useNode(runtime: NodeRuntime | undefined): void {
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const cacheDir = join(root, 'node_modules/.cache/test-bundles')
-/** Benchmarks and the `timed` stage run ingress-ts unchanged. See ingress-main.ts. */
-const reusesKey = process.env['VITEST'] !== undefined && process.env['KUBEWIRE_STAGE_NAME'] !== 'timed'
+/** Entry points that reuse an RSA key; see stored-rsa-key.ts. Benchmarks and the `timed` stage run the real ones. */
+const testEntries: Partial<Record<DaemonName, string>> =
+  process.env['VITEST'] !== undefined && process.env['KUBEWIRE_STAGE_NAME'] !== 'timed'
+    ? { 'ingress-ts': 'test/harness/ingress-main.ts', 'mini-apiserver': 'test/harness/mini-apiserver-main.ts' }
+    : {}
 const bundles = new Map<string, Promise<string>>()
 
 /**
@@ -99,15 +102,14 @@ async function copyShared(daemon: DaemonName, shared: string, outDir: string): P
 }
 
 function entryOf(daemon: DaemonName): string {
-  if (daemon === 'ingress-ts' && reusesKey) return 'test/harness/ingress-main.ts'
-  return daemon in executables ? executables[daemon as keyof typeof executables].entry : daemon
+  return testEntries[daemon] ?? executables[daemon as keyof typeof executables]?.entry ?? daemon
 }
 
 async function bundleOne(daemon: DaemonName, outDir: string): Promise<string> {
   const { lua, page } = executables[daemon as keyof typeof executables] ?? {}
   const file = await bundleEntry(entryOf(daemon), outDir, lua)
   if (page !== undefined) await bundlePage(page, join(outDir, 'ui'))
-  if (daemon === 'ingress-ts' && reusesKey) {
+  if (daemon in testEntries) {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
     writeFileSync(join(outDir, 'rsa-key.pem'), privateKey.export({ type: 'pkcs8', format: 'pem' }))
   }

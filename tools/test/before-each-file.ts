@@ -4,6 +4,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { afterAll, vi } from 'vitest'
+import './reduce-overhead.ts'
 
 declare module 'vitest' {
   interface TaskMeta {
