@@ -12,11 +12,11 @@ export interface Clock {
 const longestTimerMs = 2_147_483_647
 
 // Cached because `nowMs` is called for every object of a list, and the property is a getter.
-const beganAtMs = performance.timeOrigin
+const timeOriginMs = performance.timeOrigin
 
 /** A monotonic clock in milliseconds since the epoch. Setting the system time does not affect it. */
 export const systemClock: Clock = {
-  nowMs: () => beganAtMs + performance.now(),
+  nowMs: () => timeOriginMs + performance.now(),
   sleep: (ms, signal) =>
     new Promise((resolve) => {
       if (signal?.aborted) return resolve()

@@ -20,14 +20,12 @@ export async function discoverGatewayKinds(cluster: Cluster): Promise<ReadonlyMa
       .catch((error: unknown) => {
         if (!(error instanceof WatchError && error.status?.code === 404)) throw error
       })
-    // v1alpha2 is accepted only for TLSRoute, TCPRoute and UDPRoute. The other kinds had a different schema in that
-    // version.
-    for (const kind of Object.keys(gatewayKinds) as GatewayKind[])
-      if (
-        list?.resources?.some((resource) => resource.kind === kind) &&
-        (version !== 'v1alpha2' || /^(?:TLS|TCP|UDP)Route$/.test(kind))
-      )
-        versions.set(kind, version)
+    const servedKinds = list?.resources?.map((resource) => resource.kind) ?? []
+    for (const kind of Object.keys(gatewayKinds) as GatewayKind[]) {
+      // The other kinds had a different schema in v1alpha2.
+      if (version === 'v1alpha2' && !['TLSRoute', 'TCPRoute', 'UDPRoute'].includes(kind)) continue
+      if (servedKinds.includes(kind)) versions.set(kind, version)
+    }
   }
   return versions
 }

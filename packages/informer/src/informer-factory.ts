@@ -51,9 +51,9 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
         metadataOnly === true,
         managedFields === true,
       ])
-      const known = scopes.get(scopeKey) as Informer<never, never> | undefined
-      if (known !== undefined) {
-        return known.addIndexers((options.indexers ?? {}) as never) as never
+      const existing = scopes.get(scopeKey) as Informer<never, never> | undefined
+      if (existing !== undefined) {
+        return existing.addIndexers((options.indexers ?? {}) as never) as never
       }
       const scope: Scope = {
         ...(namespace === undefined ? {} : { namespace }),

@@ -69,11 +69,11 @@ export function waitForSync(status: BehaviorSubject<InformerStatus>, signal: Abo
     if (status.value.hasSynced) return resolve()
     if (signal?.aborted) return reject(whyNotSynced(signal.reason, status.value))
     const abort = (): void => finish(() => reject(whyNotSynced(signal?.reason, status.value)))
-    const finish = (then: () => void): void => {
+    const finish = (settle: () => void): void => {
       signal?.removeEventListener('abort', abort)
       // This is deferred because `finish` can run during `subscribe`, before `subscription` is assigned.
       queueMicrotask(() => subscription.unsubscribe())
-      then()
+      settle()
     }
     signal?.addEventListener('abort', abort)
     // If the informer is already closed, `complete` is called immediately.

@@ -63,22 +63,22 @@ export const ConfigMaps: Resource<ConfigMap> = core('configmaps', 'ConfigMap')
 /** core/v1 Event. */
 export const Events: Resource<KubeEvent> = core('events', 'Event')
 /** discovery.k8s.io/v1 EndpointSlice. */
-export const EndpointSlices: Resource<EndpointSlice> = grouped('discovery.k8s.io/v1', 'endpointslices', 'EndpointSlice')
+export const EndpointSlices: Resource<EndpointSlice> = inGroup('discovery.k8s.io/v1', 'endpointslices', 'EndpointSlice')
 /** networking.k8s.io/v1 Ingress. */
-export const Ingresses: Resource<Ingress> = grouped('networking.k8s.io/v1', 'ingresses', 'Ingress')
+export const Ingresses: Resource<Ingress> = inGroup('networking.k8s.io/v1', 'ingresses', 'Ingress')
 /** networking.k8s.io/v1 IngressClass. */
-export const IngressClasses: Resource<IngressClass> = grouped(
+export const IngressClasses: Resource<IngressClass> = inGroup(
   'networking.k8s.io/v1',
   'ingressclasses',
   'IngressClass',
   false,
 )
 /** networking.k8s.io/v1 ServiceCIDR. */
-export const ServiceCidrs: Resource<ServiceCidr> = grouped('networking.k8s.io/v1', 'servicecidrs', 'ServiceCIDR', false)
+export const ServiceCidrs: Resource<ServiceCidr> = inGroup('networking.k8s.io/v1', 'servicecidrs', 'ServiceCIDR', false)
 /** coordination.k8s.io/v1 Lease. */
-export const Leases: Resource<Lease> = grouped('coordination.k8s.io/v1', 'leases', 'Lease')
+export const Leases: Resource<Lease> = inGroup('coordination.k8s.io/v1', 'leases', 'Lease')
 /** multicluster.x-k8s.io/v1alpha1 ServiceImport (KEP-1645). */
-export const ServiceImports: Resource<ServiceImport> = grouped(
+export const ServiceImports: Resource<ServiceImport> = inGroup(
   'multicluster.x-k8s.io/v1alpha1',
   'serviceimports',
   'ServiceImport',
@@ -89,14 +89,14 @@ export const ServiceImports: Resource<ServiceImport> = grouped(
  * serves.
  */
 export function gatewayResource<T extends KubeObject>(kind: GatewayKind, version = 'v1'): Resource<T> {
-  return grouped(`${gatewayGroup}/${version}`, gatewayKinds[kind].toLowerCase(), kind, kind !== 'GatewayClass')
+  return inGroup(`${gatewayGroup}/${version}`, gatewayKinds[kind].toLowerCase(), kind, kind !== 'GatewayClass')
 }
 
 function core<T extends KubeObject>(plural: string, kind: string, isNamespaced = true): Resource<T> {
   return defineResource<T>({ group: '', version: 'v1', plural, kind, isNamespaced })
 }
 
-function grouped<T extends KubeObject>(
+function inGroup<T extends KubeObject>(
   groupVersion: string,
   plural: string,
   kind: string,

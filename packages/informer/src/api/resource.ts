@@ -53,9 +53,9 @@ export function transformed<T extends KubeObject, S extends KubeObject>(
   resource: Resource<T>,
   transform: (object: T) => S | undefined,
 ): Resource<S> {
-  const first = resource.transform as ((raw: unknown) => T | undefined) | undefined
+  const previousTransform = resource.transform as ((raw: unknown) => T | undefined) | undefined
   const chained = (raw: T): S | undefined => {
-    const object = first ? first(raw) : raw
+    const object = previousTransform ? previousTransform(raw) : raw
     return object === undefined ? undefined : transform(object)
   }
   const { group, version, plural, kind, isNamespaced } = resource
@@ -73,8 +73,8 @@ export function projectObject<T extends KubeObject>(resource: Resource<T>, raw: 
   if (object === undefined || object === (raw as unknown)) return object
   const { uid, resourceVersion } = raw.metadata ?? {}
   const resultMetadata = object.metadata
-  if (resultMetadata !== undefined && resultMetadata.uid === uid && resultMetadata.resourceVersion === resourceVersion)
-    return object
+  const hasIdentity = resultMetadata?.uid === uid && resultMetadata?.resourceVersion === resourceVersion
+  if (resultMetadata !== undefined && hasIdentity) return object
   const identity = { ...(uid ? { uid } : {}), ...(resourceVersion ? { resourceVersion } : {}) }
   // Copy the metadata if it is missing, frozen or shared with `raw`. Otherwise the transform created it, and it is
   // modified in place: copying it for each of 100,000 objects would be half the cost of a list.

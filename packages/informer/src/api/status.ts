@@ -14,8 +14,8 @@ export interface Status {
 
 /** Extracts a `Status` from parsed JSON, ignoring fields of the wrong type. */
 export function statusOf(value: unknown): Status {
-  const { code, reason, message, details } = record(value)
-  const { retryAfterSeconds, causes } = record(details)
+  const { code, reason, message, details } = fieldsOf(value)
+  const { retryAfterSeconds, causes } = fieldsOf(details)
   return {
     ...(typeof code === 'number' ? { code } : {}),
     ...(typeof reason === 'string' && reason !== '' ? { reason } : {}),
@@ -39,7 +39,7 @@ export function isTooLargeVersion(status: Status): boolean {
 }
 
 function causeOf(value: unknown): { reason?: string; message?: string; field?: string } {
-  const { reason, message, field } = record(value)
+  const { reason, message, field } = fieldsOf(value)
   return {
     ...(typeof reason === 'string' ? { reason } : {}),
     ...(typeof message === 'string' ? { message } : {}),
@@ -47,6 +47,6 @@ function causeOf(value: unknown): { reason?: string; message?: string; field?: s
   }
 }
 
-function record(value: unknown): { readonly [key: string]: unknown } {
+function fieldsOf(value: unknown): { readonly [key: string]: unknown } {
   return typeof value === 'object' && value !== null ? (value as { readonly [key: string]: unknown }) : {}
 }

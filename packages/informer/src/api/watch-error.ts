@@ -56,11 +56,16 @@ export function asWatchError(thrown: unknown, step: WatchStep): WatchError {
   return new WatchError({ code: 'INF_CONNECT', step, message, cause: thrown })
 }
 
-/** Creates the error for a failure response. `what` names the request in the message, such as `list services`. */
-export function errorOfStatus(status: Status, step: WatchStep, what: string): WatchError {
+/** Creates the error for a failure response. The message starts with `requestName`, such as `list services`. */
+export function errorOfStatus(status: Status, step: WatchStep, requestName: string): WatchError {
   const serverMessage = status.message ?? status.reason ?? 'no message'
   const text = serverMessage.length > 200 ? `${serverMessage.slice(0, 199)}…` : serverMessage
-  return new WatchError({ code: codeOfStatus(status), step, status, message: `${what}: ${status.code ?? '?'} ${text}` })
+  return new WatchError({
+    code: codeOfStatus(status),
+    step,
+    status,
+    message: `${requestName}: ${status.code ?? '?'} ${text}`,
+  })
 }
 
 /**

@@ -82,12 +82,13 @@ function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resour
   // Derive the name of the API class: `networking.k8s.io/v1` gives `NetworkingV1Api`.
   const parts = [...(group || 'core').replace(/\.k8s\.io$/, '').split('.'), version, 'api']
   const api = clientNodeExports.get(parts.map((part) => part.charAt(0).toUpperCase() + part.slice(1)).join(''))
-  const has = (method: string): boolean => typeof api === 'function' && method in api.prototype
-  // A built-in group is either one of these five or ends in `.k8s.io`. This rejects misspellings such as `networking`
-  // and `apps.k8s.io`, which would give a valid class name.
-  const isBuiltInGroup = ['', 'apps', 'autoscaling', 'batch', 'policy'].includes(group) !== group.endsWith('.k8s.io')
-  const isNamespaced = has(`listNamespaced${kind}`)
-  if (!isBuiltInGroup || modelVersion?.toLowerCase() !== version || !(isNamespaced || has(`list${kind}`)))
+  const apiHasMethod = (method: string): boolean => typeof api === 'function' && method in api.prototype
+  // A built-in group is either one of these five or ends in `.k8s.io`. This rejects a misspelling such as `networking`,
+  // which would give a valid class name.
+  const isBuiltInGroup = ['', 'apps', 'autoscaling', 'batch', 'policy'].includes(group) || group.endsWith('.k8s.io')
+  const isNamespaced = apiHasMethod(`listNamespaced${kind}`)
+  const isListable = isNamespaced || apiHasMethod(`list${kind}`)
+  if (!isBuiltInGroup || !isListable || modelVersion?.toLowerCase() !== version)
     throw new Error(`expected the apiVersion of ${modelName}, as in its manifests, got ${JSON.stringify(apiVersion)}`)
   return defineResource({ group, version, kind, plural: pluralOf(kind), isNamespaced })
 }

@@ -59,6 +59,7 @@ export interface Leadership {
 }
 
 const jitterFactor = 1.2
+const maxReleaseAttempts = 3
 /** The abort reason when the cluster is closed. No more requests may be sent then, so the Lease is left to expire. */
 const clusterClosed = Symbol('the cluster was closed')
 
@@ -156,8 +157,8 @@ interface Election {
   readonly candidate: LeaseCandidate
   readonly renewDeadlineMs: number
   readonly retryMs: number
-  /** Whether to release the Lease on shutdown (`releaseOnAbort`). */
-  readonly isReleased: boolean
+
+  readonly releaseOnAbort: boolean
   readonly clock: Clock
   readonly random: () => number
   readonly wallMs: () => number
@@ -167,14 +168,16 @@ interface Election {
 function electionOf(options: LeaseOptions): Election {
   const { leaseDurationSeconds = 15, renewDeadlineSeconds = 10, retryPeriodSeconds = 2 } = options
   const { name, namespace, identity, clock = systemClock, random = Math.random } = options
-  if (!(leaseDurationSeconds > renewDeadlineSeconds && renewDeadlineSeconds > jitterFactor * retryPeriodSeconds)) {
+  const isValid =
+    leaseDurationSeconds > renewDeadlineSeconds && renewDeadlineSeconds > jitterFactor * retryPeriodSeconds
+  if (!isValid) {
     throw new Error('expected leaseDurationSeconds > renewDeadlineSeconds > 1.2 × retryPeriodSeconds')
   }
   return {
     candidate: { name, namespace, identity, leaseDurationSeconds },
     renewDeadlineMs: renewDeadlineSeconds * 1000,
     retryMs: retryPeriodSeconds * 1000,
-    isReleased: options.releaseOnAbort !== false,
+    releaseOnAbort: options.releaseOnAbort !== false,
     clock,
     random,
     wallMs: options.wallMs ?? (() => wallMsOf(clock)),
@@ -219,8 +222,8 @@ async function campaign(
   }
   await beforeRelease()
   if (signal.reason === clusterClosed) return
-  if (election.isReleased && (isWriteInDoubt || leaseHolder(state) === election.candidate.identity))
-    await release(cluster, election)
+  const mayHoldLease = isWriteInDoubt || leaseHolder(state) === election.candidate.identity
+  if (election.releaseOnAbort && mayHoldLease) await release(cluster, election)
 }
 
 // Reports whether this candidate may still act as leader. It stops at the renew deadline, which comes before others may
@@ -252,7 +255,8 @@ async function tryAcquireOrRenew(
   const { candidate, clock } = election
   // A leader's requests time out at the renew deadline, but get at least a second. Without the timeout, a hanging
   // request would hide the loss of leadership.
-  const timeoutMs = Math.max(1000, msUntilRenewDeadline(state, election, holdsLease(state, candidate, clock.nowMs())))
+  const isHolder = holdsLease(state, candidate, clock.nowMs())
+  const timeoutMs = Math.max(1000, msUntilRenewDeadline(state, election, isHolder))
   const limits = { signal, timeoutMs: Math.min(timeoutMs, election.renewDeadlineMs) }
   try {
     // The leader first tries to renew without reading the Lease. After a conflict it continues like any other
@@ -265,13 +269,13 @@ async function tryAcquireOrRenew(
     const storedLease = await cluster
       .request<Lease>({ method: 'GET', path: `${path}/${encodeURIComponent(candidate.name)}`, ...limits })
       .catch(ignoreNotFound)
-    const seen =
+    const observed =
       storedLease === undefined ? { ...state, lease: undefined } : observeLease(state, storedLease, clock.nowMs())
-    if (!canAcquire(seen, candidate, clock.nowMs()))
-      return { state: { ...seen, renewedAtMs: undefined }, isDecided: true }
-    const written = await writeLease(cluster, election, seen, limits)
+    if (!canAcquire(observed, candidate, clock.nowMs()))
+      return { state: { ...observed, renewedAtMs: undefined }, isDecided: true }
+    const written = await writeLease(cluster, election, observed, limits)
     // If another candidate wrote first, the next attempt finds out which one.
-    return { state: written ?? seen, isDecided: written !== undefined }
+    return { state: written ?? observed, isDecided: written !== undefined }
   } catch (thrown) {
     if (!signal.aborted) election.onError(asWatchError(thrown, 'request'))
     return { state, isDecided: false }
@@ -323,7 +327,7 @@ async function release(cluster: Cluster, { candidate, wallMs, onError }: Electio
         await cluster.request({ ...request, method: 'PUT', body: releasedLease(lease, wallMs()) })
       return
     } catch (thrown) {
-      if (!isConflict(thrown) || attempt === 3) return onError(asWatchError(thrown, 'request'))
+      if (!isConflict(thrown) || attempt === maxReleaseAttempts) return onError(asWatchError(thrown, 'request'))
     }
   }
 }

@@ -56,7 +56,7 @@ export function mergeEvents<T extends KubeObject>(
     return { ...first, object: second.object }
   }
   const previous = first.type === 'updated' ? first.previous : first.object
-  if (second.type === 'deleted') return { ...second, object: second.object }
+  if (second.type === 'deleted') return { ...second }
   const { key, object } = second
   const cause = second.type === 'updated' ? second.cause : 'watch'
   const wasReplaced = first.type === 'deleted' || first.isReplaced || (second.type === 'updated' && second.isReplaced)

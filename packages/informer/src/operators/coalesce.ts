@@ -40,10 +40,10 @@ export function coalesce(options: CoalesceOptions): OperatorFunction<unknown, vo
       const emit = (): void => {
         isDirty = false
         lastAtMs = scheduler.now()
-        arm(maxMs)
+        scheduleEmit(maxMs)
         subscriber.next()
       }
-      const arm = (delayMs: number): void => {
+      const scheduleEmit = (delayMs: number): void => {
         timer?.unsubscribe()
         timer = Number.isFinite(delayMs) ? scheduler.schedule(emit, delayMs) : undefined
       }
@@ -53,7 +53,7 @@ export function coalesce(options: CoalesceOptions): OperatorFunction<unknown, vo
           isDirty = true
           const remainingMs = lastAtMs + minMs - scheduler.now()
           if (remainingMs <= 0) emit()
-          else arm(remainingMs)
+          else scheduleEmit(remainingMs)
         },
         error: (error) => subscriber.error(error),
         complete: () => {

@@ -7,7 +7,7 @@ import type { Informer } from '../informer.ts'
 // biome-ignore lint/suspicious/noExplicitAny: an informer of any object type counts, and the type is invariant.
 export function whenSynced(...informers: readonly Informer<any, any>[]): Observable<void> {
   if (informers.length === 0) return of(undefined)
-  const each = informers.map((informer) =>
+  const syncedStreams = informers.map((informer) =>
     informer.status$.pipe(
       map((status) => status.hasSynced),
       distinctUntilChanged(),
@@ -15,5 +15,5 @@ export function whenSynced(...informers: readonly Informer<any, any>[]): Observa
       take(1),
     ),
   )
-  return forkJoin(each).pipe(map(() => undefined))
+  return forkJoin(syncedStreams).pipe(map(() => undefined))
 }

@@ -57,7 +57,10 @@ export class IndexTable<T extends KubeObject> {
   #remove(value: string, key: ObjectKey): void {
     const entry = this.#keys.get(value)
     if (entry === key) this.#keys.delete(value)
-    else if (typeof entry === 'object' && entry.delete(key) && entry.size === 0) this.#keys.delete(value)
+    else if (typeof entry === 'object') {
+      entry.delete(key)
+      if (entry.size === 0) this.#keys.delete(value)
+    }
   }
 
   #values(object: T, isNew: boolean): readonly string[] {

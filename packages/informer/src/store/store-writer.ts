@@ -14,7 +14,7 @@ import type { StoreContent } from './store-content.ts'
  * Only deletions from watch events are remembered, because a list may omit an object by mistake, for example if the end
  * of a streamed list is marked too early.
  */
-const rememberedDeletions = 4096
+const maxRememberedDeletions = 4096
 
 /** A mutable reference to the store's content, which a relist replaces. */
 export interface ContentCell<T extends KubeObject> {
@@ -53,7 +53,7 @@ export class ContentWriter<T extends KubeObject> {
       case 'initApply':
         return this.#applyInitial(event.object)
       case 'initDone':
-        return this.#swapIn(event.resourceVersion)
+        return this.#finishList(event.resourceVersion)
       case 'apply':
         return this.#applyLive(event.object)
       case 'delete':
@@ -61,7 +61,7 @@ export class ContentWriter<T extends KubeObject> {
         this.#next.set(keyOf(event.object), undefined)
         return []
       case 'bookmark':
-        this.#moveTo(event.resourceVersion)
+        this.#advanceVersion(event.resourceVersion)
         return []
     }
   }
@@ -82,7 +82,7 @@ export class ContentWriter<T extends KubeObject> {
     return []
   }
 
-  #swapIn(resourceVersion: string): readonly InformerEvent<T>[] {
+  #finishList(resourceVersion: string): readonly InformerEvent<T>[] {
     const next = this.#next
     if (next === undefined) return []
     const events = relistEvents(this.#current.content.objects, next.objects, this.#changed, !this.#hasSynced)
@@ -105,7 +105,7 @@ export class ContentWriter<T extends KubeObject> {
       return []
     }
     content.set(key, object)
-    this.#moveTo(object.metadata?.resourceVersion)
+    this.#advanceVersion(object.metadata?.resourceVersion)
     if (before === undefined) return [{ type: 'added', key, object, isInInitialList: false }]
     return [{ type: 'updated', key, object, previous: before, cause: 'watch', isReplaced: isReplaced(before, object) }]
   }
@@ -118,30 +118,33 @@ export class ContentWriter<T extends KubeObject> {
     const { content } = this.#current
     const key = keyOf(object)
     const before = content.objects.get(key)
-    if (before === undefined || isStaleDeletion(object, before)) {
-      if (before !== undefined) this.staleFrames++
+    if (before === undefined) {
       // Remember the deletion even though the object was never stored, in case its ADDED event arrives late.
-      else if (!isHidden) this.#remember(object)
+      if (!isHidden) this.#rememberDeletion(object)
+      return []
+    }
+    if (isStaleDeletion(object, before)) {
+      this.staleFrames++
       return []
     }
     content.set(key, undefined)
-    this.#moveTo(object.metadata?.resourceVersion)
-    if (!isHidden) this.#remember(object)
+    this.#advanceVersion(object.metadata?.resourceVersion)
+    if (!isHidden) this.#rememberDeletion(object)
     return [{ type: 'deleted', key, object: isHidden ? before : object, isFinalStateUnknown: false }]
   }
 
-  #moveTo(resourceVersion: string | undefined): void {
+  #advanceVersion(resourceVersion: string | undefined): void {
     const { content } = this.#current
     content.resourceVersion = newerVersion(content.resourceVersion, resourceVersion)
   }
 
-  #remember({ metadata }: T): void {
+  #rememberDeletion({ metadata }: T): void {
     if (metadata?.uid === undefined) return
     // A Map iterates in insertion order. Deleting first moves the uid to the end, so that the first key is always the
     // oldest.
     this.#deletedUids.delete(metadata.uid)
     this.#deletedUids.set(metadata.uid, metadata.resourceVersion)
-    if (this.#deletedUids.size <= rememberedDeletions) return
+    if (this.#deletedUids.size <= maxRememberedDeletions) return
     for (const oldest of this.#deletedUids.keys()) {
       this.#deletedUids.delete(oldest)
       return
@@ -182,15 +185,18 @@ function relistEvents<T extends KubeObject>(
 }
 
 function isSameState(a: KubeObject, b: KubeObject, isHistoryUncertain: boolean): boolean {
-  const [before, after] = [a.metadata, b.metadata]
+  const before = a.metadata
+  const after = b.metadata
   if (before?.uid !== after?.uid || before?.resourceVersion !== after?.resourceVersion) return false
   // Compare the content if there are no resourceVersions, or if the server may have reused one after losing history.
-  return after?.resourceVersion !== undefined && !isHistoryUncertain ? true : deepEqual(a, b)
+  if (after?.resourceVersion === undefined || isHistoryUncertain) return deepEqual(a, b)
+  return true
 }
 
 function isReplaced(before: KubeObject, after: KubeObject): boolean {
-  const [old, fresh] = [before.metadata?.uid, after.metadata?.uid]
-  return old !== undefined && fresh !== undefined && old !== fresh
+  const oldUid = before.metadata?.uid
+  const newUid = after.metadata?.uid
+  return oldUid !== undefined && newUid !== undefined && oldUid !== newUid
 }
 
 /** Reports whether an added or modified object is no newer than the stored one, or than its remembered deletion. */

@@ -62,23 +62,23 @@ export interface StoreOptions<T extends KubeObject, Index extends string> {
 export function createStore<T extends KubeObject, Index extends string = never>(
   options: StoreOptions<T, Index> = {},
 ): { readonly store: Store<T, Index>; readonly writer: StoreWriter<T> } {
-  const functions = new Map<string, IndexFunction<T>>()
+  const indexFunctions = new Map<string, IndexFunction<T>>()
   const tableOf = (name: string, valuesOf: IndexFunction<T>): IndexTable<T> =>
     new IndexTable(valuesOf, (cause, object) => options.onError?.(indexError(name, cause, object)))
   const current = { content: new StoreContent<T>() }
   const addIndexers = (indexers: { readonly [name: string]: IndexFunction<T> }): void => {
     for (const [name, valuesOf] of Object.entries(indexers)) {
-      const known = functions.get(name)
-      if (known === valuesOf) continue
-      if (known !== undefined) throw new Error(`expected a new index name, "${name}" is taken by another function`)
-      functions.set(name, valuesOf)
+      const existing = indexFunctions.get(name)
+      if (existing === valuesOf) continue
+      if (existing !== undefined) throw new Error(`expected a new index name, "${name}" is taken by another function`)
+      indexFunctions.set(name, valuesOf)
       current.content.addIndex(name, tableOf(name, valuesOf))
     }
   }
   addIndexers(options.indexers ?? {})
   const emptyContent = (): StoreContent<T> => {
     const content = new StoreContent<T>()
-    for (const [name, valuesOf] of functions) content.addIndex(name, tableOf(name, valuesOf))
+    for (const [name, valuesOf] of indexFunctions) content.addIndex(name, tableOf(name, valuesOf))
     return content
   }
   const writer = new ContentWriter(current, emptyContent)
@@ -103,7 +103,7 @@ export function createStore<T extends KubeObject, Index extends string = never>(
       addIndexers: (indexers) => {
         addIndexers(indexers)
         writer.indexersAdded((content) => {
-          for (const [name, valuesOf] of functions) content.addIndex(name, tableOf(name, valuesOf))
+          for (const [name, valuesOf] of indexFunctions) content.addIndex(name, tableOf(name, valuesOf))
         })
       },
       get staleFrames() {

@@ -72,7 +72,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   version = 0
   readonly #hasWatchList: boolean
   readonly #watches = new Set<FrameQueue<WatchFrame<T>>>()
-  readonly #refusals: { readonly verb: Verb; readonly error: WatchError }[] = []
+  readonly #pendingRejections: { readonly verb: Verb; readonly error: WatchError }[] = []
   readonly #stalled = new Set<Verb>()
   readonly #history: { readonly version: number; readonly frame: WatchFrame<T> }[] = []
   #isSilent = false
@@ -87,7 +87,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   }
 
   async list(query: ListOptions, signal: AbortSignal): Promise<ListPage<T>> {
-    await this.#answer('list', query, signal)
+    await this.#receiveRequest('list', query, signal)
     const all = [...this.objects.values()]
     const from = Number(query.continue ?? 0)
     // kube-apiserver serves version "0" from its watch cache, which does not paginate.
@@ -98,7 +98,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   }
 
   async watch(query: WatchOptions, signal: AbortSignal): Promise<AsyncIterable<WatchFrame<T>>> {
-    await this.#answer('watch', query, signal)
+    await this.#receiveRequest('watch', query, signal)
     if (query.sendInitialEvents && !this.#hasWatchList) throw statusError('watch', { code: 422, reason: 'Invalid' })
     const queue = createFrameQueue<WatchFrame<T>>(signal)
     this.#watches.add(queue)
@@ -155,7 +155,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
 
   refuse(verb: Verb, failure: Status | WatchError, times = 1): void {
     const error = failure instanceof WatchError ? failure : statusError(verb, failure)
-    for (let i = 0; i < times; i++) this.#refusals.push({ verb, error })
+    for (let i = 0; i < times; i++) this.#pendingRejections.push({ verb, error })
   }
 
   stall(verb: Verb, isStalled = true): void {
@@ -178,14 +178,15 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   }
 
   /** Records a request, and then hangs or throws if `stall` or `refuse` was called for its verb. */
-  async #answer(verb: Verb, query: object, signal: AbortSignal): Promise<void> {
+  async #receiveRequest(verb: Verb, query: object, signal: AbortSignal): Promise<void> {
     this.requests.push(`${verb} ${printOptions(query)}`.trim())
     if (this.#stalled.has(verb)) {
       await new Promise((_, reject) => signal.addEventListener('abort', () => reject(aborted(verb))))
     }
-    const at = this.#refusals.findIndex((rejection) => rejection.verb === verb)
-    const [rejection] = at < 0 ? [] : this.#refusals.splice(at, 1)
-    if (rejection !== undefined) throw rejection.error
+    const rejection = this.#pendingRejections.find((candidate) => candidate.verb === verb)
+    if (rejection === undefined) return
+    this.#pendingRejections.splice(this.#pendingRejections.indexOf(rejection), 1)
+    throw rejection.error
   }
 }
 

@@ -50,7 +50,7 @@ const aliveEveryMs = 500
 /** The minimum time that a watch must stay open before the backoff is reset. */
 const healthyWatchMs = 5000
 /** The reader yields to the event loop after this much synchronous work. */
-const sliceMs = 5
+const timeSliceMs = 5
 
 class WatchRun<T extends KubeObject> implements RunningWatch {
   readonly #source: ResourceSource<T>
@@ -59,7 +59,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   readonly #clock: Clock
   readonly #random: () => number
   readonly #delays: RetryDelays
-  readonly #life = new AbortController()
+  readonly #lifetime = new AbortController()
   #connection = new AbortController()
   #state = initialWatchState
   // The most recently changed object of the current list so far. After an outage, a probe lists it again to check that
@@ -67,7 +67,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   #landmark: Landmark | undefined
   // The requests and timers that `close` must wait for.
   readonly #pending = new Set<Promise<void>>()
-  // `#wake` interrupts the sleep of `#guardSilence`, which would otherwise last until `#asleepUntilMs`.
+  // `#wake` interrupts the sleep of `#tickAtDeadlines`, which would otherwise last until `#asleepUntilMs`.
   #wake = new AbortController()
   #asleepUntilMs = Number.POSITIVE_INFINITY
   #reportedAliveAtMs = Number.NEGATIVE_INFINITY
@@ -83,27 +83,28 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     this.#random = random
     this.#delays = createRetryDelays(options.backoff, clock, random)
     this.#settings = settingsOf(options)
-    this.#track(this.#guardSilence())
+    this.#track(this.#tickAtDeadlines())
     this.#dispatch({ kind: 'start' })
   }
 
   async close(): Promise<void> {
-    this.#life.abort()
+    this.#lifetime.abort()
     this.#connection.abort()
     this.#wake.abort()
     await Promise.allSettled([...this.#pending])
   }
 
   #dispatch(signal: WatchSignal<T>): void {
-    if (this.#life.signal.aborted) return
+    if (this.#lifetime.signal.aborted) return
     const before = this.#state
     const context = { settings: this.#settings, nowMs: this.#clock.nowMs(), random: this.#random }
     const { state, commands } = watchStep(before, signal, context)
     this.#state = state
-    if (before.phase === 'watching' && state.phase !== 'watching') this.#forgetFailuresAfter(before, context.nowMs)
+    if (before.phase === 'watching' && state.phase !== 'watching') this.#resetBackoffIfHealthy(before, context.nowMs)
     // Reset the backoff after a retried page succeeds. Otherwise each throttled page of a long list would wait twice as
     // long as the previous one.
-    if (signal.kind === 'page' && before.listing?.repeats) this.#delays.reset()
+    const isRetriedPage = signal.kind === 'page' && Boolean(before.listing?.repeats)
+    if (isRetriedPage) this.#delays.reset()
     if (signal.kind === 'opened') this.#hasResponse = true
     // A request that failed before it got a successful response may be retried quickly, without backoff (see
     // retry-delay.ts).
@@ -117,7 +118,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
 
   #execute(command: WatchCommand<T>, delayMs: number | undefined): void {
     // A subscriber may have closed the watch while handling the previous command.
-    if (this.#life.signal.aborted) return
+    if (this.#lifetime.signal.aborted) return
     switch (command.kind) {
       case 'emit':
         this.#sink.event(command.event)
@@ -146,16 +147,16 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     return this.#lastDelayMs
   }
 
-  // Resets the backoff if the watch stayed open for longer than both `healthyWatchMs` and the previous delay, because the
-  // server has then recovered. A server that drops every watch quickly still gets growing delays. client-go resets only
-  // after two minutes, so it reconnects up to a minute late to a server that restarts more often than that.
-  #forgetFailuresAfter({ connection }: WatchState, nowMs: number): void {
+  // Resets the backoff if the watch stayed open for longer than both `healthyWatchMs` and the previous delay, because
+  // the server has then recovered. A server that drops every watch quickly still gets growing delays. client-go resets
+  // only after two minutes, so it reconnects up to a minute late to a server that restarts more often than that.
+  #resetBackoffIfHealthy({ connection }: WatchState, nowMs: number): void {
     if (connection !== undefined && nowMs - connection.openedAtMs > Math.max(healthyWatchMs, this.#lastDelayMs))
       this.#delays.reset()
   }
 
   async #wait(delayMs: number): Promise<void> {
-    await this.#clock.sleep(delayMs, this.#life.signal)
+    await this.#clock.sleep(delayMs, this.#lifetime.signal)
     this.#dispatch({ kind: 'elapsed' })
   }
 
@@ -165,7 +166,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     this.#connection = new AbortController()
     this.#hasResponse = false
     const { signal } = this.#connection
-    if (this.#life.signal.aborted) return
+    if (this.#lifetime.signal.aborted) return
     try {
       await read(signal)
     } catch (thrown) {
@@ -180,12 +181,12 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     if (signal.aborted) return
     this.#dispatch({ kind: 'opened' })
     if (options.continue === undefined) this.#landmark = undefined
-    const slice = createSlices(this.#clock)
+    const timeSlice = createTimeSlice(this.#clock)
     for await (const object of page.items) {
       if (signal.aborted) return
       this.#landmark = laterLandmark(this.#landmark, object)
       if (!isProbe) this.#sink.event({ type: 'initApply', object })
-      if (slice.isOver()) await slice.pause()
+      if (timeSlice.isOver()) await timeSlice.pause()
     }
     if (signal.aborted) return
     if (!isProbe) for (const error of page.problems ?? []) this.#sink.error(error)
@@ -203,12 +204,12 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     this.#landmark = undefined
     this.#reportedAliveAtMs = Number.NEGATIVE_INFINITY
     this.#dispatch({ kind: 'opened' })
-    const slice = createSlices(this.#clock)
+    const timeSlice = createTimeSlice(this.#clock)
     for await (const frame of frames) {
       if (signal.aborted) return
       if (this.#isInitial(frame)) this.#initialEvent(frame.object)
       else this.#dispatch({ kind: 'frame', frame, landmark: this.#landmark })
-      if (slice.isOver()) await slice.pause()
+      if (timeSlice.isOver()) await timeSlice.pause()
     }
     if (!signal.aborted) this.#dispatch({ kind: 'ended' })
   }
@@ -233,8 +234,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
 
   // Sends `tick` when the state's deadline passes. One timer serves all connections, and events only move the deadline,
   // so they start no timers.
-  async #guardSilence(): Promise<void> {
-    while (!this.#life.signal.aborted) {
+  async #tickAtDeadlines(): Promise<void> {
+    while (!this.#lifetime.signal.aborted) {
       this.#wake = new AbortController()
       this.#asleepUntilMs = this.#state.deadlineMs ?? Number.POSITIVE_INFINITY
       await this.#clock.sleep(this.#asleepUntilMs - this.#clock.nowMs(), this.#wake.signal)
@@ -248,11 +249,11 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   }
 }
 
-/** Measures synchronous work, so that a reader can yield to the event loop every `sliceMs`. */
-function createSlices(clock: Clock): { isOver(): boolean; pause(): Promise<void> } {
+/** Measures synchronous work, so that a reader can yield to the event loop every `timeSliceMs`. */
+function createTimeSlice(clock: Clock): { isOver(): boolean; pause(): Promise<void> } {
   let startedAtMs = clock.nowMs()
   return {
-    isOver: () => clock.nowMs() - startedAtMs >= sliceMs,
+    isOver: () => clock.nowMs() - startedAtMs >= timeSliceMs,
     pause: async () => {
       await nextTurn()
       startedAtMs = clock.nowMs()

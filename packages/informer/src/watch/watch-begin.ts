@@ -53,7 +53,8 @@ export function beginList<T>(state: WatchState, context: WatchContext, isFull = 
   // (client-go `Reflector.list`). It is still paged if the caller set `pageSize` or the server paginates cached lists
   // anyway.
   const isSpecificVersion = version !== '' && version !== '0'
-  const isPaged = !isFull && (settings.isPageSizeExplicit || state.isPaginated || !isSpecificVersion)
+  const isAlwaysPaged = settings.isPageSizeExplicit || state.isPaginated
+  const isPaged = !isFull && (isAlwaysPaged || !isSpecificVersion)
   const options: ListOptions = {
     ...(isPaged ? { limit: settings.pageSize } : {}),
     ...(version === '' ? {} : { resourceVersion: version }),

@@ -53,7 +53,7 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
     case 'opened':
       return onOpened(state, context)
     case 'page':
-      return pageDone(state, signal, context)
+      return onPage(state, signal, context)
     case 'frame':
       return onFrame(state, signal, context)
     case 'ended':
@@ -95,20 +95,19 @@ function onOpened<T>(state: WatchState, context: WatchContext): WatchTransition<
     const next: WatchState = { ...open, deadlineMs: context.nowMs + streamingIdleMs(context) }
     return { state: next, commands: [{ kind: 'emit', event: initEvent(state) }] }
   }
-  return stay(watchDeadline({ ...open, phase: 'watching' }, context))
+  return stay(withWatchDeadline({ ...open, phase: 'watching' }, context))
 }
 
 // Returns the `init` event. If the last version was rejected or the landmark is missing, the server may have lost
 // history, and the store must then compare contents, not just versions.
 function initEvent<T>(state: WatchState): ResourceEvent<T> {
-  return (state.isVersionUnavailable || state.isLandmarkGone) && state.hasSynced
-    ? { type: 'init', isHistoryUncertain: true }
-    : { type: 'init' }
+  const mayHaveLostHistory = state.isVersionUnavailable || state.isLandmarkGone
+  return state.hasSynced && mayHaveLostHistory ? { type: 'init', isHistoryUncertain: true } : { type: 'init' }
 }
 
 // Sets the deadline of an open watch. A quiet watch is indistinguishable from a hung connection, so both end after the
 // idle timeout.
-function watchDeadline(state: WatchState, { nowMs, settings }: WatchContext): WatchState {
+function withWatchDeadline(state: WatchState, { nowMs, settings }: WatchContext): WatchState {
   const { connection } = state
   if (!connection) return state
   const untilEndMs = connection.openedAtMs + connection.timeoutSeconds * 1000 + timeoutGraceMs
@@ -125,9 +124,9 @@ function recordActivity(
   context: WatchContext,
 ): WatchState {
   const { nowMs } = context
-  const isFresh = nowMs - (connection.lastFrameAtMs ?? Number.NEGATIVE_INFINITY) < activityPrecisionMs
+  const isRecentlyRecorded = nowMs - (connection.lastFrameAtMs ?? Number.NEGATIVE_INFINITY) < activityPrecisionMs
   const hasBookmark = connection.hasBookmark || isBookmark
-  if (isFresh && hasBookmark === connection.hasBookmark && state.consecutiveFailures === 0) return state
+  if (isRecentlyRecorded && hasBookmark === connection.hasBookmark && state.consecutiveFailures === 0) return state
   const alive: WatchState = {
     ...state,
     connection: { ...connection, lastFrameAtMs: nowMs, hasBookmark },
@@ -137,15 +136,15 @@ function recordActivity(
   }
   return state.phase === 'streaming'
     ? { ...alive, deadlineMs: nowMs + streamingIdleMs(context) }
-    : watchDeadline(alive, context)
+    : withWatchDeadline(alive, context)
 }
 
-function pageDone<T>(
+function onPage<T>(
   state: WatchState,
   page: Extract<WatchSignal<T>, { readonly kind: 'page' }>,
   context: WatchContext,
 ): WatchTransition<T> {
-  if (state.phase === 'probing') return probeDone(state, page, context)
+  if (state.phase === 'probing') return onProbeResult(state, page, context)
   const { listing } = state
   if (state.phase !== 'listing' || !listing) return stay(state)
   if (page.continue) {
@@ -161,13 +160,17 @@ function pageDone<T>(
       context,
     )
   }
-  const synced = syncedAt<T>(state, page.resourceVersion, page.landmark)
+  const synced = completeList<T>(state, page.resourceVersion, page.landmark)
   const watch = beginWatch<T>(synced.state, context)
   return { state: watch.state, commands: [...synced.commands, ...watch.commands] }
 }
 
 // Completes a list: emits `initDone`, and reports an error if the server's resourceVersion went backwards.
-function syncedAt<T>(state: WatchState, resourceVersion: string, landmark: Landmark | undefined): WatchTransition<T> {
+function completeList<T>(
+  state: WatchState,
+  resourceVersion: string,
+  landmark: Landmark | undefined,
+): WatchTransition<T> {
   const commands: WatchCommand<T>[] = [{ kind: 'emit', event: { type: 'initDone', resourceVersion } }]
   // Only a consistent read proves a rollback. A list from the cache (version "0") may legitimately be older.
   if (state.isVersionUnavailable && isOlder(resourceVersion, state.lastVersion)) {
@@ -191,7 +194,7 @@ function syncedAt<T>(state: WatchState, resourceVersion: string, landmark: Landm
 // Decides after a probe whether to resume or relist. Relisting is expensive: all clients of a server reconnect at once,
 // and etcd itself must serve their lists. So it relists only on proof that history was lost (a restored or wiped etcd).
 // An ordinary change of the landmark is not such proof.
-function probeDone<T>(
+function onProbeResult<T>(
   state: WatchState,
   page: Extract<WatchSignal<T>, { readonly kind: 'page' }>,
   context: WatchContext,
@@ -200,11 +203,7 @@ function probeDone<T>(
   const probed = page.landmark
   // Every change up to `lastVersion` was seen. If the probed object differs from the landmark but is not newer than
   // `lastVersion`, the server's history must have been rewritten.
-  const isRewritten =
-    landmark !== undefined &&
-    probed !== undefined &&
-    (probed.uid !== landmark.uid || probed.version !== landmark.version) &&
-    !isOlder(lastVersion, probed.version)
+  const isRewritten = differsFromLandmark(probed, landmark) && !isOlder(lastVersion, probed?.version)
   if (isRewritten || isOlder(page.resourceVersion, lastVersion))
     return beginFullSync({ ...state, isVersionUnavailable: true }, context)
   if (landmark === undefined || landmark.uid === probed?.uid)
@@ -213,6 +212,12 @@ function probeDone<T>(
   // `lastVersion`. If it was deleted, the resumed watch will deliver that event.
   const awaitedDeletion = state.awaitedDeletion ?? { landmark, byVersion: page.resourceVersion }
   return beginWatch({ ...state, isLandmarkGone: true, awaitedDeletion }, context)
+}
+
+/** Reports whether the probe found the landmark's name with another uid or resourceVersion. */
+function differsFromLandmark(probed: Landmark | undefined, landmark: Landmark | undefined): boolean {
+  if (probed === undefined || landmark === undefined) return false
+  return probed.uid !== landmark.uid || probed.version !== landmark.version
 }
 
 function rollbackError(before: string | undefined, after: string): WatchError {
@@ -232,22 +237,22 @@ function onFrame<T>(
     return recover(state, { kind: 'failed', error }, context)
   }
   const active = recordActivity(state, connection, phase === 'watching' && frame.type === 'BOOKMARK', context)
-  if (phase === 'streaming') return streamedFrame(active, frame, landmark, context)
-  const step = watchedFrame(active, frame)
+  if (phase === 'streaming') return onInitialFrame(active, frame, landmark, context)
+  const step = onWatchFrame(active, frame)
   // If the probe did not find the landmark, the watch must deliver its deletion. If the watch reaches the probe's
   // version without doing so, the server has lost history.
   const { awaitedDeletion } = state
   if (awaitedDeletion === undefined) return step
   if (frame.type === 'DELETED' && isSameObject(awaitedDeletion.landmark, frame.object as KubeObject)) {
     const confirmed: WatchState = { ...step.state, isLandmarkGone: false, awaitedDeletion: undefined }
-    return { ...step, state: watchDeadline(confirmed, context) }
+    return { ...step, state: withWatchDeadline(confirmed, context) }
   }
   return isOlder(step.state.lastVersion, awaitedDeletion.byVersion) ? step : relistAfterLostHistory(active, context)
 }
 
 type UsableFrame<T> = Exclude<WatchFrame<T>, { readonly type: 'ERROR' }>
 
-function streamedFrame<T>(
+function onInitialFrame<T>(
   state: WatchState,
   frame: UsableFrame<T>,
   landmark: Landmark | undefined,
@@ -256,8 +261,8 @@ function streamedFrame<T>(
   if (frame.type === 'BOOKMARK') {
     // Ignore an end bookmark without a version, because the watch could not resume from it.
     if (!frame.isInitialEventsEnd || !frame.resourceVersion) return stay(state)
-    const synced = syncedAt<T>(state, frame.resourceVersion, landmark)
-    return { state: watchDeadline({ ...synced.state, phase: 'watching' }, context), commands: synced.commands }
+    const synced = completeList<T>(state, frame.resourceVersion, landmark)
+    return { state: withWatchDeadline({ ...synced.state, phase: 'watching' }, context), commands: synced.commands }
   }
   if (frame.type === 'INVALID') return { state, commands: [{ kind: 'report', error: frame.error }] }
   // The initial ADDED events are not in version order, so they do not advance `lastVersion`.
@@ -265,7 +270,7 @@ function streamedFrame<T>(
   return { state, commands: [{ kind: 'emit', event }] }
 }
 
-function watchedFrame<T>(state: WatchState, frame: UsableFrame<T>): WatchTransition<T> {
+function onWatchFrame<T>(state: WatchState, frame: UsableFrame<T>): WatchTransition<T> {
   const next = followVersion(state, frame)
   switch (frame.type) {
     case 'INVALID':

@@ -53,7 +53,7 @@ export function recover<T>(state: WatchState, ending: RequestEnd, context: Watch
       // An idle server may send no bookmarks, so silence is an error only if this watch has received one. Otherwise
       // reconnect without reporting anything.
       if (ending.kind === 'silent' && !state.connection?.hasBookmark)
-        return disconnected(beginProbe({ ...state, failedResumes: 0 }, context))
+        return withDisconnect(beginProbe({ ...state, failedResumes: 0 }, context))
       return watchBroke(state, errorOf(state, ending), context)
     default:
       return stay(state)
@@ -65,7 +65,7 @@ export function recover<T>(state: WatchState, ending: RequestEnd, context: Watch
  * history. All clients notice this together, so the list is preceded by one backoff delay, unless one has just elapsed.
  */
 export function relistAfterLostHistory<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
-  if (state.hasWaited) return disconnected(beginFullSync(state, context))
+  if (state.hasWaited) return withDisconnect(beginFullSync(state, context))
   const next: WatchState = {
     ...state,
     phase: 'waiting',
@@ -73,14 +73,14 @@ export function relistAfterLostHistory<T>(state: WatchState, context: WatchConte
     connection: undefined,
     deadlineMs: undefined,
   }
-  return disconnected({ state: next, commands: [{ kind: 'wait', atLeastMs: 0 }] })
+  return withDisconnect({ state: next, commands: [{ kind: 'wait', atLeastMs: 0 }] })
 }
 
 // Relists immediately after a 410 that follows a backoff delay (`hasWaited`), as when a restarted server has no
 // history. That delay has already spread out the clients.
 function expiredWhileWaiting<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
   const list = beginFullSync<T>(state, context)
-  return disconnected({ state: list.state, commands: [{ kind: 'report', error }, ...list.commands] })
+  return withDisconnect({ state: list.state, commands: [{ kind: 'report', error }, ...list.commands] })
 }
 
 // Makes the next list omit the resourceVersion after a relist timed out. A server that is behind the requested version
@@ -95,16 +95,17 @@ function listFailed<T>(state: WatchState, error: WatchError, context: WatchConte
   if (isRejectedVersion && listing) {
     // The continue token has expired. List again without pagination, which cannot expire midway (client-go
     // `pager.List`).
-    if (listing.page > 1 && error.code === 'INF_EXPIRED') return disconnected(beginList(state, context, true))
+    if (listing.page > 1 && error.code === 'INF_EXPIRED') return withDisconnect(beginList(state, context, true))
     // The version is too old or too new. Retry immediately, once, at the most recent version.
-    if (listing.version !== '') return disconnected(beginList({ ...state, isVersionUnavailable: true }, context))
+    if (listing.version !== '') return withDisconnect(beginList({ ...state, isVersionUnavailable: true }, context))
   }
-  const wait = waitAfter<T>(state, error, 'state')
-  const repeats = (listing?.repeats ?? 0) + 1
+  const wait = relistAfterBackoff<T>(state, error)
+  const retries = (listing?.repeats ?? 0) + 1
   // After a transient error, retry the same page instead of the whole list. That needs its continue token, which is
   // cleared once the response starts.
-  if (listing?.continue === undefined || !isTransient(error) || repeats > maxPageRetries) return wait
-  return { ...wait, state: { ...wait.state, listing: { ...listing, repeats } } }
+  if (listing?.continue === undefined) return wait
+  if (!isTransient(error) || retries > maxPageRetries) return wait
+  return { ...wait, state: { ...wait.state, listing: { ...listing, repeats: retries } } }
 }
 
 function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: WatchContext): WatchTransition<T> {
@@ -113,33 +114,35 @@ function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: Watc
   if (ending.kind !== 'failed') {
     // The server accepted the request but never marked the end of the initial events. It is an old server, or there is
     // a proxy in between.
-    return canFallBack ? fallBack(state, context, pagedForMs) : waitAfter(state, errorOf(state, ending), 'state')
+    return canFallBack ? fallBackToPages(state, context, pagedForMs) : relistAfterBackoff(state, errorOf(state, ending))
   }
   const { error } = ending
   switch (error.code) {
     case 'INF_EXPIRED':
     case 'INF_TOO_LARGE_VERSION':
       if (!state.isVersionUnavailable)
-        return disconnected(beginFullSync({ ...state, isVersionUnavailable: true }, context))
-      return waitAfter(state, error, 'state')
+        return withDisconnect(beginFullSync({ ...state, isVersionUnavailable: true }, context))
+      return relistAfterBackoff(state, error)
     case 'INF_SERVER': {
       const code = error.status?.code ?? 500
       // A 400, 405, 415 or 422 means that streaming is unsupported. A 5xx does not, so only this one list is paged.
-      return canFallBack ? fallBack(state, context, code < 500 ? pagedForMs : 0) : waitAfter(state, error, 'state')
+      return canFallBack
+        ? fallBackToPages(state, context, code < 500 ? pagedForMs : 0)
+        : relistAfterBackoff(state, error)
     }
     case 'INF_FORBIDDEN':
     case 'INF_NOT_FOUND':
     case 'INF_BAD_FRAME':
-      return canFallBack ? fallBack(state, context, 0) : waitAfter(state, error, 'state')
+      return canFallBack ? fallBackToPages(state, context, 0) : relistAfterBackoff(state, error)
     default:
-      return waitAfter(state, error, 'state')
+      return relistAfterBackoff(state, error)
   }
 }
 
 /** Switches to a paged list, and keeps using pages for `forMs`. */
-function fallBack<T>(state: WatchState, context: WatchContext, forMs: number): WatchTransition<T> {
+function fallBackToPages<T>(state: WatchState, context: WatchContext, forMs: number): WatchTransition<T> {
   const pagedUntilMs = forMs > 0 ? context.nowMs + forMs : state.pagedUntilMs
-  return disconnected(beginList({ ...state, pagedUntilMs }, context))
+  return withDisconnect(beginList({ ...state, pagedUntilMs }, context))
 }
 
 // Handles a watch that the server closed. There are three cases: it closed immediately and without events, at its
@@ -150,11 +153,11 @@ function watchEnded<T>(state: WatchState, context: WatchContext): WatchTransitio
   const lastedMs = context.nowMs - connection.openedAtMs
   if (lastedMs < shortWatchMs && connection.lastFrameAtMs === undefined) {
     const message = `the watch closed after ${lastedMs} ms without any event`
-    return waitAfter(state, new WatchError({ code: 'INF_SHORT_WATCH', step: 'watch', message }), 'state')
+    return relistAfterBackoff(state, new WatchError({ code: 'INF_SHORT_WATCH', step: 'watch', message }))
   }
-  if (lastedMs >= connection.timeoutSeconds * 1000 - timeoutSlackMs) return disconnected(beginWatch(state, context))
+  if (lastedMs >= connection.timeoutSeconds * 1000 - timeoutSlackMs) return withDisconnect(beginWatch(state, context))
   // The watch ended early. The server may have restarted with older data, so probe before resuming.
-  return disconnected(beginProbe(state, context))
+  return withDisconnect(beginProbe(state, context))
 }
 
 /**
@@ -167,8 +170,8 @@ function watchBroke<T>(state: WatchState, error: WatchError, context: WatchConte
     case 'INF_IDLE': {
       const { connection } = state
       const lastedMs = connection ? context.nowMs - connection.openedAtMs : 0
-      if (lastedMs < shortWatchMs && connection?.lastFrameAtMs === undefined) return waitAfter(state, error, 'probe')
-      const probe = disconnected<T>(
+      if (lastedMs < shortWatchMs && connection?.lastFrameAtMs === undefined) return backOff(state, error, 'probe')
+      const probe = withDisconnect<T>(
         beginProbe({ ...state, consecutiveFailures: state.consecutiveFailures + 1 }, context),
       )
       return { state: probe.state, commands: [{ kind: 'report', error }, ...probe.commands] }
@@ -181,12 +184,13 @@ function watchBroke<T>(state: WatchState, error: WatchError, context: WatchConte
 // Handles a failed probe or watch. After a transient error the version is still valid, so the watch resumes. Any other
 // error causes a relist.
 function resumeFailed<T>(state: WatchState, error: WatchError): WatchTransition<T> {
-  if (!isTransient(error)) return waitAfter(state, error, 'state')
+  if (!isTransient(error)) return relistAfterBackoff(state, error)
   // An outage does not count as a failed resume, because a list would fail too. That includes a 5xx on the probe, as
   // from a load balancer without backends.
   const isOutage = isUnreachable(error) || (state.phase === 'probing' && error.code === 'INF_SERVER')
   const failedResumes = (state.failedResumes ?? 0) + (isOutage ? 0 : 1)
-  return waitAfter({ ...state, failedResumes }, error, failedResumes > maxFailedResumes ? 'state' : 'probe')
+  const next = { ...state, failedResumes }
+  return failedResumes > maxFailedResumes ? relistAfterBackoff(next, error) : backOff(next, error, 'probe')
 }
 
 // Reports whether an error is transient. That includes 403, which a starting API server returns until it has loaded the
@@ -208,7 +212,7 @@ function isUnreachable({ code, status }: WatchError): boolean {
  * Reports the error and starts a backoff delay. `resumeWith` says what follows: a relist (`state`), a watch, or a probe
  * and then a watch.
  */
-function waitAfter<T>(state: WatchState, error: WatchError, resumeWith: WatchState['resumeWith']): WatchTransition<T> {
+function backOff<T>(state: WatchState, error: WatchError, resumeWith: WatchState['resumeWith']): WatchTransition<T> {
   const next: WatchState = {
     ...state,
     phase: 'waiting',
@@ -222,8 +226,12 @@ function waitAfter<T>(state: WatchState, error: WatchError, resumeWith: WatchSta
   return { state: next, commands: [{ kind: 'disconnect' }, { kind: 'report', error }, { kind: 'wait', atLeastMs }] }
 }
 
+function relistAfterBackoff<T>(state: WatchState, error: WatchError): WatchTransition<T> {
+  return backOff(state, error, 'state')
+}
+
 /** Prepends the command that aborts the open request. */
-function disconnected<T>({ state, commands }: WatchTransition<T>): WatchTransition<T> {
+function withDisconnect<T>({ state, commands }: WatchTransition<T>): WatchTransition<T> {
   return { state, commands: [{ kind: 'disconnect' } satisfies WatchCommand<T>, ...commands] }
 }
 

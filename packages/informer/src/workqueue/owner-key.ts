@@ -18,7 +18,7 @@ export function ownerKeyOf(
   owner: Pick<Resource<KubeObject>, 'group' | 'kind' | 'isNamespaced'>,
 ): ObjectKey | undefined {
   const { kind, name, apiVersion = '' } = object.metadata?.ownerReferences?.find(({ controller }) => controller) ?? {}
-  const group = apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))
+  const group = apiVersion.includes('/') ? apiVersion.split('/')[0] : ''
   if (name === undefined || kind !== owner.kind || group !== owner.group) return undefined
   return objectKey(owner.isNamespaced ? object.metadata?.namespace : undefined, name)
 }

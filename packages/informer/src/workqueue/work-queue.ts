@@ -53,12 +53,12 @@ class KeyedQueue<K> implements WorkQueue<K> {
   readonly #dirty = new Set<unknown>()
   readonly #processing = new Set<unknown>()
   // Items that were added while their key was being processed. `done` queues them.
-  readonly #again = new Map<unknown, K>()
+  readonly #addedWhileProcessing = new Map<unknown, K>()
   readonly #delayed = new Map<unknown, { readonly dueMs: number; readonly cancel: AbortController }>()
   // The callbacks of the pending `take` calls.
   readonly #takers: ((item: K | undefined) => void)[] = []
   // The callbacks of the `shutDown` calls, which run when nothing is queued or being processed.
-  readonly #drains: (() => void)[] = []
+  readonly #drainWaiters: (() => void)[] = []
   #isShutDown = false
 
   constructor({ clock = systemClock, keyOf = (item: K): unknown => item, rateLimiter }: WorkQueueOptions<K>) {
@@ -76,8 +76,8 @@ class KeyedQueue<K> implements WorkQueue<K> {
     const key = this.#keyOf(item)
     if (this.#dirty.has(key)) return
     this.#dirty.add(key)
-    if (this.#processing.has(key)) this.#again.set(key, item)
-    else this.#offer(item)
+    if (this.#processing.has(key)) this.#addedWhileProcessing.set(key, item)
+    else this.#enqueue(item)
   }
 
   addAfter(item: K, delayMs: number): void {
@@ -120,45 +120,45 @@ class KeyedQueue<K> implements WorkQueue<K> {
         resolve(item)
       }
       const abort = (): void => {
-        const at = this.#takers.indexOf(taker)
-        if (at >= 0) this.#takers.splice(at, 1)
+        const index = this.#takers.indexOf(taker)
+        if (index >= 0) this.#takers.splice(index, 1)
         taker(undefined)
       }
       signal?.addEventListener('abort', abort)
       this.#takers.push(taker)
-      this.#feed()
+      this.#dispatch()
     })
   }
 
   done(item: K): void {
     const key = this.#keyOf(item)
     this.#processing.delete(key)
-    const isMarkedAgain = this.#again.has(key)
-    const next = this.#again.get(key) as K
-    this.#again.delete(key)
-    if (isMarkedAgain) this.#offer(next)
-    else this.#feed()
+    const wasAddedAgain = this.#addedWhileProcessing.has(key)
+    const next = this.#addedWhileProcessing.get(key) as K
+    this.#addedWhileProcessing.delete(key)
+    if (wasAddedAgain) this.#enqueue(next)
+    else this.#dispatch()
   }
 
   async shutDown({ isDraining = false }: { readonly isDraining?: boolean } = {}): Promise<void> {
     this.#isShutDown = true
     for (const { cancel } of this.#delayed.values()) cancel.abort()
     this.#delayed.clear()
-    const drained = new Promise<void>((resolve) => this.#drains.push(resolve))
-    this.#feed()
+    const drained = new Promise<void>((resolve) => this.#drainWaiters.push(resolve))
+    this.#dispatch()
     if (isDraining) await drained
   }
 
-  #offer(item: K): void {
+  #enqueue(item: K): void {
     this.#queue.push(item)
-    this.#feed()
+    this.#dispatch()
   }
 
   /**
    * Hands queued items to the pending `take` calls. After a shutdown, it also resolves the calls that have nothing left
    * to wait for.
    */
-  #feed(): void {
+  #dispatch(): void {
     while (this.#takers.length > 0 && this.#queue.length > 0) {
       const item = this.#queue.shift() as K
       const key = this.#keyOf(item)
@@ -169,6 +169,7 @@ class KeyedQueue<K> implements WorkQueue<K> {
     if (this.#isShutDown && this.#queue.length === 0) {
       for (const taker of this.#takers.splice(0)) taker(undefined)
     }
-    if (this.#queue.length === 0 && this.#processing.size === 0) for (const drained of this.#drains.splice(0)) drained()
+    if (this.#queue.length === 0 && this.#processing.size === 0)
+      for (const drained of this.#drainWaiters.splice(0)) drained()
   }
 }

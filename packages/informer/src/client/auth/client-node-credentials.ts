@@ -53,7 +53,8 @@ export function clientNodeCredentials(config: LoadedKubeConfig): Login {
     credentials: async (signal) => {
       const { headers, tls } = await readRequestOptions(view)
       // As in kubectl, static credentials take precedence over the exec plugin.
-      if (plugin === undefined || 'Authorization' in headers || tls.cert) return { headers, tls }
+      const hasStaticCredentials = 'Authorization' in headers || Boolean(tls.cert)
+      if (plugin === undefined || hasStaticCredentials) return { headers, tls }
       const { token, clientCertificateData: cert, clientKeyData: key } = await plugin.credentials(signal)
       return {
         headers: token ? { ...headers, Authorization: `Bearer ${token}` } : headers,

@@ -27,21 +27,21 @@ function clusterConflict(cluster: ClusterEntry): string | undefined {
   if (!/^https?:/.test(server) || !URL.canParse(server)) return 'server is not a valid URL or host:port'
   if (proxy && !parseProxyUrl(proxy)) return 'proxy-url is not a valid http, https or socks5 URL'
   if (caFile && caData) return 'set only one of certificate-authority and certificate-authority-data'
-  if ((caFile || caData) && cluster['insecure-skip-tls-verify'] && server.startsWith('https:'))
+  const skipsVerification = server.startsWith('https:') && cluster['insecure-skip-tls-verify']
+  if (skipsVerification && (caFile || caData))
     return 'insecure-skip-tls-verify cannot be combined with a certificate authority'
   return undefined
 }
 
 function userConflict(user: UserEntry): string | undefined {
-  const both = exclusiveUserFields.find((fields) => fields.every((field) => user[field]))
-  if (both) return `set only one of ${both.join(' and ')}`
-  if (
-    (user['client-certificate'] || user['client-certificate-data']) &&
-    !(user['client-key'] || user['client-key-data'])
-  )
-    return 'a client certificate needs client-key or client-key-data'
-  const hasDetails = user['as-uid'] || user['as-groups']?.length || Object.keys(user['as-user-extra'] ?? {}).length
-  return hasDetails && !user.as ? 'as-uid, as-groups and as-user-extra need a user in "as"' : undefined
+  const conflictingFields = exclusiveUserFields.find((fields) => fields.every((field) => user[field]))
+  if (conflictingFields) return `set only one of ${conflictingFields.join(' and ')}`
+  const hasCertificate = user['client-certificate'] || user['client-certificate-data']
+  const hasKey = user['client-key'] || user['client-key-data']
+  if (hasCertificate && !hasKey) return 'a client certificate needs client-key or client-key-data'
+  const hasImpersonationDetails =
+    user['as-uid'] || user['as-groups']?.length || Object.keys(user['as-user-extra'] ?? {}).length
+  return hasImpersonationDetails && !user.as ? 'as-uid, as-groups and as-user-extra need a user in "as"' : undefined
 }
 
 // kubectl also requires apiVersion and, for v1, interactiveMode. This package has defaults for both.

@@ -18,7 +18,7 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
   const server = serverUrl(cluster.server ?? '')
   // Never send credentials over plain HTTP.
   if (!server.startsWith('https:'))
-    return { server, credentials: async () => ({ headers: impersonation(user), tls: {} }), refresh: () => {} }
+    return { server, credentials: async () => ({ headers: impersonationHeaders(user), tls: {} }), refresh: () => {} }
   const file = (path: string | undefined, base = userDirectory): FileReader | undefined =>
     path ? fileReader(resolve(base, path)) : undefined
   const files = {
@@ -33,16 +33,17 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
     ? { ...user.exec, command: resolve(userDirectory, user.exec.command) }
     : user.exec
   const plugin =
-    exec && !hasOwnCredentials(user)
+    exec && !hasStaticCredentials(user)
       ? execCredentials(exec, async () => clusterInfo(cluster, await files.ca?.read()))
       : undefined
   const fromProvider = user['auth-provider'] ? providerToken(server, user['auth-provider']) : undefined
+  const staticToken = async (): Promise<string | undefined> =>
+    files.token ? (await files.token.read()).trim() : user.token
   return {
     server,
     credentials: async (signal): Promise<Credentials> => {
       const fromPlugin = await plugin?.credentials(signal)
-      const token =
-        fromPlugin?.token ?? (await fromProvider?.()) ?? (files.token ? (await files.token.read()).trim() : user.token)
+      const token = fromPlugin?.token ?? (await fromProvider?.()) ?? (await staticToken())
       const tls: TlsMaterial = {
         ...tlsOption('ca', cluster['certificate-authority-data'], await files.ca?.read()),
         ...tlsOption(
@@ -54,7 +55,7 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
         ...(cluster['insecure-skip-tls-verify'] === true ? { rejectUnauthorized: false } : {}),
         ...(cluster['tls-server-name'] ? { servername: cluster['tls-server-name'] } : {}),
       }
-      return { headers: headersOf(user, token), tls }
+      return { headers: { ...authorizationHeader(user, token), ...impersonationHeaders(user) }, tls }
     },
     refresh: () => {
       plugin?.forget()
@@ -67,7 +68,7 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
  * Reports whether the user has static credentials. If so, kubectl does not run the exec plugin (client-go
  * `Authenticator.UpdateTransportConfig`).
  */
-function hasOwnCredentials(user: UserEntry): boolean {
+function hasStaticCredentials(user: UserEntry): boolean {
   const hasCertificate = user['client-certificate'] || user['client-certificate-data']
   const hasKey = user['client-key'] || user['client-key-data']
   return Boolean(user.token || user.tokenFile || user.username || (hasCertificate && hasKey))
@@ -79,17 +80,16 @@ function tlsOption(name: 'ca' | 'cert' | 'key', data: string | undefined, fromFi
   return fromFile ? { [name]: fromFile } : {}
 }
 
-function headersOf(user: UserEntry, token: string | undefined): Credentials['headers'] {
-  const basic = user.username ? Buffer.from(`${user.username}:${user.password ?? ''}`).toString('base64') : undefined
-  return {
-    ...(token ? { authorization: `Bearer ${token}` } : basic ? { authorization: `Basic ${basic}` } : {}),
-    ...impersonation(user),
-  }
+function authorizationHeader(user: UserEntry, token: string | undefined): Credentials['headers'] {
+  if (token) return { authorization: `Bearer ${token}` }
+  if (!user.username) return {}
+  const encoded = Buffer.from(`${user.username}:${user.password ?? ''}`).toString('base64')
+  return { authorization: `Basic ${encoded}` }
 }
 
-function impersonation(user: UserEntry): Credentials['headers'] {
+function impersonationHeaders(user: UserEntry): Credentials['headers'] {
   const extra = Object.entries(user['as-user-extra'] ?? {}).map(
-    ([key, values]) => [`impersonate-extra-${headerToken(key)}`, values] as const,
+    ([key, values]) => [`impersonate-extra-${escapeHeaderName(key)}`, values] as const,
   )
   return {
     ...(user.as ? { 'impersonate-user': user.as } : {}),
@@ -100,7 +100,7 @@ function impersonation(user: UserEntry): Credentials['headers'] {
 }
 
 /** Percent-encodes the characters that are not allowed in a header name. */
-function headerToken(text: string): string {
+function escapeHeaderName(text: string): string {
   // `encodeURIComponent` leaves parentheses alone, but a header name cannot contain them.
   return encodeURIComponent(text).replaceAll('(', '%28').replaceAll(')', '%29')
 }

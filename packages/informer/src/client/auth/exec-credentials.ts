@@ -10,7 +10,7 @@ import { decodePluginOutput, type ExecCredential, type ExecPlugin } from './kube
 
 /** The plugin's time limit, which is long enough for the user to sign in with a browser. */
 const timeoutMs = 300_000
-const maxOutputBytes = 1 << 20
+const maxOutputBytes = 1024 * 1024
 /** Credentials are renewed this long before they expire, so that they do not expire while a request is in flight. */
 const renewBeforeMs = 10_000
 
@@ -30,8 +30,8 @@ export function execCredentials(
   }
   return {
     credentials: (signal) => {
-      // Without an expiration time, `Date.parse` gives NaN and this is false, so the credentials are kept.
-      const isExpiring = Date.parse(cached?.expirationTimestamp ?? '') - renewBeforeMs <= Date.now()
+      const expiresAt = cached?.expirationTimestamp
+      const isExpiring = expiresAt !== undefined && Date.parse(expiresAt) - renewBeforeMs <= Date.now()
       if (cached !== undefined && !isExpiring) return Promise.resolve(cached)
       running ??= renew(signal).finally(() => {
         running = undefined
@@ -90,10 +90,10 @@ function pluginOutput(
       child.stdout?.destroy()
       child.unref()
     }
-    const fail = (why: string): void => {
+    const fail = (reason: string): void => {
       if (child.pid !== undefined) child.kill()
       release()
-      reject(pluginError(plugin, `failed: ${why}`))
+      reject(pluginError(plugin, `failed: ${reason}`))
     }
     const abort = (): void => fail('it was cancelled')
     const timer = setTimeout(() => fail(`no result after ${timeoutMs / 1000} s`), timeoutMs)
@@ -114,7 +114,7 @@ function pluginOutput(
   })
 }
 
-function pluginError({ command }: ExecPlugin, what: string): WatchError {
-  const message = `the credential plugin "${command}" ${what}`
+function pluginError({ command }: ExecPlugin, problem: string): WatchError {
+  const message = `the credential plugin "${command}" ${problem}`
   return new WatchError({ code: 'INF_UNAUTHORIZED', step: 'connect', message })
 }

@@ -75,9 +75,9 @@ type DecodeResult<T> = { readonly value: T } | { readonly error: string }
 
 // Each schema's message completes the sentence "expected …".
 const string = v.string('a string')
-const text = v.exactOptional(string)
-const textOrEmpty = v.optional(string, '')
-const flag = v.exactOptional(v.boolean('true or false, without quotes'))
+const optionalString = v.exactOptional(string)
+const stringOrEmpty = v.optional(string, '')
+const optionalBoolean = v.exactOptional(v.boolean('true or false, without quotes'))
 const base64 = v.exactOptional(v.pipe(string, v.regex(/^[A-Za-z0-9+/\r\n]*[=\r\n]*$/, 'base64')))
 const notList = v.custom<unknown>((value) => !Array.isArray(value), 'a mapping')
 const mapping = <T extends v.ObjectEntries>(entries: T) => v.pipe(notList, v.looseObject(entries, 'a mapping'))
@@ -85,48 +85,53 @@ const section = <T extends v.ObjectEntries>(entries: T) => v.exactOptional(mappi
 const list = <T extends v.GenericSchema>(item: T) => v.exactOptional(v.array(item, 'a list'))
 
 const cluster = section({
-  server: text,
-  'certificate-authority': text,
+  server: optionalString,
+  'certificate-authority': optionalString,
   'certificate-authority-data': base64,
-  'insecure-skip-tls-verify': flag,
-  'tls-server-name': text,
-  'proxy-url': text,
-  'disable-compression': flag,
-  extensions: list(mapping({ name: text })),
+  'insecure-skip-tls-verify': optionalBoolean,
+  'tls-server-name': optionalString,
+  'proxy-url': optionalString,
+  'disable-compression': optionalBoolean,
+  extensions: list(mapping({ name: optionalString })),
 })
 
 const user = section({
-  token: text,
-  tokenFile: text,
-  username: text,
-  password: text,
-  'client-certificate': text,
+  token: optionalString,
+  tokenFile: optionalString,
+  username: optionalString,
+  password: optionalString,
+  'client-certificate': optionalString,
   'client-certificate-data': base64,
-  'client-key': text,
+  'client-key': optionalString,
   'client-key-data': base64,
-  as: text,
+  as: optionalString,
   'as-groups': list(string),
-  'as-uid': text,
+  'as-uid': optionalString,
   'as-user-extra': v.exactOptional(v.record(string, v.array(string, 'a list'), 'a mapping')),
   exec: section({
-    apiVersion: text,
-    command: text,
+    apiVersion: optionalString,
+    command: optionalString,
     args: list(string),
-    env: list(mapping({ name: textOrEmpty, value: textOrEmpty })),
-    provideClusterInfo: flag,
-    interactiveMode: text,
-    installHint: text,
+    env: list(mapping({ name: stringOrEmpty, value: stringOrEmpty })),
+    provideClusterInfo: optionalBoolean,
+    interactiveMode: optionalString,
+    installHint: optionalString,
   }),
-  'auth-provider': section({ name: text, config: section({}) }),
+  'auth-provider': section({ name: optionalString, config: section({}) }),
 })
 
 const kubeconfig = mapping({
   apiVersion: v.exactOptional(v.picklist(['v1', ''], 'v1')),
   kind: v.exactOptional(v.picklist(['Config', ''], 'Config')),
-  'current-context': text,
-  clusters: list(mapping({ name: textOrEmpty, cluster })),
-  users: list(mapping({ name: textOrEmpty, user })),
-  contexts: list(mapping({ name: textOrEmpty, context: section({ cluster: text, user: text, namespace: text }) })),
+  'current-context': optionalString,
+  clusters: list(mapping({ name: stringOrEmpty, cluster })),
+  users: list(mapping({ name: stringOrEmpty, user })),
+  contexts: list(
+    mapping({
+      name: stringOrEmpty,
+      context: section({ cluster: optionalString, user: optionalString, namespace: optionalString }),
+    }),
+  ),
 })
 
 const timestamp = v.pipe(
@@ -134,11 +139,11 @@ const timestamp = v.pipe(
   v.check((value) => !Number.isNaN(Date.parse(value)), 'a timestamp'),
 )
 const pluginOutput = mapping({
-  apiVersion: text,
+  apiVersion: optionalString,
   status: section({
-    token: text,
-    clientCertificateData: text,
-    clientKeyData: text,
+    token: optionalString,
+    clientCertificateData: optionalString,
+    clientKeyData: optionalString,
     expirationTimestamp: v.exactOptional(timestamp),
   }),
 })
@@ -149,7 +154,7 @@ export function decodeKubeconfig(document: unknown): DecodeResult<KubeconfigFile
   if ('error' in decoded) return decoded
   for (const field of ['clusters', 'users', 'contexts'] as const) {
     const names = decoded.value[field]?.map(({ name }) => name) ?? []
-    const repeated = names.find((name, at) => names.indexOf(name) !== at)
+    const repeated = names.find((name, index) => names.indexOf(name) !== index)
     if (repeated !== undefined) return { error: `${field}: the name "${repeated}" is used twice` }
   }
   return decoded

@@ -68,19 +68,20 @@ export async function findContext(options: KubeconfigOptions): Promise<Kubeconfi
   const explicitPaths = path || env['KUBECONFIG']
   const paths = explicitPaths || join(env['HOME'] || homeDirectory(), '.kube', 'config')
   const files = text === undefined ? await readFiles(paths, !explicitPaths) : [parseFile(text, 'text', '.')]
-  const contextName = options.context || files.map((file) => file['current-context']).find(Boolean) || ''
+  const currentContext = files.map((file) => file['current-context']).find(Boolean)
+  const contextName = options.context || currentContext || ''
   const context = findEntry(files, 'contexts', contextName)?.context
   const cluster = findEntry(files, 'clusters', context?.cluster)
   const server = options.server || cluster?.cluster?.server
   if (context === undefined) {
-    const isMissing = files.length === 0
+    const hasNoFile = files.length === 0
     const problem =
       contextName === ''
         ? 'current-context is not set; set it with `kubectl config use-context`'
         : `context "${contextName}" does not exist in the kubeconfig`
-    const error = kubeconfigError(isMissing ? `no kubeconfig found at ${paths}` : problem)
+    const error = kubeconfigError(hasNoFile ? `no kubeconfig found at ${paths}` : problem)
     // A context or path that was requested explicitly must exist.
-    if (contextName !== '' || (isMissing && path)) throw error
+    if (contextName !== '' || (hasNoFile && path)) throw error
     // With the `server` option, no context is needed.
     if (!server) return error
   }

@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises'
 
-const cachedMs = 60_000
+const cacheDurationMs = 60_000
 
 /** A cached reader of one file. */
 export interface FileReader {
@@ -25,7 +25,7 @@ export function fileReader(path: string, fallback?: string): FileReader {
   let readAtMs = Number.NEGATIVE_INFINITY
   return {
     read: async () => {
-      if (content !== undefined && performance.now() - readAtMs < cachedMs) return content
+      if (content !== undefined && performance.now() - readAtMs < cacheDurationMs) return content
       try {
         const text = await readFile(path, 'utf8')
         if (text.trim() === '') throw new Error(`${path} is empty`)

@@ -85,13 +85,17 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
         signal,
         idleTimeoutMs,
       })
-      const next = redirectTarget(method, server.origin + path, response)
-      if (next === undefined || redirects === maxRedirects) return response
+      const redirect = redirectTarget(method, server.origin + path, response)
+      if (redirect === undefined || redirects === maxRedirects) return response
       response.cancel()
-      if ('refusal' in next)
-        throw errorOfStatus({ code: response.statusCode, message: next.refusal }, request.step, label(request))
-      server = next
-      path = next.pathname + next.search
+      if ('refusal' in redirect)
+        throw errorOfStatus(
+          { code: response.statusCode, message: redirect.refusal },
+          request.step,
+          requestLabel(request),
+        )
+      server = redirect
+      path = redirect.pathname + redirect.search
     }
   }
 
@@ -104,23 +108,24 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
     }
     for (const text of readWarnings(response)) warn(text)
     const { statusCode, headers } = response
-    if (statusCode > 299) throw errorOfStatus(await readStatus(response, clock.nowMs()), request.step, label(request))
+    if (statusCode > 299)
+      throw errorOfStatus(await readStatus(response, clock.nowMs()), request.step, requestLabel(request))
     const body = readBody(response, (thrown) => transportError(thrown, request))
     return { statusCode, contentType: headers['content-type'] ?? '', body }
   }
 
-  const failure =
-    (request: ApiHttpRequest) =>
-    (thrown: unknown): never => {
-      const error = transportError(thrown, request)
-      // A certificate may have been rotated, so the next request reloads the credentials.
-      if (error.code === 'INF_TLS') auth.refresh()
-      throw error
-    }
+  const throwAsWatchError = (thrown: unknown, request: ApiHttpRequest): never => {
+    const error = transportError(thrown, request)
+    // A certificate may have been rotated, so the next request reloads the credentials.
+    if (error.code === 'INF_TLS') auth.refresh()
+    throw error
+  }
   return {
-    send: (request) => send(request).catch(failure(request)),
+    send: (request) => send(request).catch((thrown) => throwAsWatchError(thrown, request)),
     delay: (request, ms) =>
-      cancellable([request.signal, closing.signal], (signal) => clock.sleep(ms, signal)).catch(failure(request)),
+      cancellable([request.signal, closing.signal], (signal) => clock.sleep(ms, signal)).catch((thrown) =>
+        throwAsWatchError(thrown, request),
+      ),
     close: () => {
       closing.abort()
       // The client stays usable: a later request reconnects.
@@ -176,10 +181,10 @@ function transportError(thrown: unknown, request: ApiHttpRequest): WatchError {
   if (thrown instanceof WatchError) return thrown
   const code = errorCode(thrown)
   const isTls = /^(?:ERR_TLS|ERR_SSL|ERR_OSSL|CERT_|UNABLE_TO_|DEPTH_ZERO|SELF_SIGNED|EPROTO)/.test(code)
-  const message = `${label(request)}: ${thrown instanceof Error ? thrown.message : String(thrown)}`
+  const message = `${requestLabel(request)}: ${thrown instanceof Error ? thrown.message : String(thrown)}`
   return new WatchError({ code: isTls ? 'INF_TLS' : 'INF_CONNECT', step: request.step, message, cause: thrown })
 }
 
-function label({ method, target }: ApiHttpRequest): string {
+function requestLabel({ method, target }: ApiHttpRequest): string {
   return `${method} ${target.split('?', 1)[0]}`
 }

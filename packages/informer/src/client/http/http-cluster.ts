@@ -43,8 +43,8 @@ export function createHttpCluster(auth: Login, options: HttpClientOptions = {}):
 async function sendRequest<T>(client: HttpClient, request: ClusterRequest): Promise<T> {
   const { method, path, query = {}, body, contentType = 'application/json', signal } = request
   const { timeoutMs = requestTimeoutMs } = request
-  const limit = new AbortController()
-  const abort = (): void => limit.abort()
+  const cancellation = new AbortController()
+  const abort = (): void => cancellation.abort()
   if (signal?.aborted) abort()
   signal?.addEventListener('abort', abort)
   const timer = setTimeout(abort, timeoutMs)
@@ -55,11 +55,11 @@ async function sendRequest<T>(client: HttpClient, request: ClusterRequest): Prom
       target: path + printQuery(query),
       accept: 'application/json',
       ...(body === undefined ? {} : { body: JSON.stringify(body), contentType }),
-      signal: limit.signal,
+      signal: cancellation.signal,
     })
-    const pieces: Buffer[] = []
-    for await (const chunk of response.body) pieces.push(chunk)
-    const text = Buffer.concat(pieces).toString('utf8')
+    const chunks: Buffer[] = []
+    for await (const chunk of response.body) chunks.push(chunk)
+    const text = Buffer.concat(chunks).toString('utf8')
     return (/\bjson\b/.test(response.contentType) ? JSON.parse(text) : text) as T
   } catch (thrown) {
     if (thrown instanceof SyntaxError) {

@@ -65,11 +65,11 @@ type Query = { readonly [name: string]: string | number | boolean | undefined }
 
 // Combines the selectors of the scope and of the call. A comma means that both must match.
 function scopedSelectors(scope: Scope, options: Pick<ListOptions, 'labelSelector' | 'fieldSelector'>): Query {
-  const both = (a: string | undefined, b: string | undefined): string | undefined =>
+  const joinSelectors = (a: string | undefined, b: string | undefined): string | undefined =>
     [a, b].filter((text) => text !== undefined && text !== '').join(',') || undefined
   return {
-    labelSelector: both(scope.labelSelector, options.labelSelector),
-    fieldSelector: both(scope.fieldSelector, options.fieldSelector),
+    labelSelector: joinSelectors(scope.labelSelector, options.labelSelector),
+    fieldSelector: joinSelectors(scope.fieldSelector, options.fieldSelector),
   }
 }
 

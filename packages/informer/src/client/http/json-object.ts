@@ -33,7 +33,9 @@ export function createObjectParser(options: { readonly keepsManagedFields?: bool
   let searchedFrom = 0
   let foundAt = -1
   const nextManagedFields = (bytes: Buffer, start: number): number => {
-    if (bytes === searchedBuffer && start >= searchedFrom && (foundAt < 0 || foundAt >= start)) return foundAt
+    const wasSearched = bytes === searchedBuffer && start >= searchedFrom
+    const isPastMatch = foundAt >= 0 && start > foundAt
+    if (wasSearched && !isPastMatch) return foundAt
     searchedBuffer = bytes
     searchedFrom = start
     foundAt = bytes.indexOf(managedFields, start)
@@ -41,15 +43,16 @@ export function createObjectParser(options: { readonly keepsManagedFields?: bool
   }
   return {
     parse: (bytes, start, end, metadataDepth) => {
-      const at = options.keepsManagedFields ? -1 : nextManagedFields(bytes, start)
-      if (at < 0 || at >= end || !isInMetadata(bytes, start, at, metadataDepth)) {
+      const offset = options.keepsManagedFields ? -1 : nextManagedFields(bytes, start)
+      const isInObject = offset >= 0 && offset < end
+      if (!isInObject || !isInMetadata(bytes, start, offset, metadataDepth)) {
         return JSON.parse(bytes.toString('utf8', start, end)) as unknown
       }
       // Remove the field together with one of the adjacent commas.
-      const after = skipValue(bytes, at + managedFields.length - 1, end)
-      const hasCommaBefore = bytes[at - 1] === comma
-      const headEnd = hasCommaBefore ? at - 1 : at
-      const tailStart = !hasCommaBefore && bytes[after] === comma ? after + 1 : after
+      const valueEnd = skipValue(bytes, offset + managedFields.length - 1, end)
+      const hasCommaBefore = bytes[offset - 1] === comma
+      const headEnd = hasCommaBefore ? offset - 1 : offset
+      const tailStart = !hasCommaBefore && bytes[valueEnd] === comma ? valueEnd + 1 : valueEnd
       return JSON.parse(bytes.toString('utf8', start, headEnd) + bytes.toString('utf8', tailStart, end)) as unknown
     },
   }
@@ -58,12 +61,15 @@ export function createObjectParser(options: { readonly keepsManagedFields?: bool
 /** Returns the offset just after the array or object that begins at `start`, or `end` if it is incomplete. */
 export function skipValue(bytes: Buffer, start: number, end: number): number {
   let depth = 0
-  for (let at = start; at < end; at++) {
-    const byte = bytes[at]
-    if (byte === quote) at = closingQuote(bytes, at)
+  for (let offset = start; offset < end; offset++) {
+    const byte = bytes[offset]
+    if (byte === quote) offset = closingQuote(bytes, offset)
     else if (byte === openBrace || byte === openBracket) depth++
-    else if ((byte === closeBrace || byte === closeBracket) && --depth === 0) return at + 1
-    if (at < 0) return end
+    else if (byte === closeBrace || byte === closeBracket) {
+      depth--
+      if (depth === 0) return offset + 1
+    }
+    if (offset < 0) return end
   }
   return end
 }
@@ -73,23 +79,23 @@ export function skipValue(bytes: Buffer, start: number, end: number): number {
  * incomplete.
  */
 export function closingQuote(bytes: Buffer, open: number): number {
-  for (let at = bytes.indexOf(quote, open + 1); at >= 0; at = bytes.indexOf(quote, at + 1)) {
+  for (let offset = bytes.indexOf(quote, open + 1); offset >= 0; offset = bytes.indexOf(quote, offset + 1)) {
     let escapes = 0
-    while (bytes[at - 1 - escapes] === backslash) escapes++
-    if (escapes % 2 === 0) return at
+    while (bytes[offset - 1 - escapes] === backslash) escapes++
+    if (escapes % 2 === 0) return offset
   }
   return Number.NEGATIVE_INFINITY
 }
 
-// Reports whether offset `at` is directly inside the API object's own `metadata`. Some kinds also embed the metadata of
-// other objects, such as a Pod template.
-function isInMetadata(bytes: Buffer, start: number, at: number, metadataDepth: number): boolean {
+// Reports whether offset `offset` is directly inside the API object's own `metadata`. Some kinds also embed the
+// metadata of other objects, such as a Pod template.
+function isInMetadata(bytes: Buffer, start: number, offset: number, metadataDepth: number): boolean {
   let depth = 0
   // Whether the latest string at the API object's top level was `"metadata"`.
   let isKeyMetadata = false
   // Whether the latest object or array that was opened at that level is the value of `"metadata"`.
-  let isInside = false
-  for (let i = start; i < at; i++) {
+  let isInMetadataValue = false
+  for (let i = start; i < offset; i++) {
     const byte = bytes[i]
     if (byte === quote) {
       const close = closingQuote(bytes, i)
@@ -97,9 +103,9 @@ function isInMetadata(bytes: Buffer, start: number, at: number, metadataDepth: n
       if (depth === metadataDepth) isKeyMetadata = bytes.compare(metadataKey, 0, metadataKey.length, i, close + 1) === 0
       i = close
     } else if (byte === openBrace || byte === openBracket) {
-      if (depth === metadataDepth) isInside = isKeyMetadata
+      if (depth === metadataDepth) isInMetadataValue = isKeyMetadata
       depth++
     } else if (byte === closeBrace || byte === closeBracket) depth--
   }
-  return isInside && depth === metadataDepth + 1
+  return isInMetadataValue && depth === metadataDepth + 1
 }

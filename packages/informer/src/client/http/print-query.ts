@@ -7,5 +7,6 @@
 export function printQuery(query: { readonly [name: string]: string | number | boolean | undefined }): string {
   const present = Object.entries(query).filter(([, value]) => value !== undefined)
   if (present.length === 0) return ''
-  return `?${present.map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(String(value))}`).join('&')}`
+  const pairs = present.map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(String(value))}`)
+  return `?${pairs.join('&')}`
 }

@@ -12,6 +12,8 @@ import { badJson, transformError } from './response-errors.ts'
 import { createLineSplitter } from './split-lines.ts'
 
 const initialEventsEnd = 'k8s.io/initial-events-end'
+/** The JSON nesting depth of the API object, which is inside the event's own object. */
+const apiObjectDepth = 2
 
 /** Yields the events of a watch, parsed and transformed as they arrive. Throws a `WatchError` if the stream breaks. */
 export async function* readFrames<T extends KubeObject>(
@@ -26,8 +28,7 @@ export async function* readFrames<T extends KubeObject>(
     for await (const chunk of body) {
       const frames: WatchFrame<T>[] = []
       splitter.push(chunk, (bytes, start, end) => {
-        // The 2 is the nesting depth of the API object, which is inside the event's own object.
-        collectFrames(parser.parse(bytes, start, end, 2) as RawFrame, kind, resource, frames)
+        collectFrames(parser.parse(bytes, start, end, apiObjectDepth) as RawFrame, kind, resource, frames)
       })
       for (const frame of frames) yield frame
     }
@@ -77,11 +78,11 @@ function collectFrames<T extends KubeObject>(
   else if (object.kind !== undefined && object.kind !== kind) {
     const message = `expected a ${kind}, got a ${String(object.kind).slice(0, 80)}`
     frames.push({ type: 'INVALID', error: new WatchError({ code: 'INF_WRONG_KIND', step: 'frame', message }) })
-  } else collectProjected(type, object, resource, frames)
+  } else collectTransformed(type, object, resource, frames)
 }
 
 /** Applies the resource's transform to an object, and appends the resulting frames. */
-function collectProjected<T extends KubeObject>(
+function collectTransformed<T extends KubeObject>(
   type: 'ADDED' | 'MODIFIED' | 'DELETED',
   raw: KubeObject,
   resource: Resource<T>,

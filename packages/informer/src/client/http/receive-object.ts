@@ -13,8 +13,11 @@ export function receiveObject(raw: KubeObject, { group, version, kind }: Resourc
   const typed = raw as { kind?: string; apiVersion?: string }
   typed.kind ??= kind
   typed.apiVersion ??= group === '' ? version : `${group}/${version}`
-  // The group of a custom resource always contains a dot. Groups under `k8s.io` count as built in, except the group of
-  // CRDs.
-  const isBuiltIn = !group.includes('.') || (group.endsWith('.k8s.io') && group !== 'apiextensions.k8s.io')
-  return isBuiltIn ? withoutNulls(raw) : raw
+  return keepsNulls(group) ? raw : withoutNulls(raw)
+}
+
+function keepsNulls(group: string): boolean {
+  if (group === 'apiextensions.k8s.io') return true
+  // The group of a custom resource always contains a dot.
+  return group.includes('.') && !group.endsWith('.k8s.io')
 }

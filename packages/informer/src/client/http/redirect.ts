@@ -14,7 +14,8 @@ export function redirectTarget(
 ): URL | { readonly refusal: string } | undefined {
   // 301, 302 and 303 would turn a write into a GET, whose success would be mistaken for that of the write.
   const codes = method === 'GET' ? [301, 302, 303, 307, 308] : [307, 308]
-  if (!codes.includes(statusCode) || location === undefined || !URL.canParse(location, url)) return undefined
+  if (!codes.includes(statusCode)) return undefined
+  if (location === undefined || !URL.canParse(location, url)) return undefined
   const from = new URL(url)
   const to = new URL(location, from)
   if (to.hostname !== from.hostname) return { refusal: `not following a redirect to another host, ${to.host}` }

@@ -10,10 +10,10 @@ const longestLineBytes = 64 * 1024 * 1024
 /** An incremental line splitter. */
 export interface LineSplitter {
   /**
-   * Calls `line` for each non-empty line that this chunk completes, without the line ending. Lines are passed as byte
+   * Calls `onLine` for each non-empty line that this chunk completes, without the line ending. Lines are passed as byte
    * ranges to avoid allocating a buffer for each of possibly hundreds of thousands.
    */
-  push(chunk: Buffer, line: (bytes: Buffer, start: number, end: number) => void): void
+  push(chunk: Buffer, onLine: (bytes: Buffer, start: number, end: number) => void): void
   /** The length of the buffered incomplete line. */
   readonly restBytes: number
 }
@@ -23,13 +23,13 @@ export function createLineSplitter(maxBytes: number = longestLineBytes): LineSpl
   let rest: Buffer[] = []
   let restBytes = 0
   return {
-    push: (chunk, line) => {
+    push: (chunk, onLine) => {
       let start = 0
       for (let end = chunk.indexOf(newline); end >= 0; end = chunk.indexOf(newline, start)) {
-        if (restBytes === 0) emitLine(line, chunk, start, end)
+        if (restBytes === 0) emitLine(onLine, chunk, start, end)
         else {
           const whole = Buffer.concat([...rest, chunk.subarray(start, end)])
-          emitLine(line, whole, 0, whole.length)
+          emitLine(onLine, whole, 0, whole.length)
         }
         rest = []
         restBytes = 0
@@ -48,11 +48,11 @@ export function createLineSplitter(maxBytes: number = longestLineBytes): LineSpl
 }
 
 function emitLine(
-  line: (bytes: Buffer, start: number, end: number) => void,
+  onLine: (bytes: Buffer, start: number, end: number) => void,
   bytes: Buffer,
   start: number,
   end: number,
 ): void {
-  const last = end > start && bytes[end - 1] === carriageReturn ? end - 1 : end
-  if (last > start) line(bytes, start, last)
+  const contentEnd = end > start && bytes[end - 1] === carriageReturn ? end - 1 : end
+  if (contentEnd > start) onLine(bytes, start, contentEnd)
 }

@@ -14,6 +14,8 @@ const closeBrace = 0x7d
 const openBracket = 0x5b
 const closeBracket = 0x5d
 const empty = Buffer.alloc(0)
+/** An item is parsed alone, so it is the outermost JSON object. */
+const itemDepth = 1
 /**
  * After this many bytes without a separator, the items are assumed to start with different keys, and brackets are
  * counted instead.
@@ -64,16 +66,16 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     const awaitsSeparator =
       separator !== undefined && unparsed.length - start < longestGuessBytes && unparsed.indexOf(separator, start) < 0
     if (isLast || !awaitsSeparator) {
-      const cut = cutByBrackets(unparsed, start)
-      for (const [from, to] of cut.items) items.push(parser.parse(unparsed, from, to, 1))
-      start = cut.next
+      const { ranges, next } = splitByBrackets(unparsed, start)
+      for (const [from, to] of ranges) items.push(parser.parse(unparsed, from, to, itemDepth))
+      start = next
     }
     unparsed = unparsed.subarray(start)
     return items
   }
   const tryParse = (start: number, end: number): unknown => {
     try {
-      return parser.parse(unparsed, start, end, 1)
+      return parser.parse(unparsed, start, end, itemDepth)
     } catch {
       return undefined
     }
@@ -88,7 +90,7 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
   }
   // Completes the item that spans the previous chunk and this one. Only that item is concatenated, to avoid copying the
   // whole chunk.
-  const finishCutItem = (chunk: Buffer): { readonly item: unknown; readonly next: number } | undefined => {
+  const finishSpanningItem = (chunk: Buffer): { readonly item: unknown; readonly next: number } | undefined => {
     const separatorAt = separator === undefined ? -1 : chunk.indexOf(separator)
     if (separatorAt < 0 || unparsed.length === 0 || pendingChunks.length > 0) return undefined
     const previous = unparsed
@@ -104,10 +106,10 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
 
   return {
     push: (chunk) => {
-      const cut = finishCutItem(chunk)
-      if (cut !== undefined) {
-        unparsed = chunk.subarray(cut.next)
-        return [cut.item, ...takeItems(false)]
+      const spanning = finishSpanningItem(chunk)
+      if (spanning !== undefined) {
+        unparsed = chunk.subarray(spanning.next)
+        return [spanning.item, ...takeItems(false)]
       }
       pendingChunks.push(chunk)
       pendingBytes += chunk.length
@@ -116,20 +118,20 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
       if (pendingBytes < unparsed.length) return []
       appendPendingChunks()
       if (head === undefined) {
-        const items = findItems(unparsed)
-        if (items === undefined) return []
-        head = unparsed.subarray(0, items)
-        unparsed = unparsed.subarray(items)
+        const itemsStart = findItemsStart(unparsed)
+        if (itemsStart === undefined) return []
+        head = unparsed.subarray(0, itemsStart)
+        unparsed = unparsed.subarray(itemsStart)
       }
       return takeItems(false)
     },
     end: () => {
       appendPendingChunks()
-      const at = head === undefined ? findItems(unparsed) : 0
+      const offset = head === undefined ? findItemsStart(unparsed) : 0
       // The document has no `items` array, so all of it is the envelope.
-      if (at === undefined) return { items: [], envelope: JSON.parse(unparsed.toString('utf8')) as unknown }
-      head ??= unparsed.subarray(0, at)
-      unparsed = unparsed.subarray(at)
+      if (offset === undefined) return { items: [], envelope: JSON.parse(unparsed.toString('utf8')) as unknown }
+      head ??= unparsed.subarray(0, offset)
+      unparsed = unparsed.subarray(offset)
       const items = takeItems(true)
       return { items, envelope: JSON.parse(head.toString('utf8') + unparsed.toString('utf8')) as unknown }
     },
@@ -146,18 +148,18 @@ function separatorOf(bytes: Buffer, start: number): Buffer | undefined {
 }
 
 /** Returns the offset just after the top-level `"items":[`, or `undefined` if it has not arrived. */
-function findItems(bytes: Buffer): number | undefined {
+function findItemsStart(bytes: Buffer): number | undefined {
   let depth = 0
   let key = ''
-  for (let at = 0; at < bytes.length; at++) {
-    const byte = bytes[at]
+  for (let offset = 0; offset < bytes.length; offset++) {
+    const byte = bytes[offset]
     if (byte === quote) {
-      const close = closingQuote(bytes, at)
+      const close = closingQuote(bytes, offset)
       if (close < 0) return undefined
-      if (depth === 1) key = bytes.toString('utf8', at + 1, close)
-      at = close
+      if (depth === 1) key = bytes.toString('utf8', offset + 1, close)
+      offset = close
     } else if (byte === openBrace || byte === openBracket) {
-      if (depth === 1 && byte === openBracket && key === 'items') return at + 1
+      if (depth === 1 && byte === openBracket && key === 'items') return offset + 1
       depth++
     } else if (byte === closeBrace || byte === closeBracket) depth--
   }
@@ -166,30 +168,30 @@ function findItems(bytes: Buffer): number | undefined {
 
 // Finds the byte ranges of the complete items from `start` by counting brackets. `next` is the offset of the first
 // incomplete item, or of the array's closing bracket.
-function cutByBrackets(bytes: Buffer, start: number): { readonly items: [number, number][]; readonly next: number } {
-  const items: [number, number][] = []
+function splitByBrackets(bytes: Buffer, start: number): { readonly ranges: [number, number][]; readonly next: number } {
+  const ranges: [number, number][] = []
   let from = start
   let depth = 0
-  for (let at = start; at < bytes.length; at++) {
-    const byte = bytes[at]
+  for (let offset = start; offset < bytes.length; offset++) {
+    const byte = bytes[offset]
     if (byte === quote) {
-      at = closingQuote(bytes, at)
-      if (at < 0) break
+      offset = closingQuote(bytes, offset)
+      if (offset < 0) break
     } else if (byte === openBrace || byte === openBracket) depth++
     else if (byte === closeBracket && depth === 0) {
-      if (!isBlank(bytes, from, at)) items.push([from, at])
-      return { items, next: at }
+      if (!isBlank(bytes, from, offset)) ranges.push([from, offset])
+      return { ranges, next: offset }
     } else if (byte === closeBrace || byte === closeBracket) depth--
     else if (byte === comma && depth === 0) {
-      items.push([from, at])
-      from = at + 1
+      ranges.push([from, offset])
+      from = offset + 1
     }
   }
-  return { items, next: from }
+  return { ranges, next: from }
 }
 
 function isBlank(bytes: Buffer, from: number, to: number): boolean {
-  for (let at = from; at < to; at++) if (!isSpace(bytes[at])) return false
+  for (let offset = from; offset < to; offset++) if (!isSpace(bytes[offset])) return false
   return true
 }
 

@@ -51,6 +51,7 @@ export function withRetries(client: HttpClient): HttpClient {
 function retryDelayMs({ method }: ApiHttpRequest, error: WatchError, retries: number): number | undefined {
   if (errorCode(error.cause) === 'ECONNRESET') return method === 'GET' && retries === 0 ? afterResetMs : undefined
   const { code = 0, retryAfterSeconds } = error.status ?? {}
-  if (retryAfterSeconds === undefined || (code !== 429 && code < 500) || retries === maxRetries) return undefined
+  const isRetryableStatus = code === 429 || code >= 500
+  if (!isRetryableStatus || retryAfterSeconds === undefined || retries === maxRetries) return undefined
   return retryAfterSeconds * 1000
 }

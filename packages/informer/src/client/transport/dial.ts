@@ -19,7 +19,7 @@ import { isSocks, openTunnel, proxyHeaders, socketAddress } from './tunnel.ts'
  * The timeout of each step, from client-go's transport/cache.go and Go's net/http. The timeout for the HTTP/2 settings
  * is that of client-go's health check.
  */
-const limitsMs = {
+const timeoutsMs = {
   'the TCP connection': 30_000,
   'the TLS handshake': 10_000,
   "the proxy's tunnel": 60_000,
@@ -50,25 +50,25 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
   const serverTls = server.protocol === 'https:' ? serverTrust(socketAddress(server).host, tls, env) : undefined
   // client-go honours the same environment variable.
   const ALPNProtocols = env['DISABLE_HTTP2'] ? ['http/1.1'] : ['h2', 'http/1.1']
-  const direct = { headers: { host: server.host }, pathPrefix: '' }
+  const directTarget = { headers: { host: server.host }, pathPrefix: '' }
 
   const negotiate = async (tcp: Socket, signal: AbortSignal, trust = serverTls): Promise<HttpConnection> => {
-    const socket = proxyTls ? await step('the TLS handshake', signal, () => handshake(tcp, proxyTls)) : tcp
+    const socket = proxyTls ? await runStep('the TLS handshake', signal, () => handshake(tcp, proxyTls)) : tcp
     // Plain HTTP through an HTTP proxy needs no tunnel. Each request goes to the proxy with an absolute URL.
     if (proxy && !isSocks(proxy) && !serverTls)
       return http1Connection(socket, {
-        headers: { ...direct.headers, ...proxyHeaders(proxy) },
+        headers: { ...directTarget.headers, ...proxyHeaders(proxy) },
         pathPrefix: server.origin,
       })
-    if (proxy) await step("the proxy's tunnel", signal, () => openTunnel(socket, proxy, server))
-    if (!serverTls) return http1Connection(socket, direct)
-    const secure = await step('the TLS handshake', signal, () => handshake(socket, { ...trust, ALPNProtocols }))
-    if (secure.alpnProtocol !== 'h2') return http1Connection(secure, direct)
-    return step('the HTTP/2 settings', signal, () => http2Connection(secure, server.origin))
+    if (proxy) await runStep("the proxy's tunnel", signal, () => openTunnel(socket, proxy, server))
+    if (!serverTls) return http1Connection(socket, directTarget)
+    const secure = await runStep('the TLS handshake', signal, () => handshake(socket, { ...trust, ALPNProtocols }))
+    if (secure.alpnProtocol !== 'h2') return http1Connection(secure, directTarget)
+    return runStep('the HTTP/2 settings', signal, () => http2Connection(secure, server.origin))
   }
   const dial = async (signal: AbortSignal, trust?: ConnectionOptions): Promise<HttpConnection> => {
     const { host, port } = socketAddress(proxy ?? server)
-    const tcp = await step(
+    const tcp = await runStep(
       'the TCP connection',
       signal,
       (stop) => connectTcp(host, port, stop),
@@ -90,20 +90,20 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
   return (signal) => dial(signal)
 }
 
-/** Runs one step of connecting, with the timeout that `limitsMs` gives for `name`. */
-async function step<T>(
-  name: keyof typeof limitsMs,
+/** Runs one step of connecting, with the timeout that `timeoutsMs` gives for `name`. */
+async function runStep<T>(
+  name: keyof typeof timeoutsMs,
   signal: AbortSignal,
   run: (signal: AbortSignal) => Promise<T>,
   peer = '',
 ): Promise<T> {
   const limit = new AbortController()
-  const timer = setTimeout(() => limit.abort(), limitsMs[name])
+  const timer = setTimeout(() => limit.abort(), timeoutsMs[name])
   try {
     return await cancellable([signal, limit.signal], run)
   } catch (error) {
     if (!limit.signal.aborted) throw error
-    throw connectionError('ETIMEDOUT', `timed out after ${limitsMs[name] / 1000} s waiting for ${name}${peer}`)
+    throw connectionError('ETIMEDOUT', `timed out after ${timeoutsMs[name] / 1000} s waiting for ${name}${peer}`)
   } finally {
     clearTimeout(timer)
   }

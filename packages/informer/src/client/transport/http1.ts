@@ -1,5 +1,5 @@
-// Implements `HttpConnection` over HTTP/1.1. dial.ts uses it for plain HTTP, and for servers and proxies that do not offer
-// HTTP/2.
+// Implements `HttpConnection` over HTTP/1.1. dial.ts uses it for plain HTTP, and for servers and proxies that do not
+// offer HTTP/2.
 
 import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from 'node:http'
 import type { Socket } from 'node:net'
@@ -48,8 +48,8 @@ export function http1Connection(socket: Socket, target: Http1Target): HttpConnec
   }
 }
 
-function exchange(agent: Agent, target: Http1Target, wire: WireRequest): Promise<WireResponse> {
-  const { method, path, headers, body, signal, idleTimeoutMs = 0 } = wire
+function exchange(agent: Agent, target: Http1Target, wireRequest: WireRequest): Promise<WireResponse> {
+  const { method, path, headers, body, signal, idleTimeoutMs = 0 } = wireRequest
   return new Promise((resolve, reject) => {
     const request = requestHttp({
       agent,
@@ -59,9 +59,15 @@ function exchange(agent: Agent, target: Http1Target, wire: WireRequest): Promise
     })
     let response: IncomingMessage | undefined
     // Do not destroy a finished response, because its connection may already carry the next request.
-    const abort = (): void => void (response?.readableEnded || (response ?? request).destroy(abortError()))
+    const abort = (): void => {
+      if (response === undefined) request.destroy(abortError())
+      else if (!response.readableEnded) response.destroy(abortError())
+    }
     // A response that has fully arrived is drained instead of destroyed, which keeps the connection reusable.
-    const cancel = (): void => void (response?.complete ? response.resume() : abort())
+    const cancel = (): void => {
+      if (response?.complete) response.resume()
+      else abort()
+    }
     signal.addEventListener('abort', abort)
     request.once('close', () => signal.removeEventListener('abort', abort))
     request.setTimeout(idleTimeoutMs, () => {

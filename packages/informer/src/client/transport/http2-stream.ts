@@ -12,7 +12,7 @@ export interface Http2Exchange {
    * If the response is complete, moves its buffered data out of Node's stream, which would discard it when the
    * connection ends.
    */
-  keepIfWhole(): void
+  saveIfComplete(): void
   /** Fails the request or the response body, unless the response is already complete. */
   fail(error: Error): void
 }
@@ -29,14 +29,14 @@ export function startExchange(stream: ClientHttp2Stream, request: WireRequest): 
   let hasResponse = false
   // The `end` event alone does not prove success: a stream also ends when it is cancelled or its socket closes.
   const isIntact = (): boolean => hasResponse && !stream.rstCode && !stream.destroyed
-  const keepIfWhole = (): void => {
+  const saveIfComplete = (): void => {
     if (!body.writable || !stream.closed || !isIntact()) return
     stream.unpipe(body)
     for (let chunk = stream.read(); chunk !== null; chunk = stream.read()) body.write(chunk)
     body.end()
   }
   const fail = (error: Error): void => {
-    keepIfWhole()
+    saveIfComplete()
     if (!body.writableEnded) body.destroy(error)
   }
   const cancel = (): void => void body.destroy(abortError())
@@ -66,7 +66,7 @@ export function startExchange(stream: ClientHttp2Stream, request: WireRequest): 
       resolve({ statusCode: headers[':status'] ?? 0, headers, body, cancel })
     })
   })
-  return { response, keepIfWhole, fail }
+  return { response, saveIfComplete, fail }
 }
 
 /** Creates the error for a request whose stream or connection was closed. */

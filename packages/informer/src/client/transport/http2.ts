@@ -1,5 +1,5 @@
-// Implements `HttpConnection` over HTTP/2, for dial.ts. It multiplexes requests, and sends a ping when the connection is
-// idle to detect a dead server.
+// Implements `HttpConnection` over HTTP/2, for dial.ts. It multiplexes requests, and sends a ping when the connection
+// is idle to detect a dead server.
 
 import { type ClientHttp2Session, connect } from 'node:http2'
 import type { Socket } from 'node:net'
@@ -15,23 +15,23 @@ import { type Http2Exchange, lostError, startExchange } from './http2-stream.ts'
 const tickMs = 5000
 const pingAtTick = 4
 const deadAtTick = 9
+const mebibyte = 1024 * 1024
 /**
  * The flow control window of a stream. It limits the data buffered for a slow reader, and how much a large list can
  * queue ahead of another response.
  */
-const streamWindowBytes = 1 << 20
+const streamWindowBytes = mebibyte
 /** As in Go, the connection's window is so large that only the stream windows matter. */
-const connectionWindowBytes = 1 << 30
+const connectionWindowBytes = 1024 * mebibyte
 
 /** Starts an HTTP/2 session on a connected socket. Resolves when the server's SETTINGS frame has arrived. */
 export async function http2Connection(socket: Socket, origin: string): Promise<HttpConnection> {
   const closed = new Promise((resolve) => socket.once('close', resolve))
-  const wire = withoutHandle(socket)
+  const socketStream = withoutHandle(socket)
   const session = connect(origin, {
-    createConnection: () => wire,
+    createConnection: () => socketStream,
     settings: { enablePush: false, initialWindowSize: streamWindowBytes },
-    // This option is in megabytes.
-    maxSessionMemory: connectionWindowBytes >> 20,
+    maxSessionMemory: connectionWindowBytes / mebibyte,
   })
   await new Promise((resolve, reject) => {
     // After the handshake these listeners have no effect; errors are then reported to each open stream.
@@ -39,7 +39,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
     socket.on('error', reject)
     void closed.then(() => reject(lostError()))
   }).catch((error: unknown) => {
-    wire.destroy()
+    socketStream.destroy()
     throw error
   })
   session.setLocalWindowSize(connectionWindowBytes)
@@ -57,20 +57,20 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
     if (isRetired || session.closed) destroy(lostError())
     else socket.unref()
   }
-  const timer = onSilence(socket, (ticks) => {
+  const timer = countIdleTicks(socket, (ticks) => {
     if (ticks === deadAtTick) destroy(connectionError('ETIMEDOUT', 'the API server did not answer an HTTP/2 ping'))
     else if (ticks === pingAtTick) ping(session)
   })
   session.once('close', () => destroy(lostError()))
   // After a GOAWAY with an error code, Node destroys every stream, so save the complete responses first.
   session.on('goaway', () => {
-    for (const exchange of openExchanges) exchange.keepIfWhole()
+    for (const exchange of openExchanges) exchange.saveIfComplete()
   })
   void closed.then(async () => {
     clearInterval(timer)
-    await waitUntilDrained(wire)
+    await waitUntilDrained(socketStream)
     destroy(socket.errored ?? lostError())
-    wire.destroy()
+    socketStream.destroy()
   })
   releaseIfIdle()
   return {
@@ -121,15 +121,15 @@ function withoutHandle(socket: Socket): Duplex {
  * Resolves when the session has consumed all received data. The session pauses during each write until the next turn of
  * the event loop, so this waits for two idle turns.
  */
-async function waitUntilDrained(wire: Duplex): Promise<void> {
-  for (let quietTurns = 0; quietTurns < 2 && !wire.destroyed; ) {
+async function waitUntilDrained(socketStream: Duplex): Promise<void> {
+  for (let quietTurns = 0; quietTurns < 2 && !socketStream.destroyed; ) {
     await nextTurn()
-    quietTurns = wire.readableLength + wire.writableLength === 0 ? quietTurns + 1 : 0
+    quietTurns = socketStream.readableLength + socketStream.writableLength === 0 ? quietTurns + 1 : 0
   }
 }
 
 /** Calls `report` at each tick with the number of consecutive ticks without received data. */
-function onSilence(socket: Socket, report: (ticks: number) => void): NodeJS.Timeout {
+function countIdleTicks(socket: Socket, report: (ticks: number) => void): NodeJS.Timeout {
   let { bytesRead } = socket
   let ticks = 0
   return setInterval(() => {

@@ -57,7 +57,8 @@ export class HttpConnectionPool {
       } catch (error) {
         // The server may have closed an idle connection just as it was reused.
         const isStale = wasOpen && request.method === 'GET' && errorCode(error) === 'ECONNRESET'
-        if (retries === maxRetries || !(isStale || errorCode(error) === 'REFUSED_STREAM')) throw error
+        const isSafeToRetry = isStale || errorCode(error) === 'REFUSED_STREAM'
+        if (!isSafeToRetry || retries === maxRetries) throw error
       }
     }
   }

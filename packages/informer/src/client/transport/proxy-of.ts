@@ -27,7 +27,8 @@ export function parseProxyUrl(text: string): URL | undefined {
 
 /** Reports whether one `NO_PROXY` entry matches the host and port. */
 function isExempt(entry: string, host: string, port: string): boolean {
-  if (entry === '' || entry === '*') return entry === '*'
+  if (entry === '') return false
+  if (entry === '*') return true
   const ip = parseIp(host)
   const cidr = parseCidr(entry)
   if (cidr !== undefined) return ip !== undefined && contains(cidr, ip)

@@ -23,29 +23,29 @@ export interface HttpTransport {
 
 /** Creates a transport. Connections are opened on demand. */
 export function createTransport({ proxyUrl, env = process.env }: TransportOptions): HttpTransport {
-  const current = new Map<string, { readonly tls: TlsMaterial; readonly pool: HttpConnectionPool }>()
+  const poolsByOrigin = new Map<string, { readonly tls: TlsMaterial; readonly pool: HttpConnectionPool }>()
   let retired: readonly HttpConnectionPool[] = []
 
   const poolFor = (server: URL, tls: TlsMaterial): HttpConnectionPool => {
-    const known = current.get(server.origin)
-    if (known !== undefined && isDeepStrictEqual(known.tls, tls)) return known.pool
+    const existing = poolsByOrigin.get(server.origin)
+    if (existing !== undefined && isDeepStrictEqual(existing.tls, tls)) return existing.pool
     const proxyText = proxyUrl || proxyOf(server.origin, env)
     const proxy = proxyText ? parseProxyUrl(proxyText) : undefined
     if (proxyText && !proxy) throw new Error('the proxy is not a valid http, https or socks5 URL')
     const pool = new HttpConnectionPool(createDial({ server, proxy, tls, env }))
-    current.set(server.origin, { tls, pool })
+    poolsByOrigin.set(server.origin, { tls, pool })
     // A certificate was rotated. Open watches keep their connection until they end.
-    if (known !== undefined) {
-      known.pool.retire()
-      retired = [...retired, known.pool].filter(({ isEmpty }) => !isEmpty)
+    if (existing !== undefined) {
+      existing.pool.retire()
+      retired = [...retired, existing.pool].filter(({ isEmpty }) => !isEmpty)
     }
     return pool
   }
   return {
     send: (server, tls, request) => poolFor(server, tls).send(request),
     close: async () => {
-      const pools = [...retired, ...[...current.values()].map(({ pool }) => pool)]
-      current.clear()
+      const pools = [...retired, ...[...poolsByOrigin.values()].map(({ pool }) => pool)]
+      poolsByOrigin.clear()
       await Promise.all(pools.map((pool) => pool.close()))
     },
   }

@@ -14,7 +14,7 @@ import type { TlsMaterial } from './tls-material.ts'
  */
 export function serverTrust(host: string, material: TlsMaterial, env: EnvironmentVariables): ConnectionOptions {
   const authorities = (): Authorities => (material.ca?.length ? clusterAuthorities(material) : systemAuthorities(env))
-  return trust(material.servername || host, authorities, material)
+  return verificationOptions(material.servername || host, authorities, material)
 }
 
 /**
@@ -22,11 +22,12 @@ export function serverTrust(host: string, material: TlsMaterial, env: Environmen
  * verified separately inside the tunnel.
  */
 export function proxyTrust(host: string, material: TlsMaterial, env: EnvironmentVariables): ConnectionOptions {
-  return trust(host, () => [...clusterAuthorities(material), ...systemAuthorities(env)], material)
+  return verificationOptions(host, () => [...clusterAuthorities(material), ...systemAuthorities(env)], material)
 }
 
 /** The OIDs of the extended key usages anyExtendedKeyUsage and serverAuth. */
-const [anyUsage, serverAuth] = ['2.5.29.37.0', '1.3.6.1.5.5.7.3.1']
+const anyUsage = '2.5.29.37.0'
+const serverAuth = '1.3.6.1.5.5.7.3.1'
 /** An OpenSSL X509_CERT_AUX structure that marks a certificate as trusted for serverAuth. */
 const trustedForServers = Buffer.from('300c300a06082b06010505070301', 'hex')
 
@@ -51,7 +52,9 @@ export function anyUsageTrust(
       const usages = [peer, issuer].map(({ keyUsage = [serverAuth] }) => keyUsage)
       const isAllowed = usages.every((usage) => usage.includes(anyUsage) || usage.includes(serverAuth))
       const hasSigned = issuer.ca && peer.checkIssued(issuer) && peer.verify(issuer.publicKey)
-      return isAllowed && usages.flat().includes(anyUsage) && (hasSigned || issuer.raw.equals(peer.raw))
+      const involvesAnyUsage = usages.flat().includes(anyUsage)
+      const isTrusted = hasSigned || issuer.raw.equals(peer.raw)
+      return isAllowed && involvesAnyUsage && isTrusted
     } catch {
       return false
     }
@@ -61,7 +64,7 @@ export function anyUsageTrust(
     .toString('base64')
     .replace(/.{1,64}/g, '$&\n')
   const anchor = `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----`
-  return trust(material.servername || host, () => [anchor], material)
+  return verificationOptions(material.servername || host, () => [anchor], material)
 }
 
 type Authorities = (string | Buffer)[]
@@ -74,7 +77,7 @@ function clusterAuthorities({ ca }: TlsMaterial): Authorities {
 }
 
 /** Builds TLS options that verify `host` against the CAs. `authorities` is not called if verification is off. */
-function trust(host: string, authorities: () => Authorities, material: TlsMaterial): ConnectionOptions {
+function verificationOptions(host: string, authorities: () => Authorities, material: TlsMaterial): ConnectionOptions {
   const { cert, key } = material
   const name = host.replace(/\.$/, '')
   const isVerified = material.rejectUnauthorized !== false
