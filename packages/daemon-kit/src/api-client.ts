@@ -33,8 +33,11 @@ export async function apiServerHost({
   server,
 }: ConnectClusterOptions): Promise<string> {
   // Without a server URL or a usable kubeconfig, the in-cluster address from the environment applies.
-  const url =
-    server ?? (await readKubeconfig({ ...(path && { path }), context }).catch(() => undefined))?.cluster.server
+  const kubeconfigServer = async (): Promise<string | undefined> => {
+    const selected = await readKubeconfig({ ...(path && { path }), context }).catch(() => undefined)
+    return selected?.cluster.server
+  }
+  const url = server ?? (await kubeconfigServer())
   if (url !== undefined) return URL.canParse(url) ? new URL(url).host : url
   const { KUBERNETES_SERVICE_HOST: host = '', KUBERNETES_SERVICE_PORT: port } = process.env
   return joinHostPort(host, Number(port))

@@ -35,9 +35,9 @@ export function createContactMetric(metrics: Metrics, nowMs: () => number = () =
       source(resource, scope) {
         const source = cluster.source(resource, scope)
         if (!essentialResources.includes(resource.plural)) return source
-        const touch = (): void => void contacts.set(resource.plural, nowMs())
-        if (!contacts.has(resource.plural)) touch()
-        return withContact(source, touch)
+        const recordContact = (): void => void contacts.set(resource.plural, nowMs())
+        if (!contacts.has(resource.plural)) recordContact()
+        return withContact(source, recordContact)
       },
       close() {
         clusters.delete(contacts)
@@ -47,11 +47,11 @@ export function createContactMetric(metrics: Metrics, nowMs: () => number = () =
   }
 }
 
-/** Wraps a source to call `touch` when a watch opens and for each watch event other than an error. */
-function withContact<T extends KubeObject>(source: ResourceSource<T>, touch: () => void): ResourceSource<T> {
+/** Wraps a source to call `recordContact` when a watch opens and for each watch event other than an error. */
+function withContact<T extends KubeObject>(source: ResourceSource<T>, recordContact: () => void): ResourceSource<T> {
   async function* observe(frames: AsyncIterable<WatchFrame<T>>): AsyncGenerator<WatchFrame<T>> {
     for await (const frame of frames) {
-      if (frame.type !== 'ERROR') touch()
+      if (frame.type !== 'ERROR') recordContact()
       yield frame
     }
   }
@@ -59,7 +59,7 @@ function withContact<T extends KubeObject>(source: ResourceSource<T>, touch: () 
     list: (options, signal) => source.list(options, signal),
     async watch(options, signal) {
       const frames = await source.watch(options, signal)
-      touch()
+      recordContact()
       return observe(frames)
     },
   }

@@ -113,11 +113,11 @@ function readLong(parser: ParserState, body: string, queue: string[]): void {
   const name = parser.hasWordSeparators ? written.replaceAll('_', '-') : written
   const flag = flagOf(parser.table, name)
   if (flag === undefined) {
-    noteUnknown(parser, name, queue)
+    handleUnknownFlag(parser, name, queue)
     return
   }
   const text = inline ?? (flag.kind === 'bool' ? 'true' : queue.shift())
-  if (text === undefined) noteProblem(parser, name, 'KIT_FLAG_VALUE', needsArgument(parser, name))
+  if (text === undefined) addProblem(parser, name, 'KIT_FLAG_VALUE', needsArgument(parser, name))
   else setFlag(parser, name, flag, text)
 }
 
@@ -126,19 +126,20 @@ function readShorthands(parser: ParserState, letters: string, queue: string[]): 
   for (let rest = letters; rest !== ''; ) {
     const letter = rest.charAt(0)
     rest = rest.slice(1)
-    const [name, flag] = Object.entries(parser.table).find(([key, f]) => (f.shorthand ?? key) === letter) ?? []
-    if (name === undefined || flag === undefined) {
+    const entry = Object.entries(parser.table).find(([key, { shorthand }]) => (shorthand ?? key) === letter)
+    if (entry === undefined) {
       if (letter === 'h') parser.isHelp = true
-      else noteProblem(parser, letter, 'KIT_FLAG_UNKNOWN', `unknown shorthand flag: '${letter}' in -${letters}`)
+      else addProblem(parser, letter, 'KIT_FLAG_UNKNOWN', `unknown shorthand flag: '${letter}' in -${letters}`)
       return
     }
+    const [name, flag] = entry
     if (flag.kind === 'bool' && !rest.startsWith('=')) {
       setFlag(parser, name, flag, 'true')
       continue
     }
     const text = rest === '' ? queue.shift() : rest.replace(/^=/, '')
     if (text !== undefined) setFlag(parser, name, flag, text)
-    else noteProblem(parser, name, 'KIT_FLAG_VALUE', `flag needs an argument: '${letter}' in -${letters}`)
+    else addProblem(parser, name, 'KIT_FLAG_VALUE', `flag needs an argument: '${letter}' in -${letters}`)
     return
   }
 }
@@ -147,13 +148,13 @@ function flagOf(table: FlagTable, name: string): FlagDefinition | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-function noteUnknown(parser: ParserState, name: string, queue: string[]): void {
+function handleUnknownFlag(parser: ParserState, name: string, queue: string[]): void {
   if (name === 'help' || name === 'h') {
     parser.isHelp = true
     return
   }
   const isPflag = parser.dialect === 'pflag'
-  noteProblem(
+  addProblem(
     parser,
     name,
     'KIT_FLAG_UNKNOWN',
@@ -167,7 +168,7 @@ function needsArgument(parser: ParserState, name: string): string {
   return parser.dialect === 'pflag' ? `flag needs an argument: --${name}` : `flag needs an argument: -${name}`
 }
 
-function noteProblem(parser: ParserState, name: string, code: string, message: string): void {
+function addProblem(parser: ParserState, name: string, code: string, message: string): void {
   const object = { kind: 'Flag', name }
   parser.problems.push({ code, severity: 'error', object, path: '', message, fallback: '' })
 }
@@ -177,7 +178,7 @@ function setFlag(parser: ParserState, name: string, flag: FlagDefinition, text: 
   const result = flagParsers[flag.kind](text, before)
   const reason = result.error ?? (flag.check as ((value: unknown) => string | undefined) | undefined)?.(result.value)
   if (reason !== undefined) {
-    noteProblem(parser, name, 'KIT_FLAG_VALUE', invalidValue(parser, name, flag, text, reason))
+    addProblem(parser, name, 'KIT_FLAG_VALUE', invalidValue(parser, name, flag, text, reason))
     return
   }
   parser.values[name] = result.value
@@ -190,6 +191,7 @@ function invalidValue(parser: ParserState, name: string, flag: FlagDefinition, t
     const short = flag.shorthand === undefined ? '' : `-${flag.shorthand}, `
     return `invalid argument ${quoted} for "${short}--${name}" flag: ${reason}`
   }
-  const what = flag.kind === 'bool' ? 'boolean value' : 'value'
-  return `invalid ${what} ${quoted} for ${flag.kind === 'bool' ? '' : 'flag '}-${name}: ${reason.replace(/^strconv\.\w+: parsing .*: /, '')}`
+  const shortReason = reason.replace(/^strconv\.\w+: parsing .*: /, '')
+  if (flag.kind === 'bool') return `invalid boolean value ${quoted} for -${name}: ${shortReason}`
+  return `invalid value ${quoted} for flag -${name}: ${shortReason}`
 }

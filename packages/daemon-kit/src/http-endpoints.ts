@@ -90,8 +90,9 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
     server.once('error', reject)
     const { address, port, isIpv6Only: ipv6Only = false } = options
     // Without a host, Node listens on `::` and falls back to `0.0.0.0`.
-    const isWildcard = address === '' || (!ipv6Only && /^(?:0\.0\.0\.0|[0:]*:[0:]*)$/.test(address))
-    server.listen({ port, ipv6Only, ...(isWildcard ? {} : { host: address }) }, resolve)
+    const isAnyAddress = /^(?:0\.0\.0\.0|[0:]*:[0:]*)$/.test(address)
+    const listensOnBothFamilies = address === '' || (isAnyAddress && !ipv6Only)
+    server.listen({ port, ipv6Only, ...(listensOnBothFamilies ? {} : { host: address }) }, resolve)
   })
   server.on('error', (error) => options.log?.error(`http endpoint: ${error.message}`))
   return {

@@ -9,10 +9,12 @@ export async function describeImportError(file: string, cause: unknown): Promise
   // The error of a failed import does not give the position of a syntax error. `node --check` prints it without running
   // the file.
   const isSyntax = cause instanceof SyntaxError
-  const checked = isSyntax ? await checkSyntax(file) : ''
-  const stackLine = `${checked}\n${cause.stack}`.split('\n').find((line) => line.includes(`/${basename(file)}`)) ?? ''
+  const syntaxCheckOutput = isSyntax ? await checkSyntax(file) : ''
+  const stackLine =
+    `${syntaxCheckOutput}\n${cause.stack}`.split('\n').find((line) => line.includes(`/${basename(file)}`)) ?? ''
   const [, line] = /:(\d+)(?::\d+)?\)?$/.exec(stackLine) ?? []
-  return `${line === undefined ? '' : `line ${line}: `}${isSyntax ? 'syntax error: ' : ''}${cause.message}`
+  const position = line === undefined ? '' : `line ${line}: `
+  return `${position}${isSyntax ? 'syntax error: ' : ''}${cause.message}`
 }
 
 function checkSyntax(file: string): Promise<string> {

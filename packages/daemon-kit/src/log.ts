@@ -51,8 +51,9 @@ export interface LogOptions {
   readonly name?: string
 }
 
-const order: { readonly [L in LogLevel]: number } = { debug: 0, info: 1, warn: 2, error: 3 }
+const severity: { readonly [L in LogLevel]: number } = { debug: 0, info: 1, warn: 2, error: 3 }
 
+const maxBufferedLines = 1000
 const maxUnwrittenBytes = 2 * 1024 * 1024
 /** The streams that already have an error listener. */
 const guarded = new WeakSet<object>()
@@ -77,17 +78,17 @@ export function logWriter(stream: NodeJS.WriteStream, onDrop?: () => void): (lin
 export function createLog(options: LogOptions): Log {
   const { format, level = 'info', clock, processId = process.pid } = options
   const write = options.write ?? logWriter(format === 'coredns' ? process.stdout : process.stderr)
-  const waiting: string[] = []
+  const buffered: string[] = []
   let isScheduled = false
   const flush = (): void => {
     isScheduled = false
-    if (waiting.length > 0) write(waiting.splice(0).join(''))
+    if (buffered.length > 0) write(buffered.splice(0).join(''))
   }
-  const log = (name: string): Log => {
-    const emit = (at: LogLevel) => (message: string, fields?: LogFields) => {
-      if (order[at] < order[level]) return
-      waiting.push(printLine[format]({ level: at, message, fields, name, nowMs: wallMs(clock), processId }))
-      if (waiting.length >= 1000) return flush()
+  const namedLog = (name: string): Log => {
+    const emit = (entryLevel: LogLevel) => (message: string, fields?: LogFields) => {
+      if (severity[entryLevel] < severity[level]) return
+      buffered.push(printLine[format]({ level: entryLevel, message, fields, name, nowMs: wallMs(clock), processId }))
+      if (buffered.length >= maxBufferedLines) return flush()
       if (!isScheduled) setImmediate(flush)
       isScheduled = true
     }
@@ -96,12 +97,12 @@ export function createLog(options: LogOptions): Log {
       info: emit('info'),
       warn: emit('warn'),
       error: emit('error'),
-      isEnabled: (at) => order[at] >= order[level],
-      named: log,
+      isEnabled: (entryLevel) => severity[entryLevel] >= severity[level],
+      named: namedLog,
       flush,
     }
   }
-  return log(options.name ?? '')
+  return namedLog(options.name ?? '')
 }
 
 interface Line {
@@ -122,14 +123,17 @@ const printLine: { readonly [F in LogOptions['format']]: (line: Line) => string 
   // klog v2 header: Lmmdd hh:mm:ss.uuuuuu threadid file:line] msg; structured messages are quoted.
   klog: ({ level, message, fields, name, nowMs, processId }) => {
     const letter = { debug: 'I', info: 'I', warn: 'W', error: 'E' }[level]
-    const at = new Date(nowMs).toISOString()
-    const stamp = `${at.slice(5, 7)}${at.slice(8, 10)} ${at.slice(11, 23)}000`
+    const [, month, day, time] = /-(\d\d)-(\d\d)T(.*)Z$/.exec(new Date(nowMs).toISOString()) ?? []
+    // klog prints microseconds.
+    const stamp = `${month}${day} ${time}000`
     const source = name === '' ? 'main' : name
     const text = fields === undefined ? oneLine(message) : JSON.stringify(message)
     return `${letter}${stamp} ${String(processId).padStart(7)} ${source}] ${text}${printFields(fields)}\n`
   },
-  json: ({ level, message, fields, name, nowMs }) =>
-    `${JSON.stringify({ ts: new Date(nowMs).toISOString(), level, ...(name === '' ? {} : { logger: name }), msg: message, ...fields })}\n`,
+  json: ({ level, message, fields, name, nowMs }) => {
+    const logger = name === '' ? {} : { logger: name }
+    return `${JSON.stringify({ ts: new Date(nowMs).toISOString(), level, ...logger, msg: message, ...fields })}\n`
+  },
 }
 
 function printFields(fields: LogFields | undefined): string {
@@ -145,8 +149,8 @@ function printFields(fields: LogFields | undefined): string {
 
 /** Escapes control characters and Unicode line separators. */
 function oneLine(text: string): string {
-  return text.replaceAll(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g, (c) => {
-    if (c === '\n') return '\\n'
-    return `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`
+  return text.replaceAll(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g, (char) => {
+    if (char === '\n') return '\\n'
+    return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
   })
 }

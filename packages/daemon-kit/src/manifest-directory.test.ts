@@ -5,11 +5,11 @@ const service = (name: string, port: number): string =>
   `apiVersion: v1\nkind: Service\nmetadata: {name: ${name}, namespace: shop}\nspec: {ports: [{port: ${port}}]}\n`
 
 function look(...looks: readonly { readonly [file: string]: string }[]) {
-  let folder = emptyManifestDirectory
+  let directory = emptyManifestDirectory
   const changes: string[][] = []
   for (const texts of looks) {
-    const read = readManifestDirectory(folder, new Map(Object.entries(texts)))
-    folder = read.folder
+    const read = readManifestDirectory(directory, new Map(Object.entries(texts)))
+    directory = read.directory
     changes.push(
       read.changes.map(({ before, after }) => {
         const name = (after ?? before)?.metadata?.name
@@ -17,7 +17,7 @@ function look(...looks: readonly { readonly [file: string]: string }[]) {
       }),
     )
   }
-  return { folder, changes }
+  return { directory, changes }
 }
 
 test('an edit, a new document and a removed file are changes; saving the same text is none', () => {
@@ -31,8 +31,8 @@ test('an edit, a new document and a removed file are changes; saving the same te
 })
 
 test('a changed object keeps its uid and gets a higher version', () => {
-  const first = look({ 'a.yaml': service('tea', 80) }).folder.objects.get('Service shop/tea')?.metadata
-  const second = look({ 'a.yaml': service('tea', 80) }, { 'a.yaml': service('tea', 81) }).folder.objects.get(
+  const first = look({ 'a.yaml': service('tea', 80) }).directory.objects.get('Service shop/tea')?.metadata
+  const second = look({ 'a.yaml': service('tea', 80) }, { 'a.yaml': service('tea', 81) }).directory.objects.get(
     'Service shop/tea',
   )?.metadata
   expect(second?.uid).toBe(first?.uid)
@@ -40,19 +40,19 @@ test('a changed object keeps its uid and gets a higher version', () => {
 })
 
 test('a file that does not parse keeps what it declared, and says so', () => {
-  const { changes, folder } = look({ 'a.yaml': service('tea', 80) }, { 'a.yaml': 'kind: [Service' })
+  const { changes, directory } = look({ 'a.yaml': service('tea', 80) }, { 'a.yaml': 'kind: [Service' })
   expect(changes[1]).toEqual([])
-  expect(folder.problems).toMatchObject([{ code: 'MODEL_YAML', position: { file: 'a.yaml' } }])
+  expect(directory.problems).toMatchObject([{ code: 'MODEL_YAML', position: { file: 'a.yaml' } }])
 })
 
 test('of two files that declare one object the first by name wins', () => {
-  const { folder } = look({ 'b.yaml': service('tea', 81), 'a.yaml': service('tea', 80) })
-  expect(folder.objects.get('Service shop/tea')).toMatchObject({ spec: { ports: [{ port: 80 }] } })
-  expect(folder.problems).toMatchObject([{ code: 'KIT_MANIFEST_DUPLICATE', position: { file: 'b.yaml' } }])
+  const { directory } = look({ 'b.yaml': service('tea', 81), 'a.yaml': service('tea', 80) })
+  expect(directory.objects.get('Service shop/tea')).toMatchObject({ spec: { ports: [{ port: 80 }] } })
+  expect(directory.problems).toMatchObject([{ code: 'KIT_MANIFEST_DUPLICATE', position: { file: 'b.yaml' } }])
 })
 
 test('an object without namespace lives in default, unless its kind has none', () => {
   const text =
     'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n---\napiVersion: v1\nkind: Node\nmetadata: {name: b}\n'
-  expect([...look({ 'a.yaml': text }).folder.objects.keys()]).toEqual(['ConfigMap default/a', 'Node /b'])
+  expect([...look({ 'a.yaml': text }).directory.objects.keys()]).toEqual(['ConfigMap default/a', 'Node /b'])
 })

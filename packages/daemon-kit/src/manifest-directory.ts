@@ -45,7 +45,7 @@ export const emptyManifestDirectory: ManifestDirectory = {
 export function readManifestDirectory(
   previous: ManifestDirectory,
   texts: ReadonlyMap<string, string>,
-): { readonly folder: ManifestDirectory; readonly changes: readonly ManifestChange[] } {
+): { readonly directory: ManifestDirectory; readonly changes: readonly ManifestChange[] } {
   const problems: Problem[] = []
   const declared = new Map<string, readonly KubeObject[]>()
   for (const [file, text] of [...texts].sort(([a], [b]) => compareText(a, b))) {
@@ -55,17 +55,17 @@ export function readManifestDirectory(
     const before = isWholeManifest(parsed.problems) ? undefined : previous.declared.get(file)
     declared.set(file, before ?? parsed.objects)
   }
-  const wanted = joinFiles(declared, problems)
+  const wanted = mergeFiles(declared, problems)
   const changes: ManifestChange[] = []
   const objects = new Map<string, KubeObject>()
   let version = previous.version
-  const note = (before: KubeObject | undefined, after: KubeObject | undefined): void => {
+  const recordChange = (before: KubeObject | undefined, after: KubeObject | undefined): void => {
     changes.push({ before, after, version })
   }
   for (const [key, before] of previous.objects) {
     if (wanted.has(key)) continue
     version += 1
-    note(withIdentity(before, before.metadata?.uid ?? '', version), undefined)
+    recordChange(withIdentity(before, before.metadata?.uid ?? '', version), undefined)
   }
   for (const [key, object] of wanted) {
     const before = previous.objects.get(key)
@@ -79,13 +79,13 @@ export function readManifestDirectory(
     version += 1
     const after = withIdentity(object, uid, version)
     objects.set(key, after)
-    note(before, after)
+    recordChange(before, after)
   }
-  return { folder: { version, objects, declared, problems }, changes }
+  return { directory: { version, objects, declared, problems }, changes }
 }
 
 /** Merges the objects of all files by key, and adds a problem to `problems` for each duplicate. */
-function joinFiles(
+function mergeFiles(
   declared: ReadonlyMap<string, readonly KubeObject[]>,
   problems: Problem[],
 ): ReadonlyMap<string, KubeObject> {

@@ -25,25 +25,25 @@ export interface ManifestClusterOptions extends WatchFileOptions {
 }
 
 /**
- * Reads every `*.yaml`, `*.yml` and `*.json` file below `folder` and watches for changes. Resolves after the first
+ * Reads every `*.yaml`, `*.yml` and `*.json` file below `directory` and watches for changes. Resolves after the first
  * scan, so the first list is complete.
  *
  * @deprecated Since 0.3.0. Use `followManifests` of `@kubewire/mini-apiserver`, which also validates and takes writes.
  */
-export async function manifestCluster(folder: string, options: ManifestClusterOptions = {}): Promise<Cluster> {
-  const state: DirectoryState = { folder: emptyManifestDirectory, history: [], changed: new Subject() }
+export async function manifestCluster(directory: string, options: ManifestClusterOptions = {}): Promise<Cluster> {
+  const state: DirectoryState = { directory: emptyManifestDirectory, history: [], changed: new Subject() }
   let reportedProblems = ''
   let ready: () => void = () => {}
   const firstScan = new Promise<void>((resolve) => {
     ready = resolve
   })
-  const subscription = watchDirectory(folder, { ...options, match: isManifestName }).subscribe((files) => {
+  const subscription = watchDirectory(directory, { ...options, match: isManifestName }).subscribe((files) => {
     const texts = new Map([...files].map(([name, bytes]) => [name, decodeText(bytes)]))
-    const read = readManifestDirectory(state.folder, texts)
-    state.folder = read.folder
-    state.history = [...state.history, ...read.changes].slice(-historySize)
-    const problems = JSON.stringify(read.folder.problems)
-    if (problems !== reportedProblems) options.onProblems?.(read.folder.problems)
+    const scan = readManifestDirectory(state.directory, texts)
+    state.directory = scan.directory
+    state.history = [...state.history, ...scan.changes].slice(-historySize)
+    const problems = JSON.stringify(scan.directory.problems)
+    if (problems !== reportedProblems) options.onProblems?.(scan.directory.problems)
     reportedProblems = problems
     ready()
     state.changed.next()
@@ -71,7 +71,7 @@ export async function manifestCluster(folder: string, options: ManifestClusterOp
 const historySize = 2000
 
 interface DirectoryState {
-  folder: typeof emptyManifestDirectory
+  directory: typeof emptyManifestDirectory
   history: readonly ManifestChange[]
   readonly changed: Subject<void>
 }
@@ -81,15 +81,15 @@ function manifestSource<T extends KubeObject>(
   resource: Resource<T>,
   scope: Scope,
 ): ResourceSource<T> {
-  const matches = selection(resource, scope)
+  const matches = scopeFilter(resource, scope)
   const select = (object: KubeObject | undefined): T | undefined => {
     if (object === undefined || !matches(object)) return undefined
     const transform = resource.transform as ((raw: KubeObject) => T | undefined) | undefined
     return transform === undefined ? (object as T) : transform(object)
   }
-  const current = (): T[] => [...state.folder.objects.values()].map(select).filter((object) => object !== undefined)
+  const current = (): T[] => [...state.directory.objects.values()].map(select).filter((object) => object !== undefined)
   return {
-    list: async (_options: ListOptions) => ({ items: current(), resourceVersion: String(state.folder.version) }),
+    list: async (_options: ListOptions) => ({ items: current(), resourceVersion: String(state.directory.version) }),
     watch: async (options: WatchOptions, signal) =>
       cancellable(signal, (end) => frames(state, select, current, options, end)),
   }
@@ -124,17 +124,17 @@ async function* frames<T extends KubeObject>(
   options: WatchOptions,
   signal: AbortSignal,
 ): AsyncGenerator<WatchFrame<T>, void, undefined> {
-  let version = Number(options.resourceVersion ?? state.folder.version)
+  let version = Number(options.resourceVersion ?? state.directory.version)
   if (options.sendInitialEvents === true) {
-    version = state.folder.version
+    version = state.directory.version
     for (const object of current()) yield { type: 'ADDED', object }
     yield { type: 'BOOKMARK', resourceVersion: String(version), isInitialEventsEnd: true }
   }
   const untilMs = Date.now() + (options.timeoutSeconds ?? 300) * 1000
   while (!signal.aborted && Date.now() < untilMs) {
-    const oldest = state.history[0]?.version ?? state.folder.version + 1
-    // The history no longer has all changes since the requested version.
-    if (version < oldest - 1 && version < state.folder.version) {
+    const oldest = state.history[0]?.version ?? state.directory.version + 1
+    const isHistoryIncomplete = version < oldest - 1 && version < state.directory.version
+    if (isHistoryIncomplete) {
       yield { type: 'ERROR', status: { code: 410, reason: 'Expired', message: 'too old resource version' } }
       return
     }
@@ -144,7 +144,7 @@ async function* frames<T extends KubeObject>(
       if (frame !== undefined) yield frame
     }
     // If more changes arrived while the consumer was reading, send them without waiting.
-    if (state.folder.version > version) continue
+    if (state.directory.version > version) continue
     if (!(await nextChange(state.changed, signal, untilMs - Date.now()))) return
   }
 }
@@ -173,7 +173,7 @@ function nextChange(changed: Subject<void>, signal: AbortSignal, timeoutMs: numb
   })
 }
 
-function selection<T extends KubeObject>(resource: Resource<T>, scope: Scope): (object: KubeObject) => boolean {
+function scopeFilter<T extends KubeObject>(resource: Resource<T>, scope: Scope): (object: KubeObject) => boolean {
   const labels = parseSelector(scope.labelSelector ?? '') ?? []
   const fields = (scope.fieldSelector ?? '').split(',').filter((part) => part !== '')
   // The core group has no prefix: its `apiVersion` is just the version.
@@ -193,5 +193,6 @@ function matchesField(field: string, object: KubeObject): boolean {
   const found = path
     .split('.')
     .reduce<unknown>((value, key) => (value as { [key: string]: unknown } | undefined)?.[key], object)
-  return (String(found ?? '') === wanted) !== (operator === '!=')
+  const isEqual = String(found ?? '') === wanted
+  return operator === '!=' ? !isEqual : isEqual
 }

@@ -13,12 +13,12 @@ export function printFlags(table: FlagTable, options: FlagOptions = {}): string 
 }
 
 function printPflags(flags: readonly (readonly [string, FlagDefinition])[]): string {
-  const heads = flags.map(([name, flag]) => {
+  const labels = flags.map(([name, flag]) => {
     const short = flag.shorthand === undefined ? '      ' : `  -${flag.shorthand}, `
     return `${short}--${name}${typeName(flag)}`
   })
-  const width = Math.max(0, ...heads.map((head) => head.length)) + 3
-  return flags.map(([, flag], i) => `${heads[i]?.padEnd(width)}${flag.help}${defaultNote(flag)}\n`).join('')
+  const width = Math.max(0, ...labels.map((label) => label.length)) + 3
+  return flags.map(([, flag], i) => `${labels[i]?.padEnd(width)}${flag.help}${defaultNote(flag)}\n`).join('')
 }
 
 function typeName(flag: FlagDefinition): string {

@@ -113,14 +113,14 @@ export function runCommand(
     if (child === undefined) return
     // Why this function killed the program. It is thrown once the program has exited.
     let killError: CommandError | undefined
-    const stop = (code: CommandError['code'], why: string): void => {
-      killError ??= new CommandError(code, `${program} ${why}`, command, stderr.text())
+    const kill = (code: CommandError['code'], reason: string): void => {
+      killError ??= new CommandError(code, `${program} ${reason}`, command, stderr.text())
       child.kill('SIGKILL')
     }
-    const overflow = (): void => stop('KIT_COMMAND_OUTPUT', `wrote more than ${maxOutputBytes} bytes and was killed`)
-    const resultOf = (exitCode?: number, bySignal?: string): CommandResult => ({
+    const overflow = (): void => kill('KIT_COMMAND_OUTPUT', `wrote more than ${maxOutputBytes} bytes and was killed`)
+    const resultOf = (exitCode?: number, exitSignal?: string): CommandResult => ({
       exitCode,
-      signal: bySignal,
+      signal: exitSignal,
       stdout: stdout.text(),
       stderr: stderr.text(),
     })
@@ -128,9 +128,9 @@ export function runCommand(
       ? passLines(child.stdout, options.onOutputLine)
       : collect(child.stdout, maxOutputBytes, overflow)
     const stderr = collect(child.stderr, maxOutputBytes, overflow)
-    const abort = (): void => stop('KIT_COMMAND_ABORTED', 'was cancelled and killed')
+    const abort = (): void => kill('KIT_COMMAND_ABORTED', 'was cancelled and killed')
     const timer = setTimeout(
-      () => stop('KIT_COMMAND_TIMEOUT', `timed out after ${timeoutMs} ms and was killed`),
+      () => kill('KIT_COMMAND_TIMEOUT', `timed out after ${timeoutMs} ms and was killed`),
       timeoutMs,
     )
     signal?.addEventListener('abort', abort)
@@ -139,10 +139,10 @@ export function runCommand(
       signal?.removeEventListener('abort', abort)
       settle()
     }
-    child.on('close', (exitCode, bySignal) =>
+    child.on('close', (exitCode, exitSignal) =>
       end(() => {
         if (killError) return reject(killError)
-        resolve(resultOf(exitCode ?? undefined, bySignal ?? undefined))
+        resolve(resultOf(exitCode ?? undefined, exitSignal ?? undefined))
       }),
     )
     // The time and output limits still apply after `doneLine`. They can kill the program, but no longer change the
@@ -187,8 +187,8 @@ function onLine(stream: NodeJS.ReadableStream, line: string, onMatch: () => void
   })
 }
 
-function passLines(input: NodeJS.ReadableStream, take: (line: string) => void): { text(): string } {
-  createInterface({ input }).on('line', take)
+function passLines(input: NodeJS.ReadableStream, onOutputLine: (line: string) => void): { text(): string } {
+  createInterface({ input }).on('line', onOutputLine)
   return { text: () => '' }
 }
 

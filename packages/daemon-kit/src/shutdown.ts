@@ -39,7 +39,7 @@ export function createShutdown(options: ShutdownOptions = {}): Shutdown {
   const { signals = ['SIGINT', 'SIGTERM'], limitMs = 5000, log } = options
   const controller = new AbortController()
   const closers: { readonly name: string; readonly close: () => Promise<void> | void }[] = []
-  let isOver = false
+  let hasFinished = false
   let finish: (reason: string) => void = () => {}
   const done = new Promise<string>((resolve) => {
     finish = resolve
@@ -48,7 +48,7 @@ export function createShutdown(options: ShutdownOptions = {}): Shutdown {
     for (let next = closers.pop(); next !== undefined; next = closers.pop()) {
       await closeWithin(next.name, next.close, limitMs, log)
     }
-    isOver = true
+    hasFinished = true
     for (const name of signals) process.removeListener(name, onSignal)
     finish(reason)
   }
@@ -67,7 +67,7 @@ export function createShutdown(options: ShutdownOptions = {}): Shutdown {
     defer: (name, close) => {
       // After a signal during startup, resources may be opened when the shutdown is already over. They must not keep
       // the process alive.
-      if (isOver) void closeWithin(name, close, limitMs, log)
+      if (hasFinished) void closeWithin(name, close, limitMs, log)
       else closers.push({ name, close })
     },
   }
@@ -81,12 +81,12 @@ async function closeWithin(
   log: ShutdownOptions['log'],
 ): Promise<void> {
   let timer: NodeJS.Timeout | undefined
-  const limit = new Promise<'late'>((resolve) => {
-    timer = setTimeout(() => resolve('late'), limitMs)
+  const limit = new Promise<'timeout'>((resolve) => {
+    timer = setTimeout(() => resolve('timeout'), limitMs)
   })
   try {
     const result = await Promise.race([Promise.resolve().then(close), limit])
-    if (result === 'late') log?.warn(`${name} did not close within ${limitMs} ms`)
+    if (result === 'timeout') log?.warn(`${name} did not close within ${limitMs} ms`)
   } catch (error) {
     log?.warn(`${name} did not close: ${error instanceof Error ? error.message : String(error)}`)
   } finally {

@@ -30,8 +30,8 @@ export function watchFile(path: string, options: WatchFileOptions = {}): Observa
     const state = await readState(path)
     return {
       value: state,
-      identity: state.kind === 'missing' ? 'missing' : state.bytes.toString('latin1'),
-      folders: [dirname(path), await realDirectory(path)],
+      fingerprint: state.kind === 'missing' ? 'missing' : state.bytes.toString('latin1'),
+      directories: [dirname(path), await realDirectory(path)],
     }
   })
 }
@@ -54,8 +54,8 @@ export function watchDirectory(
 ): Observable<ReadonlyMap<string, Buffer>> {
   const { match = () => true, maxFiles = 10_000 } = options
   return observeChanges(options, async () => {
-    const folders: string[] = []
-    const files = (await listFiles(path, folders))
+    const directories: string[] = []
+    const files = (await listFiles(path, directories))
       .map((file) => relative(path, file))
       .filter(match)
       .slice(0, maxFiles)
@@ -64,8 +64,8 @@ export function watchDirectory(
       const state = await readState(join(path, file))
       if (state.kind === 'content') value.set(file, state.bytes)
     }
-    const identity = [...value].map(([name, bytes]) => `${name}\0${bytes.toString('latin1')}`).join('\0')
-    return { value, identity, folders }
+    const fingerprint = [...value].map(([name, bytes]) => `${name}\0${bytes.toString('latin1')}`).join('\0')
+    return { value, fingerprint, directories }
   })
 }
 
@@ -73,15 +73,15 @@ export function watchDirectory(
 interface Scan<T> {
   readonly value: T
   /** A string that changes whenever the content does. */
-  readonly identity: string
+  readonly fingerprint: string
   /** The directories to watch until the next read. */
-  readonly folders: readonly string[]
+  readonly directories: readonly string[]
 }
 
 function observeChanges<T>(options: WatchFileOptions, scan: () => Promise<Scan<T>>): Observable<T> {
   const { pollMs = 2000, settleMs = 50 } = options
   return new Observable((subscriber) => {
-    let identity: string | undefined
+    let fingerprint: string | undefined
     const followed = followDirectories({
       pollMs,
       settleMs,
@@ -92,11 +92,11 @@ function observeChanges<T>(options: WatchFileOptions, scan: () => Promise<Scan<T
       },
       async read() {
         const result = await scan()
-        return { value: result, directories: result.folders }
+        return { value: result, directories: result.directories }
       },
       onRead(result) {
-        if (result.identity === identity) return
-        identity = result.identity
+        if (result.fingerprint === fingerprint) return
+        fingerprint = result.fingerprint
         subscriber.next(result.value)
       },
     })
@@ -117,16 +117,16 @@ async function realDirectory(path: string): Promise<string> {
   return realpath(path).then(dirname, () => dirname(path))
 }
 
-/** Lists the files below a directory recursively, and appends each directory visited to `folders`. */
-async function listFiles(directoryPath: string, folders: string[]): Promise<string[]> {
-  folders.push(directoryPath)
+/** Lists the files below a directory recursively, and appends each directory visited to `directories`. */
+async function listFiles(directoryPath: string, directories: string[]): Promise<string[]> {
+  directories.push(directoryPath)
   const entries = await readdir(directoryPath).catch(() => [])
   const files: string[] = []
   for (const name of entries.sort()) {
     if (name.startsWith('.')) continue
     const path = join(directoryPath, name)
     const info = await stat(path).catch(() => undefined)
-    if (info?.isDirectory()) files.push(...(await listFiles(path, folders)))
+    if (info?.isDirectory()) files.push(...(await listFiles(path, directories)))
     else if (info?.isFile()) files.push(path)
   }
   return files
