@@ -209,7 +209,7 @@ function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot,
  */
 function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSnapshot, family: IpFamily): Problem[] {
   // `vips` are the load balancer IPs, which are the only addresses that source ranges restrict.
-  const loadBalancerPorts = ports.filter(({ facts }) => facts.vips.length > 0)
+  const loadBalancerPorts = ports.filter(({ facts: portInfo }) => portInfo.vips.length > 0)
   return [...byService(loadBalancerPorts).values()].flatMap(({ service, sourceRanges }): Problem | [] => {
     const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
     const hasOnlyOtherFamily = ranges.length > 0 && ranges.every((text) => (text.includes(':') ? 6 : 4) !== family)
@@ -234,5 +234,5 @@ function lostAffinityWarnings(ports: readonly PortView[]): Problem[] {
 
 /** Returns one port of each Service, by `namespace/name`, for checks of settings that all its ports share. */
 function byService(ports: readonly PortView[]): ReadonlyMap<string, ServicePortInfo> {
-  return new Map(ports.map(({ facts }) => [objectKey(facts.namespace, facts.serviceName), facts]))
+  return new Map(ports.map(({ facts: portInfo }) => [objectKey(portInfo.namespace, portInfo.serviceName), portInfo]))
 }

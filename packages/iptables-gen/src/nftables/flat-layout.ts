@@ -53,9 +53,14 @@ interface Destination {
   readonly shortKey: string
 }
 
-function ipDestination({ facts }: PortView, ip: string): Destination {
-  const protocol = facts.protocol.toLowerCase()
-  return { addressing: 'ips', protocol, key: `${ip} . ${protocol} . ${facts.port}`, shortKey: `${ip} . ${facts.port}` }
+function ipDestination({ facts: portInfo }: PortView, ip: string): Destination {
+  const protocol = portInfo.protocol.toLowerCase()
+  return {
+    addressing: 'ips',
+    protocol,
+    key: `${ip} . ${protocol} . ${portInfo.port}`,
+    shortKey: `${ip} . ${portInfo.port}`,
+  }
 }
 
 function externalDestinations(port: PortView): readonly Destination[] {
@@ -66,8 +71,8 @@ function externalDestinations(port: PortView): readonly Destination[] {
   return [...ips, { addressing: 'nodeports', protocol, key: `${protocol} . ${nodePort}`, shortKey: String(nodePort) }]
 }
 
-function hasAffinity({ facts }: PortView): boolean {
-  return facts.affinitySeconds !== undefined
+function hasAffinity({ facts: portInfo }: PortView): boolean {
+  return portInfo.affinitySeconds !== undefined
 }
 
 /**

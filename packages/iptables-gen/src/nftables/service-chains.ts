@@ -45,12 +45,12 @@ export function sharedMembers(port: PortView): readonly (readonly [set: string, 
  * Returns the key of a connection from an endpoint to itself. Such a connection must be masqueraded, or its reply would
  * bypass the NAT.
  */
-function hairpinKey({ facts }: PortView, { ip, port }: EndpointInfo): string {
-  return `${ip.text} . ${ip.text} . ${facts.protocol.toLowerCase()} . ${port}`
+function hairpinKey({ facts: portInfo }: PortView, { ip, port }: EndpointInfo): string {
+  return `${ip.text} . ${ip.text} . ${portInfo.protocol.toLowerCase()} . ${port}`
 }
 
-function protocolOf({ facts }: PortView): string {
-  return facts.protocol.toLowerCase()
+function protocolOf({ facts: portInfo }: PortView): string {
+  return portInfo.protocol.toLowerCase()
 }
 
 /** Returns the verdict map key for one IP of a Service port, such as `10.96.0.1 . tcp . 80`. */
@@ -79,12 +79,12 @@ function dispatchChains(port: PortView): readonly NftChain[] {
  * endpoint.
  */
 function dispatchRules(port: PortView, endpoints: readonly EndpointInfo[]): readonly NftRule[] {
-  const { facts } = port
-  if (facts.affinitySeconds === undefined) {
+  const { facts: portInfo } = port
+  if (portInfo.affinitySeconds === undefined) {
     const to = endpoints.map((endpoint) => ({ address: endpoint.ip.text, port: endpoint.port }))
     return [{ when: [{ kind: 'protocol', protocol: protocolOf(port) }], action: { kind: 'translate', to } }]
   }
-  const names = endpoints.map((endpoint) => nftEndpointName(facts, endpoint.ip.text, endpoint.port))
+  const names = endpoints.map((endpoint) => nftEndpointName(portInfo, endpoint.ip.text, endpoint.port))
   const sticky = names.map(
     (name): NftRule => ({
       when: [{ kind: 'in-set', fields: ['saddr'], set: `affinity-${name}` }],
@@ -94,10 +94,10 @@ function dispatchRules(port: PortView, endpoints: readonly EndpointInfo[]): read
   return [...sticky, { when: [], action: { kind: 'pick', chains: names.map((name) => `endpoint-${name}`) } }]
 }
 
-function externalChain({ facts, endpoints }: PortView, options: NftOptions): readonly NftChain[] {
-  if (!endpoints.hasEndpoints || !isExternallyAccessible(facts)) return []
-  const name = nftServiceName(facts)
-  const rules = facts.isExternalLocal
+function externalChain({ facts: portInfo, endpoints }: PortView, options: NftOptions): readonly NftChain[] {
+  if (!endpoints.hasEndpoints || !isExternallyAccessible(portInfo)) return []
+  const name = nftServiceName(portInfo)
+  const rules = portInfo.isExternalLocal
     ? localPolicyRules(`service-${name}`, endpoints.hasExternal ? `local-${name}` : undefined, options)
     : clusterPolicyRules(`service-${name}`, options)
   return [{ name: `external-${name}`, rules }]
@@ -143,11 +143,11 @@ export function gotoRule(chain: string, ...when: readonly NftCondition[]): NftRu
  * Returns the source ranges that may use the load balancer IPs, or an empty list if there is no restriction. If the
  * node's IP is allowed, the load balancer IPs are allowed as sources too.
  */
-export function allowedSources({ facts }: PortView, { nodeIp }: NftOptions): readonly Cidr[] {
-  if (facts.vips.length === 0 || facts.sourceRanges.length === 0) return []
-  const isNodeAdmitted = nodeIp !== undefined && facts.sourceRanges.some((cidr) => contains(cidr, nodeIp))
-  const vips = isNodeAdmitted ? facts.vips.map((ip) => cidrOf(ip, familyBits(ip.family))) : []
-  return [...facts.sourceRanges, ...vips]
+export function allowedSources({ facts: portInfo }: PortView, { nodeIp }: NftOptions): readonly Cidr[] {
+  if (portInfo.vips.length === 0 || portInfo.sourceRanges.length === 0) return []
+  const isNodeAdmitted = nodeIp !== undefined && portInfo.sourceRanges.some((cidr) => contains(cidr, nodeIp))
+  const vips = isNodeAdmitted ? portInfo.vips.map((ip) => cidrOf(ip, familyBits(ip.family))) : []
+  return [...portInfo.sourceRanges, ...vips]
 }
 
 /**
@@ -182,12 +182,12 @@ function endpointChains(port: PortView): readonly NftChain[] {
   })
 }
 
-function affinitySets({ facts, endpoints }: PortView): readonly NftSet[] {
-  const { affinitySeconds } = facts
+function affinitySets({ facts: portInfo, endpoints }: PortView): readonly NftSet[] {
+  const { affinitySeconds } = portInfo
   if (affinitySeconds === undefined) return []
   return endpoints.reachable.map(({ ip, port }) => ({
     kind: 'set',
-    name: `affinity-${nftEndpointName(facts, ip.text, port)}`,
+    name: `affinity-${nftEndpointName(portInfo, ip.text, port)}`,
     fields: ['saddr'],
     elements: [],
     timeoutSeconds: affinitySeconds,
@@ -196,8 +196,8 @@ function affinitySets({ facts, endpoints }: PortView): readonly NftSet[] {
 
 /** Returns the verdict map elements that dispatch to the chains of a Service port. */
 export function dispatchElements(port: PortView): readonly VerdictMapEntry[] {
-  const { facts, endpoints } = port
-  const name = nftServiceName(facts)
+  const { facts: portInfo, endpoints } = port
+  const name = nftServiceName(portInfo)
   const protocol = protocolOf(port)
   const entries: VerdictMapEntry[] = []
   const add = (map: string, key: string, chain: string): void => {
@@ -205,15 +205,17 @@ export function dispatchElements(port: PortView): readonly VerdictMapEntry[] {
   }
   // `hasInternal` means that an endpoint is usable for traffic to the cluster IP. `vips` are the load balancer IPs.
   if (endpoints.hasInternal) {
-    const chain = facts.isInternalLocal ? `local-${name}` : `service-${name}`
-    add('service-ips', ipKey(port, facts.clusterIp), chain)
+    const chain = portInfo.isInternalLocal ? `local-${name}` : `service-${name}`
+    add('service-ips', ipKey(port, portInfo.clusterIp), chain)
   }
   if (endpoints.hasEndpoints) {
-    for (const ip of [...facts.externalIps, ...facts.vips]) add('service-ips', ipKey(port, ip), `external-${name}`)
-    if (facts.nodePort !== undefined) add('service-nodeports', `${protocol} . ${facts.nodePort}`, `external-${name}`)
+    for (const ip of [...portInfo.externalIps, ...portInfo.vips])
+      add('service-ips', ipKey(port, ip), `external-${name}`)
+    if (portInfo.nodePort !== undefined)
+      add('service-nodeports', `${protocol} . ${portInfo.nodePort}`, `external-${name}`)
   }
-  if (facts.sourceRanges.length > 0)
-    for (const ip of facts.vips) add('firewall-ips', ipKey(port, ip), `firewall-${name}`)
+  if (portInfo.sourceRanges.length > 0)
+    for (const ip of portInfo.vips) add('firewall-ips', ipKey(port, ip), `firewall-${name}`)
   return entries
 }
 
@@ -222,13 +224,18 @@ export function dispatchElements(port: PortView): readonly VerdictMapEntry[] {
  * endpoints at all, and dropped if it only lacks local ones.
  */
 export function noEndpointEntries(port: PortView): readonly VerdictMapEntry[] {
-  const { facts, endpoints } = port
+  const { facts: portInfo, endpoints } = port
   const protocol = protocolOf(port)
   const verdict: NftVerdict = endpoints.hasEndpoints ? { kind: 'drop' } : goto('reject-chain')
-  const entry = (map: string, key: string): VerdictMapEntry => ({ map, element: { key, verdict, comment: facts.id } })
-  const entries = endpoints.hasInternal ? [] : [entry('no-endpoint-services', ipKey(port, facts.clusterIp))]
+  const entry = (map: string, key: string): VerdictMapEntry => ({
+    map,
+    element: { key, verdict, comment: portInfo.id },
+  })
+  const entries = endpoints.hasInternal ? [] : [entry('no-endpoint-services', ipKey(port, portInfo.clusterIp))]
   if (endpoints.hasExternal) return entries
-  for (const ip of [...facts.externalIps, ...facts.vips]) entries.push(entry('no-endpoint-services', ipKey(port, ip)))
-  if (facts.nodePort !== undefined) entries.push(entry('no-endpoint-nodeports', `${protocol} . ${facts.nodePort}`))
+  for (const ip of [...portInfo.externalIps, ...portInfo.vips])
+    entries.push(entry('no-endpoint-services', ipKey(port, ip)))
+  if (portInfo.nodePort !== undefined)
+    entries.push(entry('no-endpoint-nodeports', `${protocol} . ${portInfo.nodePort}`))
   return entries
 }

@@ -28,8 +28,8 @@ export interface HealthCheckAnswer {
  */
 export function healthChecks(ports: readonly PortView[]): ReadonlyMap<string, HealthCheck> {
   const checks = new Map<string, HealthCheck>()
-  for (const { facts, localReady = 0 } of ports) {
-    const { namespace, serviceName: name, healthCheckNodePort: port } = facts
+  for (const { facts: portInfo, localReady = 0 } of ports) {
+    const { namespace, serviceName: name, healthCheckNodePort: port } = portInfo
     if (port !== undefined) checks.set(`${namespace}/${name}`, { namespace, name, port, localEndpoints: localReady })
   }
   return checks

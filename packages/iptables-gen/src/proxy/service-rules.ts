@@ -137,8 +137,11 @@ function sharedRules(
 
 const noRules: readonly SharedChainRules[] = []
 
-function withChainNames({ facts, endpoints, all, hash }: PortView, { options }: SectionContext): PortWithChainNames {
-  return { facts, endpoints, all, hash, chainsOf: chainsNamer(facts, options) }
+function withChainNames(
+  { facts: info, endpoints, all, hash }: PortView,
+  { options }: SectionContext,
+): PortWithChainNames {
+  return { facts: info, endpoints, all, hash, chainsOf: chainsNamer(info, options) }
 }
 
 // Returns a function that gives the chain name of each endpoint in a list. It caches the result for the last list,

@@ -74,15 +74,17 @@ export function staleFlows<F extends TrackedFlow>(
 /** Indexes the UDP Service ports by the destinations at which they are reachable. */
 export function frontEndsOf(ports: Iterable<PortView>): FrontEnds {
   const frontEnds = new Map<string | number, readonly UdpFrontEnd[]>()
-  for (const { facts, all } of ports) {
-    if (facts.protocol !== 'UDP') continue
+  for (const { facts: portInfo, all } of ports) {
+    if (portInfo.protocol !== 'UDP') continue
     const serving = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
     const keys = [
-      ...[facts.clusterIp, ...facts.vips, ...facts.externalIps].map((ip) => joinHostPort(ip.text, facts.port)),
+      ...[portInfo.clusterIp, ...portInfo.vips, ...portInfo.externalIps].map((ip) =>
+        joinHostPort(ip.text, portInfo.port),
+      ),
       // Omit a NodePort without a serving endpoint, so that its entries are kept, as in kube-proxy.
-      ...(facts.nodePort !== undefined && serving.size > 0 ? [facts.nodePort] : []),
+      ...(portInfo.nodePort !== undefined && serving.size > 0 ? [portInfo.nodePort] : []),
     ]
-    for (const key of keys) frontEnds.set(key, [...(frontEnds.get(key) ?? []), { servicePort: facts.id, serving }])
+    for (const key of keys) frontEnds.set(key, [...(frontEnds.get(key) ?? []), { servicePort: portInfo.id, serving }])
   }
   return frontEnds
 }

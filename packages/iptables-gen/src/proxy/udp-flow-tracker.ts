@@ -80,7 +80,7 @@ export function createUdpFlowTracker(): UdpFlowTracker {
       const ports = lastInstalled?.ports.filter(isUdp) ?? []
       const current = frontEndsOf(ports)
 
-      const nodePorts = new Set(ports.map(({ facts }) => facts.nodePort))
+      const nodePorts = new Set(ports.map(({ facts: portInfo }) => portInfo.nodePort))
       return (flow) => {
         const currentFrontEnds = frontEndsAt(flow, current, isNodePortAddress)
         if (currentFrontEnds.length > 0)
@@ -110,6 +110,6 @@ export function createUdpFlowTracker(): UdpFlowTracker {
   }
 }
 
-function isUdp({ facts }: PortView): boolean {
-  return facts.protocol === 'UDP'
+function isUdp({ facts: portInfo }: PortView): boolean {
+  return portInfo.protocol === 'UDP'
 }

@@ -7,16 +7,16 @@ import { commentOf, inChain, originOf, type PortSection, toAddress, transportMat
 
 /** Sends traffic for the cluster IP to KUBE-SVC, or to KUBE-SVL under `internalTrafficPolicy: Local`. */
 export const clusterIpSection: PortSection = (port) => {
-  const { facts, endpoints, hash } = port
+  const { facts: portInfo, endpoints, hash } = port
   // Without an endpoint that this node can use for the cluster IP, no-endpoints.ts blocks the traffic instead.
   if (!endpoints.hasInternal) return []
-  const { protocolMatch, portMatch } = transportMatches(facts.protocol, facts.port)
-  const chain = facts.isInternalLocal ? localChain(hash) : clusterChain(hash)
+  const { protocolMatch, portMatch } = transportMatches(portInfo.protocol, portInfo.port)
+  const chain = portInfo.isInternalLocal ? localChain(hash) : clusterChain(hash)
   return inChain(
     'nat',
     chainNames.services,
     rule(
-      [toAddress(facts.clusterIp), protocolMatch, commentOf(`${facts.id} cluster IP`), portMatch],
+      [toAddress(portInfo.clusterIp), protocolMatch, commentOf(`${portInfo.id} cluster IP`), portMatch],
       { kind: 'jump', chain },
       originOf(port),
     ),

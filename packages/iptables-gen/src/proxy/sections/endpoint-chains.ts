@@ -35,17 +35,19 @@ export const localDispatchSection: OwnSection = (port, context) =>
 
 /** Generates a KUBE-SEP chain for each endpoint in use. */
 export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
-  const { facts, endpoints } = port
+  const { facts: portInfo, endpoints } = port
   const origin = originOf(port)
-  const { protocolMatch, portMatch } = transportMatches(facts.protocol)
-  const comment = isLargeCluster ? none : [commentOf(facts.id)]
+  const { protocolMatch, portMatch } = transportMatches(portInfo.protocol)
+  const comment = isLargeCluster ? none : [commentOf(portInfo.id)]
   const leadingMatches = [protocolMatch, ...comment]
   const matchesWithoutAffinity: readonly Match[] = [...leadingMatches, portMatch]
   const names = port.chainsOf(endpoints.reachable)
   return endpoints.reachable.map((endpoint, i) => {
     const name = names[i] as string
     const matches =
-      facts.affinitySeconds === undefined ? matchesWithoutAffinity : [...leadingMatches, affinitySet(name), portMatch]
+      portInfo.affinitySeconds === undefined
+        ? matchesWithoutAffinity
+        : [...leadingMatches, affinitySet(name), portMatch]
     return {
       name,
       rules: [
@@ -64,12 +66,12 @@ function dispatchRules(
   endpoints: readonly EndpointInfo[],
   context: SectionContext,
 ): readonly Rule[] {
-  const { facts } = port
-  const { affinitySeconds } = facts
+  const { facts: portInfo } = port
+  const { affinitySeconds } = portInfo
   const origin = originOf(port)
   const jumps = port.chainsOf(endpoints).map((chain, i) => ({
     target: { kind: 'jump', chain } as const,
-    comment: context.isLargeCluster ? none : [commentOf(`${facts.id} -> ${endpoints[i]?.text}`)],
+    comment: context.isLargeCluster ? none : [commentOf(`${portInfo.id} -> ${endpoints[i]?.text}`)],
   }))
   const randomChoiceRules = jumps.map(({ target, comment }, i): Rule => {
     const randomMatch = randomMatchFor(jumps.length - i)

@@ -7,15 +7,15 @@ import { commentOf, inChain, originOf, type PortSection, toAddress, transportMat
 
 /** Sends traffic for each external IP to the port's KUBE-EXT chain. */
 export const externalIpSection: PortSection = (port) => {
-  const { facts, endpoints, hash } = port
-  if (!endpoints.hasEndpoints || facts.externalIps.length === 0) return []
-  const { protocolMatch, portMatch } = transportMatches(facts.protocol, facts.port)
-  return facts.externalIps.flatMap((ip) =>
+  const { facts: portInfo, endpoints, hash } = port
+  if (!endpoints.hasEndpoints || portInfo.externalIps.length === 0) return []
+  const { protocolMatch, portMatch } = transportMatches(portInfo.protocol, portInfo.port)
+  return portInfo.externalIps.flatMap((ip) =>
     inChain(
       'nat',
       chainNames.services,
       rule(
-        [toAddress(ip), protocolMatch, commentOf(`${facts.id} external IP`), portMatch],
+        [toAddress(ip), protocolMatch, commentOf(`${portInfo.id} external IP`), portMatch],
         { kind: 'jump', chain: externalChain(hash) },
         originOf(port),
       ),

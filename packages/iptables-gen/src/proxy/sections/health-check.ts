@@ -7,14 +7,14 @@ import { commentOf, inChain, originOf, type PortSection, transportMatches } from
 
 /** Accepts the health check node port. The rule is repeated for each port of the Service. */
 export const healthCheckSection: PortSection = (port) => {
-  const { facts } = port
-  if (facts.healthCheckNodePort === undefined) return []
-  const { protocolMatch, portMatch } = transportMatches('TCP', facts.healthCheckNodePort)
+  const { facts: portInfo } = port
+  if (portInfo.healthCheckNodePort === undefined) return []
+  const { protocolMatch, portMatch } = transportMatches('TCP', portInfo.healthCheckNodePort)
   return inChain(
     'filter',
     chainNames.nodePorts,
     rule(
-      [protocolMatch, commentOf(`${facts.id} health check node port`), portMatch],
+      [protocolMatch, commentOf(`${portInfo.id} health check node port`), portMatch],
       { kind: 'accept' },
       originOf(port),
     ),

@@ -8,20 +8,20 @@ import { commentOf, inChain, originOf, type PortSection, toAddress, transportMat
 
 /** Sends traffic for each load balancer IP to KUBE-EXT, or to KUBE-FW if the Service has source ranges. */
 export const loadBalancerSection: PortSection = (port) => {
-  const { facts, endpoints, hash } = port
+  const { facts: portInfo, endpoints, hash } = port
   // `vips` are the load balancer IPs that the node must handle (`ipMode: VIP`).
-  if (!endpoints.hasEndpoints || facts.vips.length === 0) return []
-  const { protocolMatch, portMatch } = transportMatches(facts.protocol, facts.port)
-  const hasSourceRanges = facts.sourceRanges.length > 0
+  if (!endpoints.hasEndpoints || portInfo.vips.length === 0) return []
+  const { protocolMatch, portMatch } = transportMatches(portInfo.protocol, portInfo.port)
+  const hasSourceRanges = portInfo.sourceRanges.length > 0
   const chain = hasSourceRanges ? firewallChain(hash) : externalChain(hash)
-  return facts.vips.flatMap((ip) => {
-    const jumpMatches = [toAddress(ip), protocolMatch, commentOf(`${facts.id} loadbalancer IP`), portMatch]
+  return portInfo.vips.flatMap((ip) => {
+    const jumpMatches = [toAddress(ip), protocolMatch, commentOf(`${portInfo.id} loadbalancer IP`), portMatch]
     const natRules = inChain('nat', chainNames.services, rule(jumpMatches, { kind: 'jump', chain }, originOf(port)))
     if (!hasSourceRanges) return natRules
     const dropMatches = [
       toAddress(ip),
       protocolMatch,
-      commentOf(`${facts.id} traffic not accepted by ${chain}`),
+      commentOf(`${portInfo.id} traffic not accepted by ${chain}`),
       portMatch,
     ]
     const filterRules = inChain('filter', chainNames.proxyFirewall, rule(dropMatches, { kind: 'drop' }, originOf(port)))

@@ -17,22 +17,22 @@ import {
 
 /** Generates the REJECT or DROP rules of one Service port. */
 export const noEndpointsSection: PortSection = (port) => {
-  const { facts, endpoints } = port
+  const { facts: portInfo, endpoints } = port
   // `hasInternal` and `hasExternal` say whether the traffic policies leave this node a usable endpoint for the cluster
   // IP and for external traffic, respectively.
   if (endpoints.hasInternal && endpoints.hasExternal) return []
   const toClusterIp = endpoints.hasInternal
     ? []
-    : inChain('filter', chainNames.services, blockingRule(port, facts.port, toAddress(facts.clusterIp)))
+    : inChain('filter', chainNames.services, blockingRule(port, portInfo.port, toAddress(portInfo.clusterIp)))
   if (endpoints.hasExternal) return toClusterIp
-  const toAddresses = [...facts.externalIps, ...facts.vips].flatMap((ip) =>
-    inChain('filter', chainNames.externalServices, blockingRule(port, facts.port, toAddress(ip))),
+  const toAddresses = [...portInfo.externalIps, ...portInfo.vips].flatMap((ip) =>
+    inChain('filter', chainNames.externalServices, blockingRule(port, portInfo.port, toAddress(ip))),
   )
   // COMPAT: this rule matches every local address, regardless of `nodePortAddresses`.
   const toNodePort =
-    facts.nodePort === undefined
+    portInfo.nodePort === undefined
       ? []
-      : inChain('filter', chainNames.externalServices, blockingRule(port, facts.nodePort, undefined))
+      : inChain('filter', chainNames.externalServices, blockingRule(port, portInfo.nodePort, undefined))
   return [...toClusterIp, ...toAddresses, ...toNodePort]
 }
 
@@ -41,13 +41,13 @@ export const noEndpointsSection: PortSection = (port) => {
  * NodePort.
  */
 function blockingRule(port: PortView, portNumber: number, destination: Match | undefined) {
-  const { facts, endpoints } = port
-  const { protocolMatch, portMatch } = transportMatches(facts.protocol, portNumber)
+  const { facts: portInfo, endpoints } = port
+  const { protocolMatch, portMatch } = transportMatches(portInfo.protocol, portNumber)
   const reason = endpoints.hasEndpoints ? 'has no local endpoints' : 'has no endpoints'
   const toLocalAddress: Match | undefined =
     destination === undefined ? { kind: 'addr-type', destination: { type: 'LOCAL' } } : undefined
   return rule(
-    [destination, protocolMatch, commentOf(`${facts.id} ${reason}`), toLocalAddress, portMatch],
+    [destination, protocolMatch, commentOf(`${portInfo.id} ${reason}`), toLocalAddress, portMatch],
     endpoints.hasEndpoints ? { kind: 'drop' } : { kind: 'reject' },
     originOf(port),
   )

@@ -24,11 +24,11 @@ const loopback6 = parseCidr('::1/128') as Cidr
 
 /** Sends traffic for the NodePort to the port's KUBE-EXT chain. */
 export const nodePortSection: PortSection = (port, { options }) => {
-  const { facts, endpoints, hash } = port
-  if (!endpoints.hasEndpoints || facts.nodePort === undefined) return []
-  const { protocolMatch, portMatch } = transportMatches(facts.protocol, facts.nodePort)
+  const { facts: portInfo, endpoints, hash } = port
+  if (!endpoints.hasEndpoints || portInfo.nodePort === undefined) return []
+  const { protocolMatch, portMatch } = transportMatches(portInfo.protocol, portInfo.nodePort)
   const target = { kind: 'jump', chain: externalChain(hash) } as const
-  const matches = [protocolMatch, commentOf(facts.id), portMatch]
+  const matches = [protocolMatch, commentOf(portInfo.id), portMatch]
   const jump = rule(matches, target, originOf(port))
   const countsLocalhost = options.localhostNodePorts && options.family === 4 && options.nfacct
   if (!countsLocalhost) return inChain('nat', chainNames.nodePorts, jump)

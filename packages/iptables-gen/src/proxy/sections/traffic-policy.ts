@@ -22,16 +22,16 @@ import {
  * from a Pod. This is the first rule of KUBE-SVC or KUBE-SVL.
  */
 export const internalMasqueradeSection: OwnSection = (port, { options }) => {
-  const { facts, endpoints, hash } = port
+  const { facts: portInfo, endpoints, hash } = port
   // `detector` recognizes traffic from Pods. Without it, only `masqueradeAll` causes masquerading.
   const masquerades = options.masqueradeAll || options.detector !== undefined
   if (!endpoints.hasInternal || !masquerades) return []
-  const { protocolMatch, portMatch } = transportMatches(facts.protocol, facts.port)
+  const { protocolMatch, portMatch } = transportMatches(portInfo.protocol, portInfo.port)
   const notLocal =
     options.masqueradeAll || options.detector === undefined ? undefined : notLocalTrafficMatch(options.detector)
-  return ownChain(facts.isInternalLocal ? localChain(hash) : clusterChain(hash), [
+  return ownChain(portInfo.isInternalLocal ? localChain(hash) : clusterChain(hash), [
     rule(
-      [notLocal, toAddress(facts.clusterIp), protocolMatch, commentOf(`${facts.id} cluster IP`), portMatch],
+      [notLocal, toAddress(portInfo.clusterIp), protocolMatch, commentOf(`${portInfo.id} cluster IP`), portMatch],
       toMarkMasq,
       originOf(port),
     ),
@@ -40,13 +40,13 @@ export const internalMasqueradeSection: OwnSection = (port, { options }) => {
 
 /** Generates the KUBE-EXT chain of one Service port. */
 export const externalPolicySection: OwnSection = (port, context) => {
-  const { facts, endpoints, hash } = port
-  if (!endpoints.hasEndpoints || !isExternallyAccessible(facts)) return []
+  const { facts: portInfo, endpoints, hash } = port
+  if (!endpoints.hasEndpoints || !isExternallyAccessible(portInfo)) return []
   const origin = originOf(port)
-  const leadingRules: readonly Rule[] = facts.isExternalLocal
-    ? shortCircuits(facts.id, clusterChain(hash), context).map((shortCircuit) => ({ ...shortCircuit, origin }))
-    : [rule([commentOf(`masquerade traffic for ${facts.id} external destinations`)], toMarkMasq, origin)]
-  const target = facts.isExternalLocal ? localChain(hash) : clusterChain(hash)
+  const leadingRules: readonly Rule[] = portInfo.isExternalLocal
+    ? shortCircuits(portInfo.id, clusterChain(hash), context).map((shortCircuit) => ({ ...shortCircuit, origin }))
+    : [rule([commentOf(`masquerade traffic for ${portInfo.id} external destinations`)], toMarkMasq, origin)]
+  const target = portInfo.isExternalLocal ? localChain(hash) : clusterChain(hash)
   // If the Local policy finds no endpoint on this node, the packet is not translated, and a filter rule drops it.
   const last = endpoints.hasExternal ? [rule([], { kind: 'jump', chain: target }, origin)] : []
   return ownChain(externalChain(hash), [...leadingRules, ...last])
