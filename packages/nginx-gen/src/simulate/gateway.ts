@@ -99,7 +99,9 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   return { port, listener, rules, branches, others, isUncertain: gatewayMatch.isUncertain }
 }
 
-/** Reports whether the servers of Ingresses get a request on the shared address, although a listener covers its host. */
+/**
+ * Reports whether the servers of Ingresses get a request on the shared address, although a listener covers its host.
+ */
 function isLeftToIngresses(
   model: Model,
   table: RouteTable,

@@ -49,7 +49,8 @@ export function simulateController(
 }
 
 /**
- * Like `simulateController`, but ignores Gateways, for a client that is known to connect to the address of the Ingresses.
+ * Like `simulateController`, but ignores Gateways, for a client that is known to connect to the address of the
+ * Ingresses.
  *
  * @param problems - the translation's problems, which explain why a location denies requests
  */

@@ -134,8 +134,8 @@ function renderHashSizes(
   const longest = names.reduce((maxLength, { length }) => Math.max(maxLength, length), 0)
   // A bucket must hold a name, three 8-byte pointers and a 2-byte length.
   const entryBytes = longest + 3 * 8 + 2
-  // With many names, several collide in one bucket. Without room for them, nginx would try every table size and then log
-  // a warning.
+  // With many names, several collide in one bucket. Without room for them, nginx would try every table size and then
+  // log a warning.
   const entriesPerBucket = names.length > 500 ? 8 : 1
   const bucket = settings['server-name-hash-bucket-size'] || nextPowerOfTwo(Math.max(entriesPerBucket * entryBytes, 64))
   const neededSize = nextPowerOfTwo(Math.max(names.length, 1) * 2)

@@ -30,8 +30,8 @@ interface PassthroughHost {
 }
 
 /**
- * Renders the SNI map and both hops, for the `stream` block. If `recordsSessions` is set, the njs script records each session
- * that is passed through.
+ * Renders the SNI map and both hops, for the `stream` block. If `recordsSessions` is set, the njs script records each
+ * session that is passed through.
  */
 export function renderPassthrough(model: Model, paths: ConfigPaths, recordsSessions: boolean): readonly ConfigNode[] {
   const { options, servers } = model

@@ -133,8 +133,8 @@ export function renderFilterAuthMethod({ options }: Model): readonly ConfigNode[
 
 /**
  * Renders a `geo` block that sets `variable` to the empty string for allowed addresses, which need no authentication
- * under `satisfy any`, and to `authMethod` for the others. In nginx's access check `deny` takes precedence, but in `geo` the
- * longest prefix does, so allowed ranges inside a denied range are omitted.
+ * under `satisfy any`, and to `authMethod` for the others. In nginx's access check `deny` takes precedence, but in
+ * `geo` the longest prefix does, so allowed ranges inside a denied range are omitted.
  */
 function renderAuthMethodByAddress(
   variable: string,

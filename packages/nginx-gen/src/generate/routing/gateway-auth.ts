@@ -1,5 +1,5 @@
-// Renders the auth subrequest of a Gateway API ExternalAuth filter, for gateway-settings-class.ts. The filter's Service and path
-// are not in nginx.conf: lua/kubewire/gateway_auth.lua reads them from the routing table.
+// Renders the auth subrequest of a Gateway API ExternalAuth filter, for gateway-settings-class.ts. The filter's Service
+// and path are not in nginx.conf: lua/kubewire/gateway_auth.lua reads them from the routing table.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, directive, literal, lua, word } from '../../language/syntax/node.ts'

@@ -1,5 +1,5 @@
-// Determines which host names from the routing table must also appear in a `server_name` directive. Used by base-config.ts
-// and by the controller's pipeline.
+// Determines which host names from the routing table must also appear in a `server_name` directive. Used by
+// base-config.ts and by the controller's pipeline.
 //
 // nginx selects a server block before the Lua router runs. A block with a wildcard or regex name, or an Ingress's
 // default server, could therefore take requests for a host in the table. Such names are listed in an additional server

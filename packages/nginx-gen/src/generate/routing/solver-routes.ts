@@ -1,5 +1,6 @@
 // Lets a "solver" HTTPRoute answer ACME HTTP-01 challenges for a host that an Ingress still serves, as happens during a
-// migration to Gateway API. The route gets only the challenge paths. Used when routes are resolved, and by base-config.ts.
+// migration to Gateway API. The route gets only the challenge paths. Used when routes are resolved, and by
+// base-config.ts.
 
 import { compareText } from '@kubewire/kube-model'
 import { coveringHostnames, coversHostname } from '@kubewire/kube-model/gateway'

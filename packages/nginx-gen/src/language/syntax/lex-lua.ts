@@ -23,8 +23,8 @@ export function endOfLua(text: string, from: number): number {
   return -1
 }
 
-// Returns the offset after the comment, string or long bracket that starts at `offset`, or `offset` itself if none starts
-// there.
+// Returns the offset after the comment, string or long bracket that starts at `offset`, or `offset` itself if none
+// starts there.
 function skipLuaText(text: string, offset: number): number {
   if (text.startsWith('--', offset)) {
     const longCommentEnd = endOfLongBracket(text, offset + 2)

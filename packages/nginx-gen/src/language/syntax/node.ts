@@ -31,7 +31,9 @@ export interface ConfigPosition {
  */
 export type Argument = TextArgument | ListArgument
 
-/** An argument of one part. `word`, `literal`, `interpolated` and `regex` create it, and its kind decides the escaping. */
+/**
+ * An argument of one part. `word`, `literal`, `interpolated` and `regex` create it, and its kind decides the escaping.
+ */
 export interface TextArgument {
   readonly kind: 'word' | 'literal' | 'interpolated' | 'regex'
   readonly text: string

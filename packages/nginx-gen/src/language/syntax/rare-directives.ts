@@ -1,5 +1,5 @@
 // The `http` directives of nginx 1.22 and its Lua module that only snippets use. They extend the table in
-// directives.ts.
+// directive-table.ts.
 //
 // Each key is the syntax that the listed directives share: the allowed contexts (`H` http, `S` server, `L` location,
 // `J` and `I` an `if` in a server or location, `U` upstream), the number of arguments (`1-` is one or more, `flag` is
@@ -85,7 +85,7 @@ const namesByRule: { readonly [rule: string]: string } = {
   'U 1': 'balancer_by_lua_file',
 }
 
-/** Maps each directive's name to its row in the format of directives.ts. */
+/** Maps each directive's name to its row in the format of directive-table.ts. */
 export const rareDirectives: ReadonlyMap<string, string> = new Map(
   Object.entries(namesByRule).flatMap(([rule, names]) => names.split(/\s+/).map((name) => [name, rule] as const)),
 )

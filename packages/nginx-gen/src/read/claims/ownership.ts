@@ -241,8 +241,8 @@ function blocksClaim(owner: Entry, entry: Entry, grants: Grants): boolean {
 }
 
 /**
- * Assigns each name to the first of `entries` that may own it. A claim that an owner blocks is rejected if `rejectionMessage`
- * returns a message for it.
+ * Assigns each name to the first of `entries` that may own it. A claim that an owner blocks is rejected if
+ * `rejectionMessage` returns a message for it.
  */
 function decide(
   entries: readonly Entry[],

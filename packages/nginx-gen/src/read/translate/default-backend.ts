@@ -23,12 +23,12 @@ export function attachDefaultBackends(
   for (const server of servers.values()) {
     for (const [index, location] of server.locations.entries()) {
       const { service } = featureOf(location.features, errorHandling)
-      if (service !== undefined) server.locations[index] = attach(location, backends, context, slicesOf)
+      if (service !== undefined) server.locations[index] = withSubstitute(location, backends, context, slicesOf)
     }
   }
 }
 
-function attach(
+function withSubstitute(
   location: LocationDraft,
   backends: Map<string, BackendDraft>,
   context: ReadContext,

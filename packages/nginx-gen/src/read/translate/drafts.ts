@@ -63,6 +63,9 @@ export interface BackendDraft extends Backend {
    * main Ingress with the same Service port are unreachable (controller.go, NoServer).
    */
   isOrdinary: boolean
-  /** The Ingress that decided the load balancing. `isFromDefaultBackend` is true if it did so through `spec.defaultBackend`. */
+  /**
+   * The Ingress that decided the load balancing. `isFromDefaultBackend` is true if it did so through
+   * `spec.defaultBackend`.
+   */
   readonly origin?: { readonly ingress: Ingress; readonly isFromDefaultBackend: boolean } | undefined
 }
