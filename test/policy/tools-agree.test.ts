@@ -96,9 +96,9 @@ function compareListings(routes, map, { question, backends, hops }) {
       .flatMap((section) => section.split('\n'))
       .filter((line) => line.includes(`→ Service ${service.name}:`) && !line.endsWith('not served'))
     expect(lines.join(), question.to).toSatisfy((text) => hosts.some((host) => text.includes(` ${host || '*'}/`)))
-    const { ways } = map.find(({ ref }) => nameOf(ref) === nameOf(service))
+    const { entryPoints } = map.find(({ ref }) => nameOf(ref) === nameOf(service))
     expect(
-      ways.filter(({ host, isStream }) => !isStream && hosts.includes(host)),
+      entryPoints.filter(({ host, isStream }) => !isStream && hosts.includes(host)),
       question.to,
     ).not.toEqual([])
   }

@@ -81,7 +81,7 @@ async function runOnce(start: Start, path: string, output: Output): Promise<Exit
     const demo = await start(isEdited ? copy : path, shutdown.signal)
     const stopped = Promise.race([demo.crashed, shutdown.signalled])
     try {
-      return await runChecks(await checksFor(demo), demo.world, output, stopped)
+      return await runChecks(await checksFor(demo), demo.context, output, stopped)
     } finally {
       await demo.close()
     }

@@ -10,7 +10,7 @@ import { type DemoPlan, demoNetwork } from './plan.ts'
 
 /** Starts both halves of the relay to the API server's `port`. Resolves when the helper listens. */
 export async function startApiRelay(plan: DemoPlan, port: number): Promise<{ close(): Promise<void> }> {
-  const socketPath = join(plan.stateFolder, 'api.sock')
+  const socketPath = join(plan.stateDirectory, 'api.sock')
   const unixServer = createServer({ allowHalfOpen: true }, (inner) => {
     const outer = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
     inner.pipe(outer)

@@ -29,9 +29,13 @@ export interface DemoApi {
 
 /**
  * Starts the server, and resolves when the input's objects have been applied. It writes `kubeconfig` and `demo.crt`
- * (the generated certificates) to `stateFolder`.
+ * (the generated certificates) to `stateDirectory`.
  */
-export async function startApi(stateFolder: string, input: DemoInput, say: (text: string) => void): Promise<DemoApi> {
+export async function startApi(
+  stateDirectory: string,
+  input: DemoInput,
+  report: (text: string) => void,
+): Promise<DemoApi> {
   const certificate = await makeCertificate([
     'localhost',
     'kubernetes',
@@ -43,22 +47,22 @@ export async function startApi(stateFolder: string, input: DemoInput, say: (text
   const server = await createMiniApiServer({ certificate, serviceCidrs: demoNetwork.serviceNetworks })
   server.apply(apiServerSlice(demoNetwork.apiAddress))
   installGatewayApi(server)
-  let followed: { close(): void } | undefined
+  let follower: { close(): void } | undefined
   try {
-    followed = followInput(server, input, say)
+    follower = followInput(server, input, report)
     addBaseObjects(server)
   } catch (error) {
-    followed?.close()
+    follower?.close()
     await server.close()
     throw error
   }
   const secrets = await missingSecrets(server)
   server.apply(...secrets.map(({ secret }) => secret))
-  const kubeconfig = join(stateFolder, 'kubeconfig')
+  const kubeconfig = join(stateDirectory, 'kubeconfig')
   await writeFile(kubeconfig, server.kubeconfig(), { mode: 0o600 })
   // Give the file to the user who ran sudo, so that they can run kubectl without it.
   if (process.getuid?.() === 0) await chown(kubeconfig, Number(process.env['SUDO_UID'] ?? 0), -1)
-  await writeFile(join(stateFolder, 'demo.crt'), secrets.map((one) => one.certificate).join(''))
+  await writeFile(join(stateDirectory, 'demo.crt'), secrets.map((secret) => secret.certificate).join(''))
   const cluster = await connectCluster({ kubeconfig })
   return {
     cluster,
@@ -68,7 +72,7 @@ export async function startApi(stateFolder: string, input: DemoInput, say: (text
     kubeconfigFor: (url) => server.kubeconfig().replace(server.url, url),
     secrets,
     close: async () => {
-      followed.close()
+      follower.close()
       await cluster.close()
       await server.close()
     },

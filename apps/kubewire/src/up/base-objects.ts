@@ -14,12 +14,12 @@ import { demoNetwork } from './plan.ts'
  */
 export function addBaseObjects(server: MiniApiServer): void {
   const services = [...snapshotOf(server.list('Service')).services]
-  const missing = parseManifests(baseManifests, 'base').objects.filter((object) => !isThere(server, object))
+  const missing = parseManifests(baseManifests, 'base').objects.filter((object) => !exists(server, object))
   server.apply(...missing.filter(({ kind }) => kind !== 'Service'))
   for (const service of snapshotOf(missing).services) server.apply(withoutTakenValues(service, services))
 }
 
-function isThere(server: MiniApiServer, { kind = '', metadata }: KubeObject): boolean {
+function exists(server: MiniApiServer, { kind = '', metadata }: KubeObject): boolean {
   return server.get(kind, metadata?.name ?? '', metadata?.namespace) !== undefined
 }
 

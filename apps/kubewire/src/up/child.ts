@@ -3,7 +3,7 @@
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
-import { DemoError, inside, split } from './netns.ts'
+import { DemoError, inNamespace, splitCommand } from './netns.ts'
 
 /** A helper process that communicates in lines over its standard input and output. */
 export interface DemoChild {
@@ -17,7 +17,7 @@ export interface DemoChild {
 /** Starts kubewire with the given arguments in a network namespace, or on the host if `namespace` is undefined. */
 export function startChild(namespace: string | undefined, helperArgs: readonly string[]): DemoChild {
   const command = [process.execPath, process.argv[1] ?? '', ...helperArgs] as const
-  const [program, args] = split(namespace === undefined ? command : inside(namespace, ...command))
+  const [program, args] = splitCommand(namespace === undefined ? command : inNamespace(namespace, ...command))
   const child = spawn(program, args, { stdio: 'pipe' })
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
   const errors = collectErrors(child)

@@ -4,12 +4,11 @@ import { demoNetwork } from './plan.ts'
 
 /** Moves DNS to `port`, and the health, ready and metrics endpoints to the three ports after it. */
 export function highPortCorefile(text: string, port: number): string {
-  const listeners = [':8080', ':8181', ':9153']
-  return listeners
-    .reduce(
-      (moved, listener, i) => moved.replaceAll(`${demoNetwork.dnsPod}${listener}`, `127.0.0.1:${port + 1 + i}`),
-      text,
-    )
-    .replaceAll(demoNetwork.dnsPod, '127.0.0.1')
+  const { dnsPod } = demoNetwork
+  return text
+    .replaceAll(`${dnsPod}:8080`, `127.0.0.1:${port + 1}`)
+    .replaceAll(`${dnsPod}:8181`, `127.0.0.1:${port + 2}`)
+    .replaceAll(`${dnsPod}:9153`, `127.0.0.1:${port + 3}`)
+    .replaceAll(dnsPod, '127.0.0.1')
     .replaceAll('.:53 {', `.:${port} {`)
 }

@@ -4,7 +4,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { open, readFile } from 'node:fs/promises'
 import { runCommand } from '@kubewire/daemon-kit'
-import { DemoError, inside, split } from './netns.ts'
+import { DemoError, inNamespace, splitCommand } from './netns.ts'
 
 /** What to start, and how to detect that it is ready. */
 export interface DaemonOptions {
@@ -39,7 +39,7 @@ export async function startDaemon(options: DaemonOptions): Promise<DaemonProcess
   const { name, namespace, path, args, env = {}, readyUrl, logPath } = options
   const log = await open(logPath, 'w')
   const command = [process.execPath, path, ...args] as const
-  const [program, programArgs] = split(namespace === undefined ? command : inside(namespace, ...command))
+  const [program, programArgs] = splitCommand(namespace === undefined ? command : inNamespace(namespace, ...command))
   const child = spawn(program, programArgs, {
     stdio: ['ignore', log.fd, log.fd],
     env: { ...process.env, ...env },
@@ -53,7 +53,9 @@ export async function startDaemon(options: DaemonOptions): Promise<DaemonProcess
     child.once('exit', (code, signal) => resolve(`${name} exited with ${signal ?? `exit status ${code}`}`))
   })
   const crashed = new Promise<string>((resolve) => {
-    void ended.then((reason) => isClosing || resolve(reason))
+    void ended.then((reason) => {
+      if (!isClosing) resolve(reason)
+    })
   })
   const daemon: DaemonProcess = {
     name,
@@ -96,8 +98,8 @@ async function isReady(namespace: string | undefined, url: string): Promise<bool
       ({ ok }) => ok,
       () => false,
     )
-  const command = inside(namespace, 'curl', '-sf', '-g', '-o', '/dev/null', '--max-time', '2', url)
-  return (await runCommand(...split(command))).exitCode === 0
+  const command = inNamespace(namespace, 'curl', '-sf', '-g', '-o', '/dev/null', '--max-time', '2', url)
+  return (await runCommand(...splitCommand(command))).exitCode === 0
 }
 
 async function logTail(path: string): Promise<string> {

@@ -24,7 +24,7 @@ export async function startDaemons(
   hasIngress: boolean,
   signal: AbortSignal,
 ): Promise<DemoDaemons> {
-  const corefile = await mountCorefile(cluster, join(plan.stateFolder, 'Corefile'))
+  const corefile = await mountCorefile(cluster, join(plan.stateDirectory, 'Corefile'))
   const started = await Promise.allSettled(
     [dnsDaemon, proxyDaemon, ...(hasIngress ? [ingressDaemon] : [])].map((daemon) =>
       startDaemon({ ...daemon(plan, kubeconfig), signal }),
@@ -46,15 +46,15 @@ function dnsDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
     name: 'coredns-ts',
     path: bundlePath('coredns-ts'),
     namespace: plan.namespaces.addons,
-    args: ['-conf', join(plan.stateFolder, 'Corefile')],
+    args: ['-conf', join(plan.stateDirectory, 'Corefile')],
     env: { KUBECONFIG: kubeconfig },
     readyUrl: `http://${demoNetwork.dnsPod}:8181/ready`,
-    logPath: join(plan.stateFolder, 'coredns-ts.log'),
+    logPath: join(plan.stateDirectory, 'coredns-ts.log'),
   }
 }
 
 /** Returns the path of the log of kube-proxy-ts. */
-export const proxyLogOf = ({ stateFolder }: DemoPlan): string => join(stateFolder, 'kube-proxy-ts.log')
+export const proxyLogOf = ({ stateDirectory }: DemoPlan): string => join(stateDirectory, 'kube-proxy-ts.log')
 
 function proxyDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
   return {
@@ -97,11 +97,11 @@ function ingressDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
       '--sync-rate-limit=5',
       // The demo does not need to drain connections when it stops.
       '--post-shutdown-grace-period=0',
-      `--run-directory=${join(plan.stateFolder, 'ingress-ts')}`,
+      `--run-directory=${join(plan.stateDirectory, 'ingress-ts')}`,
     ],
     env: { POD_NAME: 'ingress-nginx-controller-0', POD_NAMESPACE: 'ingress-nginx' },
     readyUrl: 'http://127.0.0.1:10254/healthz',
-    logPath: join(plan.stateFolder, 'ingress-ts.log'),
+    logPath: join(plan.stateDirectory, 'ingress-ts.log'),
   }
 }
 
@@ -119,19 +119,19 @@ export function bundlePath(name: string): string {
 }
 
 async function mountCorefile(cluster: Cluster, path: string): Promise<{ close(): Promise<void> }> {
-  const maps = createInformer(cluster.source(ConfigMaps, { namespace: 'kube-system' })).start()
-  await maps.synced()
+  const configMaps = createInformer(cluster.source(ConfigMaps, { namespace: 'kube-system' })).start()
+  await configMaps.synced()
   const write = async (): Promise<void> => {
-    const text = maps.store.get('coredns', 'kube-system')?.data?.['Corefile']
+    const text = configMaps.store.get('coredns', 'kube-system')?.data?.['Corefile']
     if (text === undefined) throw new DemoError('expected ConfigMap kube-system/coredns with a key Corefile')
     await writeAtomic(path, text)
   }
   await write()
-  const subscription = maps.changes$.subscribe(() => void write().catch(() => {}))
+  const subscription = configMaps.changes$.subscribe(() => void write().catch(() => {}))
   return {
     close: async () => {
       subscription.unsubscribe()
-      await maps.close()
+      await configMaps.close()
     },
   }
 }

@@ -5,6 +5,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { startApiRelay } from './api-relay.ts'
 import { type DemoApi, startApi } from './api-server.ts'
+import { type DemoContext, demoContext } from './context.ts'
 import { proxyLogOf, startDaemons } from './daemons.ts'
 import { waitForFirstAnswer } from './first-answer.ts'
 import type { DemoInput } from './follow-input.ts'
@@ -16,12 +17,11 @@ import { withProxyLog } from './proxy-failure.ts'
 import { acquireStateDirectory, releaseStateDirectory } from './state-directory.ts'
 import { hasNginx } from './why-no-demo.ts'
 import { startWorkloads } from './workloads.ts'
-import { type DemoWorld, demoWorld } from './world.ts'
 
 /** A running demo. */
 export interface Demo {
   /** The handle through which the demo's checks run commands in it. */
-  readonly world: DemoWorld
+  readonly context: DemoContext
   readonly api: DemoApi
   /** Resolves with the reason if a daemon exits unexpectedly. */
   readonly crashed: Promise<string>
@@ -32,38 +32,38 @@ export interface Demo {
 export function startDemo(
   plan: DemoPlan,
   input: DemoInput,
-  say: (text: string) => void,
+  report: (text: string) => void,
   signal: AbortSignal,
 ): Promise<Demo> {
   return startInOrder(async (closers) => {
-    if (await acquireStateDirectory(plan)) say('cleaned up after an earlier demo')
+    if (await acquireStateDirectory(plan)) report('cleaned up after an earlier demo')
     closers.push(() => releaseStateDirectory(plan))
-    say('network: namespaces for a node, its Pods, a client Pod and an external client')
+    report('network: namespaces for a node, its Pods, a client Pod and an external client')
     closers.push(() => removeNetwork(plan))
     await createNetwork(plan)
     throwIfInterrupted(signal)
-    say(`API server: watching ${input.path}`)
-    const api = await startApi(plan.stateFolder, input, say)
+    report(`API server: watching ${input.path}`)
+    const api = await startApi(plan.stateDirectory, input, report)
     closers.push(() => api.close())
     throwIfInterrupted(signal)
     const relay = await startApiRelay(plan, api.port)
     closers.push(() => relay.close())
-    const innerKubeconfig = join(plan.stateFolder, 'kubeconfig-inside')
+    const innerKubeconfig = join(plan.stateDirectory, 'kubeconfig-inside')
     const urlInside = `https://${demoNetwork.apiAddress}:${demoNetwork.apiPort}`
     await writeFile(innerKubeconfig, api.kubeconfigFor(urlInside), { mode: 0o600 })
-    const workloads = await startWorkloads(api.cluster, say, signal)
+    const workloads = await startWorkloads(api.cluster, report, signal)
     closers.push(() => workloads.close())
-    const pods = await startPods(podsIn(plan.namespaces.pods), api.cluster, say, signal)
+    const pods = await startPods(podsIn(plan.namespaces.pods), api.cluster, report, signal)
     closers.push(() => pods.close())
     throwIfInterrupted(signal)
-    say(`pods: ${pods.count} echo endpoints`)
-    const world = { ...demoWorld(plan, api.cluster, input), hasIngress: hasNginx() }
-    say(`daemons: coredns-ts, kube-proxy-ts${world.hasIngress ? ', ingress-ts' : ''}`)
+    report(`pods: ${pods.count} echo endpoints`)
+    const context = { ...demoContext(plan, api.cluster, input), hasIngress: hasNginx() }
+    report(`daemons: coredns-ts, kube-proxy-ts${context.hasIngress ? ', ingress-ts' : ''}`)
     try {
-      const daemons = await startDaemons(plan, api.cluster, innerKubeconfig, world.hasIngress, signal)
+      const daemons = await startDaemons(plan, api.cluster, innerKubeconfig, context.hasIngress, signal)
       closers.push(() => daemons.close())
-      await waitForFirstAnswer(world)
-      return { world, api, crashed: Promise.race(daemons.processes.map((daemon) => daemon.crashed)) }
+      await waitForFirstAnswer(context)
+      return { context, api, crashed: Promise.race(daemons.processes.map((daemon) => daemon.crashed)) }
     } catch (error) {
       throw error instanceof DemoError && !signal.aborted ? await withProxyLog(error, proxyLogOf(plan)) : error
     }

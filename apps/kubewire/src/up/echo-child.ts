@@ -48,10 +48,10 @@ function listenHttp(endpoint: EchoEndpoint): Promise<() => void> {
   const server = createServer((request, response) => {
     request.resume()
     const { method = '', url = '', headers, socket } = request
-    const via = headers['x-forwarded-for'] === undefined ? '' : ` for ${String(headers['x-forwarded-for'])}`
-    const from = plain(socket.remoteAddress ?? '')
+    const forwardedFor = headers['x-forwarded-for'] === undefined ? '' : ` for ${String(headers['x-forwarded-for'])}`
+    const from = withoutIpv6Mapping(socket.remoteAddress ?? '')
     response.setHeader('content-type', 'text/plain; charset=utf-8')
-    response.end(`${nameOf(endpoint)} got ${method} ${url} host ${headers.host ?? '-'} from ${from}${via}\n`)
+    response.end(`${nameOf(endpoint)} got ${method} ${url} host ${headers.host ?? '-'} from ${from}${forwardedFor}\n`)
   })
   return new Promise((resolve, reject) => {
     server.once('error', reject)
@@ -67,7 +67,7 @@ function listenHttp(endpoint: EchoEndpoint): Promise<() => void> {
 function listenUdp(endpoint: EchoEndpoint): Promise<() => void> {
   const socket = createSocket(endpoint.address.includes(':') ? 'udp6' : 'udp4')
   socket.on('message', (message, from) => {
-    const text = `${nameOf(endpoint)} got ${message.toString().trim()} from ${plain(from.address)}\n`
+    const text = `${nameOf(endpoint)} got ${message.toString().trim()} from ${withoutIpv6Mapping(from.address)}\n`
     socket.send(text, from.port, from.address)
   })
   return new Promise((resolve, reject) => {
@@ -80,6 +80,6 @@ function nameOf({ name, address, port, shownAs }: EchoEndpoint): string {
   return `${name} at ${shownAs ?? `${address.includes(':') ? `[${address}]` : address}:${port}`}`
 }
 
-function plain(address: string): string {
+function withoutIpv6Mapping(address: string): string {
   return address.replace(/^::ffff:/, '')
 }

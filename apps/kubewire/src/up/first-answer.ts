@@ -2,9 +2,9 @@
 // the kernel.
 
 import { eventually } from './checks/check.ts'
+import type { DemoContext } from './context.ts'
 import { DemoError } from './netns.ts'
 import { demoNetwork } from './plan.ts'
-import type { DemoWorld } from './world.ts'
 
 const name = 'kubernetes.default.svc.cluster.local'
 
@@ -12,10 +12,10 @@ const name = 'kubernetes.default.svc.cluster.local'
  * Waits up to 15 s until a name resolves through the DNS Service's cluster IP, which needs both the DNS server and the
  * proxy rules.
  */
-export async function waitForFirstAnswer(world: DemoWorld): Promise<void> {
+export async function waitForFirstAnswer(context: DemoContext): Promise<void> {
   const server = `@${demoNetwork.dnsService}`
   const answer = await eventually(
-    async () => (await world.run('client', ['dig', '+short', '+time=1', '+tries=1', server, name])).stdout.trim(),
+    async () => (await context.run('client', ['dig', '+short', '+time=1', '+tries=1', server, name])).stdout.trim(),
     (text) => /^[0-9.]+$/.test(text),
     15_000,
   )

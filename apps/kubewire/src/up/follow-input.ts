@@ -32,38 +32,39 @@ const pollMs = 300
  * Applies the input, and then polls it for changes. An edit made through the API is kept until that object's definition
  * in the files changes.
  *
- * @throws InputError when the first load fails. Later failures are reported through `say`, and the objects are kept.
+ * @throws InputError when the first load fails. Later failures are reported through `report`, and the objects are kept.
  */
-export function followInput(server: Server, input: DemoInput, say: (text: string) => void): { close(): void } {
+export function followInput(server: Server, input: DemoInput, report: (text: string) => void): { close(): void } {
   let digest = digestOfFiles(input)
   let applied: ReadonlyMap<string, KubeObject> = new Map()
   let reported: readonly string[] = []
-  const report = (lines: readonly string[]): void => {
-    for (const line of new Set(lines)) if (!reported.includes(line)) say(line)
+  const reportNew = (lines: readonly string[]): void => {
+    for (const line of new Set(lines)) if (!reported.includes(line)) report(line)
     reported = lines
   }
   const load = (): void => {
     const { objects, problems, skipped = [] } = readDemoInput(input)
     const errors = problems.filter(({ severity }) => severity === 'error')
-    const read = demoObjects(objects).map((object) => [printRef(refOf(object)), object] as const)
+    const loaded = demoObjects(objects).map((object) => [printRef(refOf(object)), object] as const)
     // While a file is unreadable, perhaps half written, keep the objects that have disappeared from the input.
-    const wanted = new Map([...(problems.some(isUnreadable) ? applied : []), ...read])
+    const wanted = new Map([...(problems.some(isUnreadable) ? applied : []), ...loaded])
     const rejections = writeDifference(server, applied, wanted)
-    applied = new Map([...wanted].filter(([key]) => !rejections.has(key) || applied.has(key)))
-    report([...errors.map(printProblem), ...describeSkipped(skipped, 3), ...rejections.values()])
+    // A new object that the server rejected does not exist there, so it does not count as applied.
+    applied = new Map([...wanted].filter(([key]) => applied.has(key) || !rejections.has(key)))
+    reportNew([...errors.map(printProblem), ...describeSkipped(skipped, 3), ...rejections.values()])
   }
   const poll = (): void => {
     const startMs = performance.now()
     let scanMs = 0
     try {
-      const now = digestOfFiles(input)
+      const currentDigest = digestOfFiles(input)
       scanMs = performance.now() - startMs
-      if (now !== digest) {
-        digest = now
+      if (currentDigest !== digest) {
+        digest = currentDigest
         load()
       }
     } catch (error) {
-      report([`${messageOf(error)}; the cluster keeps its objects`])
+      reportNew([`${messageOf(error)}; the cluster keeps its objects`])
     }
     // Wait 20 times as long as the scan took, so that scanning a large repository uses at most about 5% of the time.
     timer = setTimeout(poll, Math.max(pollMs, 20 * scanMs)).unref()
@@ -76,10 +77,9 @@ export function followInput(server: Server, input: DemoInput, say: (text: string
 /** Reads and renders the input. A directory without manifests gives no objects, rather than an error. */
 export function readDemoInput(input: DemoInput): Pick<Input, 'objects' | 'problems' | 'skipped'> {
   const environment = environmentOf(input)
-  const isEmpty = ![...indexFiles(environment.config).filesOf(environment)].some((file) =>
-    /\.(?:ya?ml|json)$/.test(file),
-  )
-  if (isEmpty && isDirectory(input.path)) return { objects: [], problems: [] }
+  const files = [...indexFiles(environment.config).filesOf(environment)]
+  const hasManifests = files.some((file) => /\.(?:ya?ml|json)$/.test(file))
+  if (!hasManifests && isDirectory(input.path)) return { objects: [], problems: [] }
   return loadPaths(input.path, input.env ? { env: input.env } : {}).input
 }
 

@@ -5,9 +5,10 @@ import { chmod, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startApi } from './api-server.ts'
+import { demoContext } from './context.ts'
 import { type Demo, startInOrder } from './demo.ts'
 import type { DemoInput } from './follow-input.ts'
-import { findHighPorts, highPortWorld } from './high-port.ts'
+import { findHighPorts, highPortContext } from './high-port.ts'
 import { startHighPortDns } from './high-port-dns.ts'
 import { startHighPortIngress } from './high-port-ingress.ts'
 import { loopbackPods } from './high-port-slices.ts'
@@ -16,36 +17,35 @@ import { startPods } from './pods.ts'
 import { startSliceRelay } from './slice-relay.ts'
 import { hasNginx } from './why-no-demo.ts'
 import { startWorkloads } from './workloads.ts'
-import { demoWorld } from './world.ts'
 
 /** Starts the reduced demo. It has the same signature as `startDemo`. */
 export function startHighPortDemo(
   plan: DemoPlan,
   input: DemoInput,
-  say: (text: string) => void,
+  report: (text: string) => void,
   signal: AbortSignal,
 ): Promise<Demo> {
   return startInOrder(async (closers) => {
-    const stateFolder = await mkdtemp(join(tmpdir(), 'kubewire-'))
-    closers.push(() => rm(stateFolder, { recursive: true, force: true }))
+    const stateDirectory = await mkdtemp(join(tmpdir(), 'kubewire-'))
+    closers.push(() => rm(stateDirectory, { recursive: true, force: true }))
     // If root runs this, nginx's unprivileged workers must be able to traverse the directory. Confidential files in it
     // have their own modes.
-    await chmod(stateFolder, 0o711)
+    await chmod(stateDirectory, 0o711)
     const ports = await findHighPorts()
-    const api = await startApi(stateFolder, input, say)
+    const api = await startApi(stateDirectory, input, report)
     closers.push(api.close)
-    closers.push((await startWorkloads(api.cluster, say, signal)).close)
-    const dns = await startHighPortDns(stateFolder, api, ports.dns)
+    closers.push((await startWorkloads(api.cluster, report, signal)).close)
+    const dns = await startHighPortDns(stateDirectory, api, ports.dns)
     closers.push(dns.close)
-    const world = highPortWorld(demoWorld({ ...plan, stateFolder }, api.cluster, input), ports, hasNginx())
-    if (!world.hasIngress) return { world, api, crashed: dns.crashed }
+    const context = highPortContext(demoContext({ ...plan, stateDirectory }, api.cluster, input), ports, hasNginx())
+    if (!context.hasIngress) return { context, api, crashed: dns.crashed }
 
     const pods = loopbackPods(ports.endpoints)
-    closers.push((await startPods(pods, api.cluster, say, signal)).close)
-    const relay = await startSliceRelay(api, pods.move)
+    closers.push((await startPods(pods, api.cluster, report, signal)).close)
+    const relay = await startSliceRelay(api, pods.rewriteSlice)
     closers.push(relay.close)
-    const ingress = await startHighPortIngress(stateFolder, api.kubeconfigFor(relay.url), ports)
+    const ingress = await startHighPortIngress(stateDirectory, api.kubeconfigFor(relay.url), ports)
     closers.push(ingress.close)
-    return { world, api, crashed: Promise.race([dns.crashed, ingress.crashed]) }
+    return { context, api, crashed: Promise.race([dns.crashed, ingress.crashed]) }
   })
 }

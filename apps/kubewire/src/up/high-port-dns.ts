@@ -7,15 +7,15 @@ import { highPortCorefile } from './corefile.ts'
 import { type DaemonProcess, startDaemon } from './daemon-process.ts'
 import { bundlePath } from './daemons.ts'
 
-/** Starts coredns-ts with the cluster's Corefile, rewritten for `port`. `state` is the demo's state directory. */
-export async function startHighPortDns(state: string, api: DemoApi, port: number): Promise<DaemonProcess> {
-  const map = await api.cluster.request<{ data?: { Corefile?: string } }>({
+/** Starts coredns-ts with the cluster's Corefile, rewritten for `port`. */
+export async function startHighPortDns(stateDirectory: string, api: DemoApi, port: number): Promise<DaemonProcess> {
+  const configMap = await api.cluster.request<{ data?: { Corefile?: string } }>({
     method: 'GET',
     path: '/api/v1/namespaces/kube-system/configmaps/coredns',
   })
-  const corefile = join(state, 'Corefile')
-  await writeFile(corefile, highPortCorefile(map.data?.Corefile ?? '', port))
-  const kubeconfig = join(state, 'kubeconfig-dns')
+  const corefile = join(stateDirectory, 'Corefile')
+  await writeFile(corefile, highPortCorefile(configMap.data?.Corefile ?? '', port))
+  const kubeconfig = join(stateDirectory, 'kubeconfig-dns')
   await writeFile(kubeconfig, await readFile(api.kubeconfig, 'utf8'), { mode: 0o600 })
   return startDaemon({
     name: 'coredns-ts',
@@ -23,6 +23,6 @@ export async function startHighPortDns(state: string, api: DemoApi, port: number
     args: ['-conf', corefile],
     env: { KUBECONFIG: kubeconfig },
     readyUrl: `http://127.0.0.1:${port + 2}/ready`,
-    logPath: join(state, 'coredns-ts.log'),
+    logPath: join(stateDirectory, 'coredns-ts.log'),
   })
 }

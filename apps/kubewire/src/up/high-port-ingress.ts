@@ -12,11 +12,11 @@ import { endpointPortCount, type HighPorts } from './high-port.ts'
  * @param kubeconfigText - a kubeconfig for the relay (slice-relay.ts) that rewrites endpoints to loopback addresses
  */
 export async function startHighPortIngress(
-  state: string,
+  stateDirectory: string,
   kubeconfigText: string,
   ports: HighPorts,
 ): Promise<DaemonProcess> {
-  const kubeconfig = join(state, 'kubeconfig-ingress')
+  const kubeconfig = join(stateDirectory, 'kubeconfig-ingress')
   await writeFile(kubeconfig, kubeconfigText, { mode: 0o600 })
   return startDaemon({
     name: 'ingress-ts',
@@ -34,12 +34,12 @@ export async function startHighPortIngress(
       `--default-server-port=${ports.ingressDefault}`,
       `--status-port=${ports.ingressStatus}`,
       `--allow-local-ports=${Array.from({ length: endpointPortCount }, (_, i) => ports.endpoints + i).join()}`,
-      `--run-directory=${join(state, 'ingress-ts')}`,
+      `--run-directory=${join(stateDirectory, 'ingress-ts')}`,
       // Only root can run the nginx workers as another user.
       ...(process.getuid?.() === 0 ? [] : ['--nginx-user=']),
     ],
     env: { POD_NAME: 'ingress-nginx-controller-0', POD_NAMESPACE: 'ingress-nginx' },
     readyUrl: `http://127.0.0.1:${ports.ingressHealth}/healthz`,
-    logPath: join(state, 'ingress-ts.log'),
+    logPath: join(stateDirectory, 'ingress-ts.log'),
   })
 }

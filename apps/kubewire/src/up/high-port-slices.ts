@@ -10,7 +10,7 @@ export interface LoopbackPods {
   /**
    * Rewrites a slice to the loopback addresses and ports that nginx must use. Only IPv4 Pods and TCP ports are kept.
    */
-  move(slice: EndpointSlice): EndpointSlice
+  rewriteSlice(slice: EndpointSlice): EndpointSlice
   /** Returns the loopback endpoints on which the mock Pods must listen. */
   listeners(slices: Iterable<EndpointSlice>): PodEndpoints
 }
@@ -29,22 +29,29 @@ export function loopbackPods(firstPort: number): LoopbackPods {
     return highPorts.has(port) ? [{ ...given, port: highPorts.get(port) }] : []
   }
 
-  function move(slice: EndpointSlice): EndpointSlice {
-    const pods = podEndpoints([slice].filter(isIpv4)).addresses
+  function rewriteSlice(slice: EndpointSlice): EndpointSlice {
+    const podAddresses = podEndpoints([slice].filter(isIpv4)).addresses
     const endpoints = (slice.endpoints ?? [])
-      .map((one) => ({ ...one, addresses: (one.addresses ?? []).filter((ip) => pods.includes(ip)).map(onLoopback) }))
+      .map((endpoint) => ({
+        ...endpoint,
+        addresses: (endpoint.addresses ?? []).filter((ip) => podAddresses.includes(ip)).map(onLoopback),
+      }))
       .filter(({ addresses }) => addresses.length > 0)
     return { ...slice, endpoints, ports: (slice.ports ?? []).flatMap(withHighPort) }
   }
 
   function listeners(slices: Iterable<EndpointSlice>): PodEndpoints {
-    const endpoints = podEndpoints([...slices].filter(isIpv4)).endpoints.flatMap((one) =>
-      withHighPort({ ...one, address: onLoopback(one.address), shownAs: joinHostPort(one.address, one.port) }),
+    const endpoints = podEndpoints([...slices].filter(isIpv4)).endpoints.flatMap((endpoint) =>
+      withHighPort({
+        ...endpoint,
+        address: onLoopback(endpoint.address),
+        shownAs: joinHostPort(endpoint.address, endpoint.port),
+      }),
     )
     return { addresses: [], endpoints }
   }
 
-  return { move, listeners }
+  return { rewriteSlice, listeners }
 }
 
 function onLoopback(address: string): string {

@@ -4,9 +4,9 @@ import { createServer } from 'node:net'
 import { runCommand } from '@kubewire/daemon-kit'
 import { parseIp } from '@kubewire/kube-model'
 import { createDnsClient } from '../compare/dns-client.ts'
+import type { DemoContext } from './context.ts'
 import { demoNetwork } from './plan.ts'
 import { hasProgram } from './why-no-demo.ts'
-import type { DemoWorld } from './world.ts'
 
 /** The ports of one demo. */
 export interface HighPorts {
@@ -44,30 +44,30 @@ export async function findHighPorts(): Promise<HighPorts> {
   throw new Error('no range of 80 free ports between 10053 and 20000')
 }
 
-/** Adapts a `DemoWorld` so that its commands run on the host, and reach DNS and the ingress controller at `ports`. */
-export function highPortWorld(world: DemoWorld, ports: HighPorts, hasIngress: boolean): DemoWorld {
-  const askDns: DemoWorld['askDns'] = (query, usesTcp) => {
+/** Adapts a `DemoContext` so that its commands run on the host, and reach DNS and the ingress controller at `ports`. */
+export function highPortContext(context: DemoContext, ports: HighPorts, hasIngress: boolean): DemoContext {
+  const queryDns: DemoContext['queryDns'] = (query, usesTcp) => {
     const client = createDnsClient({ ip: parseIp('127.0.0.1')!, port: ports.dns, usesTcp, queriesPerSecond: 100 })
     return client.ask(query).finally(() => client.close())
   }
   return {
-    ...world,
-    ...(hasProgram('dig') ? {} : { askDns }),
+    ...context,
+    ...(hasProgram('dig') ? {} : { queryDns }),
     dnsAddress: `127.0.0.1:${ports.dns}`,
-    hasNode: false,
+    isFullDemo: false,
     hasIngress,
-    commandLine: (asked) => highPortArgs(asked.replace(/^\[\w+\] /, '').split(' '), ports).join(' '),
+    commandLine: (action) => highPortArgs(action.replace(/^\[\w+\] /, '').split(' '), ports).join(' '),
     run: (_namespace, [program, ...args]) => runCommand(program, highPortArgs(args, ports), { timeoutMs: 20_000 }),
   }
 }
 
 /** Rewrites the arguments of dig or curl, replacing the DNS Service and load balancer addresses with loopback ports. */
-export function highPortArgs(words: readonly string[], ports: HighPorts): string[] {
-  return words.flatMap((word, i) => {
-    if (word === `@${demoNetwork.dnsService}`) return ['@127.0.0.1', '-p', String(ports.dns)]
-    if (word === '--resolve') return ['--connect-to']
-    if (words[i - 1] !== '--resolve') return [word]
-    const [host, port] = word.split(':')
+export function highPortArgs(args: readonly string[], ports: HighPorts): string[] {
+  return args.flatMap((arg, i) => {
+    if (arg === `@${demoNetwork.dnsService}`) return ['@127.0.0.1', '-p', String(ports.dns)]
+    if (arg === '--resolve') return ['--connect-to']
+    if (args[i - 1] !== '--resolve') return [arg]
+    const [host, port] = arg.split(':')
     return [`${host}:${port}:127.0.0.1:${port === '443' ? ports.https : ports.http}`]
   })
 }

@@ -20,7 +20,7 @@ export async function mustRun(program: string, args: readonly string[], input = 
 }
 
 /** Prefixes a command so that it runs in a network namespace. */
-export function inside(namespace: string, ...command: readonly string[]): readonly [string, ...string[]] {
+export function inNamespace(namespace: string, ...command: readonly string[]): readonly [string, ...string[]] {
   return ['ip', 'netns', 'exec', namespace, ...command]
 }
 
@@ -32,7 +32,7 @@ export async function createNamespace(namespace: string): Promise<void> {
   await mustRun('ip', ['netns', 'add', namespace])
   const script = `ip link set lo up
 for c in all default lo; do echo 0 > /proc/sys/net/ipv6/conf/$c/accept_dad 2>/dev/null; done; true`
-  await mustRun(...split(inside(namespace, 'sh', '-c', script)))
+  await mustRun(...splitCommand(inNamespace(namespace, 'sh', '-c', script)))
 }
 
 /** Runs lines of `ip -batch` in a namespace. Lines with an IPv6 address are skipped if the kernel lacks IPv6. */
@@ -65,7 +65,7 @@ export async function removeNamespace(namespace: string): Promise<void> {
 }
 
 /** Splits a command into its program and its arguments. */
-export function split(command: readonly [string, ...string[]]): [string, readonly string[]] {
+export function splitCommand(command: readonly [string, ...string[]]): [string, readonly string[]] {
   const [program, ...args] = command
   return [program, args]
 }

@@ -2,8 +2,11 @@
 // the topology.
 
 import { mkdir, rm, writeFile } from 'node:fs/promises'
-import { addressLines, createNamespace, inside, ipBatch, mustRun, removeNamespace, split } from './netns.ts'
+import { addressLines, createNamespace, inNamespace, ipBatch, mustRun, removeNamespace, splitCommand } from './netns.ts'
 import { type DemoPlan, demoLinks, demoNetwork } from './plan.ts'
+
+/** The preferred source addresses (IPv4, then IPv6) of each namespace's default routes. */
+const sourceAddresses = { pods: [], addons: [demoNetwork.ingressPod], client: demoNetwork.client }
 
 /** Creates the network. After an error, the caller must call `removeNetwork` to clean up. */
 export async function createNetwork(plan: DemoPlan): Promise<void> {
@@ -11,11 +14,11 @@ export async function createNetwork(plan: DemoPlan): Promise<void> {
   const { node, addons, client, outside } = plan.namespaces
   const addonPods = [demoNetwork.dnsPod, demoNetwork.ingressPod]
   for (const namespace of Object.values(plan.namespaces)) await createNamespace(namespace)
-  for (const part of ['pods', 'addons', 'client', 'outside'] as const) await connect(plan, part)
+  for (const role of ['pods', 'addons', 'client', 'outside'] as const) await connect(plan, role)
   await ipBatch(node, [
-    ...demoNetwork.podNetworks.map((network) => `route add ${network} via ${viaOf('pods', network)}`),
-    ...addonPods.map((address) => `route add ${address} via ${viaOf('addons', address)}`),
-    ...demoNetwork.client.map((address) => `route add ${address} via ${viaOf('client', address)}`),
+    ...demoNetwork.podNetworks.map((network) => `route add ${network} via ${nextHop('pods', network)}`),
+    ...addonPods.map((address) => `route add ${address} via ${nextHop('addons', address)}`),
+    ...demoNetwork.client.map((address) => `route add ${address} via ${nextHop('client', address)}`),
     `route add ${demoNetwork.outsideSecond} via ${withoutPrefixLength(demoNetwork.outside[0])}`,
     // The node needs a default route, because a packet to a Service address must be routable before the rules rewrite
     // it.
@@ -24,11 +27,11 @@ export async function createNetwork(plan: DemoPlan): Promise<void> {
   ])
   await ipBatch(client, addressLines('replace', demoNetwork.client, 'lo'))
   await ipBatch(addons, addressLines('replace', addonPods, 'lo'))
-  for (const part of ['pods', 'addons', 'client'] as const) {
-    const [source4, source6] = { pods: [], addons: [demoNetwork.ingressPod], client: demoNetwork.client }[part]
+  for (const role of ['pods', 'addons', 'client'] as const) {
+    const [source4, source6] = sourceAddresses[role]
     const src = (source: string | undefined): string => (source === undefined ? '' : ` src ${source}`)
-    const [via4, via6] = demoLinks[part].nodeAddresses
-    await ipBatch(plan.namespaces[part], [
+    const [via4, via6] = demoLinks[role].nodeAddresses
+    await ipBatch(plan.namespaces[role], [
       `route add default via ${withoutPrefixLength(via4)}${src(source4)}`,
       `route add default via ${withoutPrefixLength(via6)}${src(source6)}`,
     ])
@@ -39,7 +42,7 @@ export async function createNetwork(plan: DemoPlan): Promise<void> {
       (network) => `route add ${network} via ${withoutPrefixLength(demoNetwork.node[0])}`,
     ),
   ])
-  await mustRun(...split(inside(node, 'sh', '-c', forwarding)))
+  await mustRun(...splitCommand(inNamespace(node, 'sh', '-c', forwarding)))
 }
 
 /** Removes whatever exists of the network that `createNetwork` creates. */
@@ -54,10 +57,10 @@ export async function removeNetwork(plan: DemoPlan): Promise<void> {
 const forwarding =
   'echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding 2>/dev/null; true'
 
-async function connect(plan: DemoPlan, part: keyof typeof demoLinks): Promise<void> {
-  const { nodeDevice, nodeAddresses, device, addresses } = demoLinks[part]
+async function connect(plan: DemoPlan, role: keyof typeof demoLinks): Promise<void> {
+  const { nodeDevice, nodeAddresses, device, addresses } = demoLinks[role]
   const { node } = plan.namespaces
-  const peer = plan.namespaces[part]
+  const peer = plan.namespaces[role]
   await mustRun('ip', splitOnSpaces(`link add ${nodeDevice} netns ${node} type veth peer name ${device} netns ${peer}`))
   await ipBatch(node, [...addressLines('replace', nodeAddresses, nodeDevice), `link set ${nodeDevice} up`])
   await ipBatch(peer, [...addressLines('replace', addresses, device), `link set ${device} up`])
@@ -68,15 +71,15 @@ async function writeResolvConf(plan: DemoPlan): Promise<void> {
   const pod = `nameserver ${demoNetwork.dnsService}\nsearch shop.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n`
   const withoutSearch = `nameserver ${demoNetwork.dnsService}\n`
   const texts = { client: pod, pods: withoutSearch, addons: withoutSearch, node: '', outside: '' }
-  for (const [part, text] of Object.entries(texts)) {
-    const directory = `/etc/netns/${plan.namespaces[part as keyof typeof texts]}`
+  for (const [role, text] of Object.entries(texts)) {
+    const directory = `/etc/netns/${plan.namespaces[role as keyof typeof texts]}`
     await mkdir(directory, { recursive: true })
     await writeFile(`${directory}/resolv.conf`, text)
   }
 }
 
-function viaOf(part: keyof typeof demoLinks, destination: string): string {
-  const [ipv4, ipv6] = demoLinks[part].addresses
+function nextHop(role: keyof typeof demoLinks, destination: string): string {
+  const [ipv4, ipv6] = demoLinks[role].addresses
   return withoutPrefixLength(destination.includes(':') ? ipv6 : ipv4)
 }
 

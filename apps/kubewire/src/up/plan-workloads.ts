@@ -43,11 +43,11 @@ export function planWorkloads(
   const active = workloads.filter(({ kind, metadata }) => kind !== 'ReplicaSet' || !metadata?.ownerReferences?.length)
   const steps = active
     .toSorted((a, b) => compareText(keyOf(a), keyOf(b)))
-    .flatMap((one) => workloadSteps(one, pods, nodeName))
-  const owners = new Set(active.map((one) => `${one.kind} ${keyOf(one)}`))
+    .flatMap((workload) => workloadSteps(workload, pods, nodeName))
+  const owners = new Set(active.map((workload) => `${workload.kind} ${keyOf(workload)}`))
   for (const pod of pods) {
     const { namespace = '', name = '', labels = {} } = pod.metadata ?? {}
-    const kind = servedWorkloads.find((one) => ownerLabel(one) in labels)
+    const kind = servedWorkloads.find((workloadKind) => ownerLabel(workloadKind) in labels)
     if (kind !== undefined && !owners.has(`${kind} ${namespace}/${labels[ownerLabel(kind)]}`))
       steps.push({ kind: 'delete-pod', namespace, name })
   }
@@ -71,9 +71,9 @@ function podsOf(
     }
     const index = String(at + (ordinals?.start ?? 0))
     const hostname = `${name}-${index}`
-    const own = { 'statefulset.kubernetes.io/pod-name': hostname, 'apps.kubernetes.io/pod-index': index }
+    const podLabels = { 'statefulset.kubernetes.io/pod-name': hostname, 'apps.kubernetes.io/pod-index': index }
     return {
-      metadata: { name: hostname, namespace, labels: { ...labels, ...own } },
+      metadata: { name: hostname, namespace, labels: { ...labels, ...podLabels } },
       spec: { ...template?.spec, nodeName, hostname, ...(serviceName && { subdomain: serviceName }) },
     }
   })
@@ -81,15 +81,17 @@ function podsOf(
 
 function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: string): WorkloadStep[] {
   const { kind, metadata: { namespace = '', name = '' } = {}, status } = workload
-  const own = pods.filter(
+  const ownedPods = pods.filter(
     (pod) => pod.metadata?.namespace === namespace && pod.metadata.labels?.[ownerLabel(kind)] === name,
   )
   const wanted = new Map(podsOf(workload, nodeName).map((pod) => [pod.metadata?.name ?? '', pod]))
-  const existing = new Set(own.map((pod) => pod.metadata?.name ?? ''))
+  const existing = new Set(ownedPods.map((pod) => pod.metadata?.name ?? ''))
   const steps: WorkloadStep[] = []
   for (const podName of existing) if (!wanted.has(podName)) steps.push({ kind: 'delete-pod', namespace, name: podName })
   for (const [podName, pod] of wanted) if (!existing.has(podName)) steps.push({ kind: 'create-pod', pod })
-  const ready = own.filter((pod) => wanted.has(pod.metadata?.name ?? '') && pod.status?.podIP !== undefined).length
+  const ready = ownedPods.filter(
+    (pod) => wanted.has(pod.metadata?.name ?? '') && pod.status?.podIP !== undefined,
+  ).length
   if (kind === 'Deployment' && (status?.readyReplicas ?? 0) !== ready)
     steps.push({ kind: 'report', namespace, name, replicas: ready })
   return steps
@@ -103,10 +105,10 @@ function startSteps(pods: readonly Pod[]): WorkloadStep[] {
   for (const pod of pods) {
     const { namespace = '', name = '', deletionTimestamp } = pod.metadata ?? {}
     if (pod.status?.podIP !== undefined || deletionTimestamp !== undefined) continue
-    const number = Array.from({ length: 100 }, (_, i) => 100 + i).find((n) => !used.has(`10.244.1.${n}`))
-    if (number === undefined) break
-    used.add(`10.244.1.${number}`)
-    const ips = [`10.244.1.${number}`, `fd00:10:244:1::${number}`]
+    const lastOctet = Array.from({ length: 100 }, (_, i) => 100 + i).find((n) => !used.has(`10.244.1.${n}`))
+    if (lastOctet === undefined) break
+    used.add(`10.244.1.${lastOctet}`)
+    const ips = [`10.244.1.${lastOctet}`, `fd00:10:244:1::${lastOctet}`]
     const needsNode = (pod as { readonly spec?: { readonly nodeName?: string } }).spec?.nodeName === undefined
     steps.push({ kind: 'start-pod', namespace, name, needsNode, ips })
   }

@@ -12,7 +12,7 @@ export interface DemoPlan {
   readonly name: string
   readonly namespaces: { readonly [K in DemoNamespace]: string }
   /** The directory for the demo's configuration, certificates, logs and kubeconfig. */
-  readonly stateFolder: string
+  readonly stateDirectory: string
 }
 
 /** The network namespaces. `addons` has the DNS server and the ingress controller, so that mock Pods can use any port. */
@@ -30,7 +30,7 @@ export function planDemo(name: string): DemoPlan {
       client: of('client'),
       outside: of('outside'),
     },
-    stateFolder: `/run/kubewire/${name}`,
+    stateDirectory: `/run/kubewire/${name}`,
   }
 }
 

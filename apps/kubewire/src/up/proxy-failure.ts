@@ -11,9 +11,9 @@ import { DemoError } from './netns.ts'
  * variants.
  */
 function missingExtension(log: string): string | undefined {
-  const [, loaded, revision] =
+  const [, legacyName, nftName] =
     /Couldn't load (?:match|target) \W{1,2}(\w+)|Extension (\w+) (?:revision \d+|is) not supported/.exec(log) ?? []
-  return loaded ?? revision
+  return legacyName ?? nftName
 }
 
 /**

@@ -6,8 +6,8 @@ import { runChecks } from './run-checks.ts'
 const check = (name: string, expected: string | RegExp, more: Partial<DemoCheck<string>> = {}): DemoCheck<string> => ({
   name,
   expected,
-  asked: (world) => `ask ${world}`,
-  ask: async (world) => `answer of\n${world}\n`,
+  describeAction: (context) => `ask ${context}`,
+  perform: async (context) => `answer of\n${context}\n`,
   ...more,
 })
 
@@ -35,7 +35,7 @@ test('a wrong answer, or none, is not ok and says what was expected; the others 
   const fails = async (): Promise<string> => {
     throw new Error('refused')
   }
-  const { code, lines } = await run([check('a', 'x'), check('b', /y/, { ask: fails }), check('c', /it/)])
+  const { code, lines } = await run([check('a', 'x'), check('b', /y/, { perform: fails }), check('c', /it/)])
   expect(code).toBe(1)
   expect(lines).toEqual([
     '1..3',
@@ -47,12 +47,12 @@ test('a wrong answer, or none, is not ok and says what was expected; the others 
 })
 
 test('what cannot be asked is skipped with the reason', async () => {
-  const { code, lines } = await run([check('a', 'x', { whyNot: async () => 'kubectl is not installed' })])
+  const { code, lines } = await run([check('a', 'x', { skipReason: async () => 'kubectl is not installed' })])
   expect([code, lines[1]]).toEqual([0, 'ok 1 - a # SKIP kubectl is not installed'])
 })
 
 test('a daemon that ends takes the run down', async () => {
-  const waits = check('a', 'x', { ask: () => new Promise(() => {}) })
+  const waits = check('a', 'x', { perform: () => new Promise(() => {}) })
   const { code, lines } = await run([waits, check('b', 'y')], Promise.resolve('coredns-ts ended with exit status 1'))
   expect([code, lines]).toEqual([1, ['1..2', 'not ok 1 - a: coredns-ts ended with exit status 1']])
 })

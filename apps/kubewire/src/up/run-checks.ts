@@ -8,9 +8,9 @@ import { type DemoCheck, runCheck } from './checks/check.ts'
  * Prints the TAP plan, a line per check, and the totals. If `stopped` resolves (a daemon exited or a signal arrived),
  * the current check fails and the run ends.
  */
-export async function runChecks<World>(
-  list: readonly DemoCheck<World>[],
-  world: World,
+export async function runChecks<Context>(
+  list: readonly DemoCheck<Context>[],
+  context: Context,
   output: Output,
   stopped: Promise<string>,
 ): Promise<ExitCode> {
@@ -19,7 +19,7 @@ export async function runChecks<World>(
   output.data(`1..${list.length}\n`)
   for (const check of list) {
     number += 1
-    const result = await Promise.race([runCheck(check, world, number), stopped])
+    const result = await Promise.race([runCheck(check, context, number), stopped])
     if (typeof result === 'string') {
       output.data(`not ok ${number} - ${check.name}: ${result}\n`)
       return exitCode.findings

@@ -10,10 +10,13 @@ import { pipeline } from 'node:stream'
 import type { EndpointSlice } from '@kubewire/kube-model'
 import type { DemoApi } from './api-server.ts'
 
-type Move = (slice: EndpointSlice) => EndpointSlice
+type RewriteSlice = (slice: EndpointSlice) => EndpointSlice
 
-/** Starts the proxy on a free loopback port. `move` rewrites one slice. */
-export async function startSliceRelay(api: DemoApi, move: Move): Promise<{ url: string; close(): Promise<void> }> {
+/** Starts the proxy on a free loopback port. `rewriteSlice` rewrites one slice. */
+export async function startSliceRelay(
+  api: DemoApi,
+  rewriteSlice: RewriteSlice,
+): Promise<{ url: string; close(): Promise<void> }> {
   const server = createServer(api.certificate, (incoming, response) => {
     const { method, url: path = '' } = incoming
     const hasSlices = path.includes('/endpointslices')
@@ -22,10 +25,10 @@ export async function startSliceRelay(api: DemoApi, move: Move): Promise<{ url: 
       ...(hasSlices && { accept: 'application/json', 'accept-encoding': 'identity' }),
     }
     const forwarded = request({ host: '127.0.0.1', port: api.port, ca: api.certificate.cert, method, path, headers })
-    forwarded.once('response', (answer) => {
-      const { 'content-length': _length, ...rest } = answer.headers
-      response.writeHead(answer.statusCode ?? 502, rest).flushHeaders()
-      pipeline(hasSlices ? movedLines(answer, move) : answer, response, () => {})
+    forwarded.once('response', (upstreamResponse) => {
+      const { 'content-length': _length, ...rest } = upstreamResponse.headers
+      response.writeHead(upstreamResponse.statusCode ?? 502, rest).flushHeaders()
+      pipeline(hasSlices ? rewrittenLines(upstreamResponse, rewriteSlice) : upstreamResponse, response, () => {})
     })
     forwarded.on('error', () => response.destroy())
     response.once('close', () => forwarded.destroy())
@@ -39,11 +42,11 @@ export async function startSliceRelay(api: DemoApi, move: Move): Promise<{ url: 
 }
 
 /** Rewrites the slices in a response, line by line. A list is one line of JSON, and a watch has one line per event. */
-async function* movedLines(input: IncomingMessage, move: Move): AsyncGenerator<string> {
+async function* rewrittenLines(input: IncomingMessage, rewriteSlice: RewriteSlice): AsyncGenerator<string> {
   for await (const line of createInterface({ input })) {
-    const moved: unknown = JSON.parse(line, (_key, value) =>
-      value?.addressType && value.metadata ? move(value) : value,
+    const rewritten: unknown = JSON.parse(line, (_key, value) =>
+      value?.addressType && value.metadata ? rewriteSlice(value) : value,
     )
-    yield `${JSON.stringify(moved)}\n`
+    yield `${JSON.stringify(rewritten)}\n`
   }
 }

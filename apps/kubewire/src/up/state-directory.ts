@@ -14,7 +14,7 @@ import type { DemoPlan } from './plan.ts'
  * @throws DemoError when a demo of the same name is running
  */
 export async function acquireStateDirectory(plan: DemoPlan): Promise<boolean> {
-  const pidPath = join(plan.stateFolder, 'pid')
+  const pidPath = join(plan.stateDirectory, 'pid')
   const owner = Number(await readFile(pidPath, 'utf8').catch(() => ''))
   if (owner > 0 && owner !== process.pid && (await isDemo(owner))) {
     throw new DemoError(
@@ -22,15 +22,15 @@ export async function acquireStateDirectory(plan: DemoPlan): Promise<boolean> {
     )
   }
   await removeNetwork(plan)
-  await rm(plan.stateFolder, { recursive: true, force: true })
-  await mkdir(plan.stateFolder, { recursive: true, mode: 0o755 })
+  await rm(plan.stateDirectory, { recursive: true, force: true })
+  await mkdir(plan.stateDirectory, { recursive: true, mode: 0o755 })
   await writeFile(pidPath, `${process.pid}\n`)
   return owner > 0
 }
 
 /** Removes the state directory and its content. */
 export async function releaseStateDirectory(plan: DemoPlan): Promise<void> {
-  await rm(plan.stateFolder, { recursive: true, force: true })
+  await rm(plan.stateDirectory, { recursive: true, force: true })
 }
 
 // PIDs are reused, so a process counts as a demo only if it has the argument `up`.

@@ -16,17 +16,17 @@ export interface TlsSecret {
  * that use the Secret.
  */
 export async function missingSecrets(server: MiniApiServer): Promise<readonly TlsSecret[]> {
-  const wanted: { [key: string]: readonly [namespace: string, name: string, hosts: readonly string[]] } = {}
+  const wanted: { [key: string]: { namespace: string; name: string; hosts: readonly string[] } } = {}
   for (const { metadata, spec } of server.list<Ingress>('Ingress')) {
     for (const { secretName: name, hosts = [] } of spec?.tls ?? []) {
       const { namespace = '' } = metadata ?? {}
       if (name === undefined || server.get<Secret>('Secret', name, namespace) !== undefined) continue
       const key = objectKey(namespace, name)
-      wanted[key] = [namespace, name, [...(wanted[key]?.[2] ?? []), ...hosts]]
+      wanted[key] = { namespace, name, hosts: [...(wanted[key]?.hosts ?? []), ...hosts] }
     }
   }
   const secrets: TlsSecret[] = []
-  for (const [, [namespace, name, hosts]] of sortedEntries(wanted)) {
+  for (const [, { namespace, name, hosts }] of sortedEntries(wanted)) {
     const { cert, key } = await makeCertificate([...new Set(hosts)], hosts[0] ?? name)
     secrets.push({ secret: secretOf(namespace, name, cert, key), certificate: cert })
   }

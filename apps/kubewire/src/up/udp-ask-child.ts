@@ -5,12 +5,12 @@ import { createSocket } from 'node:dgram'
 
 /** Sends `count` datagrams, prints each reply (or `no answer` after two seconds), and exits the process. */
 export async function runUdpAskChild(address: string, port: number, count: number): Promise<void> {
-  const answers = Array.from({ length: count }, (_, i) => ask(address, port, `question ${i + 1}`))
+  const answers = Array.from({ length: count }, (_, i) => sendDatagram(address, port, `question ${i + 1}`))
   process.stdout.write((await Promise.all(answers)).map((answer) => `${answer.trim()}\n`).join(''))
   process.exit(0)
 }
 
-function ask(address: string, port: number, text: string): Promise<string> {
+function sendDatagram(address: string, port: number, text: string): Promise<string> {
   const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4')
   return new Promise((resolve) => {
     const end = (answer: string): void => {

@@ -2,8 +2,8 @@
 
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
+import { shellQuote, sudoPrefix } from './context.ts'
 import { installHint } from './install-hint.ts'
-import { shellQuote, sudoPrefix } from './world.ts'
 
 /** Returns why the full demo cannot run and how to fix that, or `undefined` if it can run. */
 export function whyNoDemo(): string | undefined {
@@ -13,14 +13,14 @@ export function whyNoDemo(): string | undefined {
     const command = process.env['KUBEWIRE_DEMO_AS_ROOT'] ?? `sudo ${process.argv.map(shellQuote).join(' ')}`
     return `The whole cluster needs root. To run it instead:\n  ${command}`
   }
-  const missing = [...needed].filter(([program]) => !hasProgram(program)).map(([, name]) => name)
+  const missing = [...requiredPrograms].filter(([program]) => !hasProgram(program)).map(([, name]) => name)
   if (missing.length > 0)
     return `The whole cluster needs more programs. ${howToInstall([...missing, ...(hasNginx() ? [] : ['nginx'])])}`
   const probe = `kw${process.pid}-probe`
-  const made = spawnSync('ip', ['netns', 'add', probe], { encoding: 'utf8' })
+  const creation = spawnSync('ip', ['netns', 'add', probe], { encoding: 'utf8' })
   spawnSync('ip', ['netns', 'del', probe])
-  if (made.status === 0) return undefined
-  return `The whole cluster needs the capabilities SYS_ADMIN and NET_ADMIN, as in a container with --privileged (${made.stderr.trim()}).`
+  if (creation.status === 0) return undefined
+  return `The whole cluster needs the capabilities SYS_ADMIN and NET_ADMIN, as in a container with --privileged (${creation.stderr.trim()}).`
 }
 
 /** Returns how to install nginx if ingress-ts cannot run without it, and otherwise `undefined`. */
@@ -45,7 +45,7 @@ export function hasProgram(program: string): boolean {
 }
 
 // The programs that the full demo needs, each with its Debian package.
-const needed = new Map([
+const requiredPrograms = new Map([
   ['ip', 'iproute2'],
   ['iptables', 'iptables'],
   ['iptables-restore', 'iptables'],

@@ -27,10 +27,10 @@ export async function startWorkloads(
   })
   // The items of a list response have no `kind`, so add it.
   const listWorkloads = (): readonly Workload[] =>
-    workloads.flatMap(({ kind, informer }) => [...informer.store].map((one) => ({ ...one, kind })))
+    workloads.flatMap(({ kind, informer }) => [...informer.store].map((workload) => ({ ...workload, kind })))
   const pods = createInformer(cluster.source(Pods)).start()
   const informers = [...workloads.map(({ informer }) => informer), pods]
-  await Promise.all(informers.map((one) => one.synced()))
+  await Promise.all(informers.map((informer) => informer.synced()))
   const loop = createSyncLoop<readonly WorkloadStep[], readonly WorkloadStep[]>({
     snapshot: () => planWorkloads(listWorkloads(), [...pods.store], demoNetwork.nodeName),
     plan: (steps) => (steps.length === 0 ? undefined : steps),
@@ -49,7 +49,7 @@ export async function startWorkloads(
     close: async () => {
       subscription.unsubscribe()
       await loop.close()
-      await Promise.all(informers.map((one) => one.close()))
+      await Promise.all(informers.map((informer) => informer.close()))
     },
   }
 }
@@ -58,35 +58,35 @@ async function applyStep(cluster: Cluster, step: WorkloadStep): Promise<void> {
   if (step.kind === 'create-pod') {
     const { namespace = '' } = step.pod.metadata ?? {}
     const body = { apiVersion: 'v1', kind: 'Pod', ...step.pod }
-    await ignoring(409, cluster.request({ method: 'POST', path: `/api/v1/namespaces/${namespace}/pods`, body }))
+    await ignoringStatus(409, cluster.request({ method: 'POST', path: `/api/v1/namespaces/${namespace}/pods`, body }))
     return
   }
-  const pod = `/api/v1/namespaces/${step.namespace}/pods/${step.name}`
+  const podPath = `/api/v1/namespaces/${step.namespace}/pods/${step.name}`
   if (step.kind === 'delete-pod') {
     const query = { gracePeriodSeconds: 0 }
-    await ignoring(404, cluster.request({ method: 'DELETE', path: pod, query }))
+    await ignoringStatus(404, cluster.request({ method: 'DELETE', path: podPath, query }))
   } else if (step.kind === 'start-pod') {
-    if (step.needsNode) await bind(cluster, pod, step.name)
+    if (step.needsNode) await bind(cluster, podPath, step.name)
     const [podIP] = step.ips
     const conditions = [{ type: 'Ready', status: 'True' }]
     const status = { phase: 'Running', podIP, podIPs: step.ips.map((ip) => ({ ip })), conditions }
-    await ignoring(404, patchStatus(cluster, pod, status))
+    await ignoringStatus(404, patchStatus(cluster, podPath, status))
   } else {
     const { replicas } = step
     const status = { replicas, readyReplicas: replicas, availableReplicas: replicas, updatedReplicas: replicas }
     const path = `/apis/apps/v1/namespaces/${step.namespace}/deployments/${step.name}`
-    await ignoring(404, patchStatus(cluster, path, status))
+    await ignoringStatus(404, patchStatus(cluster, path, status))
   }
 }
 
-function bind(cluster: Cluster, pod: string, name: string): Promise<unknown> {
+function bind(cluster: Cluster, podPath: string, name: string): Promise<unknown> {
   const body = {
     apiVersion: 'v1',
     kind: 'Binding',
     metadata: { name },
     target: { apiVersion: 'v1', kind: 'Node', name: demoNetwork.nodeName },
   }
-  return cluster.request({ method: 'POST', path: `${pod}/binding`, body })
+  return cluster.request({ method: 'POST', path: `${podPath}/binding`, body })
 }
 
 function patchStatus(cluster: Cluster, path: string, status: object): Promise<unknown> {
@@ -97,7 +97,7 @@ function patchStatus(cluster: Cluster, path: string, status: object): Promise<un
 /**
  * Awaits a request, ignoring the given HTTP status. 409 and 404 mean that the object was already created or deleted.
  */
-async function ignoring(code: number, request: Promise<unknown>): Promise<void> {
+async function ignoringStatus(code: number, request: Promise<unknown>): Promise<void> {
   await request.catch((error: unknown) => {
     if ((error as { status?: { code?: number } }).status?.code !== code) throw error
   })

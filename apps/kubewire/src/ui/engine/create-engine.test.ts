@@ -120,8 +120,8 @@ describe('a question to the engine', () => {
       'bad',
       ['nowhere.example.org/', '_', '/', 'upstream-default-backend', '127.0.0.1'],
     ],
-  ])('%s', async (_, question, headline, tone, lit) => {
-    const answer = await engine.ask(question)
+  ])('%s', async (_, traceRequest, headline, tone, lit) => {
+    const answer = await engine.trace(traceRequest)
     expect(answer).toMatchObject({ headline, tone })
     const titles = answer.path.cards
       .filter(({ isLit }) => isLit)
@@ -130,12 +130,12 @@ describe('a question to the engine', () => {
   })
 
   test('every wire of every answer joins two of its cards', async () => {
-    for (const question of [
+    for (const traceRequest of [
       { ...name, name: 'tea', client: 'pod/shop/toolbox' },
       { ...connection, from: '203.0.113.9', to: 'service/shop/tea' },
       { ...url, url: 'http://shop.example.org/tea' },
     ] as const) {
-      const { cards, wires } = (await engine.ask(question)).path
+      const { cards, wires } = (await engine.trace(traceRequest)).path
       const ids = new Set(cards.map(({ id }) => id))
       expect(ids.size).toBe(cards.length)
       for (const { from, to } of wires) expect([ids.has(from), ids.has(to)]).toEqual([true, true])
@@ -143,7 +143,7 @@ describe('a question to the engine', () => {
   })
 
   test('a pod’s name is looked for through its search list, one row a try', async () => {
-    const { path, remarks } = await engine.ask({ ...name, name: 'tea.shop', client: 'pod/shop/toolbox' })
+    const { path, remarks } = await engine.trace({ ...name, name: 'tea.shop', client: 'pod/shop/toolbox' })
     const tried = path.cards.filter(({ kind }) => kind === 'question').map(({ title, row }) => [row, title])
     expect(tried).toEqual([
       [0, 'tea.shop.shop.svc.cluster.local.'],
@@ -153,12 +153,12 @@ describe('a question to the engine', () => {
   })
 
   test('a way not taken is drawn, but dim', async () => {
-    const { path } = await engine.ask({ ...connection, from: '203.0.113.9', to: 'service/shop/tea' })
+    const { path } = await engine.trace({ ...connection, from: '203.0.113.9', to: 'service/shop/tea' })
     expect(path.cards.filter(({ isLit }) => !isLit).map(({ title }) => title)).toContain('KUBE-NODEPORTS')
   })
 
   test('the chain of a Service names it, with its rules and what they did', async () => {
-    const { path } = await engine.ask({ ...connection, from: '203.0.113.9', to: 'service/shop/tea' })
+    const { path } = await engine.trace({ ...connection, from: '203.0.113.9', to: 'service/shop/tea' })
     const card = path.cards.find(({ title }) => title.startsWith('KUBE-SVC-'))
     expect(card).toMatchObject({
       note: 'shop/tea:http cluster IP',
@@ -182,8 +182,8 @@ describe('a question to the engine', () => {
       'expected [METHOD] URL such as GET https://shop.example.org/, found "GET shop.example.org"',
     ],
     [{ ...url, url: 'http://shop.example.org/', headers: ['nonsense'] }, `expected -H 'Name: value', found "nonsense"`],
-  ])('%j is refused in words', async (question, message) => {
-    await expect(engine.ask(question)).rejects.toThrow(message)
+  ])('%j is refused in words', async (traceRequest, message) => {
+    await expect(engine.trace(traceRequest)).rejects.toThrow(message)
   })
 })
 
@@ -192,7 +192,7 @@ describe('what the engine says of its input', () => {
     expect(engine.summary.services.find(({ ref }) => ref.name === 'tea')).toMatchObject({
       address: '10.96.4.4',
       ports: ['http 80/TCP'],
-      ways: [{ url: 'http://shop.example.org/tea', isCanary: false }],
+      entryPoints: [{ url: 'http://shop.example.org/tea', isCanary: false }],
       endpoints: [
         { address: '10.244.1.11', isReady: true },
         { address: '10.244.2.11', isReady: true },
@@ -205,8 +205,8 @@ describe('what the engine says of its input', () => {
     const broken = createEngine(document({ flags: { ...document().flags, corefile } }))
     const codes = broken.problems().map(({ code }: Problem) => code)
     expect(codes).toContain('CLI_COREFILE')
-    await expect(broken.ask({ ...name, name: 'tea' })).rejects.toThrow('Corefile: ')
-    expect((await broken.ask({ ...url, url: 'http://shop.example.org/tea' })).tone).toBe('good')
+    await expect(broken.trace({ ...name, name: 'tea' })).rejects.toThrow('Corefile: ')
+    expect((await broken.trace({ ...url, url: 'http://shop.example.org/tea' })).tone).toBe('good')
   })
 })
 
@@ -221,7 +221,7 @@ test('a connection to a node port is traced on that node', async () => {
     }),
     endpointSlice('shop/open', ['10.244.1.77']),
   ]
-  const answer = await createEngine(document({ objects: [...objects, ...more] })).ask({
+  const answer = await createEngine(document({ objects: [...objects, ...more] })).trace({
     ...connection,
     from: '198.51.100.1',
     to: 'node/second:30080',
@@ -250,15 +250,15 @@ describe('with a Gateway', () => {
   const routed = createEngine(document({ objects: [...objects, ...more] }))
 
   test('the map has a stream port, and its question is answered', async () => {
-    const way = routed.summary.services.flatMap(({ ways }) => ways).find(({ isStream }) => isStream)
+    const way = routed.summary.services.flatMap(({ entryPoints }) => entryPoints).find(({ isStream }) => isStream)
     expect(way?.path).toBe(':5432 TCP')
-    expect((await routed.ask({ kind: 'explain', from: '', to: way?.url ?? '' })).headline).toMatch(
+    expect((await routed.trace({ kind: 'explain', from: '', to: way?.url ?? '' })).headline).toMatch(
       /^The configuration allows it/,
     )
   })
 
   test('no card shows the name of a settings class', async () => {
-    const answer = JSON.stringify(await routed.ask({ ...url, url: 'http://menu.example.org/' }))
+    const answer = JSON.stringify(await routed.trace({ ...url, url: 'http://menu.example.org/' }))
     expect(answer).toContain('HTTPRoute rule 0')
     expect(answer).not.toContain('@class-')
   })
@@ -281,7 +281,7 @@ test.each([
   const url = 'http://shop.example.org/tea'
   const { verdicts } = await engine.survey({
     ref: { kind: 'Service', namespace: 'shop', name: 'tea' },
-    ways: [{ url }],
+    entryPoints: [{ url }],
   })
   expect(verdicts[url].verdict).toBe(verdict)
 })

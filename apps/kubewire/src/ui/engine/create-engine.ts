@@ -70,7 +70,7 @@ import {
 export interface Engine {
   readonly summary: ClusterSummary
   /** Traces a request. Rejects if the request is malformed or names something that is not in the input. */
-  ask(question: TraceRequest): Promise<PathAnswer>
+  trace(traceRequest: TraceRequest): Promise<PathAnswer>
   /**
    * Determines which Pods may call a Service, and the verdict of `explain` for each of its entry points from outside.
    */
@@ -100,20 +100,20 @@ export function createEngine(document: ClusterDocument): Engine {
     skipped: document.skipped ?? [],
     ...(document.partial ? { partial: document.partial } : {}),
   }
-  const read = [...document.problems.filter((problem) => !isUnread(problem)), ...assumptions]
+  const inputProblems = [...document.problems.filter((problem) => !isUnread(problem)), ...assumptions]
   const index = once(() => createObjectIndex(snapshot, isCluster ? [] : assumedPods(appliedObjects(objects))))
   const dns = once((): ClusterDns => startClusterDns(snapshot, flags.corefile ?? corefileOf(snapshot)))
   const ingress = once(() => findController(input, flags.ingressOptions).translation)
   const rulesets = new Map<string, Ruleset>()
 
-  const traceConnection = (asked: ConnectionTraceRequest): PathAnswer => {
-    const from = resolveClientOrDestination(asked.from, input)
-    const to = resolveClientOrDestination(asked.to, { objects, snapshot: from.snapshot })
-    const ends = { ...asked, from: from.text, to: to.text }
+  const traceConnection = (traceRequest: ConnectionTraceRequest): PathAnswer => {
+    const from = resolveClientOrDestination(traceRequest.from, input)
+    const to = resolveClientOrDestination(traceRequest.to, { objects, snapshot: from.snapshot })
+    const ends = { ...traceRequest, from: from.text, to: to.text }
     const values = {
       clusterCidrs: flags['cluster-cidr'],
       masqueradeAll: flags['masquerade-all'],
-      node: asked.node || nodeForPacket(ends, to.snapshot),
+      node: traceRequest.node || nodeForPacket(ends, to.snapshot),
     }
     const node = nodeOf(snapshot, values)
     const packet = packetOf(ends, to.snapshot, node)
@@ -124,13 +124,14 @@ export function createEngine(document: ClusterDocument): Engine {
     const trace = simulatePacket(ruleset, packet, { localAddresses: localAddresses(node) })
     return connectionPath(ruleset, trace, index())
   }
-  const traceUrl = (asked: UrlTraceRequest): PathAnswer => {
+  const traceUrl = (traceRequest: UrlTraceRequest): PathAnswer => {
     // The client is 192.0.2.99, a documentation address that represents the internet.
-    const request = requestOf([asked.method, asked.url], asked.headers, '192.0.2.99')
+    const request = requestOf([traceRequest.method, traceRequest.url], traceRequest.headers, '192.0.2.99')
     const { value: model } = ingress()
     const { gateway: traced, branches } = simulateController(model, request)
-    const other = traced === undefined ? explainOtherController(input, model, request, flags.ingressOptions) : undefined
-    if (other !== undefined) return hopPath('', asked.url, other)
+    const otherControllerResult =
+      traced === undefined ? explainOtherController(input, model, request, flags.ingressOptions) : undefined
+    if (otherControllerResult !== undefined) return hopPath('', traceRequest.url, otherControllerResult)
     const answer =
       traced === undefined
         ? urlPath(model, request, branches[0], index())
@@ -140,14 +141,14 @@ export function createEngine(document: ClusterDocument): Engine {
       remarks: [...routeHints(snapshot, model, request, traced).map(({ what }) => what), ...answer.remarks],
     }
   }
-  const traceName = async (asked: NameTraceRequest): Promise<PathAnswer> => {
+  const traceName = async (traceRequest: NameTraceRequest): Promise<PathAnswer> => {
     const { server } = dns()
     const listener = plainListener(server)
-    const client = resolveClientOrDestination(asked.client, input)
-    const answer = await simulateLookup(listener, client.snapshot, { ...asked, client: client.text })
+    const client = resolveClientOrDestination(traceRequest.client, input)
+    const answer = await simulateLookup(listener, client.snapshot, { ...traceRequest, client: client.text })
     if (answer.tried.length === 0)
       throw new ArgumentError(`this Pod does not use the cluster DNS (${answer.notes.join('; ')})`)
-    return namePath(listener, asked.type, answer, index())
+    return namePath(listener, traceRequest.type, answer, index())
   }
   const options = { ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
   const diagnose = ({ from, to: target }: ExplainTraceRequest): Promise<Diagnosis> => {
@@ -155,59 +156,57 @@ export function createEngine(document: ClusterDocument): Engine {
     const [to = '', method = 'GET'] = target.split(/\s+/).reverse()
     return explain(input, { from, to, method }, options)
   }
-  const answer = async (question: TraceRequest): Promise<PathAnswer> => {
-    switch (question.kind) {
+  const traceByKind = async (traceRequest: TraceRequest): Promise<PathAnswer> => {
+    switch (traceRequest.kind) {
       case 'explain':
-        return hopPath(question.from, question.to, await diagnose(question))
+        return hopPath(traceRequest.from, traceRequest.to, await diagnose(traceRequest))
       case 'name':
-        return traceName(question)
+        return traceName(traceRequest)
       case 'connection':
-        return traceConnection(question)
+        return traceConnection(traceRequest)
       case 'url':
-        return traceUrl(question)
+        return traceUrl(traceRequest)
     }
   }
   // Returns the HTTP rules and the TCP/UDP/TLS ports of all Gateways, including those of other controllers.
-  const routed = (): readonly [ReturnType<typeof servedRules>, ReturnType<typeof servedStreams>] => {
-    if (routesOf(snapshot).length === 0) return [[], []]
+  const gatewayRoutes = (): { rules: ReturnType<typeof servedRules>; streams: ReturnType<typeof servedStreams> } => {
+    if (routesOf(snapshot).length === 0) return { rules: [], streams: [] }
     const { value: model } = ingress()
     const { resolution, assumed } = resolveOtherGateways(snapshot, model.gateway?.resolution)
-    return [
-      [...servedRules(model), ...servedRules({ gateway: { ports: resolution.gateways } })],
-      [...(model.gateway?.resolution.gateways ?? []), ...resolution.gateways].flatMap((one) =>
-        servedStreams(one, assumed.has(keyOf(one.object))),
-      ),
-    ]
+    const rules = [...servedRules(model), ...servedRules({ gateway: { ports: resolution.gateways } })]
+    const gateways = [...(model.gateway?.resolution.gateways ?? []), ...resolution.gateways]
+    return { rules, streams: gateways.flatMap((gateway) => servedStreams(gateway, assumed.has(keyOf(gateway.object)))) }
   }
   const paths = sortedObjects(snapshot.ingresses).flatMap(servedPaths(input, flags.ingressOptions))
   const clients = podIndex(input.objects).all.map(({ ref }) => clientName(ref))
   const assumed = isCluster ? new Map<string, string>() : assumedAddresses(input.objects, snapshot)
   const callersOf = once(() => callersOfServices(input))
+  const { rules, streams } = gatewayRoutes()
   return {
     summary: {
       clients: [...new Set(clients)],
-      ...summarizeCluster(document, snapshot, assumed, paths, ...routed()),
+      ...summarizeCluster(document, snapshot, assumed, paths, rules, streams),
     },
-    ask: async (question) => withoutAddresses(await answer(question), assumed),
+    trace: async (traceRequest) => withoutAddresses(await traceByKind(traceRequest), assumed),
     survey: async (service) => {
       const fromOutside: Parameters<typeof surveyService>[2] = async (to) => {
         const found = await explainVerdict(input, { from: '', to }, options)
         // Replace an `unknown` verdict with `login` if the route requires authentication, or with `restricted` if it
         // admits only some source ranges.
-        const asked =
-          found.verdict === 'unknown' && readTarget({ to }).request ? explainAuth(input, { to }, options) : undefined
-        if (asked?.login === 'required') return { ...asked.diagnosis, verdict: 'login' }
-        const isRestricted = found.verdict === 'unknown' && found.hops.some(({ ranges }) => ranges !== undefined)
+        if (found.verdict !== 'unknown') return found
+        const auth = readTarget({ to }).request ? explainAuth(input, { to }, options) : undefined
+        if (auth?.login === 'required') return { ...auth.diagnosis, verdict: 'login' }
+        const isRestricted = found.hops.some(({ ranges }) => ranges !== undefined)
         return isRestricted ? { ...found, verdict: 'restricted' } : found
       }
       return withoutAddresses(await surveyService(service, callersOf()(service.ref), fromOutside), assumed)
     },
-    problems: () => uniqueProblems([...read, ...generatorProblems(snapshot, flags, dns, ingress)]),
+    problems: () => uniqueProblems([...inputProblems, ...generatorProblems(snapshot, flags, dns, ingress)]),
     findings: () => document.findings ?? [],
     object: ({ kind, namespace, name }) => {
       const collection = snapshotKinds[kind] ?? gatewayKinds[kind as GatewayKind]
-      const isWanted = (one: KubeObject): boolean =>
-        one.kind === kind && one.metadata?.name === name && (one.metadata.namespace ?? namespace) === namespace
+      const isWanted = (object: KubeObject): boolean =>
+        object.kind === kind && object.metadata?.name === name && (object.metadata.namespace ?? namespace) === namespace
       const found = input.objects.findLast(isWanted) ?? (snapshot as GatewaySnapshot)[collection]?.get(name, namespace)
       return found && withoutAddresses(found, assumed)
     },

@@ -8,13 +8,13 @@ import type { ServiceSurvey } from './survey-service.ts'
 import type { TraceRequest } from './trace-request.ts'
 
 /**
- * A message from the page to the worker. The reply to `ask` repeats its `turn`, so that the page can discard outdated
+ * A message from the page to the worker. The reply to `trace` repeats its `sequenceNumber`, so that the page can discard outdated
  * replies.
  */
 export type EngineRequest =
   /** Fetches the input and creates a new engine for it. */
   | { readonly kind: 'load' }
-  | { readonly kind: 'ask'; readonly turn: number; readonly question: TraceRequest }
+  | { readonly kind: 'ask'; readonly sequenceNumber: number; readonly traceRequest: TraceRequest }
   | { readonly kind: 'check' }
   | { readonly kind: 'read-object'; readonly ref: ObjectRef }
 
@@ -24,7 +24,7 @@ export type EngineReply =
   /** Sent after `loaded`, once for each Service. */
   | { readonly kind: 'surveyed'; readonly ref: ObjectRef; readonly survey: ServiceSurvey }
   | { readonly kind: 'failed'; readonly message: string }
-  | { readonly kind: 'answered'; readonly turn: number; readonly answer: PathAnswer }
-  | { readonly kind: 'refused'; readonly turn: number; readonly message: string }
+  | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly answer: PathAnswer }
+  | { readonly kind: 'refused'; readonly sequenceNumber: number; readonly message: string }
   | { readonly kind: 'checked'; readonly problems: readonly Problem[]; readonly findings: readonly RuleFinding[] }
   | { readonly kind: 'object-read'; readonly ref: ObjectRef; readonly text: string }

@@ -34,7 +34,7 @@ export interface MapService {
   readonly ports: readonly string[]
   readonly firstPort: number | undefined
   /** The Service's entry points from outside the cluster. */
-  readonly ways: readonly MapEntryPoint[]
+  readonly entryPoints: readonly MapEntryPoint[]
   /** Absent if the input has no EndpointSlice or running Pod for it. */
   readonly endpoints?: readonly MapEndpoint[]
   /** Whether an Ingress or route refers to the Service, but the input does not contain it. */
@@ -93,33 +93,39 @@ export function summarizeCluster(
   rules: readonly ServedRule[] = [],
   streams: readonly ServedStream[] = [],
 ): ClusterSummary {
-  const ways = groupBy(paths, ({ ingress, service }) => service && `${ingress.metadata?.namespace}/${service}`)
+  const pathsByService = groupBy(
+    paths,
+    ({ ingress, service }) => service && `${ingress.metadata?.namespace}/${service}`,
+  )
   const slices = slicesByService(snapshot)
-  const routes = groupBy(rules, (rule) => backendKey(snapshot, rule))
-  const ports = groupBy(streams, ({ backend }) => `${backend.namespace}/${backend.name}`)
+  const rulesByService = groupBy(rules, (rule) => backendKey(snapshot, rule))
+  const streamsByService = groupBy(streams, ({ backend }) => `${backend.namespace}/${backend.name}`)
   const entryPointsOf = (key: string): readonly MapEntryPoint[] =>
     distinctEntryPoints([
-      ...(ways.get(key) ?? []).map(ingressEntryPoint),
-      ...(routes.get(key) ?? []).map(routeEntryPoint),
-      ...(ports.get(key) ?? []).map(streamEntryPoint),
+      ...(pathsByService.get(key) ?? []).map(ingressEntryPoint),
+      ...(rulesByService.get(key) ?? []).map(routeEntryPoint),
+      ...(streamsByService.get(key) ?? []).map(streamEntryPoint),
     ])
   const services = sortedObjects(snapshot.services).map((service) => {
-    const known = mapService(service, entryPointsOf(keyOf(service)), slices.get(keyOf(service)) ?? [])
-    const { endpoints = [], ...rest } = known
-    const isRead = document.isCluster || endpoints.some(({ address }) => !assumed.has(address))
-    return { ...(isRead ? known : rest), address: assumed.has(known.address) ? '' : known.address }
+    const full = mapService(service, entryPointsOf(keyOf(service)), slices.get(keyOf(service)) ?? [])
+    const { endpoints = [], ...withoutEndpoints } = full
+    const hasRealEndpoints = document.isCluster || endpoints.some(({ address }) => !assumed.has(address))
+    return { ...(hasRealEndpoints ? full : withoutEndpoints), address: assumed.has(full.address) ? '' : full.address }
   })
-  const missing = [...new Set([...ways.keys(), ...routes.keys(), ...ports.keys()])].flatMap((key): MapService[] => {
+  const referencedKeys = new Set([...pathsByService.keys(), ...rulesByService.keys(), ...streamsByService.keys()])
+  const missing = [...referencedKeys].flatMap((key): MapService[] => {
     const [namespace = '', name] = key?.split('/') ?? []
     if (key === undefined || name === undefined || snapshot.services.get(name, namespace) !== undefined) return []
     const type = document.isCluster ? 'not found' : 'not in the files'
     const ref = { kind: 'Service', namespace, name }
-    return [{ ref, type, address: '', ports: [], firstPort: undefined, ways: entryPointsOf(key), isMissing: true }]
+    return [
+      { ref, type, address: '', ports: [], firstPort: undefined, entryPoints: entryPointsOf(key), isMissing: true },
+    ]
   })
-  const all = [...services, ...missing].sort(
+  const allServices = [...services, ...missing].sort(
     (a, b) => compareText(a.ref.namespace ?? '', b.ref.namespace ?? '') || compareText(a.ref.name, b.ref.name),
   )
-  const countOfKind = (kind: string): number => document.objects.filter((object) => object.kind === kind).length
+
   return {
     source: document.source,
     generation: document.generation,
@@ -128,24 +134,8 @@ export function summarizeCluster(
       (document.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest'),
       1,
     ),
-    counts: (
-      [
-        ['namespaces', new Set(all.map(({ ref }) => ref.namespace)).size],
-        ['nodes', countOfKind('Node')],
-        ['services', all.length],
-        ['ingresses', snapshot.ingresses.size],
-        [
-          'routes',
-          [snapshot.httpRoutes, snapshot.grpcRoutes, snapshot.tlsRoutes, snapshot.tcpRoutes, snapshot.udpRoutes].reduce(
-            (sum, routes) => sum + (routes?.size ?? 0),
-            0,
-          ),
-        ],
-        ['endpoint slices', countOfKind('EndpointSlice')],
-        ['pods', countOfKind('Pod')],
-      ] as const
-    ).filter(([, count]) => count > 0),
-    services: all,
+    counts: objectCounts(document, snapshot, allServices),
+    services: allServices,
     nodes: sortedObjects(snapshot.nodes).map(({ metadata }) => metadata?.name ?? ''),
     pods: sortedObjects(snapshot.pods)
       .filter(({ status }) => status?.podIP !== undefined)
@@ -153,38 +143,67 @@ export function summarizeCluster(
   }
 }
 
-function mapService(service: Service, ways: readonly MapEntryPoint[], slices: readonly EndpointSlice[]): MapService {
+function objectCounts(
+  { objects }: ClusterDocument,
+  snapshot: GatewaySnapshot,
+  services: readonly MapService[],
+): ClusterSummary['counts'] {
+  const countOfKind = (kind: string): number => objects.filter((object) => object.kind === kind).length
+  const routes = [snapshot.httpRoutes, snapshot.grpcRoutes, snapshot.tlsRoutes, snapshot.tcpRoutes, snapshot.udpRoutes]
+  const counts: ClusterSummary['counts'] = [
+    ['namespaces', new Set(services.map(({ ref }) => ref.namespace)).size],
+    ['nodes', countOfKind('Node')],
+    ['services', services.length],
+    ['ingresses', snapshot.ingresses.size],
+    ['routes', routes.reduce((sum, collection) => sum + (collection?.size ?? 0), 0)],
+    ['endpoint slices', countOfKind('EndpointSlice')],
+    ['pods', countOfKind('Pod')],
+  ]
+  return counts.filter(([, count]) => count > 0)
+}
+
+function mapService(
+  service: Service,
+  entryPoints: readonly MapEntryPoint[],
+  slices: readonly EndpointSlice[],
+): MapService {
   const { type = 'ClusterIP', clusterIP = '', externalName = '', ports = [] } = service.spec ?? {}
+  const clusterAddress = clusterIP === 'None' ? 'headless' : clusterIP
   return {
     ref: refOf(service, 'Service'),
     type,
-    address: type === 'ExternalName' ? externalName : clusterIP === 'None' ? 'headless' : clusterIP,
+    address: type === 'ExternalName' ? externalName : clusterAddress,
     ports: ports.map(
       ({ name, port, protocol = 'TCP' }) => `${name === undefined ? '' : `${name} `}${port}/${protocol}`,
     ),
     firstPort: ports[0]?.port,
-    ways: [...ways, ...serviceEntryPoints(service)],
+    entryPoints: [...entryPoints, ...serviceEntryPoints(service)],
     endpoints: endpointsOf(slices),
   }
 }
 
 /** Keeps one entry point per host and path, preferring HTTPS, because several listeners may serve the same path. */
-function distinctEntryPoints(ways: readonly MapEntryPoint[]): readonly MapEntryPoint[] {
-  return [...groupBy(ways, ({ host, path }) => host + path).values()].flatMap(
-    (alike) => alike.find(({ url }) => url.startsWith('https:')) ?? alike.slice(0, 1),
+function distinctEntryPoints(entryPoints: readonly MapEntryPoint[]): readonly MapEntryPoint[] {
+  return [...groupBy(entryPoints, ({ host, path }) => host + path).values()].flatMap(
+    (group) => group.find(({ url }) => url.startsWith('https:')) ?? group.slice(0, 1),
   )
 }
 
 /** Returns the entry points that the Service's own spec creates: its load balancer, node ports or external IPs. */
 function serviceEntryPoints(service: Service): readonly MapEntryPoint[] {
-  const { type, ports = [], externalIPs = [] } = service.spec ?? {}
-  const balancer = isInternalBalancer(service) ? 'internal load balancer' : 'load balancer'
-  const host = type === 'LoadBalancer' ? balancer : type === 'NodePort' ? 'node port' : externalIPs[0]
+  const { ports = [] } = service.spec ?? {}
+  const host = exposureLabel(service)
   if (host === undefined) return []
   return ports.map(({ port, protocol = 'TCP' }) => {
     const name = protocol === 'TCP' ? String(port) : `${port}/${protocol.toLowerCase()}`
     return { url: `svc/${keyOf(service)}:${name}`, host, path: ` → ${name}`, isCanary: false, isStream: true }
   })
+}
+
+function exposureLabel(service: Service): string | undefined {
+  const { type, externalIPs = [] } = service.spec ?? {}
+  if (type === 'LoadBalancer') return isInternalBalancer(service) ? 'internal load balancer' : 'load balancer'
+  return type === 'NodePort' ? 'node port' : externalIPs[0]
 }
 
 /**
@@ -223,9 +242,13 @@ function slicesByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonl
 
 function ingressEntryPoint({ ingress, host, path, isCanary }: ServedPath): MapEntryPoint {
   const isSecured = ingress.spec?.tls?.some(({ hosts }) => hosts?.includes(host))
-  const named = host === '' ? 'any-host.example.org' : host.replace(/^\*/, 'any')
-  const url = `${isSecured ? 'https' : 'http'}://${named}${path.startsWith('/') ? literalStart(path) : '/'}`
+  const url = `${isSecured ? 'https' : 'http'}://${sampleHost(host)}${path.startsWith('/') ? literalStart(path) : '/'}`
   return { url, host, path, isCanary }
+}
+
+/** Returns a concrete host that matches a host, a wildcard, or `''` for any host. */
+function sampleHost(host: string): string {
+  return host === '' ? 'any-host.example.org' : host.replace(/^\*/, 'any')
 }
 
 /**
@@ -234,8 +257,8 @@ function ingressEntryPoint({ ingress, host, path, isCanary }: ServedPath): MapEn
  */
 function backendKey(snapshot: GatewaySnapshot, { route, index, target }: ServedRule): string | undefined {
   if (target.backend !== undefined) return keyOf(target.backend.service)
-  const [{ kind = 'Service', namespace = route.namespace, name } = {}] =
-    writtenRoute(snapshot, route)?.spec?.rules?.[index]?.backendRefs ?? []
+  const firstBackend = writtenRoute(snapshot, route)?.spec?.rules?.[index]?.backendRefs?.[0]
+  const { kind = 'Service', namespace = route.namespace, name } = firstBackend ?? {}
   return kind === 'Service' && name !== undefined ? `${namespace}/${name}` : undefined
 }
 
@@ -243,20 +266,21 @@ function routeEntryPoint({ listener: { object }, hostname, match }: ServedRule):
   const host = hostname === anyHostname ? '' : hostname
   // Omit the default port. Also omit ports below 80, which are made up for the listeners of a Gateway that is not in
   // the input.
-  const port = object.port < 80 || object.port === (object.protocol === 'HTTPS' ? 443 : 80) ? '' : `:${object.port}`
+  const defaultPort = object.protocol === 'HTTPS' ? 443 : 80
+  const port = object.port < 80 || object.port === defaultPort ? '' : `:${object.port}`
   const path = match.path || '/'
   const start = match.pathType === 'RegularExpression' ? literalStart(path.replace(/^(\(\?i\))?\^?/, '')) : path
   const query = match.queryParams
     .map(({ name, value }, at) => `${at === 0 ? '?' : '&'}${new URLSearchParams({ [name]: value })}`)
     .join('')
-  const url = `${object.protocol.toLowerCase()}://${host.replace(/^\*/, 'any') || 'any-host.example.org'}${port}${start}${query}`
+  const url = `${object.protocol.toLowerCase()}://${sampleHost(host)}${port}${start}${query}`
   return { url, host, path: path + query, isCanary: false }
 }
 
 function streamEntryPoint({ listener: { object }, hostname, port }: ServedStream): MapEntryPoint {
   const host = hostname === anyHostname ? '' : hostname
   const { protocol } = object
-  const url = `${host.replace(/^\*/, 'any') || 'any-host.example.org'}:${port ?? 443}${protocol === 'UDP' ? '/udp' : ''}`
+  const url = `${sampleHost(host)}:${port ?? 443}${protocol === 'UDP' ? '/udp' : ''}`
   const path = port === undefined ? ` ${protocol}` : `:${port} ${protocol}`
   return { url, host, path, isCanary: false, isStream: true }
 }

@@ -59,11 +59,11 @@ it.each([
 })
 
 it('lists no path that another rule takes', () => {
-  expect(serviceNamed('old').ways).toEqual([])
+  expect(serviceNamed('old').entryPoints).toEqual([])
 })
 
 it('does not call a way working if its URL reaches another Service', async () => {
-  const { verdicts } = await engine.survey({ ...serviceNamed('old'), ways: serviceNamed('web').ways })
+  const { verdicts } = await engine.survey({ ...serviceNamed('old'), entryPoints: serviceNamed('web').entryPoints })
   expect(Object.values(verdicts)).toMatchObject([{ verdict: 'unknown' }])
 })
 
@@ -77,8 +77,8 @@ it('shows no address or readiness that the files do not state', async () => {
         { kind: 'name', name: 'web.shop.svc.cluster.local', type: 'A', client: '' },
         { kind: 'url', method: 'GET', url: 'http://shop.example.org/', headers: [] },
         { kind: 'connection', from: '192.0.2.99', to: 'service/shop/web', protocol: '', node: '' },
-      ].map(async (question) => {
-        const { headline, remarks, path, explanation } = await engine.ask(question)
+      ].map(async (traceRequest) => {
+        const { headline, remarks, path, explanation } = await engine.trace(traceRequest)
         return [headline, remarks, path.cards.map(({ id: _, ...card }) => card), explanation]
       }),
     )),
@@ -95,7 +95,7 @@ it.each([
     { name: 'a.yaml', text: text.replace('/blog, pathType: Prefix', `'${written}', pathType: ImplementationSpecific`) },
   ])
   const { services } = createEngine({ ...document, objects }).summary
-  expect(services.find(({ ref }) => ref.name === 'blog').ways[0].url).toBe(`http://shop.example.org${asked}`)
+  expect(services.find(({ ref }) => ref.name === 'blog').entryPoints[0].url).toBe(`http://shop.example.org${asked}`)
 })
 
 it('counts what the map shows, and says what was not rendered', () => {

@@ -22,12 +22,12 @@ type Conclusion = ServiceSurvey['verdicts'][string] & Pick<Diagnosis, 'backends'
 
 /** Calls `explain` for each entry point of the Service. If that fails, the verdict is `unknown`. */
 export async function surveyService(
-  { ref, ways }: MapService,
+  { ref, entryPoints }: MapService,
   callers: ServiceCallers,
   explain: (to: string) => Promise<Conclusion>,
 ): Promise<ServiceSurvey> {
   const verdicts: Record<string, ServiceSurvey['verdicts'][string]> = {}
-  for (const to of new Set(ways.map(({ url }) => url))) {
+  for (const to of new Set(entryPoints.map(({ url }) => url))) {
     verdicts[to] = await explain(to).then(
       (diagnosis) => verdictFor(ref, diagnosis),
       (error: Error) => ({ verdict: 'unknown', summary: error.message }),
@@ -44,7 +44,9 @@ function verdictFor(
   service: ObjectRef,
   { verdict, summary, backends = [] }: Conclusion,
 ): ServiceSurvey['verdicts'][string] {
-  const isReached = backends.some((one) => one.service !== undefined && printRef(one.service) === printRef(service))
+  const isReached = backends.some(
+    (backend) => backend.service !== undefined && printRef(backend.service) === printRef(service),
+  )
   if (verdict !== 'reaches' || isReached) return { verdict, summary }
   return { verdict: 'unknown', summary: `${summary}, which is not ${printRef(service)}` }
 }

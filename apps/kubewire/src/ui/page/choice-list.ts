@@ -4,6 +4,9 @@
 import type { Suggestion } from '../view/suggest.ts'
 import { h } from './element.ts'
 
+/** The index that means that no choice is highlighted. It comes directly before the first choice. */
+const noChoice = -1
+
 export interface ChoiceList {
   readonly element: HTMLElement
   isOpen(): boolean
@@ -12,56 +15,59 @@ export interface ChoiceList {
   /** Highlights the next or previous choice. Moving past either end highlights none. */
   move(step: 1 | -1): void
   /** Returns the highlighted choice. */
-  marked(): Suggestion | undefined
+  highlighted(): Suggestion | undefined
 }
 
 /**
- * Creates the list for `input`, and keeps the ARIA attributes of `input` up to date. `take` is called when a choice is
+ * Creates the list for `input`, and keeps the ARIA attributes of `input` up to date. `accept` is called when a choice is
  * clicked.
  */
 export function createChoiceList(
   input: HTMLInputElement,
   id: string,
   label: string,
-  take: (choice: Suggestion) => void,
+  accept: (choice: Suggestion) => void,
 ): ChoiceList {
   const element = h('ul', { id, role: 'listbox', class: 'choices', 'aria-label': label, hidden: true })
   let choices: readonly Suggestion[] = []
-  let active = -1
-  const mark = (next: number): void => {
+  let active = noChoice
+  const highlight = (next: number): void => {
     active = next
     for (const [at, option] of [...element.children].entries()) {
       option.setAttribute('aria-selected', String(at === active))
       if (at === active) option.scrollIntoView({ block: 'nearest' })
     }
-    if (active < 0) input.removeAttribute('aria-activedescendant')
+    if (active === noChoice) input.removeAttribute('aria-activedescendant')
     else input.setAttribute('aria-activedescendant', `${id}-${active}`)
   }
   const show = (isOpen: boolean): void => {
     element.hidden = !isOpen
     input.setAttribute('aria-expanded', String(isOpen))
-    mark(-1)
+    highlight(noChoice)
   }
   return {
     element,
     isOpen: () => !element.hidden,
     open: (next) => {
       choices = next
-      element.replaceChildren(...choices.map((choice, at) => drawChoice(choice, `${id}-${at}`, take)))
+      element.replaceChildren(...choices.map((choice, at) => drawChoice(choice, `${id}-${at}`, accept)))
       show(choices.length > 0)
     },
     close: () => show(false),
-    // Cycle through the choices plus one extra position, -1, which is the text field itself.
-    move: (step) => mark(((active + 1 + step + choices.length + 1) % (choices.length + 1)) - 1),
-    marked: () => choices[active],
+    move: (step) => {
+      const next = active + step
+      if (next >= choices.length) highlight(noChoice)
+      else highlight(next < noChoice ? choices.length - 1 : next)
+    },
+    highlighted: () => choices[active],
   }
 }
 
-function drawChoice(choice: Suggestion, id: string, take: (choice: Suggestion) => void): HTMLElement {
+function drawChoice(choice: Suggestion, id: string, accept: (choice: Suggestion) => void): HTMLElement {
   // Use `pointerdown`, because before a `click` the field would lose focus and close the list.
   const onpointerdown = (event: PointerEvent): void => {
     event.preventDefault()
-    take(choice)
+    accept(choice)
   }
   return h(
     'li',

@@ -36,26 +36,26 @@ export function createCombobox({ id, label, placeholder, isRequired, all, onChan
     'aria-expanded': 'false',
     'aria-controls': `${id}-list`,
   })
-  const take = (choice: Suggestion): void => {
+  const accept = (choice: Suggestion): void => {
     input.value = choice.value
     list.close()
     onChange()
   }
-  const list = createChoiceList(input, `${id}-list`, `${label}: suggestions`, take)
+  const list = createChoiceList(input, `${id}-list`, `${label}: suggestions`, accept)
   const open = (): void => {
     const choices = matchSuggestions(all(), input.value)
-    const [only] = choices
-    list.open(choices.length === 1 && only?.value === input.value ? [] : choices)
+    const isAlreadyTyped = choices.length === 1 && choices[0]?.value === input.value
+    list.open(isAlreadyTyped ? [] : choices)
   }
   const onKey = (event: KeyboardEvent): void => {
-    const choice = list.marked()
+    const choice = list.highlighted()
     if (event.key === 'ArrowDown' || event.key === 'ArrowUp') {
       event.preventDefault()
       if (list.isOpen()) list.move(event.key === 'ArrowDown' ? 1 : -1)
       else open()
     } else if (event.key === 'Enter' && list.isOpen() && choice !== undefined) {
       event.preventDefault()
-      take(choice)
+      accept(choice)
     } else if (event.key === 'Escape' && list.isOpen()) {
       event.stopPropagation()
       list.close()
@@ -66,7 +66,9 @@ export function createCombobox({ id, label, placeholder, isRequired, all, onChan
     onChange()
   })
   input.addEventListener('keydown', onKey)
-  input.addEventListener('click', () => list.isOpen() || open())
+  input.addEventListener('click', () => {
+    if (!list.isOpen()) open()
+  })
   input.addEventListener('blur', () => list.close())
   return { element: h('div', { class: 'field' }, h('label', { for: id }, label), input, list.element), input }
 }

@@ -30,34 +30,28 @@ export function createFindingsView(emit: (event: PageEvent) => void): FindingsVi
         body.replaceChildren(h('p', { class: 'waiting' }, 'Checking the objects …'))
         return
       }
-      const isAssumption = ({ code }: Problem): boolean => code.startsWith('CLI_ASSUMED_')
-      const fold = (title: string, some: readonly Problem[]): readonly HTMLElement[] =>
-        some.length === 0
-          ? []
-          : [
-              h(
-                'details',
-                {},
-                h('summary', {}, `${title} (${some.length})`),
-                h(
-                  'ul',
-                  { class: 'quiet' },
-                  ...some
-                    .slice(0, maxRows)
-                    .map((one) => h('li', {}, `${printRef(one.object)}: ${one.message}; ${one.fallback}`)),
-                ),
-              ),
-            ]
       body.replaceChildren(
         ...drawRows(findingRows(findings, []), open),
-        ...fold('Assumptions', problems.filter(isAssumption)),
-        ...fold(
+        ...drawCollapsed('Assumptions', problems.filter(isAssumption)),
+        ...drawCollapsed(
           'Configuration problems',
-          problems.filter((one) => !isAssumption(one)),
+          problems.filter((problem) => !isAssumption(problem)),
         ),
       )
     },
   }
+}
+
+function isAssumption({ code }: Problem): boolean {
+  return code.startsWith('CLI_ASSUMED_')
+}
+
+function drawCollapsed(title: string, problems: readonly Problem[]): readonly HTMLElement[] {
+  if (problems.length === 0) return []
+  const items = problems
+    .slice(0, maxRows)
+    .map(({ object, message, fallback }) => h('li', {}, `${printRef(object)}: ${message}; ${fallback}`))
+  return [h('details', {}, h('summary', {}, `${title} (${problems.length})`), h('ul', { class: 'quiet' }, ...items))]
 }
 
 function drawRows(rows: readonly FindingRow[], open: (ref: ObjectRef) => void): readonly HTMLElement[] {
@@ -72,19 +66,19 @@ function drawRows(rows: readonly FindingRow[], open: (ref: ObjectRef) => void): 
 
 /** Draws one finding as a list item. If `open` is given, the item has a button that opens the object. */
 export function drawFinding(row: FindingRow, open: ((ref: ObjectRef) => void) | undefined): HTMLElement {
-  const { severity, message, aftermath, object, path, code, place, suppression } = row
+  const { severity, message, fallback, object, path, code, fileLocation, suppression } = row
   return h(
     'li',
     { class: `finding is-${severity}${suppression === undefined ? '' : ' is-set-aside'}` },
     h('p', { class: 'finding-message' }, h('span', { class: 'severity' }, severity), ` ${message}`),
-    aftermath !== '' && h('p', { class: 'quiet' }, aftermath),
+    fallback !== '' && h('p', { class: 'quiet' }, fallback),
     suppression !== undefined && h('p', { class: 'quiet' }, `suppressed ${suppression}`),
     h(
       'p',
       { class: 'finding-place' },
       open !== undefined && objectChip(object, open),
       path !== '' && h('code', {}, path),
-      h('span', { class: 'quiet' }, [code, place].filter(Boolean).join(' · ')),
+      h('span', { class: 'quiet' }, [code, fileLocation].filter(Boolean).join(' · ')),
     ),
   )
 }

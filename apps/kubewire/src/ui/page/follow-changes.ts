@@ -13,17 +13,17 @@ export async function followChanges(
   onChange: () => void,
   onLive: (isLive: boolean) => void,
 ): Promise<never> {
-  let known = 0
+  let knownGeneration = 0
   for (;;) {
-    known = Math.max(known, generation() ?? 0)
-    const next = await changedSince(known)
-    onLive(next !== undefined)
-    if (next === undefined) await pause(2000)
-    else if (known === 0 && generation() === undefined) {
+    knownGeneration = Math.max(knownGeneration, generation() ?? 0)
+    const serverGeneration = await changedSince(knownGeneration)
+    onLive(serverGeneration !== undefined)
+    if (serverGeneration === undefined) await pause(2000)
+    else if (knownGeneration === 0 && generation() === undefined) {
       // The first load is still in progress, so there is no version to compare with yet.
       await pause(200)
-    } else if (next !== known && next !== generation()) {
-      known = next
+    } else if (serverGeneration !== knownGeneration && serverGeneration !== generation()) {
+      knownGeneration = serverGeneration
       onChange()
     }
   }

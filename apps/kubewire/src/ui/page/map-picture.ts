@@ -25,9 +25,9 @@ export function createMapPicture(): MapPicture {
   let drawn: readonly MapService[] | undefined
   const draw = (services: readonly Surveyed[]): void => {
     const namespaces = [...groupBy(services, ({ ref }) => ref.namespace ?? '').keys()]
-    const lines = buildMapGraph(services, () => false).boxes.flatMap((box) => box.lines).length
+    const lineCount = buildMapGraph(services, () => false).boxes.flatMap((box) => box.lines).length
     const isFolded = (namespace: string): boolean =>
-      folded.get(namespace) ?? (namespaces.length > 1 && lines > maxUnfoldedLines)
+      folded.get(namespace) ?? (namespaces.length > 1 && lineCount > maxUnfoldedLines)
     const toggle = (namespace: string): void => {
       const { scrollLeft = 0, scrollTop = 0 } = element.firstElementChild ?? {}
       folded.set(namespace, !isFolded(namespace))
@@ -54,15 +54,15 @@ export function createMapPicture(): MapPicture {
       if (services === drawn || element.hidden) return
       const surveyOf = ({ ref }: MapService): PageState['surveys'][string] | undefined => surveys[printRef(ref)]
       // Surveys arrive in order, so searching from the end finds a missing one soonest.
-      if (services.findLast((one) => surveyOf(one) === undefined)) {
+      if (services.findLast((service) => surveyOf(service) === undefined)) {
         element.replaceChildren(h('p', { class: 'waiting' }, 'Following the connections …'))
         return
       }
       drawn = services
       draw(
-        services.flatMap((one) => {
-          const survey = surveyOf(one)
-          return survey ? { ...one, ...survey } : []
+        services.flatMap((service) => {
+          const survey = surveyOf(service)
+          return survey ? { ...service, ...survey } : []
         }),
       )
     },
@@ -70,7 +70,7 @@ export function createMapPicture(): MapPicture {
 }
 
 function drawLayout({ width, height, boxes, arrows }: MapLayout, toggle: (namespace: string) => void): SVGElement {
-  const head = s(
+  const arrowhead = s(
     'marker',
     {
       id: 'map-head',
@@ -91,9 +91,9 @@ function drawLayout({ width, height, boxes, arrows }: MapLayout, toggle: (namesp
       role: 'img',
       'aria-label': 'Who may call whom; the table below lists the same',
     },
-    head,
+    arrowhead,
     ...arrows.map(({ from, path, verdict, connection }) =>
-      linked(
+      withTraceLink(
         connection,
         `map-arrow to-${verdict}${from === 'outside' ? ' from-outside' : ''}`,
         s('path', { class: 'map-grip', d: path }),
@@ -124,7 +124,7 @@ function drawBox(
         sign + namespace,
       ),
     ...lines.map(({ text, verdict, connection }, at) =>
-      linked(
+      withTraceLink(
         connection,
         verdict ? `map-way to-${verdict}` : 'map-name',
         s(
@@ -137,7 +137,7 @@ function drawBox(
   )
 }
 
-function linked(
+function withTraceLink(
   connection: MapConnection | undefined,
   classes: string,
   ...children: readonly SVGElement[]

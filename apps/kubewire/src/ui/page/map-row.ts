@@ -22,9 +22,9 @@ type Open = (ref: ObjectRef) => void
 export const marks = { reaches: '✓', fails: '✕', partly: '✕', unknown: '?', login: '⊙', restricted: '◐' } as const
 const shownAtFirst = 5
 
-/** Creates the row of a Service. `found` are the lint findings about it. */
-export function createMapRow(service: MapService, found: readonly FindingRow[], open: Open): MapRow {
-  const { ref, type, address, ports, ways } = service
+/** Creates the row of a Service. `findings` are the lint findings about that Service. */
+export function createMapRow(service: MapService, findings: readonly FindingRow[], open: Open): MapRow {
+  const { ref, type, address, ports, entryPoints } = service
   const backends = h('span', {})
   const outside = h('td', { class: 'ways' })
   const callers = h('td', { class: 'callers' })
@@ -41,7 +41,7 @@ export function createMapRow(service: MapService, found: readonly FindingRow[], 
       { class: 'service-head' },
       name,
       type !== 'ClusterIP' && h('span', { class: 'tag' }, type),
-      drawCount(found, ref, open),
+      drawFindingCount(findings, ref, open),
     ),
     h('p', { class: 'quiet' }, [address, ports.join(', ')].filter(Boolean).join(' · '), backends),
   )
@@ -52,9 +52,9 @@ export function createMapRow(service: MapService, found: readonly FindingRow[], 
       if (survey === drawn) return
       drawn = survey
       backends.textContent = printBackends(service, survey)
-      outside.replaceChildren(drawList(ways.map((entryPoint) => drawEntryPoint(entryPoint, survey))))
+      outside.replaceChildren(drawList(entryPoints.map((entryPoint) => drawEntryPoint(entryPoint, survey))))
       const called = survey?.called ?? []
-      callers.replaceChildren(...called.map((one) => drawCalled(ref, one, called.length > 1)))
+      callers.replaceChildren(...called.map((calledPorts) => drawPortCallers(ref, calledPorts, called.length > 1)))
       if (called.length === 0) callers.append(h('span', { class: 'quiet' }, survey === undefined ? '…' : 'not known'))
     },
   }
@@ -90,7 +90,7 @@ function drawEntryPoint({ host, path, url, isCanary }: MapEntryPoint, survey: Se
   )
 }
 
-function drawCalled(service: ObjectRef, { ports, callers }: CalledPorts, namesPorts: boolean): HTMLElement {
+function drawPortCallers(service: ObjectRef, { ports, callers }: CalledPorts, showsPorts: boolean): HTMLElement {
   const to = serviceAddress(service, ports[0])
   const drawCallers = ({ name, access, example }: Callers): HTMLElement =>
     h(
@@ -103,7 +103,7 @@ function drawCalled(service: ObjectRef, { ports, callers }: CalledPorts, namesPo
       name,
       access !== 'allowed' && access !== 'denied' && h('span', { class: 'way-tag' }, access),
     )
-  return drawList(callers.map(drawCallers), namesPorts && h('span', { class: 'quiet' }, `${ports.join(', ')}:`))
+  return drawList(callers.map(drawCallers), showsPorts && h('span', { class: 'quiet' }, `${ports.join(', ')}:`))
 }
 
 function drawList(items: readonly HTMLElement[], label?: Child): HTMLElement {
@@ -124,11 +124,11 @@ function drawList(items: readonly HTMLElement[], label?: Child): HTMLElement {
 
 /** Returns the link to the trace of a connection. */
 export function explainLink(from: string, to: string): string {
-  return printAddress({ view: 'path', card: '', question: { kind: 'explain', from, to } })
+  return printAddress({ view: 'path', card: '', traceRequest: { kind: 'explain', from, to } })
 }
 
-function drawCount(found: readonly FindingRow[], ref: ObjectRef, open: Open): HTMLElement | undefined {
-  const counted = found.filter(({ suppression, severity }) => suppression === undefined && severity !== 'note')
+function drawFindingCount(findings: readonly FindingRow[], ref: ObjectRef, open: Open): HTMLElement | undefined {
+  const counted = findings.filter(({ suppression, severity }) => suppression === undefined && severity !== 'note')
   const [worst] = counted
   if (worst === undefined) return undefined
   const text = plural(counted.length, 'finding')
@@ -141,6 +141,6 @@ function drawCount(found: readonly FindingRow[], ref: ObjectRef, open: Open): HT
 }
 
 /** Formats a count with a noun: `1 Service`, `2 Services`. */
-export function plural(count: number, word: string): string {
-  return `${count} ${word}${count === 1 ? '' : 's'}`
+export function plural(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

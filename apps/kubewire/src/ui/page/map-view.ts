@@ -30,23 +30,22 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
   const head = h('div', { class: 'map-head' }, h('h1', {}, 'Who may call whom'), count, filter)
   const gaps = h('div', { class: 'map-gaps', role: 'note', hidden: true })
   const picture = createMapPicture()
-  let pictured: readonly MapService[] = []
+  let picturedServices: readonly MapService[] = []
   const element = h('section', { class: 'view map-view', 'aria-label': 'Map' }, head, gaps, picture.element, body)
   const openObject = (ref: ObjectRef): void => emit({ kind: 'object-wanted', ref })
   const rows = new Map<string, MapRow>()
-  // The summary, filter, row limit and findings of the last draw, to detect changes.
-  let drawn: readonly unknown[] = []
+  let drawnState: PageState | undefined
 
-  const draw = ({ summary, filter: wanted, shown, findings }: PageState): readonly HTMLElement[] => {
+  const draw = ({ summary, filter: wanted, rowLimit, findings }: PageState): readonly HTMLElement[] => {
     rows.clear()
     if (summary === undefined) return [h('p', { class: 'waiting' }, 'Reading the objects …')]
-    const chosen = mapRows(summary, wanted, shown)
+    const chosen = mapRows(summary, wanted, rowLimit)
     const total = summary.services.length
     count.textContent =
-      chosen.found === total ? plural(total, 'Service') : `${chosen.found} of ${plural(total, 'Service')}`
-    const about = rowsByObject(findingRows(findings ?? [], []))
+      chosen.matchCount === total ? plural(total, 'Service') : `${chosen.matchCount} of ${plural(total, 'Service')}`
+    const findingsByObject = rowsByObject(findingRows(findings ?? [], []))
     const drawRow = (service: MapService): HTMLElement => {
-      const row = createMapRow(service, about.get(printRef(service.ref)) ?? [], openObject)
+      const row = createMapRow(service, findingsByObject.get(printRef(service.ref)) ?? [], openObject)
       rows.set(printRef(service.ref), row)
       return row.element
     }
@@ -56,15 +55,15 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
     element,
     show: (state) => {
       if (filter.value !== state.filter) filter.value = state.filter
-      const next = [state.summary, state.filter, state.shown, state.findings]
-      if (next.some((value, at) => value !== drawn[at])) body.replaceChildren(...draw(state))
-      if (state.summary !== drawn[0]) showGaps(gaps, state.summary?.gaps ?? [])
-      if (state.summary && (state.summary !== drawn[0] || state.filter !== drawn[1]))
-        pictured = mapRows(state.summary, state.filter, Number.POSITIVE_INFINITY).groups.flatMap(
-          ({ services }) => services,
-        )
-      picture.show(pictured, state.surveys)
-      drawn = next
+      const isChanged = (key: keyof PageState): boolean => state[key] !== drawnState?.[key]
+      if ((['summary', 'filter', 'rowLimit', 'findings'] as const).some(isChanged)) body.replaceChildren(...draw(state))
+      if (isChanged('summary')) showGaps(gaps, state.summary?.gaps ?? [])
+      if (state.summary && (isChanged('summary') || isChanged('filter'))) {
+        const { groups } = mapRows(state.summary, state.filter, Number.POSITIVE_INFINITY)
+        picturedServices = groups.flatMap(({ services }) => services)
+      }
+      picture.show(picturedServices, state.surveys)
+      drawnState = state
       for (const [key, row] of rows) row.show(state.surveys[key])
     },
   }
@@ -79,11 +78,11 @@ function showGaps(element: HTMLElement, gaps: readonly string[]): void {
 }
 
 function drawGroups(
-  { groups, found, left }: MapRows,
+  { groups, matchCount, hiddenCount }: MapRows,
   drawRow: (service: MapService) => HTMLElement,
   showMore: () => void,
 ): readonly HTMLElement[] {
-  if (found === 0) return [h('p', { class: 'waiting' }, 'No Service matches the filter.')]
+  if (matchCount === 0) return [h('p', { class: 'waiting' }, 'No Service matches the filter.')]
   const sections = groups.map((group) => drawGroup(group, drawRow))
   const titles = ['Service', 'From outside', 'From Pods'].map((title) =>
     h('th', { scope: 'col', class: 'eyebrow' }, title),
@@ -100,8 +99,8 @@ function drawGroups(
   return [
     ...(groups.length > 3 ? [h('nav', { class: 'chips', 'aria-label': 'Namespaces' }, ...links)] : []),
     h('table', { class: 'rows' }, h('thead', {}, h('tr', {}, ...titles)), ...sections),
-    ...(left > 0
-      ? [h('button', { type: 'button', class: 'more', onclick: showMore }, `Show more (${left} left)`)]
+    ...(hiddenCount > 0
+      ? [h('button', { type: 'button', class: 'more', onclick: showMore }, `Show more (${hiddenCount} left)`)]
       : []),
   ]
 }

@@ -14,7 +14,7 @@ export interface ObjectDialog {
 
 export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDialog {
   const title = h('h2', { id: 'object-title' })
-  const found = h('ul', { class: 'findings' })
+  const findingList = h('ul', { class: 'findings' })
   const code = h('code', {})
   const text = h('pre', { class: 'yaml', tabindex: '0', 'aria-label': 'The object as YAML' }, code)
   const close = h(
@@ -26,7 +26,7 @@ export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDial
     'dialog',
     { class: 'object-dialog', 'aria-labelledby': 'object-title' },
     h('div', { class: 'dialog-head' }, title, close),
-    found,
+    findingList,
     text,
   )
   element.addEventListener('close', () => emit({ kind: 'object-closed' }))
@@ -43,11 +43,8 @@ export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDial
         return
       }
       title.textContent = printRef(object.ref)
-      found.replaceChildren(
-        ...(rowsByObject(findingRows(findings, [])).get(printRef(object.ref)) ?? []).map((row) =>
-          drawFinding(row, undefined),
-        ),
-      )
+      const rows = rowsByObject(findingRows(findings, [])).get(printRef(object.ref)) ?? []
+      findingList.replaceChildren(...rows.map((row) => drawFinding(row, undefined)))
       code.textContent = object.text ?? '…'
       if (!element.open) element.showModal()
     },

@@ -1,7 +1,7 @@
 // The web UI's header: the name of the input, its object counts, links to the views, and the state of the connection to
 // the server.
 
-import { findingRows, severities } from '../view/finding-rows.ts'
+import { findingRows } from '../view/finding-rows.ts'
 import type { PageState } from '../view/page-state.ts'
 import { h, s } from './element.ts'
 
@@ -15,7 +15,7 @@ export interface PageHead {
 export function createPageHead(): PageHead {
   const source = h('p', { class: 'source' })
   const counts = h('p', { class: 'counts' })
-  const lost = h('span', { class: 'lost', role: 'status' })
+  const connectionNotice = h('span', { class: 'lost', role: 'status' })
   const map = h('a', { href: '#map', 'aria-keyshortcuts': 'm' }, 'Map')
   const badge = h('span', { class: 'badge' })
   const findings = h('a', { href: '#findings', 'aria-keyshortcuts': 'f' }, 'Findings', badge)
@@ -26,16 +26,16 @@ export function createPageHead(): PageHead {
     h(
       'div',
       { class: 'head-row' },
-      h('a', { class: 'brand', href: '#map', 'aria-label': 'kubewire: show the map' }, drawMark(), 'kubewire'),
+      h('a', { class: 'brand', href: '#map', 'aria-label': 'kubewire: show the map' }, drawLogo(), 'kubewire'),
       h('div', { class: 'cluster' }, source, counts),
       h('nav', { 'aria-label': 'Views' }, map, findings),
-      lost,
+      connectionNotice,
     ),
     failure,
   )
   return {
     element,
-    show: ({ view, summary, findings: found, failure: why }) => {
+    show: ({ view, summary, findings: lintFindings, failure: failureMessage }) => {
       source.textContent = summary?.source ?? ''
       counts.textContent =
         summary?.counts
@@ -45,16 +45,16 @@ export function createPageHead(): PageHead {
       document.title = summary === undefined ? 'kubewire' : `${summary.source} · kubewire`
       setCurrent(map, view === 'map')
       setCurrent(findings, view === 'findings')
-      const rows = findingRows(found ?? [], [])
+      const rows = findingRows(lintFindings ?? [], [])
       const counted = rows.filter(({ suppression, severity }) => suppression === undefined && severity !== 'note')
       badge.textContent = counted.length === 0 ? '' : String(counted.length)
-      badge.className = `badge is-${counted[0]?.severity ?? severities[2]}`
+      badge.className = `badge is-${counted[0]?.severity ?? 'note'}`
       badge.hidden = counted.length === 0
-      failure.hidden = why === undefined
-      failure.textContent = why === undefined ? '' : `This view may be out of date: ${why}`
+      failure.hidden = failureMessage === undefined
+      failure.textContent = failureMessage === undefined ? '' : `This view may be out of date: ${failureMessage}`
     },
     showLive: (isLive) => {
-      lost.textContent = isLive ? '' : 'not connected'
+      connectionNotice.textContent = isLive ? '' : 'not connected'
     },
   }
 }
@@ -64,7 +64,7 @@ function setCurrent(link: HTMLElement, isCurrent: boolean): void {
   else link.removeAttribute('aria-current')
 }
 
-function drawMark(): SVGElement {
+function drawLogo(): SVGElement {
   return s(
     'svg',
     { class: 'mark', viewBox: '0 0 32 20', width: 32, height: 20, 'aria-hidden': 'true' },

@@ -16,7 +16,7 @@ import { createShortcuts } from './shortcuts.ts'
 import { createTraceForm } from './trace-form.ts'
 
 let state: PageState = emptyPage
-let isDrawing = false
+let isDrawScheduled = false
 
 const worker = new Worker('/worker.js', { type: 'module' })
 const send = (request: EngineRequest): void => worker.postMessage(request)
@@ -32,10 +32,10 @@ document.body.append(
   dialog.element,
   createShortcuts([
     { key: '/', meaning: 'focus the form', run: () => form.focus() },
-    { key: 'e', meaning: 'explain a connection', run: () => choose('explain') },
-    { key: 'n', meaning: 'trace a DNS query', run: () => choose('name') },
-    { key: 'c', meaning: 'trace a connection', run: () => choose('connection') },
-    { key: 'u', meaning: 'trace an HTTP request', run: () => choose('url') },
+    { key: 'e', meaning: 'explain a connection', run: () => openForm('explain') },
+    { key: 'n', meaning: 'trace a DNS query', run: () => openForm('name') },
+    { key: 'c', meaning: 'trace a connection', run: () => openForm('connection') },
+    { key: 'u', meaning: 'trace an HTTP request', run: () => openForm('url') },
     { key: 'm', meaning: 'show the map', run: () => go('#map') },
     { key: 'f', meaning: 'show the findings', run: () => go('#findings') },
   ]),
@@ -56,22 +56,22 @@ void followChanges(
 )
 
 function emit(event: PageEvent): void {
-  const before = state.view
+  const previousView = state.view
   const step = stepPage(state, event)
   state = step.state
-  if (!isDrawing) {
-    isDrawing = true
+  if (!isDrawScheduled) {
+    isDrawScheduled = true
     // Draw once per animation frame, however many events arrive.
     requestAnimationFrame(draw)
   }
   for (const effect of step.effects) run(effect)
-  if (before !== state.view) window.scrollTo(0, 0)
+  if (previousView !== state.view) window.scrollTo(0, 0)
 }
 
 function run(effect: PageEffect): void {
   switch (effect.kind) {
     case 'ask':
-      send({ kind: 'ask', turn: effect.turn, question: effect.question })
+      send({ kind: 'ask', sequenceNumber: effect.sequenceNumber, traceRequest: effect.traceRequest })
       break
     case 'check':
       send({ kind: 'check' })
@@ -86,7 +86,7 @@ function run(effect: PageEffect): void {
 }
 
 function draw(): void {
-  isDrawing = false
+  isDrawScheduled = false
   head.show(state)
   form.show(state)
   for (const [name, view] of Object.entries(views)) view.element.hidden = name !== state.view
@@ -94,7 +94,7 @@ function draw(): void {
   dialog.show(state)
 }
 
-function choose(kind: TraceKind): void {
+function openForm(kind: TraceKind): void {
   emit({ kind: 'form-chosen', form: kind })
   // Draw now rather than in the next frame, because the field must be visible and focused before the next keystroke.
   draw()

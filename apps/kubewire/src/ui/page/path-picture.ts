@@ -28,7 +28,7 @@ export function createPathPicture(path: Path, onChoose: (card: string) => void):
   let chosen = ''
   let width = 0
 
-  const mark = (): void => {
+  const markChosen = (): void => {
     const cards = [...element.querySelectorAll<HTMLButtonElement>('.card')]
     for (const card of cards) {
       const isChosen = card.dataset['id'] === chosen
@@ -57,10 +57,10 @@ export function createPathPicture(path: Path, onChoose: (card: string) => void):
       styled(element, { height: `${layout.height}px` })
       element.replaceChildren(
         drawWires(layout),
-        ...layout.cards.map((placed) => place(drawCard(placed, onChoose), placed)),
+        ...layout.cards.map((placed) => positionCard(drawCard(placed, onChoose), placed)),
       )
     }
-    mark()
+    markChosen()
     if (hadFocus) element.querySelector<HTMLButtonElement>('[tabindex="0"]')?.focus()
   }
   element.addEventListener('keydown', onKey)
@@ -71,7 +71,7 @@ export function createPathPicture(path: Path, onChoose: (card: string) => void):
     },
     choose: (card) => {
       chosen = card
-      mark()
+      markChosen()
     },
   }
 }
@@ -99,7 +99,7 @@ function drawCard({ card, share }: PlacedCard, onChoose: (card: string) => void)
   )
 }
 
-function place(button: HTMLElement, { card, x, y, width, height }: PlacedCard): HTMLElement {
+function positionCard(button: HTMLElement, { card, x, y, width, height }: PlacedCard): HTMLElement {
   return styled(button, {
     left: `${x}px`,
     top: `${y}px`,

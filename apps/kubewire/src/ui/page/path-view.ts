@@ -41,29 +41,35 @@ export function createPathView(emit: (event: PageEvent) => void): PathView {
   }
   return {
     element,
-    show: ({ answer, card, asked, summary }) => {
+    show: ({ answer, card, currentRequest, summary }) => {
       element.classList.toggle('is-asking', answer.kind === 'asking')
-      const shown = answer.kind === 'answered' ? answer.answer : answer.kind === 'asking' ? answer.last : undefined
-      if (shown === undefined) {
+      const result = visibleAnswer(answer)
+      if (result === undefined) {
         picture = undefined
         drawn = undefined
         stage.replaceChildren()
         details.hidden = true
         if (answer.kind === 'refused') verdict.replaceChildren(...drawTraceError(answer.message, summary))
-        else verdict.replaceChildren(h('p', { class: 'waiting' }, asked === undefined ? '' : 'Tracing …'))
+        else verdict.replaceChildren(h('p', { class: 'waiting' }, currentRequest === undefined ? '' : 'Tracing …'))
         return
       }
       details.hidden = false
-      if (shown !== drawn) {
-        verdict.replaceChildren(...drawVerdict(shown))
-        drawAnswer(shown)
+      if (result !== drawn) {
+        verdict.replaceChildren(...drawVerdict(result))
+        drawAnswer(result)
       }
-      const chosen = shown.path.cards.find(({ id }) => id === card) ?? defaultCard(shown.path)
+      const chosen = result.path.cards.find(({ id }) => id === card) ?? defaultCard(result.path)
       picture?.choose(chosen?.id ?? '')
       picture?.resize()
       inspector.replaceChildren(...(chosen === undefined ? [] : drawInspector(chosen, openObject)))
     },
   }
+}
+
+/** Returns the result to display. While a trace is running, that is the previous one. */
+function visibleAnswer(state: PageState['answer']): PathAnswer | undefined {
+  if (state.kind === 'answered') return state.answer
+  return state.kind === 'asking' ? state.last : undefined
 }
 
 const marks = { good: '✓', bad: '✕', plain: '→' } as const
@@ -106,13 +112,13 @@ function drawTraceError(message: string, summary: ClusterSummary | undefined): r
   ]
 }
 
-function drawSample({ text, question }: SampleTrace): HTMLElement {
-  return h('li', {}, h('a', { class: 'way', href: printAddress({ view: 'path', question, card: '' }) }, text))
+function drawSample({ text, traceRequest }: SampleTrace): HTMLElement {
+  return h('li', {}, h('a', { class: 'way', href: printAddress({ view: 'path', traceRequest, card: '' }) }, text))
 }
 
 function drawInspector(card: Card, openObject: (ref: ObjectRef) => void): readonly HTMLElement[] {
   return [
-    h('p', { class: 'eyebrow' }, card.place ?? card.label),
+    h('p', { class: 'eyebrow' }, card.detailLabel ?? card.label),
     // For a hop of `explain`, omit the title and note. The title would repeat the object's button, and the card already
     // shows the whole note.
     ...(card.isHop ? [] : [h('h2', { class: 'mono' }, card.title)]),

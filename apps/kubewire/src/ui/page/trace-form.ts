@@ -25,17 +25,17 @@ export interface TraceForm {
   focus(): void
 }
 
-const kinds: readonly (readonly [kind: TraceKind, label: string, key: string])[] = [
-  ['explain', 'Explain', 'e'],
-  ['name', 'Name', 'n'],
-  ['connection', 'Connection', 'c'],
-  ['url', 'URL', 'u'],
+const tabDefinitions: readonly { readonly value: TraceKind; readonly label: string; readonly key: string }[] = [
+  { value: 'explain', label: 'Explain', key: 'e' },
+  { value: 'name', label: 'Name', key: 'n' },
+  { value: 'connection', label: 'Connection', key: 'c' },
+  { value: 'url', label: 'URL', key: 'u' },
 ]
 
 /** Creates the form. `state` returns the current page state, from which suggestions are taken. */
 export function createTraceForm(state: () => PageState, emit: (event: PageEvent) => void): TraceForm {
   let kind: TraceKind = 'explain'
-  const onChange = (): void => emit({ kind: 'drafted', question: fields[kind].read() })
+  const onChange = (): void => emit({ kind: 'drafted', traceRequest: fields[kind].read() })
   const combobox: MakeCombobox = (id, label, placeholder, isRequired = false) =>
     createCombobox({
       id: `ask-${id}`,
@@ -59,13 +59,13 @@ export function createTraceForm(state: () => PageState, emit: (event: PageEvent)
     // If the first field contains a URL or `FROM → TO`, trace that, whichever tab is open.
     const typed = readTyped(fields[kind].first.value)
     const isOtherKind = typed !== undefined && typed.kind !== kind && typed.kind !== 'name'
-    emit({ kind: 'asked', question: isOtherKind ? typed : fields[kind].read() })
+    emit({ kind: 'asked', traceRequest: isOtherKind ? typed : fields[kind].read() })
   }
-  const radios = kinds.map(([value, , key]) => {
+  const radios = tabDefinitions.map(({ value, key }) => {
     const onchange = (): void => emit({ kind: 'form-chosen', form: value })
     return h('input', { type: 'radio', name: 'ask-kind', value, 'aria-keyshortcuts': key, onchange })
   })
-  const tabs = kinds.map(([, label], at) => h('label', { class: 'tab' }, radios[at], h('span', {}, label)))
+  const tabs = tabDefinitions.map(({ label }, at) => h('label', { class: 'tab' }, radios[at], h('span', {}, label)))
   const all = Object.values(fields).map(({ element }) => element)
   return {
     element: h(
@@ -81,7 +81,7 @@ export function createTraceForm(state: () => PageState, emit: (event: PageEvent)
     ),
     show: ({ form: wanted, drafts }) => {
       kind = wanted
-      for (const [at, [value]] of kinds.entries()) {
+      for (const [at, { value }] of tabDefinitions.entries()) {
         const { element, show } = fields[value]
         const radio = radios[at]
         if (radio !== undefined) radio.checked = value === wanted

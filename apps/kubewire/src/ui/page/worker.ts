@@ -7,32 +7,32 @@ import { createEngine, type Engine } from '../engine/create-engine.ts'
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
 import { printYaml } from '../view/print-yaml.ts'
 
-let engine: Promise<Engine> | undefined
+let currentEngine: Promise<Engine> | undefined
 
 self.addEventListener('message', (event: MessageEvent<EngineRequest>) => {
-  void answer(event.data)
+  void handleRequest(event.data)
 })
 
-async function answer(request: EngineRequest): Promise<void> {
+async function handleRequest(request: EngineRequest): Promise<void> {
   try {
     if (request.kind === 'load') {
       const loading = load()
-      engine = loading
+      currentEngine = loading
       reply({ kind: 'loaded', summary: (await loading).summary })
       await surveyServices(loading)
       return
     }
-    if (engine === undefined) return
-    const ready = await engine
+    if (currentEngine === undefined) return
+    const engine = await currentEngine
     switch (request.kind) {
       case 'ask':
-        reply(await ask(ready, request))
+        reply(await trace(engine, request))
         return
       case 'check':
-        reply({ kind: 'checked', problems: ready.problems(), findings: ready.findings() })
+        reply({ kind: 'checked', problems: engine.problems(), findings: engine.findings() })
         return
       case 'read-object': {
-        const object = ready.object(request.ref)
+        const object = engine.object(request.ref)
         const text = object === undefined ? `${printRef(request.ref)} is not in the input\n` : printYaml(object)
         reply({ kind: 'object-read', ref: request.ref, text })
       }
@@ -53,20 +53,23 @@ async function load(): Promise<Engine> {
  * between Services so that trace requests are answered meanwhile, and stops when a newer input is loaded.
  */
 async function surveyServices(loading: Promise<Engine>): Promise<void> {
-  const ready = await loading
-  for (const service of ready.summary.services) {
+  const engine = await loading
+  for (const service of engine.summary.services) {
     await new Promise((resolve) => setTimeout(resolve))
-    const survey = await ready.survey(service)
-    if (engine !== loading) return
+    const survey = await engine.survey(service)
+    if (currentEngine !== loading) return
     reply({ kind: 'surveyed', ref: service.ref, survey })
   }
 }
 
-async function ask(ready: Engine, { turn, question }: EngineRequest & { readonly kind: 'ask' }): Promise<EngineReply> {
+async function trace(
+  engine: Engine,
+  { sequenceNumber, traceRequest }: EngineRequest & { readonly kind: 'ask' },
+): Promise<EngineReply> {
   try {
-    return { kind: 'answered', turn, answer: await ready.ask(question) }
+    return { kind: 'answered', sequenceNumber, answer: await engine.trace(traceRequest) }
   } catch (error) {
-    return { kind: 'refused', turn, message: messageOf(error) }
+    return { kind: 'refused', sequenceNumber, message: messageOf(error) }
   }
 }
 

@@ -13,29 +13,29 @@ export type CardDraft = Omit<Card, 'layer'>
 /**
  * Returns the card of a visited chain, with the rules that applied and their neighbours.
  *
- * @param leading - the comment of the rule that jumped to the chain
+ * @param jumpComment - the comment of the rule that jumped to the chain
  * @param stepAt - returns the trace step of a rule, given a location such as `nat PREROUTING rule 1`
  */
 export function chainCard(
   ruleset: Ruleset,
   { id, table, hook, chain, rules }: ChainVisit,
-  leading: string | undefined,
-  stepAt: (place: string) => Explanation | undefined,
+  jumpComment: string | undefined,
+  stepAt: (location: string) => Explanation | undefined,
 ): CardDraft {
-  const isBase = hook === chain
-  const place = `${table} ${isBase ? chain : `${hook} ${chain}`}`
-  const all = ruleset.tables[table]?.get(chain)?.rules ?? []
-  const origins = uniqueRefs(all.flatMap(({ origin }) => origin ?? []))
-  const note = isBase ? 'netfilter hook' : leading
+  const isBuiltIn = hook === chain
+  const chainLocation = `${table} ${isBuiltIn ? chain : `${hook} ${chain}`}`
+  const chainRules = ruleset.tables[table]?.get(chain)?.rules ?? []
+  const origins = uniqueRefs(chainRules.flatMap(({ origin }) => origin ?? []))
+  const note = isBuiltIn ? 'netfilter hook' : jumpComment
   return {
     ...plainCard,
     id,
     kind: 'chain',
     label: table,
-    place: isBase ? `${table} · netfilter hook` : `${table} · ${hook}`,
+    detailLabel: isBuiltIn ? `${table} · netfilter hook` : `${table} · ${hook}`,
     title: chain,
     ...(note === undefined ? {} : { note }),
-    lines: linesOf(all, rules, ruleset, (position) => stepAt(`${place} rule ${position}`)),
+    lines: linesOf(chainRules, rules, ruleset, (position) => stepAt(`${chainLocation} rule ${position}`)),
     // Link to an object only if the chain was generated for exactly one. KUBE-SERVICES, for example, serves all
     // Services.
     objects: origins.length === 1 ? origins : [],
@@ -48,37 +48,38 @@ export function commentOf(rule: Rule | undefined): string | undefined {
   return comment?.kind === 'comment' ? comment.text : undefined
 }
 
-// Chains of up to `shortChain` rules are shown in full. Of longer ones, only the rules that applied are shown, with
-// `around` rules before and after each.
-const shortChain = 10
-const around = 2
+// Chains of up to `maxFullRules` rules are shown in full. Of longer ones, only the rules that applied are shown, with
+// `contextRules` rules before and after each.
+const maxFullRules = 10
+const contextRules = 2
 
 function linesOf(
-  all: readonly Rule[],
-  decided: ReadonlySet<number>,
+  chainRules: readonly Rule[],
+  appliedPositions: ReadonlySet<number>,
   { family }: Ruleset,
   stepAt: (position: number) => Explanation | undefined,
 ): readonly CardLine[] {
   const isShown = (position: number): boolean =>
-    all.length <= shortChain || [...decided].some((one) => Math.abs(one - position) <= around)
+    chainRules.length <= maxFullRules ||
+    [...appliedPositions].some((applied) => Math.abs(applied - position) <= contextRules)
   const lines: CardLine[] = []
   let hidden = 0
   const flush = (): void => {
     if (hidden > 0) lines.push({ text: `… ${hidden} more ${hidden === 1 ? 'rule' : 'rules'}`, isLit: false })
     hidden = 0
   }
-  for (const [at, rule] of all.entries()) {
+  for (const [at, rule] of chainRules.entries()) {
     const position = at + 1
     if (!isShown(position)) {
       hidden += 1
       continue
     }
     flush()
-    const step = decided.has(position) ? stepAt(position) : undefined
+    const step = appliedPositions.has(position) ? stepAt(position) : undefined
     const note = step === undefined ? undefined : [step.what, step.changed].filter(Boolean).join('; ')
     lines.push({
       text: `${position}  ${printSaveRule(rule, family)}`,
-      isLit: decided.has(position),
+      isLit: appliedPositions.has(position),
       ...(note === undefined ? {} : { note }),
     })
   }

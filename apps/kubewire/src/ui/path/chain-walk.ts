@@ -18,13 +18,13 @@ export interface ChainTransition {
   readonly from: string
   readonly to: string
   /** The probability that a packet takes this transition. */
-  share: number
+  probability: number
 }
 
 /** The visited chains by `chainId`, and the transitions. */
 export interface ChainWalk {
   readonly visits: ReadonlyMap<string, ChainVisit>
-  readonly ways: readonly ChainTransition[]
+  readonly transitions: readonly ChainTransition[]
 }
 
 /** Returns the ID of a chain's card in the diagram. */
@@ -42,29 +42,29 @@ export function walkChains(
   endOf: (outcome: Outcome) => string,
 ): ChainWalk {
   const visits = new Map<string, ChainVisit>()
-  const ways = new Map<string, ChainTransition>()
-  const addTransition = (from: string, to: string, share: number): void => {
-    const transition = ways.get(`${from}\0${to}`)
-    if (transition === undefined) ways.set(`${from}\0${to}`, { from, to, share })
-    else transition.share += share
+  const transitions = new Map<string, ChainTransition>()
+  const addTransition = (from: string, to: string, probability: number): void => {
+    const transition = transitions.get(`${from}\0${to}`)
+    if (transition === undefined) transitions.set(`${from}\0${to}`, { from, to, probability })
+    else transition.probability += probability
   }
   for (const outcome of outcomes) {
-    let before = start
-    let stage = ''
+    let previousId = start
+    let tableAndHook = ''
     let seen = new Set<string>()
     for (const { table, hook, chain, position } of outcome.steps) {
       const id = chainId(table, hook, chain)
-      if (`${table} ${hook}` !== stage) seen = new Set()
-      stage = `${table} ${hook}`
+      if (`${table} ${hook}` !== tableAndHook) seen = new Set()
+      tableAndHook = `${table} ${hook}`
       // A return to a chain that was already visited in this table and hook is not a new transition.
-      if (!seen.has(id)) addTransition(before, id, outcome.probability)
+      if (!seen.has(id)) addTransition(previousId, id, outcome.probability)
       seen.add(id)
-      before = id
+      previousId = id
       const visit = visits.get(id) ?? { id, table, hook, chain, rules: new Set<number>() }
       visit.rules.add(position)
       visits.set(id, visit)
     }
-    addTransition(before, endOf(outcome), outcome.probability)
+    addTransition(previousId, endOf(outcome), outcome.probability)
   }
-  return { visits, ways: [...ways.values()] }
+  return { visits, transitions: [...transitions.values()] }
 }

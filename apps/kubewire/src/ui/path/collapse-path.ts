@@ -19,26 +19,26 @@ export function collapsePath(path: Path, maxCards = 8): Path {
     }
     const ordered = [...members].sort((a, b) => Number(b.isLit) - Number(a.isLit))
     const kept = new Set(ordered.slice(0, maxCards - 1))
-    const rest = members.filter((card) => !kept.has(card))
-    const more = moreCard(layer, rest)
-    for (const { id } of rest) replacements.set(id, more.id)
+    const surplus = members.filter((card) => !kept.has(card))
+    const more = moreCard(layer, surplus)
+    for (const { id } of surplus) replacements.set(id, more.id)
     cards.push(...members.filter((card) => kept.has(card)), more)
   }
   return replacements.size === 0 ? path : { cards, wires: rewire(path.wires, replacements) }
 }
 
-function moreCard(layer: number, rest: readonly Card[]): Card {
-  const [first] = rest
-  const kinds = new Set(rest.map(({ label }) => label))
+function moreCard(layer: number, surplus: readonly Card[]): Card {
+  const [first] = surplus
+  const labels = new Set(surplus.map(({ label }) => label))
   return {
     id: `more ${layer}`,
     kind: first?.kind ?? 'endpoint',
-    label: kinds.size === 1 ? (first?.label ?? '') : '',
-    title: `${rest.length} more`,
-    isLit: rest.some(({ isLit }) => isLit),
-    tone: rest.every(({ tone }) => tone === first?.tone) ? (first?.tone ?? 'plain') : 'plain',
+    label: labels.size === 1 ? (first?.label ?? '') : '',
+    title: `${surplus.length} more`,
+    isLit: surplus.some(({ isLit }) => isLit),
+    tone: surplus.every(({ tone }) => tone === first?.tone) ? (first?.tone ?? 'plain') : 'plain',
     layer,
-    lines: rest.map(({ title, note, isLit }) => ({ text: title, isLit, ...(note === undefined ? {} : { note }) })),
+    lines: surplus.map(({ title, note, isLit }) => ({ text: title, isLit, ...(note === undefined ? {} : { note }) })),
     objects: [],
   }
 }
@@ -52,9 +52,9 @@ function rewire(wires: readonly Wire[], replacements: ReadonlyMap<string, string
     if (from === to) continue
     const key = `${from}\0${to}`
     const known = byEnds.get(key)
-    const isJoined = from !== wire.from || to !== wire.to
+    const isRedirected = from !== wire.from || to !== wire.to
     // Drop the percentage label, because a merged wire represents several branches.
-    if (isJoined) byEnds.set(key, { from, to, isLit: wire.isLit || known?.isLit === true })
+    if (isRedirected) byEnds.set(key, { from, to, isLit: wire.isLit || known?.isLit === true })
     else byEnds.set(key, wire)
   }
   return [...byEnds.values()]

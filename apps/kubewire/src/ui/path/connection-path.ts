@@ -1,5 +1,5 @@
 // Converts a packet trace into the web UI's diagram. Chains become cards (boxes), jumps become wires (lines), and the
-// endpoints come last. Chains that the packet could have jumped to, but did not, are drawn dimmed.
+// endpoints come last. What the packet passes is highlighted ("lit"). Chains that it could have jumped to are dimmed.
 
 import { explainPacket, type Outcome, printSaveRule, type Ruleset, type Trace } from '@kubewire/iptables-gen'
 import { type Explanation, joinHostPort, printPercent } from '@kubewire/kube-model'
@@ -10,11 +10,11 @@ import { type LayerWire, layersOf } from './layers.ts'
 import type { ObjectIndex } from './object-index.ts'
 import { type Card, type PathAnswer, plainCard, type Wire } from './path.ts'
 
-const start = 'question'
+const packetCardId = 'question'
 
 /** Returns the diagram, headline and steps of a packet trace. */
 export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectIndex): PathAnswer {
-  const walk = walkChains(trace.outcomes, start, endId)
+  const walk = walkChains(trace.outcomes, packetCardId, endId)
   const explanation = explainPacket(trace)
   const steps = stepsByLocation(explanation)
   const ends = new Map(trace.outcomes.map((outcome) => [endId(outcome), endCard(outcome, index)]))
@@ -22,7 +22,7 @@ export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectInde
   const drafts: readonly CardDraft[] = [
     packetCard(trace, index),
     ...[...walk.visits.values()].map((visit) =>
-      chainCard(ruleset, visit, leadingComment(ruleset, walk, visit), (place) => steps.get(place)),
+      chainCard(ruleset, visit, jumpComment(ruleset, walk, visit), (location) => steps.get(location)),
     ),
     ...dim.cards,
     ...ends.values(),
@@ -33,9 +33,9 @@ export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectInde
     ids,
     wires.map(({ from, to }): LayerWire => ({ from, to, span: startsAtHook(from, to) ? 0 : 1 })),
   )
-  const last = Math.max(...layers.values())
+  const lastLayer = Math.max(...layers.values())
   const cards = drafts.map((draft): Card => {
-    return { ...draft, layer: ends.has(draft.id) ? last : (layers.get(draft.id) ?? 0) }
+    return { ...draft, layer: ends.has(draft.id) ? lastLayer : (layers.get(draft.id) ?? 0) }
   })
   return { ...summary(trace, index), path: collapsePath({ cards, wires }), explanation }
 }
@@ -53,7 +53,7 @@ function packetCard({ packet }: Trace, index: ObjectIndex): CardDraft {
   const { source, sourcePort, destination, destinationPort, protocol } = packet
   return {
     ...plainCard,
-    id: start,
+    id: packetCardId,
     kind: 'question',
     label: `${protocol} packet`,
     title: hostPort(destination.text, destinationPort),
@@ -62,19 +62,25 @@ function packetCard({ packet }: Trace, index: ObjectIndex): CardDraft {
   }
 }
 
+// Slightly less than 1, to allow for rounding errors in summed probabilities.
+const certain = 0.9999
+
 /** Returns the wires that the packet takes. Where the path branches, each is labelled with its probability. */
-function litWires({ ways }: ChainWalk): readonly Wire[] {
-  return ways.map(({ from, to, share }) => {
-    // 0.9999 rather than 1 allows for rounding errors in the summed probabilities.
-    const isPart = ways.some((other) => other.from === from && other.to !== to && other.share < 0.9999)
-    const label = isPart && share < 0.9999 ? { label: printPercent(share) } : {}
+function litWires({ transitions }: ChainWalk): readonly Wire[] {
+  return transitions.map(({ from, to, probability }) => {
+    const isBranch = transitions.some((other) => other.from === from && other.to !== to && other.probability < certain)
+    const label = isBranch && probability < certain ? { label: printPercent(probability) } : {}
     return { from, to, isLit: true, ...label }
   })
 }
 
 /** Returns the comment of the rule that jumped to the chain. */
-function leadingComment(ruleset: Ruleset, { visits, ways }: ChainWalk, { id, chain }: ChainVisit): string | undefined {
-  for (const { from } of ways.filter(({ to }) => to === id)) {
+function jumpComment(
+  ruleset: Ruleset,
+  { visits, transitions }: ChainWalk,
+  { id, chain }: ChainVisit,
+): string | undefined {
+  for (const { from } of transitions.filter(({ to }) => to === id)) {
     const visit = visits.get(from)
     const rules = visit === undefined ? [] : (ruleset.tables[visit.table]?.get(visit.chain)?.rules ?? [])
     const jump = [...(visit?.rules ?? [])]
@@ -105,7 +111,7 @@ function dimChains(
         id,
         kind: 'chain',
         label: table,
-        place: `${table} · ${hook}`,
+        detailLabel: `${table} · ${hook}`,
         title: rule.target.chain,
         note: commentOf(rule) ?? 'not matched',
         isLit: false,
@@ -157,9 +163,10 @@ function summary({ outcomes, isCut }: Trace, index: ObjectIndex): Pick<PathAnswe
     endpointNames.length === 1 ? `reaches ${endpointNames[0]}` : `reaches one of ${endpointNames.length} endpoints`
   const text = [...(endpointNames.length === 0 ? [] : [reaches]), ...others].join(', or ')
   const assumptions = [...new Set(outcomes.flatMap((outcome) => outcome.assumptions))]
+  const acceptedTone = endpointNames.length > 0 ? 'good' : 'plain'
   return {
     headline: text === '' ? 'Result unknown' : `${text.charAt(0).toUpperCase()}${text.slice(1)}`,
-    tone: outcomes.some(({ verdict }) => verdict !== 'accept') ? 'bad' : endpointNames.length > 0 ? 'good' : 'plain',
+    tone: outcomes.some(({ verdict }) => verdict !== 'accept') ? 'bad' : acceptedTone,
     remarks: [
       ...sourceRemark(outcomes),
       ...(assumptions.length === 0 ? [] : [`assuming ${assumptions.join(' and ')}`]),

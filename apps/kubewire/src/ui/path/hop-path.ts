@@ -6,15 +6,16 @@ import { furtherFailures } from '@kubewire/analysis/internal'
 import { type Explanation, printRef } from '@kubewire/kube-model'
 import { type Card, type CardKind, type PathAnswer, plainCard, type Tone } from './path.ts'
 
-const stages: { readonly [stage in Hop['stage']]: readonly [kind: CardKind, label: string] } = {
-  client: ['question', 'client'],
-  dns: ['plugin', 'DNS'],
-  service: ['backend', 'Service'],
-  egress: ['chain', 'egress policy'],
-  ingress: ['chain', 'ingress policy'],
-  route: ['location', 'route'],
-  backend: ['endpoint', 'backend'],
+const stages: { readonly [stage in Hop['stage']]: { readonly kind: CardKind; readonly label: string } } = {
+  client: { kind: 'question', label: 'client' },
+  dns: { kind: 'plugin', label: 'DNS' },
+  service: { kind: 'backend', label: 'Service' },
+  egress: { kind: 'chain', label: 'egress policy' },
+  ingress: { kind: 'chain', label: 'ingress policy' },
+  route: { kind: 'location', label: 'route' },
+  backend: { kind: 'endpoint', label: 'backend' },
 }
+const maxStepLines = 60
 const verdictLabels = { reaches: 'Reaches', fails: 'Fails', partly: 'Partly reaches', unknown: 'Not known' } as const
 const tones: { readonly [verdict in Hop['verdict']]: Tone } = {
   reaches: 'good',
@@ -32,31 +33,31 @@ export function hopPath(
   const linesOf = (steps: readonly Explanation[] = []): Card['lines'] =>
     steps.flatMap((step) => [{ text: step.where, note: step.what, isLit: true }, ...linesOf(step.steps)])
   const cards = hops.map((hop, at): Card => {
-    const [kind, label] = stages[hop.stage]
+    const { kind, label } = stages[hop.stage]
     const object = hop.objects.at(-1)
     const isPassed = hop.verdict === 'reaches'
+    const isFinalSuccess = at === hops.length - 1 && verdict === 'reaches'
+    const result = hop.needsLogin ? 'needs a login' : verdictLabels[hop.verdict].toLowerCase()
     return {
       ...plainCard,
       id: `hop-${at}`,
       isHop: true,
       kind: isPassed ? kind : 'outcome',
-      label: isPassed
-        ? label
-        : `${label}: ${hop.needsLogin ? 'needs a login' : verdictLabels[hop.verdict].toLowerCase()}`,
+      label: isPassed ? label : `${label}: ${result}`,
       title: object === undefined ? '' : printRef(object),
       note: hop.what,
-      tone: isPassed && (at < hops.length - 1 || verdict !== 'reaches') ? 'plain' : tones[hop.verdict],
+      tone: isPassed && !isFinalSuccess ? 'plain' : tones[hop.verdict],
       layer: 1 + at,
       lines: [
         ...(hop.cause && hop.cause.message !== hop.what
           ? [{ text: hop.cause.field || 'cause', note: hop.cause.message, isLit: true }]
           : []),
-        ...linesOf(hop.steps).slice(0, 60),
+        ...linesOf(hop.steps).slice(0, maxStepLines),
       ],
       objects: hop.objects,
     }
   })
-  const all = [
+  const allCards = [
     {
       ...plainCard,
       id: 'asked',
@@ -68,12 +69,15 @@ export function hopPath(
     ...cards,
   ]
   const subject = cause?.object === undefined ? '' : `${printRef(cause.object)} ${cause.field}`.trim()
-  const because = [subject, summary.endsWith(`: ${cause?.message}`) ? '' : cause?.message].filter(Boolean).join(': ')
+  // The summary has the form `VERDICT: DETAIL`. If it already ends with the cause's message, do not repeat that.
+  const detail = summary.slice(summary.indexOf(': ') + 2)
+  const causeMessage = summary.endsWith(`: ${cause?.message}`) ? '' : cause?.message
+  const causeText = [subject, causeMessage].filter(Boolean).join(': ')
   return {
-    headline: `${verdict === 'reaches' ? 'The configuration allows it' : verdictLabels[verdict]}: ${summary.slice(summary.indexOf(': ') + 2)}`,
+    headline: `${verdict === 'reaches' ? 'The configuration allows it' : verdictLabels[verdict]}: ${detail}`,
     tone: tones[verdict],
     remarks: [
-      ...(because === '' ? [] : [`Cause: ${because}`]),
+      ...(causeText === '' ? [] : [`Cause: ${causeText}`]),
       ...(fix ? [`${verdict === 'unknown' ? 'To decide it' : 'Fix'}: ${fix}`] : []),
       ...furtherFailures(hops).map(
         (hop) => `Also: ${[...hop.objects.map(printRef), hop.cause?.message].join(': ')}. Fix: ${hop.fix}`,
@@ -81,12 +85,12 @@ export function hopPath(
       ...notes,
     ],
     assumptions,
-    path: { cards: all, wires: [], isList: true },
+    path: { cards: allCards, wires: [], isList: true },
     explanation: {
       where: 'verdict',
       what: verdict,
       steps: hops.map(({ stage, what, objects }) => ({
-        where: stages[stage][1],
+        where: stages[stage].label,
         what,
         origin: objects,
       })),

@@ -1,5 +1,5 @@
 // Converts a DNS trace into the web UI's diagram. Each name of the search list that was tried gets a row, with one card
-// (box) per plugin of the server block.
+// (box) per plugin of the server block. Wires (lines) connect the cards, and what the query passes is "lit".
 
 import { explainNameAnswer, type NameLookupResult } from '@kubewire/analysis/internal'
 import { isUnder, type Listener, type QueryExplanation, type RunningBlock } from '@kubewire/dns-core'
@@ -66,14 +66,7 @@ function pluginCard(
   isAnswering: boolean,
   position: Pick<Card, 'id' | 'row' | 'layer'>,
 ): Card {
-  const note =
-    step === undefined
-      ? 'not reached'
-      : isAnswering
-        ? 'answers'
-        : step.result === 'next'
-          ? 'passes the query on'
-          : 'calls the next plugin'
+  const note = pluginNote(step, isAnswering)
   return {
     ...plainCard,
     ...position,
@@ -90,6 +83,12 @@ function pluginCard(
   }
 }
 
+function pluginNote(step: Explanation | undefined, isAnswering: boolean): string {
+  if (step === undefined) return 'not reached'
+  if (isAnswering) return 'answers'
+  return step.result === 'next' ? 'passes the query on' : 'calls the next plugin'
+}
+
 function outcomeCard(
   explanation: QueryExplanation,
   index: ObjectIndex,
@@ -98,19 +97,24 @@ function outcomeCard(
   const { code, records } = readReply(explanation)
   const objects = uniqueRefs(records.flatMap((record) => index.ofAddress(record.split(/\s+/).at(-1) ?? '')))
   const [owner] = objects
-  const note =
-    records.length > 1 ? records.map(dataOf).join(', ') : owner === undefined ? noteOf(code) : printRef(owner)
+  const ownerNote = owner === undefined ? noteOf(code) : printRef(owner)
+  const note = records.length > 1 ? records.map(dataOf).join(', ') : ownerNote
   return {
     ...plainCard,
     ...position,
     kind: 'outcome',
     label: records.length > 0 ? 'answer' : 'no answer',
-    title: records.length === 1 ? dataOf(records[0] ?? '') : records.length > 1 ? `${records.length} records` : code,
+    title: outcomeTitle(code, records),
     ...(note === '' ? {} : { note }),
     tone: records.length > 0 ? 'good' : 'bad',
     lines: records.map((text) => ({ text, isLit: true })),
     objects,
   }
+}
+
+function outcomeTitle(code: string, records: readonly string[]): string {
+  if (records.length === 0) return code
+  return records.length === 1 ? dataOf(records[0] ?? '') : `${records.length} records`
 }
 
 /** Returns the first step of each plugin that the query reached, in order. */
@@ -128,12 +132,12 @@ function reachedPlugins(explanation: Explanation): ReadonlyMap<string, Explanati
 /** Returns the names of the query-handling plugins in the server block whose zone is the longest match for `name`. */
 function blockPlugins(listener: Listener, name: string): readonly string[] {
   let best: RunningBlock | undefined
-  let length = -1
+  let bestLength = -1
   for (const block of listener.blocks) {
     for (const { zone } of block.plan.facts.keys) {
-      if (!isUnder(name.toLowerCase(), zone) || zone.length <= length) continue
+      if (!isUnder(name.toLowerCase(), zone) || zone.length <= bestLength) continue
       best = block
-      length = zone.length
+      bestLength = zone.length
     }
   }
   return (best?.plugins ?? []).filter(({ plugin }) => plugin.handle !== undefined).map(({ name }) => name)

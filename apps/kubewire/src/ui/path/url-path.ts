@@ -53,12 +53,12 @@ export function urlPath(
 export function gatewayPath(
   model: Model,
   request: SimulatedRequest,
-  traced: GatewayTrace,
+  gatewayTrace: GatewayTrace,
   branches: ControllerResult['branches'],
   index: ObjectIndex,
 ): PathAnswer {
-  const { listener, rules } = traced
-  const explanation = explainGateway(model, request, traced)
+  const { listener, rules } = gatewayTrace
+  const explanation = explainGateway(model, request, gatewayTrace)
   const drawing: Drawing = {
     cards: [requestCard(request)],
     wires: [{ from: 'question', to: 'listener', isLit: true }],
@@ -74,7 +74,8 @@ export function gatewayPath(
     objects: [listener.ref],
   })
   for (const [at, { route, rule, match }] of rules.slice(0, 5).entries()) {
-    const [id, isLit] = [`rule ${at}`, at === 0]
+    const id = `rule ${at}`
+    const isLit = at === 0
     drawing.cards.push({
       ...plainCard,
       id,
@@ -92,11 +93,11 @@ export function gatewayPath(
   const from = rules.length > 0 ? 'rule 0' : 'listener'
   // A branch is one possible outcome of the request. Group them by upstream, with `''` for those that nginx answers
   // itself.
-  const shares = groupBy(branches, ({ trace: { outcome } }) => (outcome.kind === 'proxy' ? outcome.upstream : ''))
-  const answered = shares.get('')?.[0]
+  const byUpstream = groupBy(branches, ({ trace: { outcome } }) => (outcome.kind === 'proxy' ? outcome.upstream : ''))
+  const answered = byUpstream.get('')?.[0]
   if (answered !== undefined) drawAnswer(drawing, answered.trace, from)
-  const serving = [...shares.values()].flatMap((group) => {
-    const probability = group.reduce((sum, one) => sum + one.probability, 0)
+  const serving = [...byUpstream.values()].flatMap((group) => {
+    const probability = group.reduce((sum, branch) => sum + branch.probability, 0)
     return (group[0] ?? branches[0]).decision.backends.map(({ backend }) => ({
       backend,
       probability,
@@ -274,11 +275,8 @@ function summary(trace: Trace, decision: Decision): Pick<PathAnswer, 'headline' 
   const { outcome } = trace
   // Every request gets a random ID, so that is not worth a remark.
   const unknownVariables = trace.unknownVariables.filter((name) => name !== 'request_id')
-  const remarks = [
-    ...(unknownVariables.length === 0
-      ? []
-      : [`only a running nginx knows ${unknownVariables.map((name) => `$${name}`).join(', ')}`]),
-  ]
+  const variableList = unknownVariables.map((name) => `$${name}`).join(', ')
+  const remarks = unknownVariables.length === 0 ? [] : [`only a running nginx knows ${variableList}`]
   const service = decision.backends[0]?.backend.service
   const text = printOutcome(outcome.kind === 'proxy' && service ? { ...outcome, upstream: printRef(service) } : outcome)
   const headline = `${text.charAt(0).toUpperCase()}${text.slice(1)}`
@@ -301,7 +299,8 @@ function summary(trace: Trace, decision: Decision): Pick<PathAnswer, 'headline' 
 
 function toneOf(status: number | undefined): Tone {
   if (status === undefined) return 'plain'
-  return status >= 400 ? 'bad' : status >= 300 ? 'plain' : 'good'
+  if (status >= 400) return 'bad'
+  return status >= 300 ? 'plain' : 'good'
 }
 
 /** Returns up to `count` items centred on the index `chosen`, each with its index. */

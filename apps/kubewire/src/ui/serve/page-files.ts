@@ -12,12 +12,12 @@ export interface PageFile {
   readonly body: string
 }
 
-const files: readonly (readonly [path: string, name: string, contentType: string])[] = [
-  ['/', 'index.html', 'text/html; charset=utf-8'],
-  ['/page.js', 'page.js', 'text/javascript; charset=utf-8'],
-  ['/worker.js', 'worker.js', 'text/javascript; charset=utf-8'],
-  ['/page.css', 'page.css', 'text/css; charset=utf-8'],
-  ['/icon.svg', 'icon.svg', 'image/svg+xml'],
+const files = [
+  { path: '/', name: 'index.html', contentType: 'text/html; charset=utf-8' },
+  { path: '/page.js', name: 'page.js', contentType: 'text/javascript; charset=utf-8' },
+  { path: '/worker.js', name: 'worker.js', contentType: 'text/javascript; charset=utf-8' },
+  { path: '/page.css', name: 'page.css', contentType: 'text/css; charset=utf-8' },
+  { path: '/icon.svg', name: 'icon.svg', contentType: 'image/svg+xml' },
 ]
 
 // After bundling, this code is either in the main file or in a chunk one directory below it.
@@ -31,10 +31,10 @@ const directories = ['./ui/', '../ui/'].map((path) => fileURLToPath(new URL(path
 export async function readPageFiles(): Promise<readonly PageFile[]> {
   for (const directory of directories) {
     const bodies = await Promise.all(
-      files.map(([, name]) => readFile(`${directory}${name}`, 'utf8').catch(() => undefined)),
+      files.map(({ name }) => readFile(`${directory}${name}`, 'utf8').catch(() => undefined)),
     )
     if (bodies.every((body) => body !== undefined)) {
-      return files.map(([path, , contentType], at) => ({ path, contentType, body: bodies[at] ?? '' }))
+      return files.map(({ path, contentType }, at) => ({ path, contentType, body: bodies[at] ?? '' }))
     }
   }
   throw new InputError(

@@ -22,26 +22,23 @@ export async function readDocument(
   output: Output,
 ): Promise<Omit<ClusterDocument, 'generation'>> {
   const { context } = values
-  const filename = pathsOf(values)
-  const isCluster = filename.length === 0
+  const paths = pathsOf(values)
+  const isCluster = paths.length === 0
   if (!isCluster && (context !== '' || values.kubeconfig !== '')) {
     throw new UsageError('expected files or a cluster, found both')
   }
-  const read = isCluster ? await readObjects(values, output) : await readFiles(values, output)
-  const input = selectInput(read, values)
+  const unfiltered = isCluster ? await readCluster(values, output) : await readFiles(values, output)
+  const input = selectInput(unfiltered, values)
   const { objects, problems, positions } = input
   const today = new Date().toISOString().slice(0, 10)
   const linted = lint(input, { ingress: { ...flags.ingressOptions, keyMatches: createKeyMatcher(crypto) }, today })
-  const shown = objects.map(redactObject)
+  const redacted = objects.map(redactObject)
+  const clusterName = context === '' ? 'the current cluster' : `context ${context}`
   return {
-    source: isCluster
-      ? context === ''
-        ? 'the current cluster'
-        : `context ${context}`
-      : (values.environment?.name ?? filename.join(', ')),
+    source: isCluster ? clusterName : (values.environment?.name ?? paths.join(', ')),
     isCluster,
-    objects: shown.filter(isReadKind),
-    others: shown.filter((object) => !isReadKind(object)),
+    objects: redacted.filter(isReadKind),
+    others: redacted.filter((object) => !isReadKind(object)),
     problems,
     ...(input.partial === undefined ? {} : { partial: input.partial }),
     // Drop the digests of individual values, because a short secret could be guessed from its digest.
@@ -53,7 +50,7 @@ export async function readDocument(
   }
 }
 
-async function readObjects(values: InputValues, output: Output): Promise<Input> {
+async function readCluster(values: InputValues, output: Output): Promise<Input> {
   // Imported on demand, because reading files does not need the API client.
   const { readClusterInput } = await import('../../input/read-cluster.ts')
   return readClusterInput(values, output)

@@ -10,6 +10,9 @@ const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
 // The Secret keys whose content is not confidential: certificates, revocation lists and Diffie-Hellman parameters.
 const publicSecretKeys: ReadonlySet<string> = new Set(['tls.crt', 'ca.crt', 'ca.crl', 'dhparam.pem'])
 
+/** ASN.1 DER tags. */
+const tags = { integer: 0x02, bitString: 0x03, octetString: 0x04, sequence: 0x30, contextField1: 0xa1 }
+
 const hidden = Buffer.from('hidden\n').toString('base64')
 
 /**
@@ -17,9 +20,9 @@ const hidden = Buffer.from('hidden\n').toString('base64')
  * `last-applied-configuration` annotation.
  */
 export function redactObject(object: KubeObject): KubeObject {
-  const shown = withoutCopies(object)
-  if (shown.kind !== 'Secret' || (shown.apiVersion ?? 'v1') !== 'v1') return shown
-  const { stringData, ...secret } = shown as Secret & { readonly stringData?: Readonly<Record<string, string>> }
+  const stripped = withoutCopies(object)
+  if (stripped.kind !== 'Secret' || (stripped.apiVersion ?? 'v1') !== 'v1') return stripped
+  const { stringData, ...secret } = stripped as Secret & { readonly stringData?: Readonly<Record<string, string>> }
   const texts = Object.entries(stringData ?? {}).map(
     ([key, text]) => [key, Buffer.from(text).toString('base64')] as const,
   )
@@ -29,7 +32,7 @@ export function redactObject(object: KubeObject): KubeObject {
 
 function redactEntry([key, base64]: readonly [string, string]): readonly [string, string] {
   if (publicSecretKeys.has(key)) return [key, withoutPrivateKeys(base64)]
-  if (key === 'tls.key') return [key, publicHalf(base64)]
+  if (key === 'tls.key') return [key, publicOnlyKey(base64)]
   return [key, hidden]
 }
 
@@ -44,7 +47,7 @@ function withoutPrivateKeys(base64: string): string {
  * Returns a stub private key file in RSA (PKCS#1) or EC (SEC1) format that contains only public data. Returns `hidden`
  * if the key cannot be parsed.
  */
-function publicHalf(base64: string): string {
+function publicOnlyKey(base64: string): string {
   try {
     const pem = Buffer.from(base64, 'base64').toString('latin1')
     const info = createPublicKey(pem).export({ type: 'spki', format: 'der' })
@@ -55,8 +58,8 @@ function publicHalf(base64: string): string {
       ? derSequence(derInteger(0), firstInteger(bits))
       : derSequence(
           derInteger(1),
-          tlv(0x04, Buffer.alloc(0)),
-          tlv(0xa1, tlv(0x03, Buffer.concat([Buffer.of(0), bits]))),
+          tlv(tags.octetString, Buffer.alloc(0)),
+          tlv(tags.contextField1, tlv(tags.bitString, Buffer.concat([Buffer.of(0), bits]))),
         )
     const body = der.toString('base64').replaceAll(/(.{64})/g, '$1\n')
     const label = isRsa ? 'RSA PRIVATE KEY' : 'EC PRIVATE KEY'
@@ -69,8 +72,8 @@ function publicHalf(base64: string): string {
 // Returns the key bits of a SubjectPublicKeyInfo, which is SEQUENCE { algorithm, BIT STRING }.
 function bitStringOf(info: Buffer): Buffer {
   const outer = content(info)
-  const algorithm = lengthOf(outer)
-  return content(outer.subarray(algorithm)).subarray(1)
+  const algorithmLength = lengthOf(outer)
+  return content(outer.subarray(algorithmLength)).subarray(1)
 }
 
 // Returns the encoded modulus of an RSA public key, which is SEQUENCE { modulus, exponent }.
@@ -93,18 +96,23 @@ function content(der: Buffer): Buffer {
 }
 
 function derSequence(...parts: readonly Buffer[]): Buffer {
-  return tlv(0x30, Buffer.concat(parts))
+  return tlv(tags.sequence, Buffer.concat(parts))
 }
 
 function derInteger(value: number): Buffer {
-  return tlv(0x02, Buffer.of(value))
+  return tlv(tags.integer, Buffer.of(value))
 }
 
 /** Encodes a DER element: tag, length, value. */
 function tlv(tag: number, body: Buffer): Buffer {
   const { length } = body
-  const head = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff]
-  return Buffer.concat([Buffer.of(tag, ...head), body])
+  return Buffer.concat([Buffer.of(tag, ...derLength(length)), body])
+}
+
+/** Encodes a length. From 0x80 on, the first byte is 0x80 plus the number of length bytes that follow. */
+function derLength(length: number): readonly number[] {
+  if (length < 0x80) return [length]
+  return length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff]
 }
 
 /**
@@ -113,9 +121,9 @@ function tlv(tag: number, body: Buffer): Buffer {
  */
 function withoutCopies(object: KubeObject): KubeObject {
   const all = Object.entries(object.metadata?.annotations ?? {})
-  const kept = all.filter(
-    ([key, value]) => key !== lastApplied && !(object.kind === 'Secret' && /"(?:data|stringData)"/.test(value)),
-  )
+  const isCopy = (key: string, value: string): boolean =>
+    key === lastApplied || (object.kind === 'Secret' && /"(?:data|stringData)"/.test(value))
+  const kept = all.filter(([key, value]) => !isCopy(key, value))
   if (kept.length === all.length) return object
   return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } }
 }

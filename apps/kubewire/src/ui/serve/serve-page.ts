@@ -79,7 +79,8 @@ export function rejectionOf({
   // it.
   const site = requestHeaders['sec-fetch-site']
   const isNavigation = requestHeaders['sec-fetch-mode'] === 'navigate'
-  if (site !== undefined && site !== 'same-origin' && site !== 'none' && !isNavigation) {
+  const isFromOtherSite = site !== undefined && site !== 'same-origin' && site !== 'none'
+  if (isFromOtherSite && !isNavigation) {
     return { status: 403, body: 'cross-site requests are denied\n' }
   }
   return undefined

@@ -6,7 +6,7 @@ describe('a link to what is shown', () => {
     [{ view: 'map' }, '#map', 'the map'],
     [{ view: 'findings' }, '#findings', 'the findings'],
     [
-      { view: 'path', card: '', question: { kind: 'name', name: 'tea.shop', type: 'A', client: '' } },
+      { view: 'path', card: '', traceRequest: { kind: 'name', name: 'tea.shop', type: 'A', client: '' } },
       '#name?name=tea.shop',
       'a name; what is usual is left out',
     ],
@@ -14,7 +14,7 @@ describe('a link to what is shown', () => {
       {
         view: 'path',
         card: 'plugin 0 kubernetes',
-        question: { kind: 'name', name: 'tea', type: 'SRV', client: 'pod/shop/toolbox' },
+        traceRequest: { kind: 'name', name: 'tea', type: 'SRV', client: 'pod/shop/toolbox' },
       },
       '#name?name=tea&type=SRV&client=pod%2Fshop%2Ftoolbox&at=plugin+0+kubernetes',
       'a name asked by a pod, with the card that is looked at',
@@ -23,7 +23,7 @@ describe('a link to what is shown', () => {
       {
         view: 'path',
         card: '',
-        question: {
+        traceRequest: {
           kind: 'connection',
           from: '2001:db8::9',
           to: 'service/shop/tea:http',
@@ -38,7 +38,7 @@ describe('a link to what is shown', () => {
       {
         view: 'path',
         card: '',
-        question: {
+        traceRequest: {
           kind: 'url',
           method: 'POST',
           url: 'https://shop.example.org/a?b=c&d=e#f',

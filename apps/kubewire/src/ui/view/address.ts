@@ -6,7 +6,7 @@ import type { TraceRequest } from '../engine/trace-request.ts'
 export type Address =
   | { readonly view: 'map' }
   | { readonly view: 'findings' }
-  | { readonly view: 'path'; readonly question: TraceRequest; readonly card: string }
+  | { readonly view: 'path'; readonly traceRequest: TraceRequest; readonly card: string }
 
 /**
  * Returns the fragment, such as `#url?url=https%3A%2F%2Fshop.example.org%2F`. Fields with their default value are
@@ -14,34 +14,34 @@ export type Address =
  */
 export function printAddress(address: Address): string {
   if (address.view !== 'path') return `#${address.view}`
-  const { question, card } = address
+  const { traceRequest, card } = address
   const fields = new URLSearchParams()
   const add = (name: string, value: string, defaultValue = ''): void => {
     if (value !== defaultValue) fields.append(name, value)
   }
-  switch (question.kind) {
+  switch (traceRequest.kind) {
     case 'explain':
-      add('from', question.from)
-      add('to', question.to)
+      add('from', traceRequest.from)
+      add('to', traceRequest.to)
       break
     case 'name':
-      add('name', question.name)
-      add('type', question.type, 'A')
-      add('client', question.client)
+      add('name', traceRequest.name)
+      add('type', traceRequest.type, 'A')
+      add('client', traceRequest.client)
       break
     case 'connection':
-      add('from', question.from)
-      add('to', question.to)
-      add('protocol', question.protocol)
-      add('node', question.node)
+      add('from', traceRequest.from)
+      add('to', traceRequest.to)
+      add('protocol', traceRequest.protocol)
+      add('node', traceRequest.node)
       break
     case 'url':
-      add('method', question.method, 'GET')
-      add('url', question.url)
-      for (const header of question.headers) add('header', header)
+      add('method', traceRequest.method, 'GET')
+      add('url', traceRequest.url)
+      for (const header of traceRequest.headers) add('header', header)
   }
   add('at', card)
-  return `#${question.kind}?${fields.toString()}`
+  return `#${traceRequest.kind}?${fields.toString()}`
 }
 
 /** Parses a fragment. An empty or unknown fragment gives the map view. */
@@ -54,18 +54,18 @@ export function parseAddress(hash: string): Address {
     case 'findings':
       return { view: 'findings' }
     case 'explain':
-      return { view: 'path', card, question: { kind: 'explain', from: get('from'), to: get('to') } }
+      return { view: 'path', card, traceRequest: { kind: 'explain', from: get('from'), to: get('to') } }
     case 'name':
       return {
         view: 'path',
         card,
-        question: { kind: 'name', name: get('name'), type: get('type', 'A'), client: get('client') },
+        traceRequest: { kind: 'name', name: get('name'), type: get('type', 'A'), client: get('client') },
       }
     case 'connection':
       return {
         view: 'path',
         card,
-        question: {
+        traceRequest: {
           kind: 'connection',
           from: get('from'),
           to: get('to'),
@@ -77,7 +77,7 @@ export function parseAddress(hash: string): Address {
       return {
         view: 'path',
         card,
-        question: { kind: 'url', method: get('method', 'GET'), url: get('url'), headers: fields.getAll('header') },
+        traceRequest: { kind: 'url', method: get('method', 'GET'), url: get('url'), headers: fields.getAll('header') },
       }
     default:
       return { view: 'map' }

@@ -36,10 +36,10 @@ export function cardTowards(layout: PathLayout, id: string, arrow: ArrowKey): st
   let distance = Number.POSITIVE_INFINITY
   for (const to of layout.cards) {
     const along = isSideways ? middleX(to) - middleX(from) : middleY(to) - middleY(from)
-    const aside = Math.abs(isSideways ? middleY(to) - middleY(from) : middleX(to) - middleX(from))
+    const across = Math.abs(isSideways ? middleY(to) - middleY(from) : middleX(to) - middleX(from))
     if (along * sign <= 1) continue
     // The offset across the arrow's direction counts triple, so that a card straight ahead is preferred.
-    const weightedDistance = along * sign + 3 * aside
+    const weightedDistance = along * sign + 3 * across
     if (weightedDistance >= distance) continue
     best = to
     distance = weightedDistance

@@ -35,8 +35,8 @@ describe('findings and problems as one list', () => {
 
   test('a problem says what happens now, and where', () => {
     expect(findingRows([], [problem])[0]).toMatchObject({
-      aftermath: 'the default certificate is served',
-      place: 'front.yaml:3:5',
+      fallback: 'the default certificate is served',
+      fileLocation: 'front.yaml:3:5',
       code: 'NGX_CERTIFICATE',
     })
   })

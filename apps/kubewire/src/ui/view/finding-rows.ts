@@ -1,7 +1,7 @@
 // Converts lint findings and configuration problems into one sorted list of rows for the web UI.
 
 import type { RuleFinding } from '@kubewire/analysis'
-import { type ObjectRef, type Position, type Problem, printRef } from '@kubewire/kube-model'
+import { groupBy, type ObjectRef, type Position, type Problem, printRef } from '@kubewire/kube-model'
 
 /** The severities, the most severe first. */
 export const severities = ['error', 'warning', 'note'] as const
@@ -11,13 +11,13 @@ export interface FindingRow {
   readonly severity: (typeof severities)[number]
   readonly message: string
   /** For a problem, what the daemon does instead. Empty for a finding. */
-  readonly aftermath: string
+  readonly fallback: string
   readonly object: ObjectRef
   readonly path: string
   /** The lint rule's ID, or the problem code. */
   readonly code: string
   /** `file:line:column`, or empty if it is not known. */
-  readonly place: string
+  readonly fileLocation: string
   /** For a suppressed finding, a text such as `until 2026-12-31: reason`. */
   readonly suppression: string | undefined
 }
@@ -27,32 +27,23 @@ export function findingRows(findings: readonly RuleFinding[], problems: readonly
   const rows = [...findings.map(rowOfFinding), ...problems.map(rowOfProblem)]
   const rank = ({ severity, suppression }: FindingRow): number =>
     severities.indexOf(severity) + (suppression === undefined ? 0 : severities.length)
-  return rows
-    .map((row, at) => ({ row, at }))
-    .sort((a, b) => rank(a.row) - rank(b.row) || a.at - b.at)
-    .map(({ row }) => row)
+  return rows.sort((a, b) => rank(a) - rank(b))
 }
 
 /** Groups the rows by their object, keyed by `printRef`. */
 export function rowsByObject(rows: readonly FindingRow[]): ReadonlyMap<string, readonly FindingRow[]> {
-  const about = new Map<string, FindingRow[]>()
-  for (const row of rows) {
-    const known = about.get(printRef(row.object))
-    if (known === undefined) about.set(printRef(row.object), [row])
-    else known.push(row)
-  }
-  return about
+  return groupBy(rows, (row) => printRef(row.object))
 }
 
 function rowOfFinding({ severity, message, object, path, rule, position, suppression }: RuleFinding): FindingRow {
   return {
     severity,
     message,
-    aftermath: '',
+    fallback: '',
     object,
     path,
     code: rule,
-    place: printPosition(position),
+    fileLocation: printPosition(position),
     suppression: suppression === undefined ? undefined : `until ${suppression.until}: ${suppression.reason}`,
   }
 }
@@ -61,11 +52,11 @@ function rowOfProblem({ severity, message, fallback, object, path, code, positio
   return {
     severity,
     message,
-    aftermath: fallback,
+    fallback: fallback,
     object,
     path,
     code,
-    place: printPosition(position),
+    fileLocation: printPosition(position),
     suppression: undefined,
   }
 }

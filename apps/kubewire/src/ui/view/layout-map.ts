@@ -40,33 +40,35 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
   layout(graph)
   const { width = 0, height = 0 } = graph.graph()
   // Give all boxes of a column the same width, so that arrows bend only between columns.
-  const columns = new Map<number, number>()
+  const columnWidths = new Map<number, number>()
   for (const box of boxes) {
     const { x = 0 } = graph.node(box.id)
-    columns.set(x, Math.max(columns.get(x) ?? 0, sizeOf(box).width))
+    columnWidths.set(x, Math.max(columnWidths.get(x) ?? 0, sizeOf(box).width))
   }
   const placed = new Map(
     boxes.map((box): [string, PlacedBox] => {
       const { x = 0, y = 0 } = graph.node(box.id)
-      const size = { ...sizeOf(box), width: columns.get(x) ?? 0 }
+      const size = { ...sizeOf(box), width: columnWidths.get(x) ?? 0 }
       return [box.id, { ...box, ...size, x: x - size.width / 2, y: y - size.height / 2 }]
     }),
   )
   const pathOf = ({ from, to }: MapArrow): string => {
-    const [start, end] = [graph.node(from), graph.node(to)]
+    const start = graph.node(from)
+    const end = graph.node(to)
     const points: readonly Point[] = isOneColumn ? [] : graph.edge(from, to).points.slice(1, -1)
+    // Where an arrow passes through a column of boxes, it runs straight across that column's width.
+    const direction = Math.sign(end.x - start.x)
     const bends = points.flatMap(({ x, y }) => {
-      const half = (Math.sign(end.x - start.x) * (columns.get(x) ?? 0)) / 2
-      return half === 0
-        ? []
-        : [
-            { x: x - half, y },
-            { x: x + half, y },
-          ]
+      const halfWidth = (direction * (columnWidths.get(x) ?? 0)) / 2
+      if (halfWidth === 0) return []
+      return [
+        { x: x - halfWidth, y },
+        { x: x + halfWidth, y },
+      ]
     })
-    return curveThrough(
-      [sideFacing(placed.get(from), bends[0] ?? end), bends, sideFacing(placed.get(to), bends.at(-1) ?? start)].flat(),
-    )
+    const startPoint = sideFacing(placed.get(from), bends[0] ?? end)
+    const endPoint = sideFacing(placed.get(to), bends.at(-1) ?? start)
+    return curveThrough([...startPoint, ...bends, ...endPoint])
   }
   return {
     width,
@@ -78,6 +80,7 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
 
 function sizeOf({ namespace, lines }: Box): { width: number; height: number } {
   const { character, line, padding, caption } = boxSizes
+  // Two more characters are needed for the symbol before a namespace or verdict.
   const longest = Math.max(
     2 + (namespace?.length ?? 0),
     ...lines.map(({ text, verdict }) => text.length + (verdict ? 2 : 0)),

@@ -55,10 +55,10 @@ const margin = 2
 export function layoutPath(path: Path, width: number): PathLayout {
   const layers = Math.max(0, ...path.cards.map(({ layer }) => layer)) + 1
   const isWideEnough = layers * minWidth + (layers - 1) * minGap <= width - 2 * margin
-  return isWideEnough && !path.isList ? across(path, width, layers) : down(path, width)
+  return isWideEnough && !path.isList ? layoutAcross(path, width, layers) : layoutDown(path, width)
 }
 
-function across(path: Path, width: number, layers: number): PathLayout {
+function layoutAcross(path: Path, width: number, layers: number): PathLayout {
   const room = width - 2 * margin
   const gap = Math.min(maxGap, Math.max(minGap, (room - layers * preferredWidth) / Math.max(1, layers - 1)))
   const cardWidth = Math.min(maxWidth, Math.floor((room - gap * (layers - 1)) / layers))
@@ -71,28 +71,26 @@ function across(path: Path, width: number, layers: number): PathLayout {
   const height = rows * cardHeight + (rows - 1) * rowGap + 2 * margin
   const placedCards = new Map<string, PlacedCard>()
   for (const [layer, column] of columns.entries()) {
-    const own = column.length * cardHeight + (column.length - 1) * rowGap
+    const columnHeight = column.length * cardHeight + (column.length - 1) * rowGap
     for (const [at, card] of column.entries()) {
       const top = hasRows
         ? margin + (card.row ?? 0) * (cardHeight + rowGap)
-        : (height - own) / 2 + at * (cardHeight + rowGap)
+        : (height - columnHeight) / 2 + at * (cardHeight + rowGap)
       const x = margin + layer * (cardWidth + gap)
       const share = shareOf(path, card.id)
       placedCards.set(card.id, { card, x, y: Math.round(top), width: cardWidth, height: cardHeight, share })
     }
   }
-  const used = margin * 2 + layers * cardWidth + (layers - 1) * gap
-  return { flow: 'across', width: used, height, ...withWires(path, placedCards, lineAcross) }
+  const usedWidth = margin * 2 + layers * cardWidth + (layers - 1) * gap
+  return { flow: 'across', width: usedWidth, height, ...withWires(path, placedCards, lineAcross) }
 }
 
-function down(path: Path, width: number): PathLayout {
+function layoutDown(path: Path, width: number): PathLayout {
   const placedCards = new Map<string, PlacedCard>()
   // Sort by row first, so that the cards of each query of a DNS search list stay together.
-  const ordered = path.cards
-    .map((card, at) => ({ card, at }))
-    .sort((a, b) => (a.card.row ?? 0) - (b.card.row ?? 0) || a.card.layer - b.card.layer || a.at - b.at)
+  const ordered = path.cards.toSorted((a, b) => (a.row ?? 0) - (b.row ?? 0) || a.layer - b.layer)
   let y = margin
-  for (const { card } of ordered) {
+  for (const card of ordered) {
     const height = (card.isLit ? minHeight : dimHeight) + wrappedHeight(card, width - gutter - margin)
     placedCards.set(card.id, {
       card,
@@ -120,21 +118,27 @@ function wrappedHeight({ title }: Card, width: number): number {
 function columnsOf(path: Path, layers: number): readonly (readonly Card[])[] {
   const columns: Card[][] = Array.from({ length: layers }, () => [])
   for (const card of path.cards) columns[card.layer]?.push(card)
-  const heights = new Map<string, number>()
+  const verticalPositions = new Map<string, number>()
   for (const column of columns) {
-    const own = new Set(column.map(({ id }) => id))
+    const idsInColumn = new Set(column.map(({ id }) => id))
     // A column with wires between its own cards keeps its order, so that each card stays below its predecessor.
-    if (!path.wires.some(({ from, to }) => own.has(from) && own.has(to))) {
-      const wanted = new Map(column.map((card, at) => [card.id, centreOf(path, card.id, heights) ?? at]))
+    if (!path.wires.some(({ from, to }) => idsInColumn.has(from) && idsInColumn.has(to))) {
+      const wanted = new Map(
+        column.map((card, at) => [card.id, meanPredecessorPosition(path, card.id, verticalPositions) ?? at]),
+      )
       column.sort((a, b) => (wanted.get(a.id) ?? 0) - (wanted.get(b.id) ?? 0))
     }
-    for (const [at, card] of column.entries()) heights.set(card.id, at - (column.length - 1) / 2)
+    for (const [at, card] of column.entries()) verticalPositions.set(card.id, at - (column.length - 1) / 2)
   }
   return columns
 }
 
-function centreOf(path: Path, id: string, heights: ReadonlyMap<string, number>): number | undefined {
-  const before = path.wires.filter(({ to }) => to === id).map(({ from }) => heights.get(from))
+function meanPredecessorPosition(
+  path: Path,
+  id: string,
+  verticalPositions: ReadonlyMap<string, number>,
+): number | undefined {
+  const before = path.wires.filter(({ to }) => to === id).map(({ from }) => verticalPositions.get(from))
   const known = before.filter((height) => height !== undefined)
   return known.length === 0 ? undefined : known.reduce((sum, height) => sum + height, 0) / known.length
 }

@@ -8,7 +8,7 @@ const service = (key, callers, url) => ({
   ref: ref('Service', key),
   workloads: [ref('Deployment', key)],
   called: [{ ports: ['80/TCP'], callers }],
-  ways: url ? [{ url, host: 'a.test', path: '/' }] : [],
+  entryPoints: url ? [{ url, host: 'a.test', path: '/' }] : [],
   verdicts: { [url]: { verdict: 'reaches' } },
 })
 const shop = [

@@ -68,13 +68,13 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
   const callsFrom = groupBy(calls, ({ workload }) => workload)
   const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)].sort()
   // Group Services by the workloads behind them, so that a workload with several Services gets one box.
-  const podsOf = ({ ref, workloads }: Surveyed): string => workloads.map(printRef).join() || printRef(ref)
-  const siblings = groupBy(services, podsOf)
+  const workloadsKey = ({ ref, workloads }: Surveyed): string => workloads.map(printRef).join() || printRef(ref)
+  const siblings = groupBy(services, workloadsKey)
   const groupKey = (service: Surveyed): string => {
     const { namespace = '' } = service.ref
     if (isFolded(namespace)) return namespace
-    const callers = (siblings.get(podsOf(service)) ?? [])
-      .flatMap((one) => callsTo.get(one) ?? [])
+    const callers = (siblings.get(workloadsKey(service)) ?? [])
+      .flatMap((sibling) => callsTo.get(sibling) ?? [])
       .map(({ client, verdict }) => `${client.id} ${verdict}`)
     const callees = service.workloads
       .flatMap((ref) => callsFrom.get(printRef(ref)) ?? [])
@@ -84,18 +84,18 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
   const boxes = new Map<string, Box>()
   // The box of each Service and workload, by `printRef`.
   const boxByRef = new Map<string | undefined, Box>()
-  for (const alike of groupBy(services, groupKey).values()) {
-    const namespace = alike[0]?.ref.namespace ?? ''
+  for (const group of groupBy(services, groupKey).values()) {
+    const namespace = group[0]?.ref.namespace ?? ''
     const box = isFolded(namespace)
-      ? foldedBox(namespace, alike)
-      : servicesBox(`services ${boxes.size}`, namespace, alike)
+      ? foldedBox(namespace, group)
+      : servicesBox(`services ${boxes.size}`, namespace, group)
     boxes.set(box.id, box)
-    for (const ref of alike.flatMap((one) => [one.ref, ...one.workloads])) boxByRef.set(printRef(ref), box)
+    for (const ref of group.flatMap((service) => [service.ref, ...service.workloads])) boxByRef.set(printRef(ref), box)
   }
   const arrows = new Map<string, MapArrow>()
-  for (const { service, client, workload, verdict, connection } of calls.toSorted(
-    (a, b) => mostOpenFirst.indexOf(a.verdict) - mostOpenFirst.indexOf(b.verdict),
-  )) {
+  // The first call between two boxes determines their arrow.
+  const sortedCalls = calls.toSorted((a, b) => mostOpenFirst.indexOf(a.verdict) - mostOpenFirst.indexOf(b.verdict))
+  for (const { service, client, workload, verdict, connection } of sortedCalls) {
     const from = boxByRef.get(workload) ?? boxes.get(`folded ${client.namespace}`) ?? client
     const to = boxByRef.get(printRef(service.ref))?.id ?? ''
     boxes.set(from.id, from)
@@ -108,7 +108,7 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
 function callsOf(service: Surveyed): readonly Call[] {
   const outside: Box = { id: 'outside', kind: 'outside', lines: [{ text: 'outside' }] }
   return [
-    ...service.ways.map(
+    ...service.entryPoints.map(
       ({ url }): Call => ({
         service,
         client: outside,
@@ -119,7 +119,9 @@ function callsOf(service: Surveyed): readonly Call[] {
     ...service.called.flatMap(({ ports, callers }) =>
       callers.flatMap(({ name, scope, access, example }): readonly Call[] => {
         if (access === 'denied') return []
-        const text = scope === 'workload' ? (example?.name ?? name) : scope === 'namespace' ? 'all its Pods' : name
+        let text = name
+        if (scope === 'workload') text = example?.name ?? name
+        else if (scope === 'namespace') text = 'all its Pods'
         return [
           {
             service,
@@ -140,17 +142,17 @@ function callsOf(service: Surveyed): readonly Call[] {
 }
 
 function foldedBox(namespace: string, services: readonly Surveyed[]): Box {
-  const published = services.filter(({ ways }) => ways.length > 0).length
+  const published = services.filter(({ entryPoints }) => entryPoints.length > 0).length
   const text = `${services.length} ${services.length === 1 ? 'Service' : 'Services'}${published > 0 ? `, ${published} published` : ''}`
   return { id: `folded ${namespace}`, kind: 'folded', namespace, lines: [{ text }] }
 }
 
 function servicesBox(id: string, namespace: string, services: readonly Surveyed[]): Box {
-  const lines = services.flatMap(({ ref, ways, verdicts, called: [called] }): readonly BoxLine[] => {
+  const lines = services.flatMap(({ ref, entryPoints, verdicts, called: [called] }): readonly BoxLine[] => {
     const client = called?.callers.find(({ example }) => example)?.example
     return [
       { text: ref.name, connection: client && { from: clientName(client), to: serviceAddress(ref, called?.ports[0]) } },
-      ...ways.map(
+      ...entryPoints.map(
         ({ host, path, url }): BoxLine => ({
           text: `${host || 'any host'}${path}`,
           verdict: verdicts[url]?.verdict ?? 'unknown',

@@ -13,32 +13,40 @@ export interface MapGroup {
 export interface MapRows {
   readonly groups: readonly MapGroup[]
   /** The number of Services that match the filter. */
-  readonly found: number
+  readonly matchCount: number
   /** The number of matching Services beyond the row limit. */
-  readonly left: number
+  readonly hiddenCount: number
 }
 
 /**
- * Returns the first `shown` Services that match the filter. Every word of the filter must occur in the Service's name,
+ * Returns the first `rowLimit` Services that match the filter. Every word of the filter must occur in the Service's name,
  * namespace, type, address, ports, hosts or paths. The word `outside` matches a Service that has an entry point from
  * outside.
  */
-export function mapRows(summary: ClusterSummary, filter: string, shown: number): MapRows {
+export function mapRows(summary: ClusterSummary, filter: string, rowLimit: number): MapRows {
   const words = filter.toLowerCase().split(/\s+/).filter(Boolean)
-  const found = summary.services.filter((service) => fits(service, words))
-  const isInside = ({ ways }: MapService): number => Number(ways.length === 0)
+  const matching = summary.services.filter((service) => matchesWords(service, words))
+  const sortRank = ({ entryPoints }: MapService): number => (entryPoints.length > 0 ? 0 : 1)
   return {
-    groups: [...groupBy(found.slice(0, shown), ({ ref }) => ref.namespace ?? '')].map(([namespace, services]) => ({
-      namespace,
-      services: services.toSorted((a, b) => isInside(a) - isInside(b)),
-    })),
-    found: found.length,
-    left: Math.max(0, found.length - shown),
+    groups: [...groupBy(matching.slice(0, rowLimit), ({ ref }) => ref.namespace ?? '')].map(
+      ([namespace, services]) => ({
+        namespace,
+        services: services.toSorted((a, b) => sortRank(a) - sortRank(b)),
+      }),
+    ),
+    matchCount: matching.length,
+    hiddenCount: Math.max(0, matching.length - rowLimit),
   }
 }
 
-function fits({ ref, type, address, ports, ways }: MapService, words: readonly string[]): boolean {
-  const texts = [`${ref.namespace}/${ref.name}`, type, address, ...ports, ...ways.map(({ url }) => `outside ${url}`)]
+function matchesWords({ ref, type, address, ports, entryPoints }: MapService, words: readonly string[]): boolean {
+  const texts = [
+    `${ref.namespace}/${ref.name}`,
+    type,
+    address,
+    ...ports,
+    ...entryPoints.map(({ url }) => `outside ${url}`),
+  ]
   const text = texts.join('\n').toLowerCase()
-  return words.every((one) => text.includes(one))
+  return words.every((word) => text.includes(word))
 }

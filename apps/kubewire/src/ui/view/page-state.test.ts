@@ -29,54 +29,57 @@ function play(events: readonly PageEvent[], from: PageState = emptyPage): PageSt
 
 describe('the page', () => {
   test('a question is asked, shown and put into the address', () => {
-    const { state, effects } = play([{ kind: 'asked', question: tea }])
-    expect(state).toMatchObject({ view: 'path', form: 'name', asked: tea, answer: { kind: 'asking' } })
+    const { state, effects } = play([{ kind: 'asked', traceRequest: tea }])
+    expect(state).toMatchObject({ view: 'path', form: 'name', currentRequest: tea, answer: { kind: 'asking' } })
     expect(effects).toEqual([
-      { kind: 'ask', turn: 1, question: tea },
+      { kind: 'ask', sequenceNumber: 1, traceRequest: tea },
       { kind: 'go', hash: '#name?name=tea.shop', isNew: true },
     ])
   })
 
   test('an answer to an earlier question is late and changes nothing', () => {
     const { state } = play([
-      { kind: 'asked', question: tea },
-      { kind: 'asked', question: milk },
-      { kind: 'answered', turn: 1, answer },
+      { kind: 'asked', traceRequest: tea },
+      { kind: 'asked', traceRequest: milk },
+      { kind: 'answered', sequenceNumber: 1, answer },
     ])
     expect(state.answer.kind).toBe('asking')
-    expect(play([{ kind: 'answered', turn: 2, answer }], state).state.answer).toEqual({ kind: 'answered', answer })
+    expect(play([{ kind: 'answered', sequenceNumber: 2, answer }], state).state.answer).toEqual({
+      kind: 'answered',
+      answer,
+    })
   })
 
   test('while the next one is asked the last answer stays', () => {
     const { state } = play([
-      { kind: 'asked', question: tea },
-      { kind: 'answered', turn: 1, answer },
-      { kind: 'asked', question: milk },
+      { kind: 'asked', traceRequest: tea },
+      { kind: 'answered', sequenceNumber: 1, answer },
+      { kind: 'asked', traceRequest: milk },
     ])
     expect(state.answer).toEqual({ kind: 'asking', last: answer })
   })
 
   test('a question that means nothing is refused in words', () => {
     const { state } = play([
-      { kind: 'asked', question: tea },
-      { kind: 'refused', turn: 1, message: 'expected a name' },
+      { kind: 'asked', traceRequest: tea },
+      { kind: 'refused', sequenceNumber: 1, message: 'expected a name' },
     ])
     expect(state.answer).toEqual({ kind: 'refused', message: 'expected a name' })
   })
 
   test('a link asks, fills the form, and asks nothing when it leads back to the same question', () => {
-    const first = play([{ kind: 'moved', address: { view: 'path', question: tea, card: 'plugin 0 cache' } }])
+    const first = play([{ kind: 'moved', address: { view: 'path', traceRequest: tea, card: 'plugin 0 cache' } }])
     expect(first.state).toMatchObject({ card: 'plugin 0 cache', drafts: { name: tea } })
-    expect(first.effects).toEqual([{ kind: 'ask', turn: 1, question: tea }])
+    expect(first.effects).toEqual([{ kind: 'ask', sequenceNumber: 1, traceRequest: tea }])
     const away = play([{ kind: 'moved', address: { view: 'map' } }], first.state)
-    const back = play([{ kind: 'moved', address: { view: 'path', question: tea, card: '' } }], away.state)
+    const back = play([{ kind: 'moved', address: { view: 'path', traceRequest: tea, card: '' } }], away.state)
     expect(back.state.view).toBe('path')
     expect(back.effects).toEqual([])
   })
 
   test('a card is part of the address, but no page of its own', () => {
     const { effects } = play([
-      { kind: 'asked', question: tea },
+      { kind: 'asked', traceRequest: tea },
       { kind: 'card-chosen', card: 'plugin 0 cache' },
     ])
     expect(effects).toEqual([{ kind: 'go', hash: '#name?name=tea.shop&at=plugin+0+cache', isNew: false }])
@@ -84,19 +87,19 @@ describe('the page', () => {
 
   test('when the input changed what is shown is asked again, and everything is checked', () => {
     const { state, effects } = play([
-      { kind: 'asked', question: tea },
-      { kind: 'answered', turn: 1, answer },
+      { kind: 'asked', traceRequest: tea },
+      { kind: 'answered', sequenceNumber: 1, answer },
       { kind: 'loaded', summary: { ...summary, generation: 2, failure: 'a file is gone' } },
     ])
-    expect(effects).toEqual([{ kind: 'ask', turn: 2, question: tea }, { kind: 'check' }])
+    expect(effects).toEqual([{ kind: 'ask', sequenceNumber: 2, traceRequest: tea }, { kind: 'check' }])
     expect(state).toMatchObject({ failure: 'a file is gone', answer: { kind: 'asking', last: answer } })
   })
 
   test('each form keeps what was typed into it', () => {
     const url: TraceRequest = { kind: 'url', method: 'GET', url: 'https://shop.exa', headers: [] }
     const { state } = play([
-      { kind: 'drafted', question: tea },
-      { kind: 'drafted', question: url },
+      { kind: 'drafted', traceRequest: tea },
+      { kind: 'drafted', traceRequest: url },
       { kind: 'form-chosen', form: 'name' },
     ])
     expect(state).toMatchObject({ form: 'name', drafts: { name: tea, url } })
@@ -125,6 +128,6 @@ describe('the page', () => {
 
   test('a new filter starts with the first portion of the map again', () => {
     const { state } = play([{ kind: 'more-wanted' }, { kind: 'filtered', filter: 'tea' }])
-    expect(state).toMatchObject({ filter: 'tea', shown: emptyPage.shown })
+    expect(state).toMatchObject({ filter: 'tea', rowLimit: emptyPage.rowLimit })
   })
 })

@@ -37,9 +37,9 @@ export interface PageState {
   readonly form: TraceKind
   readonly drafts: Drafts
   /** The request whose trace is shown. */
-  readonly asked: TraceRequest | undefined
-  /** The sequence number of the latest trace request. Replies with another number are ignored. */
-  readonly turn: number
+  readonly currentRequest: TraceRequest | undefined
+  /** Identifies the latest trace request. Replies with another number are ignored. */
+  readonly sequenceNumber: number
   readonly answer: AnswerState
   /** The ID of the selected card (a box in the trace diagram), or empty for the default. */
   readonly card: string
@@ -51,7 +51,7 @@ export interface PageState {
   /** The text of the map's filter field. */
   readonly filter: string
   /** The maximum number of Services that the map's table shows. */
-  readonly shown: number
+  readonly rowLimit: number
   /** The object in the open dialog. `text` is its YAML, once the worker has sent it. */
   readonly object: { readonly ref: ObjectRef; readonly text: string | undefined } | undefined
   /** Why the input could not be loaded, so that the page is empty or out of date. */
@@ -65,11 +65,11 @@ export type PageEvent =
   | { readonly kind: 'checked'; readonly problems: readonly Problem[]; readonly findings: readonly RuleFinding[] }
   | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'moved'; readonly address: Address }
-  | { readonly kind: 'drafted'; readonly question: TraceRequest }
+  | { readonly kind: 'drafted'; readonly traceRequest: TraceRequest }
   | { readonly kind: 'form-chosen'; readonly form: TraceKind }
-  | { readonly kind: 'asked'; readonly question: TraceRequest }
-  | { readonly kind: 'answered'; readonly turn: number; readonly answer: PathAnswer }
-  | { readonly kind: 'refused'; readonly turn: number; readonly message: string }
+  | { readonly kind: 'asked'; readonly traceRequest: TraceRequest }
+  | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly answer: PathAnswer }
+  | { readonly kind: 'refused'; readonly sequenceNumber: number; readonly message: string }
   | { readonly kind: 'card-chosen'; readonly card: string }
   | { readonly kind: 'filtered'; readonly filter: string }
   | { readonly kind: 'more-wanted' }
@@ -79,7 +79,7 @@ export type PageEvent =
 
 /** A side effect: a request to the worker, or (`go`) an update of the URL fragment. */
 export type PageEffect =
-  | { readonly kind: 'ask'; readonly turn: number; readonly question: TraceRequest }
+  | { readonly kind: 'ask'; readonly sequenceNumber: number; readonly traceRequest: TraceRequest }
   | { readonly kind: 'check' }
   | { readonly kind: 'read-object'; readonly ref: ObjectRef }
   | { readonly kind: 'go'; readonly hash: string; readonly isNew: boolean }
@@ -103,8 +103,8 @@ export const emptyPage: PageState = {
     connection: { kind: 'connection', from: '', to: '', protocol: '', node: '' },
     url: { kind: 'url', method: 'GET', url: '', headers: [] },
   },
-  asked: undefined,
-  turn: 0,
+  currentRequest: undefined,
+  sequenceNumber: 0,
   answer: { kind: 'none' },
   card: '',
   summary: undefined,
@@ -112,7 +112,7 @@ export const emptyPage: PageState = {
   problems: undefined,
   findings: undefined,
   filter: '',
-  shown: mapPageSize,
+  rowLimit: mapPageSize,
   object: undefined,
   failure: undefined,
 }
@@ -123,7 +123,8 @@ export function stepPage(state: PageState, event: PageEvent): PageStep {
     case 'loaded': {
       const next = { ...state, summary: event.summary, surveys: {}, failure: event.summary.failure }
       // Run the current trace again, because its result may have changed with the input.
-      const again = state.asked === undefined ? { state: next, effects: [] } : ask(next, state.asked)
+      const again =
+        state.currentRequest === undefined ? { state: next, effects: [] } : startTrace(next, state.currentRequest)
       return { state: again.state, effects: [...again.effects, { kind: 'check' }] }
     }
     case 'surveyed':
@@ -135,26 +136,30 @@ export function stepPage(state: PageState, event: PageEvent): PageStep {
     case 'moved':
       return move(state, event.address)
     case 'drafted':
-      return withoutEffects({ ...state, form: event.question.kind, drafts: draft(state.drafts, event.question) })
+      return withoutEffects({
+        ...state,
+        form: event.traceRequest.kind,
+        drafts: withDraft(state.drafts, event.traceRequest),
+      })
     case 'form-chosen':
       return withoutEffects({ ...state, form: event.form })
     case 'asked': {
-      const step = ask({ ...state, view: 'path', card: '', object: undefined }, event.question)
-      const hash = printAddress({ view: 'path', question: event.question, card: '' })
+      const step = startTrace({ ...state, view: 'path', card: '', object: undefined }, event.traceRequest)
+      const hash = printAddress({ view: 'path', traceRequest: event.traceRequest, card: '' })
       return { state: step.state, effects: [...step.effects, { kind: 'go', hash, isNew: true }] }
     }
     case 'answered':
-      if (event.turn !== state.turn) return withoutEffects(state)
+      if (event.sequenceNumber !== state.sequenceNumber) return withoutEffects(state)
       return withoutEffects({ ...state, answer: { kind: 'answered', answer: event.answer } })
     case 'refused':
-      if (event.turn !== state.turn) return withoutEffects(state)
+      if (event.sequenceNumber !== state.sequenceNumber) return withoutEffects(state)
       return withoutEffects({ ...state, answer: { kind: 'refused', message: event.message } })
     case 'card-chosen':
       return chooseCard(state, event.card)
     case 'filtered':
-      return withoutEffects({ ...state, filter: event.filter, shown: mapPageSize })
+      return withoutEffects({ ...state, filter: event.filter, rowLimit: mapPageSize })
     case 'more-wanted':
-      return withoutEffects({ ...state, shown: state.shown + mapPageSize })
+      return withoutEffects({ ...state, rowLimit: state.rowLimit + mapPageSize })
     case 'object-wanted':
       return {
         state: { ...state, object: { ref: event.ref, text: undefined } },
@@ -174,42 +179,45 @@ function withoutEffects(state: PageState): PageStep {
   return { state, effects: [] }
 }
 
-function ask(state: PageState, question: TraceRequest): PageStep {
-  const turn = state.turn + 1
+function startTrace(state: PageState, traceRequest: TraceRequest): PageStep {
+  const sequenceNumber = state.sequenceNumber + 1
   const last = state.answer.kind === 'answered' ? state.answer.answer : undefined
   return {
     state: {
       ...state,
-      turn,
-      asked: question,
-      form: question.kind,
-      drafts: draft(state.drafts, question),
+      sequenceNumber,
+      currentRequest: traceRequest,
+      form: traceRequest.kind,
+      drafts: withDraft(state.drafts, traceRequest),
       answer: { kind: 'asking', last },
     },
-    effects: [{ kind: 'ask', turn, question }],
+    effects: [{ kind: 'ask', sequenceNumber, traceRequest }],
   }
 }
 
 /** Handles a change of the URL fragment, caused by a link or the browser's back and forward buttons. */
 function move(state: PageState, address: Address): PageStep {
   if (address.view !== 'path') return withoutEffects({ ...state, view: address.view, object: undefined })
-  const shown = { ...state, view: 'path', card: address.card, object: undefined } as const
-  const isSame = state.asked !== undefined && isSameRequest(state.asked, address.question)
-  return isSame ? withoutEffects(shown) : ask(shown, address.question)
+  const next = { ...state, view: 'path', card: address.card, object: undefined } as const
+  const isSame = state.currentRequest !== undefined && isSameRequest(state.currentRequest, address.traceRequest)
+  return isSame ? withoutEffects(next) : startTrace(next, address.traceRequest)
 }
 
 // Selects a card. This replaces the current history entry, so that Back leads to the previous trace.
 function chooseCard(state: PageState, card: string): PageStep {
   const next = { ...state, card }
-  if (state.asked === undefined) return withoutEffects(next)
-  const hash = printAddress({ view: 'path', question: state.asked, card })
+  if (state.currentRequest === undefined) return withoutEffects(next)
+  const hash = printAddress({ view: 'path', traceRequest: state.currentRequest, card })
   return { state: next, effects: [{ kind: 'go', hash, isNew: false }] }
 }
 
-function draft(drafts: Drafts, question: TraceRequest): Drafts {
-  return { ...drafts, [question.kind]: question }
+function withDraft(drafts: Drafts, traceRequest: TraceRequest): Drafts {
+  return { ...drafts, [traceRequest.kind]: traceRequest }
 }
 
 function isSameRequest(a: TraceRequest, b: TraceRequest): boolean {
-  return printAddress({ view: 'path', question: a, card: '' }) === printAddress({ view: 'path', question: b, card: '' })
+  return (
+    printAddress({ view: 'path', traceRequest: a, card: '' }) ===
+    printAddress({ view: 'path', traceRequest: b, card: '' })
+  )
 }

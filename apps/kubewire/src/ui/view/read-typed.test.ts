@@ -30,7 +30,7 @@ describe('one line as it is typed or pasted', () => {
       'a protocol',
     ],
     ['192.0.2.9 to 10.96.0.1:80', { ...connection, from: '192.0.2.9', to: '10.96.0.1:80' }, 'the word to'],
-  ])('%j is %j: %s', (text, question) => {
-    expect(readTyped(text)).toEqual(question)
+  ])('%j is %j: %s', (text, traceRequest) => {
+    expect(readTyped(text)).toEqual(traceRequest)
   })
 })

@@ -6,7 +6,7 @@ import type { TraceRequest } from '../engine/trace-request.ts'
 /** An example trace, with the text of its link. */
 export interface SampleTrace {
   readonly text: string
-  readonly question: TraceRequest
+  readonly traceRequest: TraceRequest
 }
 
 /**
@@ -18,23 +18,23 @@ export function sampleTraces(summary: ClusterSummary): readonly SampleTrace[] {
   const reachable = summary.services.filter(
     ({ endpoints, isMissing }) => endpoints?.some(({ isReady }) => isReady) ?? !isMissing,
   )
-  const [named] = [...reachable, ...summary.services]
-  if (named !== undefined) {
-    const name = `${named.ref.name}.${named.ref.namespace}.svc.cluster.local`
-    samples.push({ text: name, question: { kind: 'name', name, type: 'A', client: '' } })
+  const [dnsService] = [...reachable, ...summary.services]
+  if (dnsService !== undefined) {
+    const name = `${dnsService.ref.name}.${dnsService.ref.namespace}.svc.cluster.local`
+    samples.push({ text: name, traceRequest: { kind: 'name', name, type: 'A', client: '' } })
   }
-  const connected = reachable.find(({ address, firstPort }) => address !== 'headless' && firstPort !== undefined)
-  if (connected !== undefined) {
+  const targetService = reachable.find(({ address, firstPort }) => address !== 'headless' && firstPort !== undefined)
+  if (targetService !== undefined) {
     const [pod] = summary.pods
     const from = pod === undefined ? '192.0.2.99' : `pod/${pod}`
-    const to = `service/${connected.ref.namespace}/${connected.ref.name}`
-    samples.push({ text: `${from} → ${to}`, question: { kind: 'connection', from, to, protocol: '', node: '' } })
+    const to = `service/${targetService.ref.namespace}/${targetService.ref.name}`
+    samples.push({ text: `${from} → ${to}`, traceRequest: { kind: 'connection', from, to, protocol: '', node: '' } })
   }
-  const [entryPoint] = summary.services.flatMap(({ ways }) => ways).filter(({ isStream }) => !isStream)
+  const [entryPoint] = summary.services.flatMap(({ entryPoints }) => entryPoints).filter(({ isStream }) => !isStream)
   if (entryPoint !== undefined) {
     samples.push({
       text: `GET ${entryPoint.url}`,
-      question: { kind: 'url', method: 'GET', url: entryPoint.url, headers: [] },
+      traceRequest: { kind: 'url', method: 'GET', url: entryPoint.url, headers: [] },
     })
   }
   return samples

@@ -50,8 +50,8 @@ export function suggestions(summary: ClusterSummary, field: SuggestField): reado
           }),
         )
     case 'url':
-      return summary.services.flatMap(({ ways, ref }) =>
-        ways.map(({ url }) => ({ value: url, hint: `${ref.namespace}/${ref.name}` })),
+      return summary.services.flatMap(({ entryPoints, ref }) =>
+        entryPoints.map(({ url }) => ({ value: url, hint: `${ref.namespace}/${ref.name}` })),
       )
   }
 }
@@ -64,15 +64,17 @@ export function matchSuggestions(all: readonly Suggestion[], typed: string, limi
   const wanted = typed.trim().toLowerCase()
   if (wanted === '') return all.slice(0, limit)
   const ranked = all
-    .map((suggestion, at) => ({ suggestion, at, rank: rankOf(suggestion.value.toLowerCase(), wanted) }))
-    .filter(({ rank }) => rank < 3)
-    .sort((a, b) => a.rank - b.rank || a.at - b.at)
+    .map((suggestion) => ({ suggestion, rank: rankOf(suggestion.value.toLowerCase(), wanted) }))
+    .filter(({ rank }) => rank !== ranks.noMatch)
+    .sort((a, b) => a.rank - b.rank)
   return ranked.slice(0, limit).map(({ suggestion }) => suggestion)
 }
 
+const ranks = { atStart: 0, afterSeparator: 1, elsewhere: 2, noMatch: 3 }
+
 function rankOf(value: string, wanted: string): number {
-  if (value.startsWith(wanted)) return 0
+  if (value.startsWith(wanted)) return ranks.atStart
   const at = value.indexOf(wanted)
-  if (at < 0) return 3
-  return /[./]/.test(value.charAt(at - 1)) ? 1 : 2
+  if (at < 0) return ranks.noMatch
+  return /[./]/.test(value.charAt(at - 1)) ? ranks.afterSeparator : ranks.elsewhere
 }

@@ -5,7 +5,7 @@ import { ingressChecksOf, serviceChecks } from './any-cluster.ts'
 import { isExpected } from './check.ts'
 
 const tea = service('shop/tea', { clusterIP: '10.96.4.4' })
-const world = undefined as never
+const context = undefined as never
 
 test.each([
   [
@@ -52,7 +52,7 @@ test('an Ingress is asked for each path, over HTTPS where it has TLS', () => {
     'shop/front serves https://a.example.org/v1/x',
     'shop/front serves https://a.example.org/cup',
   ])
-  expect(checks[0]?.asked(world)).toContain('--resolve a.example.org:443:203.0.113.10')
+  expect(checks[0]?.describeAction(context)).toContain('--resolve a.example.org:443:203.0.113.10')
 })
 
 test.each([

@@ -14,7 +14,7 @@ import {
   snapshotOf,
   sortedObjects,
 } from '@kubewire/kube-model'
-import type { DemoWorld } from '../world.ts'
+import type { DemoContext } from '../context.ts'
 import { type DemoCheck, programCheck } from './check.ts'
 import { dnsCheck } from './dns-check.ts'
 import { curlHost } from './ingress.ts'
@@ -30,8 +30,8 @@ const infrastructureServices = new Set([
 const maxOfEach = 15
 
 /** Returns checks for the Services and Ingresses of the running cluster, up to `maxOfEach` of each. */
-export async function anyClusterChecks(world: DemoWorld): Promise<readonly DemoCheck[]> {
-  const { snapshot, services, ingresses } = await userObjects(world)
+export async function anyClusterChecks(context: DemoContext): Promise<readonly DemoCheck[]> {
+  const { snapshot, services, ingresses } = await userObjects(context)
   const settings = snapshot.configMaps.get('ingress-nginx-controller', 'ingress-nginx')?.data
   return [
     ...services.flatMap((service) => serviceChecks(snapshot, service)),
@@ -41,9 +41,9 @@ export async function anyClusterChecks(world: DemoWorld): Promise<readonly DemoC
 
 /** Returns a snapshot of the running cluster, and the first `maxOfEach` of the user's Services and Ingresses. */
 export async function userObjects(
-  world: DemoWorld,
+  context: DemoContext,
 ): Promise<{ snapshot: ClusterSnapshot; services: readonly Service[]; ingresses: readonly Ingress[] }> {
-  const snapshot = await snapshotOfCluster(world)
+  const snapshot = await snapshotOfCluster(context)
   const services = sortedObjects(snapshot.services).filter((service) => !infrastructureServices.has(keyOf(service)))
   return {
     snapshot,
@@ -52,16 +52,16 @@ export async function userObjects(
   }
 }
 
-async function snapshotOfCluster({ cluster }: DemoWorld): Promise<ClusterSnapshot> {
+async function snapshotOfCluster({ cluster }: DemoContext): Promise<ClusterSnapshot> {
   return snapshotOf([
-    ...(await listed(cluster, Services)),
-    ...(await listed(cluster, EndpointSlices)),
-    ...(await listed(cluster, Ingresses)),
-    ...(await listed(cluster, ConfigMaps)),
+    ...(await listAll(cluster, Services)),
+    ...(await listAll(cluster, EndpointSlices)),
+    ...(await listAll(cluster, Ingresses)),
+    ...(await listAll(cluster, ConfigMaps)),
   ])
 }
 
-async function listed<T extends KubeObject>(cluster: Cluster, resource: Resource<T>): Promise<readonly T[]> {
+async function listAll<T extends KubeObject>(cluster: Cluster, resource: Resource<T>): Promise<readonly T[]> {
   const page = await cluster.source(resource).list({}, AbortSignal.timeout(10_000))
   const objects: T[] = []
   // The items of a list response have no `kind`.
@@ -83,11 +83,11 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   const connectionOptions = { isInTour: true, needsNode: true }
   if (type === 'ExternalName') {
     const target = service.spec?.externalName ?? ''
-    const digest = (output: string): string => output.split('\n')[0] ?? ''
+    const reduceOutput = (output: string): string => output.split('\n')[0] ?? ''
     return [
       dnsCheck(`${namespace}/${name} resolves to a CNAME`, [dnsName], `${target.replace(/\.$/, '')}.`, {
         ...dnsOptions,
-        digest,
+        reduceOutput,
       }),
     ]
   }
@@ -102,7 +102,7 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   const url = `http://${joinHostPort(clusterIP, port)}/`
   // curl's exit code 7 means that it could not connect.
   const curl = ['curl', '-sS', '-g', '--max-time', '10'] as const
-  const answers = isReady
+  const connectionCheck = isReady
     ? programCheck(`${namespace}/${name} answers`, 'client', [...curl, url], / got GET \/ host /, connectionOptions)
     : programCheck(
         `${namespace}/${name} has no endpoints and refuses connections`,
@@ -111,7 +111,7 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
         'exit 7',
         { needsNode: true },
       )
-  return [...checks, answers]
+  return [...checks, connectionCheck]
 }
 
 type Settings = { readonly [key: string]: string }
@@ -149,8 +149,8 @@ export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): read
   return urlsOf(ingress).map((url) => {
     const command = curlHost(url, '-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}\\n')
     const { protocol, host } = new URL(url)
-    const toTls = protocol === 'http:' ? `|^30[1278] https://${host.replaceAll('.', '\\.')}(?:/|$)` : ''
-    const expected = new RegExp(`^(?:${statuses})\\b${toTls}`)
+    const httpsRedirectPattern = protocol === 'http:' ? `|^30[1278] https://${host.replaceAll('.', '\\.')}(?:/|$)` : ''
+    const expected = new RegExp(`^(?:${statuses})\\b${httpsRedirectPattern}`)
     const check = programCheck(`${keyOf(ingress)} serves ${url}`, 'outside', command, expected, { isInTour: true })
     return { ...check, needsIngress: true }
   })

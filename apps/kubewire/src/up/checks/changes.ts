@@ -4,8 +4,8 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { writeAtomic } from '@kubewire/daemon-kit'
+import type { DemoContext } from '../context.ts'
 import { demoNetwork } from '../plan.ts'
-import type { DemoWorld } from '../world.ts'
 import { type DemoCheck, endpointsOf, eventually } from './check.ts'
 import { curlHost } from './ingress.ts'
 
@@ -21,54 +21,54 @@ export const changeChecks: readonly DemoCheck[] = [
   {
     name: 'a new endpoint gets connections',
     expected: /10\.244\.1\.13[\s\S]* after /,
-    asked: () => `PATCH endpointslice tea-a with ${addedAddress}; [client] curl http://10.96.10.1/`,
-    ask: async (world) => {
-      await addEndpoint(world)
+    describeAction: () => `PATCH endpointslice tea-a with ${addedAddress}; [client] curl http://10.96.10.1/`,
+    perform: async (context) => {
+      await addEndpoint(context)
       const command = ['curl', '-sS', '--max-time', '5', '-H', 'Connection: close', 'http://10.96.10.1/[1-40]'] as const
-      return eventually(async () => endpointsOf((await world.run('client', command)).stdout), hasAdded)
+      return eventually(async () => endpointsOf((await context.run('client', command)).stdout), hasAdded)
     },
   },
   {
     name: 'a new endpoint gets HTTP requests without an nginx reload',
     needsIngress: true,
     expected: /10\.244\.1\.13[\s\S]* after .*; same workers$/,
-    asked: () => '[outside] curl https://shop.example.org/',
-    ask: async (world) => {
-      const before = await nginxWorkers(world)
+    describeAction: () => '[outside] curl https://shop.example.org/',
+    perform: async (context) => {
+      const before = await nginxWorkers(context)
       const command = curlHost('https://shop.example.org/[1-30]', '-k')
-      const answer = await eventually(async () => endpointsOf((await world.run('outside', command)).stdout), hasAdded)
-      const after = await nginxWorkers(world)
-      return `${answer}; ${before !== '' && before === after ? 'same workers' : `workers ${before} became ${after}`}`
+      const output = await eventually(async () => endpointsOf((await context.run('outside', command)).stdout), hasAdded)
+      const after = await nginxWorkers(context)
+      return `${output}; ${before !== '' && before === after ? 'same workers' : `workers ${before} became ${after}`}`
     },
   },
   {
     name: 'scaling a Deployment updates its endpoints',
     expected: /^10\.244\.1\.100:8080\n10\.244\.1\.101:8080\n10\.244\.1\.102:8080\n10\.244\.1\.103:8080 after /,
-    asked: () => 'scale deployment milk to 4; [client] curl http://milk/',
-    ask: async (world) => {
-      await world.cluster.request({
+    describeAction: () => 'scale deployment milk to 4; [client] curl http://milk/',
+    perform: async (context) => {
+      await context.cluster.request({
         method: 'PATCH',
         path: '/apis/apps/v1/namespaces/shop/deployments/milk/scale',
         contentType: 'application/merge-patch+json',
         body: { spec: { replicas: 4 } },
       })
       const command = ['curl', '-sS', '--max-time', '5', '-H', 'Connection: close', 'http://milk/[1-60]'] as const
-      const ask = async (): Promise<string> => endpointsOf((await world.run('client', command)).stdout)
-      return eventually(ask, (answer) => answer.split('\n').length === 4)
+      const listEndpoints = async (): Promise<string> => endpointsOf((await context.run('client', command)).stdout)
+      return eventually(listEndpoints, (output) => output.split('\n').length === 4)
     },
   },
   {
     name: 'editing a manifest updates DNS',
     expected: /^10\.244\.1\.92 after /,
-    asked: () => 'edit 40-data.yaml: db-2 is ready; [client] dig db-2.db.data.svc.cluster.local',
-    ask: async (world) => {
-      const path = join(world.input.path, editedFile)
+    describeAction: () => 'edit 40-data.yaml: db-2 is ready; [client] dig db-2.db.data.svc.cluster.local',
+    perform: async (context) => {
+      const path = join(context.input.path, editedFile)
       const text = await readFile(path, 'utf8')
       await writeAtomic(path, text.replace(/(hostname: db-2, .*)ready: false/, '$1ready: true'))
       const command = ['dig', '+short', `@${demoNetwork.dnsService}`, 'db-2.db.data.svc.cluster.local'] as const
       return eventually(
-        async () => (await world.run('client', command)).stdout.trim(),
-        (answer) => answer !== '',
+        async () => (await context.run('client', command)).stdout.trim(),
+        (output) => output !== '',
       )
     },
   },
@@ -76,14 +76,15 @@ export const changeChecks: readonly DemoCheck[] = [
     name: 'an invalid Ingress is quarantined, and a valid one created later works',
     needsIngress: true,
     expected: /^tea at .* after /,
-    asked: () => 'POST ingress broken (path /a(b), POST ingress fresh; [outside] curl http://fresh.example.org/',
-    ask: async (world) => {
-      await createIngress(world, 'broken', 'broken.example.org', '/a(b')
-      await createIngress(world, 'fresh', 'fresh.example.org', '/')
+    describeAction: () =>
+      'POST ingress broken (path /a(b), POST ingress fresh; [outside] curl http://fresh.example.org/',
+    perform: async (context) => {
+      await createIngress(context, 'broken', 'broken.example.org', '/a(b')
+      await createIngress(context, 'fresh', 'fresh.example.org', '/')
       const command = curlHost('http://fresh.example.org/')
       return eventually(
-        async () => (await world.run('outside', command)).stdout.trim(),
-        (answer) => answer.startsWith('tea'),
+        async () => (await context.run('outside', command)).stdout.trim(),
+        (output) => output.startsWith('tea'),
       )
     },
   },
@@ -91,35 +92,36 @@ export const changeChecks: readonly DemoCheck[] = [
     name: 'other Ingresses are unaffected',
     needsIngress: true,
     expected: /^orders at /,
-    asked: () => '[outside] curl http://api.example.org/v1/ping',
-    ask: async (world) => (await world.run('outside', curlHost('http://api.example.org/v1/ping'))).stdout.trim(),
+    describeAction: () => '[outside] curl http://api.example.org/v1/ping',
+    perform: async (context) =>
+      (await context.run('outside', curlHost('http://api.example.org/v1/ping'))).stdout.trim(),
   },
   {
     name: 'a deleted Ingress is no longer served',
     needsIngress: true,
     expected: /^404 after /,
-    asked: () => 'DELETE ingress fresh; [outside] curl http://fresh.example.org/',
-    ask: async (world) => {
+    describeAction: () => 'DELETE ingress fresh; [outside] curl http://fresh.example.org/',
+    perform: async (context) => {
       for (const name of ['broken', 'fresh']) {
-        await world.cluster.request({ method: 'DELETE', path: `${ingressesPath}/${name}` })
+        await context.cluster.request({ method: 'DELETE', path: `${ingressesPath}/${name}` })
       }
       const command = curlHost('http://fresh.example.org/', '-o', '/dev/null', '-w', '%{http_code}')
       return eventually(
-        async () => (await world.run('outside', command)).stdout.trim(),
-        (answer) => answer === '404',
+        async () => (await context.run('outside', command)).stdout.trim(),
+        (output) => output === '404',
       )
     },
   },
 ]
 
-function hasAdded(answer: string): boolean {
-  return answer.split('\n').includes(`${addedAddress}:8080`)
+function hasAdded(output: string): boolean {
+  return output.split('\n').includes(`${addedAddress}:8080`)
 }
 
-async function addEndpoint(world: DemoWorld): Promise<void> {
-  const slice = await world.cluster.request<{ endpoints: object[] }>({ method: 'GET', path: slicePath })
+async function addEndpoint(context: DemoContext): Promise<void> {
+  const slice = await context.cluster.request<{ endpoints: object[] }>({ method: 'GET', path: slicePath })
   const endpoint = { addresses: [addedAddress], nodeName: demoNetwork.nodeName, conditions: { ready: true } }
-  await world.cluster.request({
+  await context.cluster.request({
     method: 'PATCH',
     path: slicePath,
     contentType: 'application/merge-patch+json',
@@ -127,9 +129,9 @@ async function addEndpoint(world: DemoWorld): Promise<void> {
   })
 }
 
-async function createIngress(world: DemoWorld, name: string, host: string, path: string): Promise<void> {
+async function createIngress(context: DemoContext, name: string, host: string, path: string): Promise<void> {
   const backend = { service: { name: 'tea', port: { name: 'http' } } }
-  await world.cluster.request({
+  await context.cluster.request({
     method: 'POST',
     path: ingressesPath,
     body: {
@@ -145,8 +147,8 @@ async function createIngress(world: DemoWorld, name: string, host: string, path:
 }
 
 /** Returns the PIDs of the current nginx workers. They change with every reload. */
-async function nginxWorkers(world: DemoWorld): Promise<string> {
-  const { stdout } = await world.runHere(['ip', 'netns', 'pids', world.plan.namespaces.addons])
+async function nginxWorkers(context: DemoContext): Promise<string> {
+  const { stdout } = await context.runOnHost(['ip', 'netns', 'pids', context.plan.namespaces.addons])
   const workers: string[] = []
   for (const pid of stdout.split('\n').filter((line) => line !== '')) {
     const title = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')

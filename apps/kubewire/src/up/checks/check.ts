@@ -1,18 +1,18 @@
 // Defines and runs a check of the demo cluster: an action, such as a curl command, and its expected output. `kubewire
 // up --once` runs all checks. Without `--once`, some are printed as the "tour", a list of commands to try.
 
+import { type DemoContext, shellQuote } from '../context.ts'
 import { hasIpv6 } from '../netns.ts'
 import type { DemoNamespace } from '../plan.ts'
-import { type DemoWorld, shellQuote } from '../world.ts'
 
-/** One check. `World` is what it runs against: the running demo, or a snapshot for a simulation. */
-export interface DemoCheck<World = DemoWorld> {
+/** One check. `Context` is what it runs against: the running demo, or a snapshot for a simulation. */
+export interface DemoCheck<Context = DemoContext> {
   /** The behaviour that is checked, as a sentence. */
   readonly name: string
   /** Returns the command or action for display. A prefix such as `[client]` names the network namespace. */
-  readonly asked: (world: World) => string
+  readonly describeAction: (context: Context) => string
   /** Performs the action, and returns the output to compare with `expected`. */
-  readonly ask: (world: World) => Promise<string>
+  readonly perform: (context: Context) => Promise<string>
   readonly expected: string | RegExp
   /** Whether the tour shows this check. */
   readonly isInTour?: boolean
@@ -22,7 +22,7 @@ export interface DemoCheck<World = DemoWorld> {
   /** Whether the check sends a request to the ingress controller. */
   readonly needsIngress?: boolean
   /** Returns the reason to skip the check on this machine, or `undefined` to run it. */
-  readonly whyNot?: (world: World) => Promise<string | undefined>
+  readonly skipReason?: (context: Context) => Promise<string | undefined>
 }
 
 /** The result of one check. */
@@ -33,20 +33,27 @@ export interface CheckResult {
 }
 
 /** Runs one check. An error thrown by its action counts as its output. */
-export async function runCheck<World>(check: DemoCheck<World>, world: World, number: number): Promise<CheckResult> {
-  const why = await check.whyNot?.(world)
-  if (why !== undefined) return { verdict: 'skipped', line: `ok ${number} - ${check.name} # SKIP ${why}` }
-  const answer = await check.ask(world).catch((error: unknown) => `error: ${(error as Error).message}`)
+export async function runCheck<Context>(
+  check: DemoCheck<Context>,
+  context: Context,
+  number: number,
+): Promise<CheckResult> {
+  const reason = await check.skipReason?.(context)
+  if (reason !== undefined) return { verdict: 'skipped', line: `ok ${number} - ${check.name} # SKIP ${reason}` }
+  const output = await check.perform(context).catch((error: unknown) => `error: ${(error as Error).message}`)
   const { expected } = check
-  const isOk = isExpected(check, answer)
+  const isOk = isExpected(check, output)
   const verdict = isOk ? 'ok' : 'not ok'
   const wanted = isOk ? '' : ` (expected ${expected instanceof RegExp ? String(expected) : JSON.stringify(expected)})`
-  return { verdict, line: `${verdict} ${number} - ${check.name}: ${check.asked(world)} → ${oneLine(answer)}${wanted}` }
+  return {
+    verdict,
+    line: `${verdict} ${number} - ${check.name}: ${check.describeAction(context)} → ${oneLine(output)}${wanted}`,
+  }
 }
 
 /** Reports whether an output equals the expected string or matches the expected pattern. */
-export function isExpected({ expected }: Pick<DemoCheck, 'expected'>, answer: string): boolean {
-  return typeof expected === 'string' ? answer === expected : expected.test(answer)
+export function isExpected({ expected }: Pick<DemoCheck, 'expected'>, output: string): boolean {
+  return typeof expected === 'string' ? output === expected : expected.test(output)
 }
 
 /** The flags of a check that runs a program, and how its output is processed. */
@@ -55,8 +62,8 @@ export interface ProgramCheckOptions {
   readonly needsNode?: boolean
   readonly needsIpv6?: boolean
   /** Reduces the output to the text that is compared. */
-  readonly digest?: (output: string, exitCode: number) => string
-  /** The shell equivalent of `digest`, shown after the command. */
+  readonly reduceOutput?: (output: string, exitCode: number) => string
+  /** The shell equivalent of `reduceOutput`, shown after the command. */
   readonly pipe?: string
 }
 
@@ -71,60 +78,62 @@ export function programCheck(
   expected: string | RegExp,
   options: ProgramCheckOptions = {},
 ): DemoCheck {
-  const { isInTour = false, needsNode = false, needsIpv6 = false, digest, pipe } = options
+  const { isInTour = false, needsNode = false, needsIpv6 = false, reduceOutput, pipe } = options
   return {
     name,
     expected,
     isInTour,
     needsNode,
-    whyNot: async () => (needsIpv6 && !hasIpv6 ? 'this kernel has no IPv6' : undefined),
-    asked: () => `[${namespace}] ${[...command.map(shellQuote), ...(pipe === undefined ? [] : ['|', pipe])].join(' ')}`,
-    ask: async (world) => {
-      const { stdout, stderr, exitCode = -1 } = await world.run(namespace, command)
+    skipReason: async () => (needsIpv6 && !hasIpv6 ? 'this kernel has no IPv6' : undefined),
+    describeAction: () =>
+      `[${namespace}] ${[...command.map(shellQuote), ...(pipe === undefined ? [] : ['|', pipe])].join(' ')}`,
+    perform: async (context) => {
+      const { stdout, stderr, exitCode = -1 } = await context.run(namespace, command)
       const output = stdout.trim()
-      return digest?.(output, exitCode) ?? (output === '' && exitCode !== 0 ? stderr.trim() : output)
+      return reduceOutput?.(output, exitCode) ?? (output === '' && exitCode !== 0 ? stderr.trim() : output)
     },
   }
 }
 
 /**
- * Calls `ask` until its result satisfies `fits` or the time is up. Returns the last result with the elapsed time
+ * Calls `attempt` until its result satisfies `isDone` or the time is up. Returns the last result with the elapsed time
  * appended, such as `404 after 120 ms`.
  */
 export async function eventually(
-  ask: () => Promise<string>,
-  fits: (answer: string) => boolean,
+  attempt: () => Promise<string>,
+  isDone: (output: string) => boolean,
   limitMs = 5000,
 ): Promise<string> {
   const startMs = performance.now()
   for (;;) {
-    const answer = await ask()
+    const output = await attempt()
     const tookMs = Math.round(performance.now() - startMs)
-    if (fits(answer)) return `${answer} after ${tookMs} ms`
-    if (tookMs > limitMs) return `${answer}, still after ${tookMs} ms`
+    if (isDone(output)) return `${output} after ${tookMs} ms`
+    if (tookMs > limitMs) return `${output}, still after ${tookMs} ms`
     await new Promise((resolve) => setTimeout(resolve, 50))
   }
 }
 
 /** Options that reduce the replies of mock Pods to the set of endpoints that responded. */
-export const answeringEndpoints: Pick<ProgramCheckOptions, 'digest' | 'pipe'> = {
-  digest: endpointsOf,
+export const answeringEndpoints: Pick<ProgramCheckOptions, 'reduceOutput' | 'pipe'> = {
+  reduceOutput: endpointsOf,
   pipe: "cut -d' ' -f3 | sort -u",
 }
 
 /** Returns the sorted, distinct addresses from replies of the form `NAME at ADDRESS got …`. */
 export function endpointsOf(output: string): string {
-  const words = output.split('\n').map((line) => line.split(' ')[2] ?? '')
-  return [...new Set(words.filter((word) => word !== ''))].sort().join('\n')
+  const addresses = output.split('\n').map((line) => line.split(' ')[2] ?? '')
+  return [...new Set(addresses.filter((address) => address !== ''))].sort().join('\n')
 }
 
 /** Options that sort the output lines, for output whose order varies. */
-export const sortedLines: Pick<ProgramCheckOptions, 'digest' | 'pipe'> = {
-  digest: (output) => output.split('\n').sort().join('\n'),
+export const sortedLines: Pick<ProgramCheckOptions, 'reduceOutput' | 'pipe'> = {
+  reduceOutput: (output) => output.split('\n').sort().join('\n'),
   pipe: 'sort',
 }
 
 function oneLine(text: string): string {
   const line = text.trim().replaceAll(/\s*\n\s*/g, ' | ')
-  return line === '' ? '(nothing)' : line.length > 300 ? `${line.slice(0, 299)}…` : line
+  if (line === '') return '(nothing)'
+  return line.length > 300 ? `${line.slice(0, 299)}…` : line
 }

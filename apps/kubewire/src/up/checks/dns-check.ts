@@ -24,21 +24,21 @@ export function dnsCheck(
   options: DnsCheckOptions = {},
 ): DemoCheck {
   const [dnsName, type = 'A'] = question
-  const { usesTcp = false, showsStatus = false, digest } = options
+  const { usesTcp = false, showsStatus = false, reduceOutput } = options
   const flags = [...(showsStatus ? ['+noall', '+comments'] : ['+short']), ...(usesTcp ? ['+tcp'] : [])]
   const command = ['dig', ...flags, `@${demoNetwork.dnsService}`, dnsName, type] as const
-  const dig = programCheck(name, 'client', command, expected, showsStatus ? { digest: statusOf } : options)
+  const dig = programCheck(name, 'client', command, expected, showsStatus ? { reduceOutput: statusOf } : options)
   return {
     ...dig,
     isDnsQuery: true,
-    asked: (world) => (world.askDns === undefined ? dig.asked(world) : `${dnsName} ${type}`),
-    ask: async (world) => {
-      if (world.askDns === undefined) return dig.ask(world)
-      const reply = await world.askDns(queryOf(dnsName, rrType[type]), usesTcp)
+    describeAction: (context) => (context.queryDns === undefined ? dig.describeAction(context) : `${dnsName} ${type}`),
+    perform: async (context) => {
+      if (context.queryDns === undefined) return dig.perform(context)
+      const reply = await context.queryDns(queryOf(dnsName, rrType[type]), usesTcp)
       if (typeof reply === 'string') return reply
       if (showsStatus) return rcodeName(reply.rcode)
       const records = reply.answer.map((record) => printRecord(record, '\t').split('\t').at(-1)).join('\n')
-      return digest?.(records, 0) ?? records
+      return reduceOutput?.(records, 0) ?? records
     },
   }
 }

@@ -2,8 +2,8 @@
 // address to the nginx that ingress-ts configures.
 
 import type { Ingress } from '@kubewire/kube-model'
+import type { DemoContext } from '../context.ts'
 import { demoNetwork } from '../plan.ts'
-import type { DemoWorld } from '../world.ts'
 import { answeringEndpoints, type DemoCheck, eventually, programCheck } from './check.ts'
 
 /**
@@ -17,8 +17,8 @@ export function curlHost(url: string, ...more: readonly string[]): readonly [str
 }
 
 /** Returns the path of the file with the demo's self-signed certificates. */
-function certificatePath(world: DemoWorld): string {
-  return `${world.plan.stateFolder}/demo.crt`
+function certificatePath(context: DemoContext): string {
+  return `${context.plan.stateDirectory}/demo.crt`
 }
 
 // Prints the status and the redirect URL. `-k` skips certificate verification, which only the first check tests.
@@ -29,11 +29,11 @@ export const ingressChecks: readonly DemoCheck[] = [
     name: 'HTTPS is served with the certificate of the Secret',
     isInTour: true,
     expected: /^tea at 10\.244\.[12]\.1[12]:8080 got GET \/ host shop\.example\.org/,
-    asked: (world) =>
-      `[outside] ${curlHost('https://shop.example.org/', '--cacert', certificatePath(world)).join(' ')}`,
-    ask: async (world) => {
-      const command = curlHost('https://shop.example.org/', '--cacert', certificatePath(world))
-      const { stdout, stderr } = await world.run('outside', command)
+    describeAction: (context) =>
+      `[outside] ${curlHost('https://shop.example.org/', '--cacert', certificatePath(context)).join(' ')}`,
+    perform: async (context) => {
+      const command = curlHost('https://shop.example.org/', '--cacert', certificatePath(context))
+      const { stdout, stderr } = await context.run('outside', command)
       return stdout.trim() || stderr.trim()
     },
   },
@@ -114,21 +114,21 @@ export const ingressChecks: readonly DemoCheck[] = [
     'outside',
     curlHost('https://nobody.example.org/', '-k', '-v', '-o', '/dev/null', '--stderr', '-'),
     'CN=Kubernetes Ingress Controller Fake Certificate',
-    { digest: (output) => /subject:.*?(CN\s*=[^;\n]*)/.exec(output)?.[1]?.replace(/\s*=\s*/, '=') ?? output },
+    { reduceOutput: (output) => /subject:.*?(CN\s*=[^;\n]*)/.exec(output)?.[1]?.replace(/\s*=\s*/, '=') ?? output },
   ),
   {
     name: 'the Ingress status has the address of the controller',
     needsNode: true,
     expected: /^203\.0\.113\.10 after /,
-    asked: () => 'GET ingress front: status.loadBalancer.ingress',
-    ask: async (world) => {
+    describeAction: () => 'GET ingress front: status.loadBalancer.ingress',
+    perform: async (context) => {
       const path = '/apis/networking.k8s.io/v1/namespaces/shop/ingresses/front'
-      const ask = async (): Promise<string> => {
-        const { status } = await world.cluster.request<Ingress>({ method: 'GET', path })
+      const readAddresses = async (): Promise<string> => {
+        const { status } = await context.cluster.request<Ingress>({ method: 'GET', path })
         return status?.loadBalancer?.ingress?.map(({ ip = '', hostname = '' }) => ip || hostname).join(' ') ?? ''
       }
       // Only the leader writes the status, so allow time for the controller to win the election.
-      return eventually(ask, (answer) => answer !== '', 10_000)
+      return eventually(readAddresses, (output) => output !== '', 10_000)
     },
   },
 ]

@@ -2,7 +2,7 @@
 // installed.
 
 import { join } from 'node:path'
-import type { DemoWorld } from '../world.ts'
+import type { DemoContext } from '../context.ts'
 import type { DemoCheck } from './check.ts'
 
 export const kubectlChecks: readonly DemoCheck[] = [
@@ -21,23 +21,23 @@ export const kubectlChecks: readonly DemoCheck[] = [
 ]
 
 function kubectlCheck(name: string, args: readonly string[], expected: RegExp, isInTour = false): DemoCheck {
-  const command = (world: DemoWorld): readonly [string, ...string[]] => [
+  const command = (context: DemoContext): readonly [string, ...string[]] => [
     'kubectl',
     '--kubeconfig',
-    join(world.plan.stateFolder, 'kubeconfig'),
+    join(context.plan.stateDirectory, 'kubeconfig'),
     ...args,
   ]
   return {
     name,
     expected,
     isInTour,
-    asked: (world) => command(world).join(' '),
-    ask: async (world) => {
-      const { stdout, stderr } = await world.runHere(command(world))
+    describeAction: (context) => command(context).join(' '),
+    perform: async (context) => {
+      const { stdout, stderr } = await context.runOnHost(command(context))
       return stdout.trim() || stderr.trim()
     },
-    whyNot: async (world) => {
-      const found = await world.runHere(['kubectl', 'version', '--client']).catch(() => undefined)
+    skipReason: async (context) => {
+      const found = await context.runOnHost(['kubectl', 'version', '--client']).catch(() => undefined)
       return found?.exitCode === 0 ? undefined : 'kubectl is not installed'
     },
   }

@@ -5,7 +5,7 @@ import { demoNetwork } from '../plan.ts'
 import { answeringEndpoints, type DemoCheck, endpointsOf, programCheck } from './check.ts'
 
 // A curl range for forty requests. They miss one of three endpoints only about once in four million runs.
-const many = '[1-40]'
+const fortyRequests = '[1-40]'
 
 function curl(url: string, ...more: readonly string[]): readonly [string, ...string[]] {
   return ['curl', '-sS', '-g', '--max-time', '10', '-H', 'Connection: close', ...more, url]
@@ -13,10 +13,10 @@ function curl(url: string, ...more: readonly string[]): readonly [string, ...str
 
 // Like `curl`, but repeats the request. It omits `-g`, which IPv6 addresses need but which disables ranges.
 function curlMany(url: string): readonly [string, ...string[]] {
-  return ['curl', '-sS', '--max-time', '10', '-H', 'Connection: close', url + many]
+  return ['curl', '-sS', '--max-time', '10', '-H', 'Connection: close', url + fortyRequests]
 }
 
-const node = '192.0.2.11'
+const nodeAddress = '192.0.2.11'
 
 export const proxyChecks: readonly DemoCheck[] = [
   programCheck(
@@ -51,9 +51,9 @@ export const proxyChecks: readonly DemoCheck[] = [
   {
     name: 'datagrams reach every endpoint of a UDP Service',
     expected: '10.244.1.51:5005\n10.244.1.52:5005',
-    asked: () => '[client] 24 datagrams to 10.96.10.6 port 5005',
-    ask: async (world) =>
-      endpointsOf((await world.runSelf('client', ['__udp-ask', '10.96.10.6', '5005', '24'])).stdout),
+    describeAction: () => '[client] 24 datagrams to 10.96.10.6 port 5005',
+    perform: async (context) =>
+      endpointsOf((await context.runSelf('client', ['__udp-ask', '10.96.10.6', '5005', '24'])).stdout),
   },
   programCheck(
     'TCP and UDP on one port number are separate Service ports',
@@ -84,14 +84,14 @@ export const proxyChecks: readonly DemoCheck[] = [
   programCheck(
     'a node port reaches every endpoint from outside',
     'outside',
-    curlMany(`http://${node}:30081/`),
+    curlMany(`http://${nodeAddress}:30081/`),
     '10.244.1.21:8080\n10.244.2.21:8080',
     { ...answeringEndpoints, isInTour: true },
   ),
   programCheck(
     'a node port masquerades the client IP',
     'outside',
-    curl(`http://${node}:30081/`),
+    curl(`http://${nodeAddress}:30081/`),
     /^coffee at .* from 10\.244\.255\.1$/,
   ),
   programCheck(
@@ -117,9 +117,9 @@ export const proxyChecks: readonly DemoCheck[] = [
   programCheck(
     'the health check node port counts local endpoints',
     'outside',
-    curl(`http://${node}:31082/`),
+    curl(`http://${nodeAddress}:31082/`),
     /"localEndpoints":\s*1/,
-    { digest: (output) => output.replaceAll(/\s+/g, ' ') },
+    { reduceOutput: (output) => output.replaceAll(/\s+/g, ' ') },
   ),
   programCheck(
     'loadBalancerSourceRanges allows a listed client',

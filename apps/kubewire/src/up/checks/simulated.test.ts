@@ -20,6 +20,6 @@ function shop(): ClusterSnapshot {
 describe('on the demo cluster', () => {
   const snapshot = shop()
   test.each([...simulatedPackets, ...simulatedRequests])('$name', async (check) => {
-    expect(await check.ask(snapshot)).toBe(check.expected)
+    expect(await check.perform(snapshot)).toBe(check.expected)
   })
 })

@@ -112,8 +112,8 @@ function packetCheck([from, to, expected, name]: PacketRow): DemoCheck<ClusterSn
   return {
     name,
     expected,
-    asked: () => `[simulated] packet from ${from} to ${to}`,
-    ask: async (snapshot) => {
+    describeAction: () => `[simulated] packet from ${from} to ${to}`,
+    perform: async (snapshot) => {
       const source = parseConnectionEnd(from, snapshot)
       const target = parseConnectionEnd(to, snapshot)
       const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, proxyValues, target.ip.family))
@@ -135,8 +135,8 @@ function requestCheck([url, headers, expected, name]: RequestRow): DemoCheck<Clu
   return {
     name,
     expected,
-    asked: () => `[simulated] GET ${url}`,
-    ask: async (snapshot) => {
+    describeAction: () => `[simulated] GET ${url}`,
+    perform: async (snapshot) => {
       const { value: model } = translateInput(snapshot)
       const { protocol, host, pathname, search } = new URL(url)
       const scheme = protocol === 'https:' ? 'https' : 'http'
