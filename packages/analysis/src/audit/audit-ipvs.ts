@@ -12,6 +12,7 @@ export interface IpvsEntry {
   /** The affected field of the KubeProxyConfiguration. */
   readonly name: string
   readonly object: ObjectRef
+  /** The support status in Kubewire, which has no IPVS mode. */
   readonly here: 'changed'
   readonly detail: string
   /** The action that the operator should take. */
@@ -36,11 +37,13 @@ export function proxyConfigurationsOf(objects: readonly KubeObject[]): readonly 
     .filter((object): object is ConfigMap => object.kind === 'ConfigMap')
     .flatMap(({ metadata: { name = '', namespace } = {}, data = {} }) =>
       Object.entries(data ?? {}).flatMap(([key, value]) => {
-        const [text, object] = [String(value), { kind: 'ConfigMap', name, ...(namespace && { namespace }) }]
+        const text = String(value)
+        const object = { kind: 'ConfigMap', name, ...(namespace && { namespace }) }
         const found = proxyConfigurationsIn(text, object)
         // kubeadm stores the configuration under this name and key. Accept it even without a `kind`, so that the parser
         // reports the missing field.
-        return found.length === 0 && name === 'kube-proxy' && key === 'config.conf' ? [{ object, text }] : found
+        const isKubeadmKey = name === 'kube-proxy' && key === 'config.conf'
+        return found.length === 0 && isKubeadmKey ? [{ object, text }] : found
       }),
     )
 }

@@ -9,6 +9,8 @@ import { type Source, toInput } from '../input/to-input.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import { buildAudit } from './build-audit.ts'
 
+const maxNamesPerReason = 50
+
 /** The result of `audit`: the ingress-nginx features in use, and what could not be audited. */
 export interface AuditResult {
   readonly entries: readonly AuditEntry[]
@@ -27,20 +29,14 @@ export interface AuditResult {
  */
 export function audit(source: Source, options: IngressOptions = {}): AuditResult {
   const input = toInput(source)
-  const { snapshot, translation, others } = findController(input, options)
+  const { snapshot, translation, ignoredIngresses } = findController(input, options)
+  const otherClassNote = `the annotation values of Ingresses of another class or of none (see --ingress-class): ${listNames(ignoredIngresses.map(keyOf))}`
+  const skippedManifests = (input.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest')
   return {
     entries: buildAudit(snapshot, translation, translation.value.options.configMap),
     notAudited: [
-      ...(others.length === 0
-        ? []
-        : [
-            `the annotation values of Ingresses of another class or of none (see --ingress-class): ${listNames(others.map(keyOf))}`,
-          ]),
-      ...describeSkipped(
-        (input.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest'),
-        // The maximum number of names to list for each reason.
-        50,
-      ),
+      ...(ignoredIngresses.length > 0 ? [otherClassNote] : []),
+      ...describeSkipped(skippedManifests, maxNamesPerReason),
     ],
     problems: input.problems.filter(isUnreadable),
   }

@@ -14,9 +14,9 @@ export interface ImplicitBehaviour {
   readonly elsewhere: string
   /**
    * Returns the affected objects. `model` is the controller's translation of the Ingresses into nginx servers and
-   * backends, and `served` has the Ingresses that the controller accepted.
+   * backends, and `accepted` has the Ingresses that the controller accepted.
    */
-  readonly find: (model: Model, served: readonly Ingress[]) => readonly ObjectRef[]
+  readonly find: (model: Model, accepted: readonly Ingress[]) => readonly ObjectRef[]
 }
 
 /** The implicit behaviours that `audit` looks for. */
@@ -52,7 +52,7 @@ export const implicitBehaviours: readonly ImplicitBehaviour[] = [
     name: 'hosts-shared-by-namespaces',
     summary: 'several namespaces add paths or canaries to one host; the oldest Ingress wins a conflict',
     elsewhere: 'Gateway: allowedRoutes says which namespaces may attach; conflicts go to the oldest route',
-    find: (_, served) => sharingHosts(served),
+    find: (_, accepted) => sharingHosts(accepted),
   },
   {
     name: 'body-limit',
@@ -92,14 +92,14 @@ function ingressesOfServers({ servers }: Model, predicate: (server: Server) => b
  * Returns the Ingresses that share a host name with an Ingress of another namespace. Reads the Ingresses, because the
  * model omits the paths and aliases that lose a conflict.
  */
-function sharingHosts(served: readonly Ingress[]): ObjectRef[] {
-  const claims = served.flatMap((ingress) =>
+function sharingHosts(accepted: readonly Ingress[]): ObjectRef[] {
+  const claims = accepted.flatMap((ingress) =>
     claimsOf(ingress).flatMap(({ name, source }) =>
       source === 'tls' ? [] : { name, object: refOf(ingress, 'Ingress') },
     ),
   )
   return [...groupBy(claims, ({ name }) => name).values()]
-    .map((same) => same.map(({ object }) => object))
+    .map((claimsOfHost) => claimsOfHost.map(({ object }) => object))
     .filter((objects) => objects.some(({ namespace }) => namespace !== objects[0]?.namespace))
     .flat()
 }

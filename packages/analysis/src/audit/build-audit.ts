@@ -44,8 +44,7 @@ export function buildAudit(
   // The map keeps the last problem of each field. Errors go last, because an error decides what happens to the field.
   const errorsLast = [...problems, ...problems.filter(({ severity }) => severity === 'error')]
   const problemAt = new Map(errorsLast.map((problem) => [`${printRef(problem.object)} ${problem.path}`, problem]))
-  // The Ingresses that the controller accepted.
-  const served = translation.accepted.flatMap(({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [])
+  const accepted = translation.accepted.flatMap(({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [])
   const entries = [
     ...annotationEntries(snapshot, problemAt),
     ...settingEntries(snapshot, problemAt, configMap),
@@ -64,7 +63,7 @@ export function buildAudit(
         }),
       ),
     ...implicitBehaviours.flatMap(({ name, summary, elsewhere, find }): AuditEntry[] => {
-      const unique = new Map(find(model, served).map((object) => [printRef(object), object]))
+      const unique = new Map(find(model, accepted).map((object) => [printRef(object), object]))
       return [...unique.values()].map((object) => ({
         kind: 'behaviour',
         name,
@@ -141,21 +140,17 @@ function annotationEntries(snapshot: ClusterSnapshot, problemAt: Problems): Audi
         const name = key.slice(annotationPrefix.length)
         const definition = annotations.find(({ names }) => names.includes(name))
         const problem = problemAt.get(`${printRef(object)} ${annotationPath(name)}`)
-        const problemStatus = problem === undefined ? undefined : statusOf(problem)
-        // The status from a reported problem or an unknown name. If undefined, the annotation is applied, with or
-        // without a documented difference.
-        const here = problemStatus ?? (definition === undefined ? 'unknown' : undefined)
-        const change = definition?.difference ?? differenceOfValue(name, value)
+        const difference = definition?.difference ?? differenceOfValue(name, value)
         return {
           kind: 'annotation',
           name,
           object,
           value,
-          here: here ?? (change === undefined ? 'supported' : 'changed'),
+          here: annotationStatus(problem, definition !== undefined, difference),
           ...(definition === undefined ? {} : { risk: definition.risk }),
           detail:
             problem === undefined
-              ? (change ?? definition?.summary ?? 'unknown name, ignored')
+              ? (difference ?? definition?.summary ?? 'unknown name, ignored')
               : `${problem.message}; ${problem.fallback}`,
           elsewhere: gatewayEquivalentOf(name),
         }
@@ -163,27 +158,46 @@ function annotationEntries(snapshot: ClusterSnapshot, problemAt: Problems): Audi
   })
 }
 
+function annotationStatus(problem: Problem | undefined, isKnown: boolean, difference: string | undefined): HereStatus {
+  if (problem !== undefined) return statusOf(problem)
+  if (!isKnown) return 'unknown'
+  return difference === undefined ? 'supported' : 'changed'
+}
+
+interface SettingDefinition {
+  readonly summary: string
+  readonly module?: string
+  readonly difference?: string
+}
+
+function settingStatus(
+  problem: Problem | undefined,
+  setting: SettingDefinition | undefined,
+  difference: string | undefined,
+): HereStatus {
+  if (setting === undefined) return 'unknown'
+  if (problem !== undefined) return statusOf(problem)
+  // ingress-ts traces with Lua, and does not load nginx's OpenTelemetry module.
+  if (setting.module === 'opentelemetry') return 'unavailable'
+  return difference ? 'changed' : 'supported'
+}
+
 function settingEntries(snapshot: ClusterSnapshot, problemAt: Problems, configMap: string | undefined): AuditEntry[] {
   const [namespace = '', name = ''] = (configMap ?? '').split('/')
   const object = { kind: 'ConfigMap', namespace, name }
   return sortedEntries(snapshot.configMaps.get(name, namespace)?.data).map(([key, value]): AuditEntry => {
-    const setting = Object.entries(settings).find(([known]) => known === key)?.[1] as
-      | { readonly summary: string; readonly module?: string; readonly difference?: string }
-      | undefined
+    const setting = Object.entries(settings).find(([known]) => known === key)?.[1] as SettingDefinition | undefined
     const problem = problemAt.get(`${printRef(object)} data["${key}"]`)
-    const change = setting?.difference ?? differenceOfValue(key, value)
-    // A setting that needs nginx's OpenTelemetry module is unavailable whatever its value, because ingress-ts traces
-    // with Lua instead.
-    const status = setting?.module === 'opentelemetry' ? 'unavailable' : change ? 'changed' : 'supported'
+    const difference = setting?.difference ?? differenceOfValue(key, value)
     return {
       kind: 'setting',
       name: key,
       object,
       value,
-      here: setting === undefined ? 'unknown' : problem === undefined ? status : statusOf(problem),
+      here: settingStatus(problem, setting, difference),
       detail:
         problem === undefined
-          ? (change ?? setting?.summary ?? 'unknown name, ignored')
+          ? (difference ?? setting?.summary ?? 'unknown name, ignored')
           : `${problem.message}; ${problem.fallback}`,
       elsewhere: '',
     }

@@ -37,6 +37,8 @@ export function printAudit(
   return sections.join('\n') + markdownList('## Not audited', notAudited)
 }
 
+const maxObjectsPerRow = 5
+
 const statuses: readonly HereStatus[] = ['supported', 'changed', 'refused', 'unavailable', 'unknown']
 
 function summary(entries: readonly AuditEntry[]): string {
@@ -70,8 +72,9 @@ function rowOf(group: readonly AuditEntry[]): string {
   if (first === undefined) throw new Error('a group has a member')
   const values = [...new Set(group.map(({ value }) => value).filter((value) => value !== undefined))]
   const users = group.map(({ object }) => printRef(object))
-  const shown = users.length > 5 ? `${users.slice(0, 5).join(', ')} and ${users.length - 5} more` : users.join(', ')
+  const omitted = users.length - maxObjectsPerRow
+  const usedBy = users.slice(0, maxObjectsPerRow).join(', ') + (omitted > 0 ? ` and ${omitted} more` : '')
   const name = values.length === 1 ? `${first.name}: ${quoteFound(values[0])}` : first.name
-  const cells = [name, first.here, first.risk ?? '', first.detail, first.elsewhere, shown]
+  const cells = [name, first.here, first.risk ?? '', first.detail, first.elsewhere, usedBy]
   return markdownRow(cells)
 }

@@ -33,9 +33,9 @@ import {
   comparisonOf,
   knownAs,
   type SampleResult,
-  same,
+  sameResult,
 } from './comparison.ts'
-import { dnsQuestions, printSampleQuery, type SampleQuery } from './sample-queries.ts'
+import { dnsSampleQueries, printSampleQuery, type SampleQuery } from './sample-queries.ts'
 
 /** The I/O that `compareDns` needs from its caller. */
 export interface DnsComparePorts {
@@ -49,7 +49,7 @@ export interface DnsComparePorts {
 
 /** The result of one query in one round. */
 interface QueryResult {
-  readonly question: SampleQuery
+  readonly sampleQuery: SampleQuery
   readonly compared: SampleResult
   /** How long the running server may keep serving this reply from its cache. */
   readonly ttlSeconds: number
@@ -92,29 +92,25 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
   ]
   const sampleResults: SampleResult[] = []
   // The differences that the next round must confirm. Undefined before the first round.
-  let pending: readonly QueryResult[] | undefined
+  let pending: QueryResult[] | undefined
   for (let round = 1; pending?.length !== 0; round++) {
-    // The previous round's result for each query that is repeated.
-    const earlier = new Map(
-      pending?.map(({ question: sampleQuery, compared }) => [sampleQuery, JSON.stringify(compared)]),
+    const previousResults = new Map(
+      pending?.map(({ sampleQuery, compared }) => [sampleQuery, JSON.stringify(compared)]),
     )
-    const { asked: results, notes } = await runRound(
-      ports,
-      round === 1 ? first : await ports.read(),
-      changes,
-      pending && [...earlier.keys()],
-    )
+    const toRepeat = pending?.map(({ sampleQuery }) => sampleQuery)
+    const { results, notes } = await runRound(ports, round === 1 ? first : await ports.read(), changes, toRepeat)
     if (round === 1) inputNotes.push(...notes)
-    const isSettled = ({ question: sampleQuery, compared }: QueryResult): boolean =>
-      compared.verdict === 'same' || earlier.get(sampleQuery) === JSON.stringify(compared)
-    pending = round < maxRounds ? results.filter((one) => !isSettled(one)) : []
-    for (const one of results) {
-      if (isSettled(one)) sampleResults.push(one.compared)
-      else if (round === maxRounds && one.compared.verdict !== 'same')
-        sampleResults.push({ ...one.compared, verdict: 'not compared', cause: 'the answers keep changing' })
+    pending = []
+    for (const result of results) {
+      const { sampleQuery, compared } = result
+      const isConfirmed = previousResults.get(sampleQuery) === JSON.stringify(compared)
+      if (compared.verdict === 'same' || isConfirmed) sampleResults.push(compared)
+      else if (round < maxRounds) pending.push(result)
+      else sampleResults.push({ ...compared, verdict: 'not compared', cause: 'the answers keep changing' })
     }
     if (pending.length === 0) break
-    const seconds = 1 + pending.reduce((max, one) => Math.max(max, Math.min(one.ttlSeconds, maxWaitSeconds)), 0)
+    const maxTtlSeconds = pending.reduce((max, { ttlSeconds }) => Math.max(max, ttlSeconds), 0)
+    const seconds = 1 + Math.min(maxTtlSeconds, maxWaitSeconds)
     ports.progress(`${pending.length} answers differ; asking again in ${seconds} s`, true)
     await ports.sleep(seconds * 1000)
   }
@@ -138,7 +134,7 @@ async function runRound(
   { input, corefile }: Awaited<ReturnType<DnsComparePorts['read']>>,
   changes: readonly VersionChange[],
   toRepeat: readonly SampleQuery[] | undefined,
-): Promise<{ readonly asked: readonly QueryResult[]; readonly notes: readonly string[] }> {
+): Promise<{ readonly results: readonly QueryResult[]; readonly notes: readonly string[] }> {
   const files = mountedFiles(input.snapshot)
   const { server, unread } = startClusterDns(input.snapshot, corefile, files)
   try {
@@ -147,7 +143,7 @@ async function runRound(
     if (zones.length === 0) throw new InputError(`${corefile.fileName}: no kubernetes plugin serves a cluster zone`)
     if (toRepeat === undefined) for (const { zone } of zones) await checkServed(ports, zone)
     const { blocks } = parseCorefile(corefile.text, corefile.fileName, parserEnvironmentOf(files))
-    const sampleQueries = toRepeat ?? dnsQuestions(zones, [...input.snapshot.services], blocks, files)
+    const sampleQueries = toRepeat ?? dnsSampleQueries(zones, [...input.snapshot.services], blocks, files)
     // The Services whose cluster IP or endpoints are not in the input, and were inferred.
     const inferredServices = assumedServices(input)
     const results: (QueryResult | undefined)[] = []
@@ -160,9 +156,8 @@ async function runRound(
         const answer = await listener.answer(query)
         // Undefined if Kubewire cannot answer without an upstream server.
         const ours = answer.kind === 'reply' && !needsUpstream(sampleQuery, answer.reply) ? answer.reply : undefined
-        // Skip such a query, unless it asks for a record of a cluster zone (`isListed`), which is reported as not
-        // compared.
-        if (ours === undefined && !sampleQuery.isListed) continue
+        // Such a query is reported as not compared if it is for a record of a cluster zone, and skipped otherwise.
+        if (ours === undefined && !sampleQuery.isClusterRecord) continue
         const theirs = ours === undefined ? 'not asked' : await ports.ask(query)
         const replyComparison = compareReplies(
           sampleQuery,
@@ -170,31 +165,24 @@ async function runRound(
           ours,
           inferredServices.has(sampleQuery.service ?? ''),
         )
-        // The known changes between CoreDNS versions that explain this difference.
-        const explainingChanges = changes.filter(
-          ({ shows }) =>
-            ours &&
-            typeof theirs !== 'string' &&
-            replyComparison.verdict === 'different' &&
-            shows?.test(symptomOf(theirs, ours)),
-        )
+        const hasBothReplies = ours !== undefined && typeof theirs !== 'string'
+        const symptom = hasBothReplies && replyComparison.verdict === 'different' ? symptomOf(theirs, ours) : undefined
+        const explainingChanges = symptom === undefined ? [] : changes.filter(({ symptoms }) => symptoms?.test(symptom))
         const compared = { ...replyComparison, ...knownAs(explainingChanges) }
-        results[index] = {
-          question: sampleQuery,
-          compared,
-          ttlSeconds: typeof theirs === 'string' ? 0 : longestTtl(theirs),
-        }
+        results[index] = { sampleQuery, compared, ttlSeconds: typeof theirs === 'string' ? 0 : longestTtl(theirs) }
       }
     }
     await Promise.all(Array.from({ length: concurrentQueries }, sendRemaining))
-    const answered = new Set(results.map((one) => one?.question.name))
+    const answered = new Set(results.map((result) => result?.sampleQuery.name))
     // The names from a Service or the Corefile for which every query was skipped.
-    const forwarded = sampleQueries.flatMap(({ name, isWritten }) => (isWritten && !answered.has(name) ? name : []))
+    const forwarded = sampleQueries.flatMap(({ name, isConfiguredName }) =>
+      isConfiguredName && !answered.has(name) ? name : [],
+    )
     const notes = [
       ...noteOn('not read, and taken as empty', [...unread]),
       ...noteOn('not asked, because they would be forwarded', forwarded),
     ]
-    return { asked: results.filter((one) => one !== undefined), notes }
+    return { results: results.filter((result) => result !== undefined), notes }
   } finally {
     server.close()
   }
@@ -204,15 +192,15 @@ async function runRound(
  * Reports whether the complete answer would need an upstream server. The simulated server does not forward, so such a
  * query gets SERVFAIL or ends at a CNAME.
  */
-function needsUpstream({ type, isListed }: SampleQuery, reply: Reply): boolean {
-  return (
-    reply.rcode === rcode.SERVFAIL || (!isListed && type !== rrType.CNAME && reply.answer.at(-1)?.type === rrType.CNAME)
-  )
+function needsUpstream({ type, isClusterRecord }: SampleQuery, reply: Reply): boolean {
+  if (reply.rcode === rcode.SERVFAIL) return true
+  const endsAtCname = type !== rrType.CNAME && reply.answer.at(-1)?.type === rrType.CNAME
+  return endsAtCname && !isClusterRecord
 }
 
 /**
  * Names the symptom of a difference, or returns an empty string. Each known change between CoreDNS versions has a
- * pattern, `shows`, for the symptom that it causes. Both symptoms concern endpoint names that are derived from an IP
+ * pattern, `symptoms`, for the symptom that it causes. Both symptoms concern endpoint names that are derived from an IP
  * address.
  */
 function symptomOf(theirs: Reply, ours: Reply): string {
@@ -223,9 +211,8 @@ function symptomOf(theirs: Reply, ours: Reply): string {
   if (lacking.every((line) => line.includes('--0.'))) return 'endpoint name'
   // Some CoreDNS versions have no PTR record for an endpoint without a hostname. All other records must agree.
   const isSubset = theirRecords.size + lacking.length === printData(ours.answer).length
-  return isSubset && lacking.every((line) => / PTR [\da-f]*(?:-[\da-f]*){2,}\.[^.]+\.[^.]+\.svc\./.test(line))
-    ? 'endpoint PTR'
-    : ''
+  const ptrToDashedIp = / PTR [\da-f]*(?:-[\da-f]*){2,}\.[^.]+\.[^.]+\.svc\./
+  return isSubset && lacking.every((line) => ptrToDashedIp.test(line)) ? 'endpoint PTR' : ''
 }
 
 /**
@@ -249,13 +236,14 @@ function compareReplies(
   ours: Reply | undefined,
   isAssumed: boolean,
 ): SampleResult {
+  const printTheirs = (print: typeof printReply): string => (typeof theirs === 'string' ? 'no reply' : print(theirs))
   const disagreement = (kind: 'different' | 'not compared', cause: string, print = printReply): SampleResult => ({
     verdict: kind,
     cause,
     witness: {
       subject: sampleQuery.service ?? sampleQuery.name,
       question: printSampleQuery(sampleQuery),
-      running: ours === undefined ? 'not asked' : typeof theirs === 'string' ? 'no reply' : print(theirs),
+      running: ours === undefined ? 'not asked' : printTheirs(print),
       kubewire: ours === undefined ? 'not known' : print(ours),
     },
   })
@@ -271,7 +259,7 @@ function compareReplies(
   const printTtl = (reply: Reply): string => (reply === ours ? `TTL ${longestTtl(ours)}` : 'a higher TTL')
   return longestTtl(theirs) > longestTtl(ours)
     ? disagreement('different', 'the TTL is higher on the server', printTtl)
-    : same
+    : sameResult
 }
 
 function causeOf(theirs: Reply, ours: Reply): string {

@@ -29,7 +29,7 @@ import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { ingressChanges } from '../versions/ingress-changes.ts'
 import { isWithin, printVersion, runningVersions } from '../versions/running-version.ts'
-import { type Comparison, comparisonOf, type Dump, type SampleResult, same } from './comparison.ts'
+import { type Comparison, comparisonOf, type Dump, type SampleResult, sameResult } from './comparison.ts'
 import { type ConfigResult, configSimulator, listenPort } from './config-simulator.ts'
 import { type DirectiveDifference, differingDirectives, notSet } from './directives.ts'
 import { luaDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
@@ -81,9 +81,9 @@ export function compareIngress(
   )
   // The first call detects the controller's flags in the input. The second translates the Ingresses with those flags,
   // the IPv6 setting of the running nginx.conf, and the user's flags, which take precedence.
-  const found = findController(input, flags)
-  const controller = findController(input, { ...found.options, ...found.args, ipv6, ...definedOptions(flags) })
-  const configuration = describeConfigMap(input, controller, flags.configMap ?? found.args?.configMap)
+  const detected = findController(input, flags)
+  const controller = findController(input, { ...detected.options, ...detected.args, ipv6, ...definedOptions(flags) })
+  const configMapNote = describeConfigMap(input, controller, flags.configMap ?? detected.args?.configMap)
   const possibleVersions = versionsOf(running)
   // Trust the user's version. Trust an image tag only if that version could have generated this nginx.conf.
   const exactVersion = runningVersions('ingress-nginx', input.objects, runningVersion).find(
@@ -112,7 +112,7 @@ export function compareIngress(
     ...canaryDifferences(model),
   ]
   const inputNotes = [
-    configuration,
+    configMapNote,
     printVersion('ingress-nginx', exactVersion ?? { ...version, number: possibleVersions.name }),
   ]
   if (isPartial) inputNotes.push('with -n or -l, TCP and UDP services are not compared')
@@ -122,12 +122,14 @@ export function compareIngress(
 function describeConfigMap(
   { partial }: Input,
   { snapshot, options: { configMap } }: InferredController,
-  named: string | undefined,
+  configMapFlag: string | undefined,
 ): string {
   if (configMap === undefined) return 'no ConfigMap was found, so the default settings are assumed; pass --configmap'
   if (configMapNamed(snapshot, configMap) !== undefined)
-    return `the settings are those of ConfigMap ${configMap}${named ? '' : ', which is assumed; --configmap names another'}`
-  if (partial?.['ConfigMap']?.includes(configMap.split('/')[0] ?? '') === false)
+    return `the settings are those of ConfigMap ${configMap}${configMapFlag ? '' : ', which is assumed; --configmap names another'}`
+  const [namespace = ''] = configMap.split('/')
+  const namespacesRead = partial?.['ConfigMap']
+  if (namespacesRead !== undefined && !namespacesRead.includes(namespace))
     return `the namespace of ConfigMap ${configMap} was not read, so the default settings are assumed`
   const others = controllerConfigMaps(snapshot).map(keyOf).join(' or ')
   throw new InputError(
@@ -160,10 +162,11 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
   const recording =
     (simulate: Simulators[number]): RequestEvaluator =>
     (request) => {
-      const [key, found] = [describeRequest(request), simulate(request)]
-      resultsByRequest.set(key, [...(resultsByRequest.get(key) ?? []), found])
+      const key = describeRequest(request)
+      const result = simulate(request)
+      resultsByRequest.set(key, [...(resultsByRequest.get(key) ?? []), result])
       // `diff` expects one result for each Ingress class or Gateway. Here there is only one, so its name is empty.
-      return new Map([['', [found.way]]])
+      return new Map([['', [result.accessPath]]])
     }
   const findings = groupBy(
     classifyHost(samples, [recording(simulators[0]), recording(simulators[1])], { isExact: true }),
@@ -174,10 +177,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
   return [...resultsByRequest].flatMap(([requestText, [theirs, ours]]): SampleResult | SampleResult[] => {
     if (theirs === undefined || ours === undefined) throw new Error('both sides are asked')
     const cause = theirs.uncertainty ?? ours.uncertainty
-    const [running = '', kubewire = ''] = [theirs, ours].map((one) =>
-      one.uncertainty ? 'not known' : one.way.answer.text,
-    )
-    const sample = { subject, question: requestText, running, kubewire }
+    const sample = { subject, question: requestText, running: printResult(theirs), kubewire: printResult(ours) }
     if (cause !== undefined) return { verdict: 'not compared', cause, witness: sample }
     const [first] = findings.get(requestText) ?? []
     if (first !== undefined) return explainRequestDifference(first, theirs, ours, context)
@@ -190,7 +190,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
       return differences.map((one) => explainDirectiveDifference(one, sample, context, theirs))
     // A snippet's `if` may test something that no sample request satisfies, such as a method or a user agent.
     const rule = theirs.snippetRules.find((one) => !ours.snippetRules.some(({ text }) => text === one.text))
-    if (rule === undefined) return same
+    if (rule === undefined) return sameResult
     const annotated = { ...sample, running: `also has a condition on ${rule.variable}` }
     return {
       verdict: 'not compared',
@@ -198,6 +198,10 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
       witness: annotated,
     }
   })
+}
+
+function printResult({ uncertainty, accessPath }: ConfigResult): string {
+  return uncertainty ? 'not known' : accessPath.answer.text
 }
 
 /**

@@ -3,7 +3,7 @@
 
 import { type IpFamily, joinHostPort } from '@kubewire/kube-model'
 import type { VersionChange } from '../versions/version-changes.ts'
-import { assumedCause, knownAs, type SampleResult, same } from './comparison.ts'
+import { assumedCause, knownAs, type SampleResult, sameResult } from './comparison.ts'
 import { isSameDistribution, printDistribution } from './packet-outcomes.ts'
 import type { PacketResult } from './proxy-sides.ts'
 import type { PacketDestination, PacketSource } from './sample-packets.ts'
@@ -45,13 +45,12 @@ export function comparePacket(
   if (running === undefined) return notCompared(`the file has no IPv${context.family} rules`)
   if (running.unknown !== undefined) return notCompared('the packet meets a rule that is not understood')
   const cause = causeOf(running, generated)
-  if (cause === undefined) return same
+  if (cause === undefined) return sameResult
   if (context.hasAssumedEndpoints) return notCompared(assumedCause)
   // Before kube-proxy 1.34, nftables mode dropped even in-cluster packets where `externalTrafficPolicy: Local` drops
-  // external ones. In the list of version changes, `shows` matches the symptoms that a change explains, and this one is
-  // named `local drop`.
+  // external ones. version-changes.ts calls this symptom `local drop`.
   const isLocalDrop = running.outcomes.has('drop') && context.dropsExternalTraffic
-  const explainingChanges = context.changes.filter(({ shows }) => isLocalDrop && shows?.test('local drop'))
+  const explainingChanges = isLocalDrop ? context.changes.filter(({ symptoms }) => symptoms?.test('local drop')) : []
   return { verdict: 'different', cause, ...knownAs(explainingChanges), witness: example() }
 }
 

@@ -99,7 +99,7 @@ function compareFamily(
   const destinations = destinationsOf(ports, settings.isPartial ? undefined : running, nodeIps, family)
   const clients = clientsOf(node, options, nodeIps[0])
   const assumed = assumedServices(input)
-  const localOnly = servicesWithLocalPolicy(input)
+  const localPolicyServices = servicesWithLocalPolicy(input)
   return destinations.flatMap((destination, index) => {
     settings.progress?.(`IPv${family}: destination ${index + 1} of ${destinations.length}`)
     const { service = '' } = destination
@@ -111,7 +111,7 @@ function compareFamily(
       family,
       destination,
       hasAssumedEndpoints: assumed.has(service),
-      dropsExternalTraffic: isDropped && localOnly.has(service),
+      dropsExternalTraffic: isDropped && localPolicyServices.has(service),
       changes,
     }
     return results.map((result) => comparePacket(result, context))

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { comparisonOf, knownAs } from './comparison.ts'
 
 it('lists every change that explains a difference, and none that did not show', () => {
-  const changes = ['a', 'b', 'c'].map((name) => ({ until: '1.12', was: name, fix: `set ${name}`, shows: /x/ }))
+  const changes = ['a', 'b', 'c'].map((name) => ({ until: '1.12', was: name, fix: `set ${name}`, symptoms: /x/ }))
   const witness = { question: 'x', running: '1', kubewire: '2' }
   const verdict = { verdict: 'different', cause: 'x differs', witness, ...knownAs(changes.slice(0, 2)) }
   const comparison = comparisonOf('requests', [verdict], { limits: [], read: [], changes: changes.map((one) => [one]) })

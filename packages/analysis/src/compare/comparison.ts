@@ -63,7 +63,7 @@ export interface Comparison {
 }
 
 /** The result for a sample on which both sides agree. */
-export const same: SampleResult = { verdict: 'same' }
+export const sameResult: SampleResult = { verdict: 'same' }
 
 /** Returns the fields that attribute a difference to these version changes, or no fields if the list is empty. */
 export function knownAs(changes: readonly VersionChange[]): Pick<Disagreement, 'known' | 'fix' | 'explainedBy'> {
@@ -95,26 +95,16 @@ export function comparisonOf(
     read,
     changes,
   }: Pick<Comparison, 'limits' | 'read'> & {
-    readonly changes: Iterable<readonly [VersionChange, (readonly string[])?]>
+    readonly changes: Iterable<readonly [change: VersionChange, affectedObjects?: readonly string[]]>
   },
 ): Comparison {
-  const withVerdict = (verdict: 'different' | 'not compared') =>
-    results.flatMap((one) => (one.verdict === verdict ? [one] : []))
-  const grouped = (some: ReturnType<typeof withVerdict>): readonly CauseGroup[] =>
-    [...groupBy(some, ({ cause, known }) => `${cause} ${known}`).values()]
-      .flatMap((group) =>
-        // All members of a group have the same cause, so copy its description from the first.
-        group.slice(0, 1).map(({ verdict: _, witness: __, explainedBy: ___, ...cause }) => ({
-          ...cause,
-          witnesses: group.map(({ witness }) => witness),
-        })),
-      )
-      .sort((a, b) => b.witnesses.length - a.witnesses.length)
-  const [different, notCompared] = [withVerdict('different'), withVerdict('not compared')]
-  // A version change has a `shows` pattern if a comparison can detect it. List such a change only if it explained a
+  const disagreements = results.filter((result) => result.verdict !== 'same')
+  const different = disagreements.filter(({ verdict }) => verdict === 'different')
+  const notCompared = disagreements.filter(({ verdict }) => verdict === 'not compared')
+  // A version change has a `symptoms` pattern if a comparison can detect it. List such a change only if it explained a
   // difference. Always list the other changes.
   const isRelevant = (change: VersionChange): boolean =>
-    !change.shows || different.some(({ explainedBy }) => explainedBy?.includes(change))
+    !change.symptoms || different.some(({ explainedBy }) => explainedBy?.includes(change))
   return {
     unit,
     counts: {
@@ -122,14 +112,23 @@ export function comparisonOf(
       different: new Set(different.map(({ witness }) => witness.question)).size,
       notCompared: notCompared.length,
     },
-    different: grouped(different).map((group) =>
+    different: groupByCause(different).map((group) =>
       group.intended || group.fix ? group : { ...group, fix: usualFixes[unit] },
     ),
-    notCompared: grouped(notCompared),
+    notCompared: groupByCause(notCompared),
     limits,
     read,
     changes: [...changes].flatMap(([change, objects]) => (isRelevant(change) ? adviceOf(change, objects) : [])),
   }
+}
+
+function groupByCause(disagreements: readonly Disagreement[]): readonly CauseGroup[] {
+  const groups: CauseGroup[] = []
+  for (const members of groupBy(disagreements, ({ cause, known }) => `${cause} ${known}`).values()) {
+    const { verdict: _verdict, witness: _witness, explainedBy: _explainedBy, ...cause } = members[0] as Disagreement
+    groups.push({ ...cause, witnesses: members.map(({ witness }) => witness) })
+  }
+  return groups.sort((a, b) => b.witnesses.length - a.witnesses.length)
 }
 
 /**

@@ -13,7 +13,7 @@ import {
   type Trace,
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
-import { type AccessAnswer, type AccessPath, notServed } from '../diff/evaluate/answer.ts'
+import { type AccessAnswer, type AccessPath, type AddressFilter, notServed } from '../diff/evaluate/answer.ts'
 import { backendTlsGuards } from '../diff/evaluate/protections.ts'
 import { nginxResponse } from '../diff/evaluate/simulated-paths.ts'
 import type { AuthRequirement } from '../engine/client.ts'
@@ -26,7 +26,7 @@ export interface ConfigResult {
    * The response to the request, with the authentication and source ranges that guard it, in the form that `diff`
    * compares.
    */
-  readonly way: AccessPath
+  readonly accessPath: AccessPath
   readonly outcome: Trace['outcome']
   /** Why the simulation may be wrong, such as custom Lua code. Undefined if the result is reliable. */
   readonly uncertainty: string | undefined
@@ -56,7 +56,9 @@ export function listenPort(nodes: readonly SourceNode[], scheme: 'http' | 'https
   const listen = effectiveDirectives([defaultServer?.children ?? []], 'listen').find(
     ({ args }) => args.includes('ssl') === (scheme === 'https'),
   )
-  return Number(/(?:^|:)(\d+)$/.exec(listen?.args[0] ?? '')?.[1] ?? (scheme === 'https' ? 443 : 80))
+  const port = /(?:^|:)(\d+)$/.exec(listen?.args[0] ?? '')?.[1]
+  if (port !== undefined) return Number(port)
+  return scheme === 'https' ? 443 : 80
 }
 
 /**
@@ -67,7 +69,7 @@ export function configSimulator(
   config: readonly SourceNode[],
   lua: LuaPort,
 ): (request: SimulatedRequest) => ConfigResult {
-  const http = httpLevel(config).map((node) => ({ ...node, children: node.children.map(withoutNameCheck) }))
+  const http = httpLevel(config).map((node) => ({ ...node, children: node.children.map(withoutSubjectCheck) }))
   const nodes = effectiveDirectives([config], 'http').map((node) => ({ ...node, children: http }))
   const ports = { http: listenPort(nodes, 'http'), https: listenPort(nodes, 'https') }
   return (request) => {
@@ -77,14 +79,7 @@ export function configSimulator(
     // The blocks that apply, outermost first: `http`, `server`, then the matched locations. Helpers below rely on this
     // order.
     const levels = [http, trace.server?.children ?? [], ...trace.location.map(({ children }) => children)]
-    // nginx uses only the `allow` and `deny` directives of the innermost block that has any.
-    const rules =
-      levels.findLast(
-        (level) => effectiveDirectives([level], 'allow').length + effectiveDirectives([level], 'deny').length > 0,
-      ) ?? []
-    const ranges = (name: string): readonly string[] =>
-      effectiveDirectives([rules], name).flatMap(({ args }) => args.filter((range) => range !== 'all'))
-    const simulatedFilter = { allowed: ranges('allow'), denied: ranges('deny') }
+    const simulatedFilter = addressFilterOf(levels)
     const satisfiesAny = argumentOf(levels, 'satisfy') === 'any'
     const accessPath = {
       answer: answerOf(request, trace, levels),
@@ -95,7 +90,7 @@ export function configSimulator(
     const { namespace = '', ingress_name: name } = trace.variables
     const owner = name ? { kind: 'Ingress', namespace, name } : undefined
     return {
-      way: accessPath,
+      accessPath,
       outcome: trace.outcome,
       uncertainty: uncertaintyOf(trace, levels),
       owner,
@@ -110,6 +105,16 @@ export function configSimulator(
   }
 }
 
+/** nginx uses only the `allow` and `deny` directives of the innermost block that has any. */
+function addressFilterOf(levels: Levels): AddressFilter {
+  const hasAccessRules = (level: readonly SourceNode[]): boolean =>
+    ['allow', 'deny'].some((name) => effectiveDirectives([level], name).length > 0)
+  const innermost = levels.findLast(hasAccessRules) ?? []
+  const ranges = (name: string): readonly string[] =>
+    effectiveDirectives([innermost], name).flatMap(({ args }) => args.filter((range) => range !== 'all'))
+  return { allowed: ranges('allow'), denied: ranges('deny') }
+}
+
 /** Returns the directives that affect this request and its auth and mirror subrequests. */
 function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives {
   const all = [...directivesAt(levels)]
@@ -118,9 +123,8 @@ function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives
   // Drop the directives of the upstream modules that do not handle this request.
   const unused = ['proxy_', 'grpc_', 'fastcgi_'].filter((module) => !outcome.by.startsWith(module))
   const directives = new Map(all.filter(([name]) => !unused.some((module) => name.startsWith(module))))
-  for (const [name, value] of directivesAt([
-    locationNamed(levels, argumentOf(levels, 'auth_request') ?? variables['auth_path']),
-  ]))
+  const authLocation = locationNamed(levels, argumentOf(levels, 'auth_request') ?? variables['auth_path'])
+  for (const [name, value] of directivesAt([authLocation]))
     if (/^proxy_(?:set_header|method|cache_valid)/.test(name)) directives.set(`auth_request: ${name}`, value)
   const mirror = argumentOf(levels, 'mirror')
   if (mirror !== undefined) directives.set('mirror', subrequestUrl(levels, mirror))
@@ -133,22 +137,19 @@ function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives
  * A pseudo-directive that replaces the `if` which checks the subject of a client certificate. The simulator ignores it,
  * so the request continues, and `certificateRequirements` reports it as a requirement.
  */
-const nameCheck = 'certificate_name'
+const subjectCheck = 'certificate_name'
 
-function withoutNameCheck(node: SourceNode): SourceNode {
+function withoutSubjectCheck(node: SourceNode): SourceNode {
   const [variable, operator, pattern = ''] = node.args
   const isCheck = node.name === 'if' && variable === '$ssl_client_s_dn' && operator === '!~'
-  return isCheck ? { ...node, name: nameCheck, args: [pattern], children: [] } : node
+  return isCheck ? { ...node, name: subjectCheck, args: [pattern], children: [] } : node
 }
 
 function argumentOf(levels: Levels, name: string): string | undefined {
   return effectiveDirectives(levels, name)[0]?.args[0]
 }
 
-/**
- * Converts a trace to the form that `diff` compares. The outcome `in` means that the request reaches a backend, and
- * `out` that it does not.
- */
+/** Converts a trace to the form that `diff` compares. */
 function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): AccessAnswer {
   const { outcome, steps, responseHeaders } = trace
   if (outcome.kind === 'answer' && outcome.location !== undefined)
@@ -160,13 +161,16 @@ function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): Acce
   if (outcome.kind !== 'proxy') return nginxResponse(request, trace, true)
   const errorPage = steps.find(({ phase }) => phase === 'error-page')
   if (errorPage !== undefined)
-    return { outcome: 'out', text: `answers ${Number.parseInt(errorPage.what, 10)} with a page of ${outcome.upstream}` }
+    return {
+      outcome: 'not-admitted',
+      text: `answers ${Number.parseInt(errorPage.what, 10)} with a page of ${outcome.upstream}`,
+    }
   if (outcome.upstream === defaultBackendName) return notServed
   const signIn = effectiveDirectives(levels, 'error_page')
     .find(({ args }) => args[0] === '401')
     ?.args.at(-1)
   return {
-    outcome: 'in',
+    outcome: 'admitted',
     text: printOutcome(outcome),
     guards: backendTlsGuards(trace),
     details: {
@@ -183,10 +187,9 @@ function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): Acce
  * exist.
  */
 function locationNamed(levels: Levels, name: string | undefined): readonly SourceNode[] {
-  return (
-    (name && effectiveDirectives(levels.slice(1, 2), 'location').find(({ args }) => args.at(-1) === name)?.children) ||
-    []
-  )
+  if (!name) return []
+  const [_http, server = []] = levels
+  return effectiveDirectives([server], 'location').find(({ args }) => args.at(-1) === name)?.children ?? []
 }
 
 function withoutPassword(url: string | undefined): string | undefined {
@@ -194,7 +197,7 @@ function withoutPassword(url: string | undefined): string | undefined {
 }
 
 function certificateRequirements({ scheme }: SimulatedRequest, levels: Levels): readonly AuthRequirement[] {
-  const name = argumentOf(levels, nameCheck)
+  const name = argumentOf(levels, subjectCheck)
   if (name !== undefined) return [{ kind: 'client certificate', accepts: [name] }]
   const isRequired = scheme === 'https' && argumentOf(levels, 'ssl_verify_client') === 'on'
   return isRequired ? [{ kind: 'client certificate', accepts: ['a certificate'] }] : []

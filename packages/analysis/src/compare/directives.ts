@@ -31,7 +31,7 @@ const ignoredDirectives = [
  * Directives that are treated as absent, mostly because they restate a default. The Server header is compared through
  * `server_tokens` instead. Kubewire's HSTS header is skipped because ingress-nginx sets it in Lua.
  */
-const implied = [
+const impliedDirectives = [
   /^(?:ssl_early_data|ssl_reject_handshake|server_name_in_redirect|proxy_intercept_errors|modsecurity|http2) off$/,
   /^(?:grpc_\w+_timeout 60s|http2_max_concurrent_streams 128|proxy_ssl_session_reuse on|default_type text\/html)$/,
   /^more_clear_headers Server$|^more_set_headers (?:Access-Control-Allow-Origin: (?:\*|\$http_origin)|.*\$hsts)$/,
@@ -48,7 +48,7 @@ const comparedIn = oncePer((level: readonly SourceNode[]) =>
     .filter(({ name }) => !ignoredDirectives.some((pattern) => pattern.test(name))),
 )
 
-const isImplied = oncePer((node: SourceNode) => implied.some((pattern) => pattern.test(printNode(node))))
+const isImplied = oncePer((node: SourceNode) => impliedDirectives.some((pattern) => pattern.test(printNode(node))))
 
 /**
  * Returns the normalized directives that apply in the innermost block. An inner block overrides outer directives of the
@@ -64,11 +64,12 @@ export function directivesAt(levels: Levels): Directives {
     .flatMap((node) => entriesOf(node, levels))
   // Join the values of a repeated directive. Some of Kubewire's variables have the prefix `kubewire_`, which is removed
   // so that the names are comparable.
-  const joined = [...groupBy(entries, ([name]) => name)].map(
-    ([name, same]) =>
-      [name, [...new Set(same.map(([, value]) => value.replaceAll('$kubewire_', '$')))].sort().join('; ')] as const,
-  )
-  return new Map(joined)
+  const directives = new Map<string, string>()
+  for (const [name, repetitions] of groupBy(entries, ([name]) => name)) {
+    const values = new Set(repetitions.map(([, value]) => value.replaceAll('$kubewire_', '$')))
+    directives.set(name, [...values].sort().join('; '))
+  }
+  return directives
 }
 
 /** Converts a directive to name and value pairs that are comparable between the controllers. */
@@ -97,14 +98,15 @@ function entriesOf(node: SourceNode, levels: Levels): readonly (readonly [name: 
  */
 function zoneOf({ name, args: [zone = ''] }: SourceNode, http: Levels): readonly string[] {
   const prefix = `zone=${zone.replace('zone=', '')}:`
-  const [key = '', , ...rate] =
+  const [key = '', _zoneAndSize, ...rate] =
     effectiveDirectives(http, `${name}_zone`).find(({ args }) => args[1]?.startsWith(prefix))?.args ?? []
   // To exempt clients, the zone's key is a `map` over a `geo` variable. That variable is 1 for exempt ranges, and the
   // map's entry for 0 is the real key.
   const map = effectiveDirectives(http, 'map').find(({ args }) => args[1] === key)
   const exempt = map && effectiveDirectives(http, 'geo').find(({ args }) => args[1] === map.args[0])
   const ranges = exempt?.children.flatMap((range) => (range.args[0] === '1' ? `except ${range.name}` : [])) ?? []
-  return [...rate, `by ${effectiveDirectives([map?.children ?? []], '0')[0]?.args[0] ?? key}`, ...ranges.sort()]
+  const realKey = effectiveDirectives([map?.children ?? []], '0')[0]?.args[0] ?? key
+  return [...rate, `by ${realKey}`, ...ranges.sort()]
 }
 
 /** Prints a directive or block on one line. */
@@ -130,17 +132,17 @@ export const notSet = 'not set'
 export function differingDirectives(running: Directives, ours: Directives): readonly DirectiveDifference[] {
   return [...new Set([...running.keys(), ...ours.keys()])].flatMap((name) => {
     if (running.get(name) === ours.get(name)) return []
-    const mayBeSecret =
-      /(?:_set_header|_input_headers) (?!host$|connection$|x-forwarded-)|^map \$(?!block_)|^secure_link|_set_body/.test(
-        name,
-      )
-    const print = (value: string | undefined): string =>
-      value === undefined
-        ? notSet
-        : // A value that consists only of variables contains no secret.
-          mayBeSecret && !/^(?:\$\w+)*$/.test(value)
-          ? 'a value that is not shown'
-          : value || '""'
-    return { name, running: print(running.get(name)), kubewire: print(ours.get(name)) }
+    return { name, running: printValue(name, running.get(name)), kubewire: printValue(name, ours.get(name)) }
   })
+}
+
+/** Matches the names of directives whose value may contain a secret. */
+const sensitiveDirective =
+  /(?:_set_header|_input_headers) (?!host$|connection$|x-forwarded-)|^map \$(?!block_)|^secure_link|_set_body/
+
+function printValue(name: string, value: string | undefined): string {
+  if (value === undefined) return notSet
+  const hasOnlyVariables = /^(?:\$\w+)*$/.test(value)
+  if (sensitiveDirective.test(name) && !hasOnlyVariables) return 'a value that is not shown'
+  return value || '""'
 }

@@ -47,7 +47,7 @@ export function luaDifferences(
 export function mapDifferences(running: Config, ours: Config): readonly DirectiveDifference[] {
   const mapsOf = (config: Config): Config =>
     ['map', 'geo'].flatMap((name) => effectiveDirectives([httpLevel(config)], name))
-  const shared = (config: Config, other: Config): ReadonlyMap<string, string> => {
+  const comparableMaps = (config: Config, other: Config): ReadonlyMap<string, string> => {
     const names = new Set(['$block_ua', '$block_ref', ...mapsOf(other).map(({ args }) => args.at(-1))])
     // The two controllers compute these variables differently, so their definitions are not comparable.
     for (const name of ['$slashless_uri', '$forwarded_for_proxy_protocol', '$full_x_forwarded_for', '$loggable'])
@@ -55,7 +55,7 @@ export function mapDifferences(running: Config, ours: Config): readonly Directiv
     const maps = mapsOf(config).filter(({ args }) => names.has(args.at(-1)))
     return new Map(maps.map(({ args, children }) => [`map ${args.at(-1)}`, children.map(printNode).sort().join('; ')]))
   }
-  return differingDirectives(shared(running, ours), shared(ours, running))
+  return differingDirectives(comparableMaps(running, ours), comparableMaps(ours, running))
 }
 
 /**
@@ -78,10 +78,8 @@ export function streamDifferences(running: Config, ours: Config, { stream }: Mod
 /** Describes the backend and directives of each `stream` server, keyed by a label such as `TCP port 5432`. */
 function streamPorts(config: Config, backends: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const ports = new Map<string, string>()
-  for (const { children } of effectiveDirectives(
-    [effectiveDirectives([config], 'stream')[0]?.children ?? []],
-    'server',
-  )) {
+  const streamLevel = effectiveDirectives([config], 'stream')[0]?.children ?? []
+  for (const { children } of effectiveDirectives([streamLevel], 'server')) {
     const [listen, pass, lua] = ['listen', 'proxy_pass', 'preread_by_lua_block'].map(
       (name) => effectiveDirectives([children], name)[0],
     )

@@ -1,6 +1,6 @@
 // Explains the differences that `compareIngress` finds: whether one is intended or caused by a version change, and how
 // to fix it. `theirs` is the running ingress-nginx, and `ours` is Kubewire. The findings come from the code of `diff`,
-// which calls these two sides `old` and `now`. A result's `witness` is the example that the report shows.
+// where they are the old and the new side. A result's `witness` is the example that the report shows.
 
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { backendsByName, type Model, settings } from '@kubewire/nginx-gen'
@@ -34,27 +34,28 @@ export function explainRequestDifference(
   context: IngressCompareContext,
 ): SampleResult {
   const { owner } = theirs
-  const { hostname, request, client, old, now, finding } = requestFinding
+  const { hostname, request, client, oldAnswer, newAnswer, finding } = requestFinding
   const { value: model, problems } = context.translation
   const isPlainClient = client.address === outsideAddress && client.credentials.length === 0
   const requestText = `${printRequest(request).request}${isPlainClient ? '' : ` from ${printClient(client)}`}`
   // If both answers read the same, print the detail in which they differ instead.
-  const [running, kubewire] = old.text === now.text ? [finding.before, finding.after] : [old.text, now.text]
+  const [running, kubewire] =
+    oldAnswer.text === newAnswer.text ? [finding.before, finding.after] : [oldAnswer.text, newAnswer.text]
   const sample = { subject: hostname, question: requestText, running, kubewire }
   const port = request.scheme === 'https' ? model.options.httpsPort : model.options.httpPort
   const { decision } = simulateIngresses(model, { ...request, port, clientAddress: client.address }, problems)
   // The configuration error for which ingress-ts denies this request or, failing that, rejects the whole Ingress.
-  const [problem = rejectionOf(hostname, owner, context)] =
-    decision.kind === 'denied' && decision.by === 'problem' ? decision.problems : []
+  const denyingProblem = decision.kind === 'denied' && decision.by === 'problem' ? decision.problems[0] : undefined
+  const problem = denyingProblem ?? rejectionOf(hostname, owner, context)
   if (problem !== undefined) return explainRejection(problem, sample, context)
-  if (now.barrier === 'source ranges' && isListed(model.settings['block-cidrs'], client.address))
+  if (newAnswer.deniedBy === 'source ranges' && isListed(model.settings['block-cidrs'], client.address))
     return {
       verdict: 'different',
       cause: 'block-cidrs also applies beside source ranges',
       intended: stricterLink,
       witness: sample,
     }
-  const isRunning404 = theirs.way.answer === notServed || old.status === 404
+  const isRunning404 = theirs.accessPath.answer === notServed || oldAnswer.status === 404
   if (isCanary(owner, context) || (isRunning404 && decision.targets[0]?.backend.canary !== undefined))
     return {
       verdict: 'different',
@@ -62,7 +63,7 @@ export function explainRequestDifference(
       intended: improvementsLink,
       witness: sample,
     }
-  const bothRequireAuth = [old, now].every(({ barrier }) => barrier === 'external authentication')
+  const bothRequireAuth = [oldAnswer, newAnswer].every(({ deniedBy }) => deniedBy === 'external authentication')
   if (bothRequireAuth && onlyAddsRootPath(authUrlOf(theirs), authUrlOf(ours)))
     return {
       verdict: 'different',
@@ -80,7 +81,7 @@ export function explainRequestDifference(
   }
 }
 
-function authUrlOf({ way: accessPath }: ConfigResult): string | undefined {
+function authUrlOf({ accessPath }: ConfigResult): string | undefined {
   return accessPath.requirements?.find(({ kind }) => kind === 'external authentication')?.accepts[0]
 }
 
@@ -108,7 +109,7 @@ function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Infer
  */
 function isImprovement(
   name: string,
-  { owner, way: accessPath, directives }: ConfigResult,
+  { owner, accessPath, directives }: ConfigResult,
   context: InferredController,
 ): boolean {
   if (name.startsWith('error_page'))
@@ -147,10 +148,11 @@ function changesAffecting(
   ingress: ObjectRef | undefined,
   changes: IngressCompareContext['changes'],
 ): readonly VersionChange[] {
-  return [...changes.keys()].filter(
-    (one) =>
-      ingress && changes.get(one)?.includes(printRef(ingress)) && one.setting?.[0] !== 'strict-validate-path-type',
-  )
+  if (ingress === undefined) return []
+  return [...changes]
+    .filter(([, affected]) => affected.includes(printRef(ingress)))
+    .map(([change]) => change)
+    .filter(({ setting }) => setting?.[0] !== 'strict-validate-path-type')
 }
 
 function explainRejection(
@@ -175,16 +177,15 @@ function explainRejection(
 }
 
 function causeOf(
-  { old, now, finding: { section, protection, isDetail } }: RequestFinding,
+  { oldAnswer, newAnswer, finding: { section, protection, isDetail } }: RequestFinding,
   theirs: ConfigResult,
   ours: ConfigResult,
 ): string {
   if (protection !== undefined)
     return `${protection}: ${section === 'lostProtections' ? 'ingress-nginx' : 'ingress-ts'} is stricter`
-  // The outcome `in` means that the request reaches a backend, and `out` that it does not.
-  if (old.outcome !== now.outcome)
-    return `only ${old.outcome === 'in' ? 'ingress-nginx' : 'ingress-ts'} leads to a backend`
-  if (old.outcome === 'out') return 'another redirect or refusal'
+  if (oldAnswer.outcome !== newAnswer.outcome)
+    return `only ${oldAnswer.outcome === 'admitted' ? 'ingress-nginx' : 'ingress-ts'} leads to a backend`
+  if (oldAnswer.outcome === 'not-admitted') return 'another redirect or refusal'
   if (isDetail) return 'another setting'
   return upstreamOf(theirs) === upstreamOf(ours) ? 'another rewrite' : 'another backend'
 }
@@ -219,7 +220,7 @@ export function explainDirectiveDifference(
     verdict: 'different',
     cause: `${name} differs`,
     ...(key && { fix: `check ${key}` }),
-    ...knownAs([...context.changes.keys()].filter(({ shows }) => shows?.test(name))),
+    ...knownAs([...context.changes.keys()].filter(({ symptoms }) => symptoms?.test(name))),
     witness,
   }
 }
@@ -235,7 +236,9 @@ export function canaryDifferences(model: Model): readonly SampleResult[] {
       const stable = backends.get(route.backend)
       // `alternatives` lists the canary backends, of which nginx uses only the first.
       const canary = backends.get(stable?.alternatives[0] ?? '')
-      if (denied !== undefined || stable?.endpoints.length !== 0 || !canary?.endpoints.length) return []
+      if (denied !== undefined || stable === undefined || canary === undefined) return []
+      const hasOnlyCanaryEndpoints = stable.endpoints.length === 0 && canary.endpoints.length > 0
+      if (!hasOnlyCanaryEndpoints) return []
       const requestText = `a request for the canary of ${host}${route.path}`
       const sample = {
         subject: host,

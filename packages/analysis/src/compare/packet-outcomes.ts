@@ -26,15 +26,17 @@ export function distributionOf(
 
 /** Reports whether two distributions are equal, allowing for rounding: the kernel stores probabilities in 31 bits. */
 export function isSameDistribution(a: OutcomeDistribution, b: OutcomeDistribution): boolean {
-  return (
-    a.size === b.size && [...a].every(([outcomeKey, chance]) => Math.abs(chance - (b.get(outcomeKey) ?? -1)) < 1e-6)
-  )
+  if (a.size !== b.size) return false
+  return [...a].every(([outcomeKey, probability]) => {
+    const other = b.get(outcomeKey)
+    return other !== undefined && Math.abs(probability - other) < 1e-6
+  })
 }
 
 /** Prints a distribution, for example `10.244.1.11:8080 50%, 10.244.1.12:8080 50%`. */
 export function printDistribution(distribution: OutcomeDistribution): string {
-  const entries = [...distribution].map(([outcomeKey, chance]) =>
-    distribution.size === 1 ? outcomeKey : `${outcomeKey} ${Number((chance * 100).toFixed(3))}%`,
+  const entries = [...distribution].map(([outcomeKey, probability]) =>
+    distribution.size === 1 ? outcomeKey : `${outcomeKey} ${Number((probability * 100).toFixed(3))}%`,
   )
   return entries.sort().join(', ')
 }

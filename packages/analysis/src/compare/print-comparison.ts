@@ -13,22 +13,20 @@ const titles = { different: 'Different', notCompared: 'Not compared' } as const
  */
 export function printComparison(result: Comparison, format: 'text' | 'markdown' | 'json', isVerbose = false): string {
   if (format === 'json') return printJson(result)
-  const { counts, unit, limits, read, changes } = result
+  const { counts, unit, limits, read: inputNotes, changes } = result
   const total = counts.same + counts.different + counts.notCompared
   const head = `${total} ${unit}: ${counts.same} same, ${counts.different} different, ${counts.notCompared} not compared`
   const [printGroup, printList] = format === 'text' ? [groupText, listText] : [groupMarkdown, markdownList]
   const groups = (['different', 'notCompared'] as const).flatMap((key) =>
     result[key].map((group) => {
-      // Keep the first sample of each host or Service.
-      const firsts = [...groupBy(group.witnesses, ({ subject, question }) => subject ?? question).values()].flatMap(
-        (some) => some.slice(0, 1),
-      )
-      const title = `${titles[key]}: ${group.cause} (${firsts.length} affected)`
-      return printGroup(title, isVerbose ? group : { ...group, witnesses: merged(firsts) })
+      const bySubject = groupBy(group.witnesses, ({ subject, question }) => subject ?? question)
+      const firstPerSubject = [...bySubject.values()].flatMap((samples) => samples.slice(0, 1))
+      const title = `${titles[key]}: ${group.cause} (${firstPerSubject.length} affected)`
+      return printGroup(title, isVerbose ? group : { ...group, witnesses: mergeEqualResults(firstPerSubject) })
     }),
   )
   return [
-    printList(head, read).trimStart(),
+    printList(head, inputNotes).trimStart(),
     printList("Settings that keep today's behaviour:", changes.filter(({ setting }) => setting).map(printAdvice)),
     ...groups,
     printList('Other changes since the running version:', changes.filter(({ setting }) => !setting).map(printAdvice)),
@@ -37,7 +35,7 @@ export function printComparison(result: Comparison, format: 'text' | 'markdown' 
 }
 
 /** Merges samples that have the same pair of results into one example, which names the others. */
-function merged(samples: readonly ComparedSample[]): readonly ComparedSample[] {
+function mergeEqualResults(samples: readonly ComparedSample[]): readonly ComparedSample[] {
   return [...groupBy(samples, ({ running, kubewire }) => `${running}\n${kubewire}`).values()].flatMap(
     ([first, ...others]) => {
       const names = others.map(({ subject, question }) => subject ?? question).join(', ')

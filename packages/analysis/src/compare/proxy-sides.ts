@@ -68,10 +68,10 @@ export function iptablesSide(fullRuleset: Ruleset): ProxySide {
       }),
     simulate(packet, machine) {
       const { outcomes } = simulatePacket(ruleset, packet, machine)
-      const entered = [...new Set(outcomes.flatMap(({ steps }) => steps.map(({ rule }) => jumpOf(rule))))]
+      const visitedChains = [...new Set(outcomes.flatMap(({ steps }) => steps.map(({ rule }) => jumpOf(rule))))]
       // Returns the match conditions of all rules in the visited chains whose name has this prefix.
       const matchesIn = (prefix: RegExp): Rule['matches'] =>
-        entered.flatMap((chain) => (prefix.test(chain) ? natRules(chain).flatMap(({ matches }) => matches) : []))
+        visitedChains.flatMap((chain) => (prefix.test(chain) ? natRules(chain).flatMap(({ matches }) => matches) : []))
       return {
         // Ignore the ICMP message of a reject, which differs between iptables and nftables mode.
         outcomes: distributionOf(outcomes.map(({ rejectsWith: _, ...outcome }) => outcome)),
@@ -104,8 +104,8 @@ export function nftablesSide(table: TraceableTable): ProxySide {
       })),
     simulate(packet, machine) {
       const outcomes = simulateNftPacket(table, packet, machine)
-      const entered = new Set(outcomes.flatMap(({ chains }) => chains))
-      const rules = [...entered].flatMap((chain) => table.chains.get(chain)?.rules ?? [])
+      const visitedChains = new Set(outcomes.flatMap(({ chains }) => chains))
+      const rules = [...visitedChains].flatMap((chain) => table.chains.get(chain)?.rules ?? [])
       // A `remember` action adds the client to an affinity set, whose timeout is the affinity timeout.
       const [affinity] = rules.flatMap(({ action }) => (action.kind === 'remember' ? action.set : []))
       return {

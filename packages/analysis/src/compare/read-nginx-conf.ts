@@ -20,11 +20,9 @@ export function readNginxConf({ text, fileName }: Dump): readonly SourceNode[] {
   if (error !== undefined)
     throw new InputError(`cut off, or no nginx.conf: ${printProblem({ ...error, fallback: '' })}`)
   const nodes = sourceTree(tree).flatMap(withLuaBlocks)
-  if (
-    !serversOf(nodes).some(({ children }) =>
-      children.some((location) => location.children.some(({ code }) => code?.includes(rewriteCode))),
-    )
-  )
+  const locations = serversOf(nodes).flatMap(({ children }) => children)
+  const hasControllerLua = locations.some(({ children }) => children.some(({ code }) => code?.includes(rewriteCode)))
+  if (!hasControllerLua)
     throw new InputError(
       `${fileName}: expected the nginx.conf of ingress-nginx, found no location that runs its Lua code`,
     )
@@ -108,9 +106,13 @@ export function upstreamLua(model: Model, httpsPort: number): LuaPort {
   return (code, state) => {
     if (!code.includes(rewriteCode)) return undefined
     const isOn = (name: string): boolean => (luaValue(code, name) ?? state.values.get(name)) === 'true'
-    const redirectMode = isOn('force_ssl_redirect') ? 'force' : isOn('ssl_redirect') ? 'tls' : 'off'
+    const redirectMode = (): string => {
+      if (isOn('force_no_ssl_redirect')) return 'off'
+      if (isOn('force_ssl_redirect')) return 'force'
+      return isOn('ssl_redirect') ? 'tls' : 'off'
+    }
     const values = new Map(state.values)
-      .set('ssl_redirect', isOn('force_no_ssl_redirect') ? 'off' : redirectMode)
+      .set('ssl_redirect', redirectMode())
       .set('redirect_slash', isOn('preserve_trailing_slash') ? 'keep' : '')
       .set('redirect_port', isOn('use_port_in_redirects') ? String(httpsPort) : '')
       .set('redirect_code', String(model.settings['http-redirect-code']))

@@ -29,11 +29,13 @@ export function destinationsOf(
   nodeIps: readonly Ip[],
   family: IpFamily,
 ): readonly PacketDestination[] {
-  const ofRules = (running?.targets() ?? []).flatMap(({ protocol, address, port }): PacketDestination | readonly [] => {
-    const ip = address === undefined ? nodeIps[0] : parseIp(address)
-    return ip === undefined ? [] : { protocol, ip, port }
-  })
-  const ofServices = ports.flatMap((view) =>
+  const fromRules = (running?.targets() ?? []).flatMap(
+    ({ protocol, address, port }): PacketDestination | readonly [] => {
+      const ip = address === undefined ? nodeIps[0] : parseIp(address)
+      return ip === undefined ? [] : { protocol, ip, port }
+    },
+  )
+  const fromServices = ports.flatMap((view) =>
     // `frontEnds` returns a port's cluster, external and load balancer IPs, and its node port at the given node
     // address. `undefined` covers a node without an address.
     [undefined, ...nodeIps, ...(family === 4 ? [loopback] : [])]
@@ -46,14 +48,10 @@ export function destinationsOf(
       })),
   )
   // Remove duplicates. The Services come last, so that the entry which names its Service wins.
-  return [
-    ...new Map(
-      [...ofRules, ...ofServices].map((destination) => [
-        `${destination.protocol} ${destination.ip.text} ${destination.port}`,
-        destination,
-      ]),
-    ).values(),
-  ]
+  const unique = new Map<string, PacketDestination>()
+  for (const destination of [...fromRules, ...fromServices])
+    unique.set(`${destination.protocol} ${destination.ip.text} ${destination.port}`, destination)
+  return [...unique.values()]
 }
 
 /** Returns the standard packet sources: a Pod on the node, the node itself, and a client outside the cluster. */

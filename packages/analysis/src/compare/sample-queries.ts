@@ -17,9 +17,9 @@ export interface SampleQuery {
    * True if the answer is a record of a cluster zone. Other queries are sent only if Kubewire can answer them without
    * an upstream server.
    */
-  readonly isListed: boolean
+  readonly isClusterRecord: boolean
   /** True if the name is written in a Service or the Corefile. If such a query is skipped, the report says so. */
-  readonly isWritten?: boolean
+  readonly isConfiguredName?: boolean
 }
 
 /** Prints a query, for example `A tea.shop.svc.cluster.local.` */
@@ -28,7 +28,7 @@ export function printSampleQuery({ name, type }: SampleQuery): string {
 }
 
 /** Returns the sample queries for the given zones, Services and Corefile, without duplicates. */
-export function dnsQuestions(
+export function dnsSampleQueries(
   zones: readonly ListedZone[],
   services: readonly Service[],
   blocks: readonly CorefileBlock[],
@@ -37,7 +37,9 @@ export function dnsQuestions(
   const directives = blocks.flatMap((block) => block.directives)
   // The zones in which `k8s_external` publishes Services: its arguments, or else the zones of its server block.
   const externalZones = blocks.flatMap(({ keys, directives: blockDirectives }) =>
-    blockDirectives.flatMap(({ name, args }) => (name.text !== 'k8s_external' ? [] : args.length > 0 ? args : keys)),
+    blockDirectives
+      .filter(({ name }) => name.text === 'k8s_external')
+      .flatMap(({ args }) => (args.length > 0 ? args : keys)),
   )
   const domains = [
     ...zones.map(({ zone }) => `svc.${zone}`),
@@ -52,25 +54,24 @@ export function dnsQuestions(
   const queries = new Map<string, SampleQuery>()
   for (const query of all) {
     const key = printSampleQuery(query)
-    if (query.isListed || !queries.has(key)) queries.set(key, query)
+    if (query.isClusterRecord || !queries.has(key)) queries.set(key, query)
   }
   return [...queries.values()]
 }
 
+function recordTypeOf({ spec }: Service): number {
+  if (spec?.type === 'ExternalName') return rrType.CNAME
+  return spec?.clusterIP?.includes(':') ? rrType.AAAA : rrType.A
+}
+
 function serviceQuery(service: Service, domain: string): SampleQuery {
   const ref = refOf(service, 'Service')
-  const type =
-    service.spec?.type === 'ExternalName'
-      ? rrType.CNAME
-      : service.spec?.clusterIP?.includes(':')
-        ? rrType.AAAA
-        : rrType.A
   return {
     name: `${ref.name}.${ref.namespace}.${domain}`,
-    type,
+    type: recordTypeOf(service),
     service: printRef(ref),
-    isListed: false,
-    isWritten: true,
+    isClusterRecord: false,
+    isConfiguredName: true,
   }
 }
 
@@ -96,27 +97,30 @@ function directiveQueries(
     const entries = block.flatMap((line) => (parseIp(line.name.text) ? [line.name, ...line.args] : []))
     return [...inFile, ...entries.map(({ text }) => text)].flatMap((token) => {
       const name = reverseNameOf(token)
-      return name ? { name, type: rrType.PTR, isListed: false } : tokenQueries(token.replace(/\.?$/, '.'), types)
+      return name ? { name, type: rrType.PTR, isClusterRecord: false } : tokenQueries(token.replace(/\.?$/, '.'), types)
     })
   }
   if (!['rewrite', 'template', 'file', 'forward', 'acl'].includes(plugin)) return []
   return tokens.flatMap((token) => {
-    const example = /[\\^$(*]/.test(token)
-      ? // Convert Go's named groups to JavaScript's, and `*` to `+` so that the example has no empty label.
-        regexExample(token.replaceAll('(?P<', '(?<').replaceAll(/(?<=[.\]])\*/g, '+'))
-      : token
+    const isRegex = /[\\^$(*]/.test(token)
+    const example = isRegex ? nameMatching(token) : token
     // Also query a subdomain, to test whether the rule matches by suffix.
     return tokenQueries(example, types).flatMap((one) => [
       one,
-      { ...one, name: `${absentLabel}.${one.name}`, isWritten: false },
+      { ...one, name: `${absentLabel}.${one.name}`, isConfiguredName: false },
     ])
   })
 }
 
+/** Converts Go's named groups to JavaScript's, and `*` to `+` so that the example has no empty label. */
+function nameMatching(goRegex: string): string {
+  return regexExample(goRegex.replaceAll('(?P<', '(?<').replaceAll(/(?<=[.\]])\*/g, '+'))
+}
+
 function tokenQueries(token: string, types: readonly number[]): readonly SampleQuery[] {
   const name = nameIn(token)
-  const isWritten = !name?.endsWith('.arpa.')
-  return name === undefined ? [] : types.map((type) => ({ name, type, isListed: false, isWritten }))
+  const isConfiguredName = !name?.endsWith('.arpa.')
+  return name === undefined ? [] : types.map((type) => ({ name, type, isClusterRecord: false, isConfiguredName }))
 }
 
 /**
@@ -136,9 +140,9 @@ function reverseNameOf(address: string): string | undefined {
 
 function zoneQueries({ zone, records }: ListedZone): readonly SampleQuery[] {
   const ofZone = [
-    { name: zone, type: rrType.SOA, isListed: true },
-    { name: `dns-version.${zone}`, type: rrType.TXT, isListed: false },
-    { name: `${absentLabel}.${absentLabel}.svc.${zone}`, type: rrType.A, isListed: false },
+    { name: zone, type: rrType.SOA, isClusterRecord: true },
+    { name: `dns-version.${zone}`, type: rrType.TXT, isClusterRecord: false },
+    { name: `${absentLabel}.${absentLabel}.svc.${zone}`, type: rrType.A, isClusterRecord: false },
   ]
   return [...ofZone, ...records.flatMap((record) => recordQueries(record, zone))]
 }
@@ -162,19 +166,18 @@ function recordQueries({ name, type, data }: DnsRecord, zone: string): readonly 
     name: other,
     type: otherType,
     service,
-    isListed: false,
+    isClusterRecord: false,
   })
   const reverseName = 'address' in data ? reverseNameOf(data.address) : undefined
   const inNamespace = `${namespace}.svc.${zone}`
+  const isServiceAddress = reverseName !== undefined && extraLabels.length === 0
+  const otherFamilyType = type === rrType.A ? rrType.AAAA : rrType.A
   return [
-    { name, type, service, isListed: true },
+    { name, type, service, isClusterRecord: true },
     ...(reverseName === undefined ? [] : [relatedQuery(reverseName, rrType.PTR)]),
-    ...(reverseName === undefined || extraLabels.length > 0
-      ? []
-      : [
-          relatedQuery(name, type === rrType.A ? rrType.AAAA : rrType.A),
-          relatedQuery(`_${absentLabel}._tcp.${name}`, rrType.SRV),
-        ]),
+    ...(isServiceAddress
+      ? [relatedQuery(name, otherFamilyType), relatedQuery(`_${absentLabel}._tcp.${name}`, rrType.SRV)]
+      : []),
     relatedQuery(inNamespace.toUpperCase(), rrType.A),
     relatedQuery(`${absentLabel}.${inNamespace}`, rrType.A),
     // An external name after a Pod's resolver has appended a search domain.

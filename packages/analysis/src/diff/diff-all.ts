@@ -41,7 +41,7 @@ export function diff(
   } = {},
 ): NetworkDiff {
   const inputs = [toInput(before), toInput(after)] as const
-  const { uncertainties, ...whole } = compare(inputs, options)
+  const { uncertainties, ...mainResult } = compare(inputs, options)
   // If several directories, such as overlays, define one object, the first comparison sees only the last definition.
   // Each such directory that changed is compared again, and its further changes are added.
   const { pairs, uncovered: uncoveredObjects } = environmentPairs(inputs)
@@ -50,15 +50,15 @@ export function diff(
     result: compare(environmentInputs, options),
   }))
   const sections = sectionNames.map((section) => {
-    const reportedChanges = new Set(whole[section].map((change) => JSON.stringify(change)))
+    const reportedChanges = new Set(mainResult[section].map((change) => JSON.stringify(change)))
     const environmentChanges = environments.flatMap(({ directory, result }) =>
       result[section]
         .filter((change) => !reportedChanges.has(JSON.stringify(change)))
         .map((change) => ({ ...change, subject: `${change.subject} in ${directory}` })),
     )
-    return [section, [...whole[section], ...environmentChanges]] as const
+    return [section, [...mainResult[section], ...environmentChanges]] as const
   })
-  const suggestedValues = [whole, ...environments.map(({ result }) => result)].flatMap(
+  const suggestedValues = [mainResult, ...environments.map(({ result }) => result)].flatMap(
     (one) => one.uncomparedValues ?? [],
   )
   const shadowed = listed('objects with several definitions that differ', uncoveredObjects)
@@ -68,11 +68,11 @@ export function diff(
   ]
   const hasUncomparedChanges = uncomparedChanges.length > 0
   return {
-    ...whole,
+    ...mainResult,
     ...Object.fromEntries(sections),
     ...(suggestedValues.length > 0 && { uncomparedValues: [...new Set(suggestedValues)] }),
-    hasChanges: whole.hasChanges || hasUncomparedChanges || sections.some(([, changes]) => changes.length > 0),
-    notCompared: [...new Set([...shadowed, ...whole.notCompared, ...overlayUncertainties])],
+    hasChanges: mainResult.hasChanges || hasUncomparedChanges || sections.some(([, changes]) => changes.length > 0),
+    notCompared: [...new Set([...shadowed, ...mainResult.notCompared, ...overlayUncertainties])],
     hasUncomparedChanges,
     ...(hasUncomparedChanges && { uncomparedChanges }),
   }
@@ -91,13 +91,13 @@ function compare(
     diffProxy(before, after, options.proxy),
     diffDns(before, after, options.corefile),
   ]
-  const unrendered = onlyUnrendered(after, before)
+  const newUnrendered = onlyUnrendered(after, before)
   const fromOutside = [...portEntries(sides), ...requestEntries(inputs, requests.findings)]
   const connections = connectionEntries(inputs)
   const endToEnd = brokenConnectionEntries(inputs, options)
   const entries = [...fromOutside, ...connections.entries, ...withoutReportedUrls(endToEnd.entries, fromOutside)]
   // The `doubtful` entries are connections that may be cut. They are listed under `changes` and as an uncertainty.
-  const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', unrendered))
+  const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', newUnrendered))
   const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
   const uncertainties = [...unsimulated.differing]
   if (doubtful.length > 0) {
@@ -105,9 +105,9 @@ function compare(
     uncertainties.unshift(`connections that may be cut (see the other changes): ${listNames(subjects, 20)}`)
   }
 
-  const onlyBefore = onlyUnrendered(before, after)
+  const oldUnrendered = onlyUnrendered(before, after)
   const sections = {
-    exposed: inSection(entries, 'exposed').map((change) => withUnknownSide(change, 'before', onlyBefore)),
+    exposed: inSection(entries, 'exposed').map((change) => withUnknownSide(change, 'before', oldUnrendered)),
     lostProtections: inSection(entries, 'lostProtections'),
     cut: inSection(entries, 'cut'),
     opened: inSection(entries, 'opened'),

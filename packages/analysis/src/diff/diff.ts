@@ -40,10 +40,14 @@ export interface DiffResult {
  * uses its own, and changed Corefile lines are reported too. Use `diff` to compare all components at once.
  */
 export function diffDns(before: Source, after: Source, corefile?: Corefile, plugins?: Corefile['plugins']): DiffResult {
-  const [old, now] = [toInput(before), toInput(after)]
+  const [oldInput, newInput] = [toInput(before), toInput(after)]
   // Addresses that manifests lack, such as cluster IPs, are invented. `withOldAddresses` gives each object the one that
   // it got in the old input, so that an invented address does not count as a change.
-  return resultOf([old, now], dnsChanges(old.snapshot, withOldAddresses(old)(now).snapshot, corefile, plugins), [])
+  return resultOf(
+    [oldInput, newInput],
+    dnsChanges(oldInput.snapshot, withOldAddresses(oldInput)(newInput).snapshot, corefile, plugins),
+    [],
+  )
 }
 
 /**
@@ -51,9 +55,13 @@ export function diffDns(before: Source, after: Source, corefile?: Corefile, plug
  * all components at once.
  */
 export function diffProxy(before: Source, after: Source, settings: ProxySettings = {}): DiffResult {
-  const [old, now] = [toInput(before), toInput(after)]
-  checkNode([old.snapshot, now.snapshot], settings)
-  return resultOf([old, now], proxyChanges(old.snapshot, withOldAddresses(old)(now).snapshot, settings), [])
+  const [oldInput, newInput] = [toInput(before), toInput(after)]
+  checkNode([oldInput.snapshot, newInput.snapshot], settings)
+  return resultOf(
+    [oldInput, newInput],
+    proxyChanges(oldInput.snapshot, withOldAddresses(oldInput)(newInput).snapshot, settings),
+    [],
+  )
 }
 
 /**
@@ -80,34 +88,39 @@ export function ingressResult(
   const inputs = [sides[0].input, sides[1].input] as const
   const gateways = diffGateways(sides)
   const requests = requestChanges(inputs, findings)
-  const ofRoutes = [...requests.lost, ...(gateways?.errors ?? []), ...requests.ofRoutes, ...(gateways?.fields ?? [])]
+  const routeChanges = [
+    ...requests.lost,
+    ...(gateways?.errors ?? []),
+    ...requests.ofRoutes,
+    ...(gateways?.fields ?? []),
+  ]
   // In a migration between Ingress and Gateway API, only one input has Ingresses, so their models cannot be compared.
-  if (gateways?.isConversion) return resultOf(inputs, [...ofRoutes, ...requests.ofIngresses], gateways.notCompared)
-  const [old, now] = [
-    findController(inputs[0], options),
-    findController(withOldAddresses(inputs[0])(inputs[1]), options),
-  ]
-  const comparesOthers = options.ingressClass === undefined
-  const otherClassIngresses = [...old.others, ...now.others].map(keyOf)
+  if (gateways?.isConversion) return resultOf(inputs, [...routeChanges, ...requests.ofIngresses], gateways.notCompared)
+  const oldController = findController(inputs[0], options)
+  const newController = findController(withOldAddresses(inputs[0])(inputs[1]), options)
+  const comparesOtherClasses = options.ingressClass === undefined
+  const otherClassIngresses = [...oldController.ignoredIngresses, ...newController.ignoredIngresses].map(keyOf)
   const changes = [
-    ...ingressChanges(old, now),
-    ...diffEffects(foreignEffects(old, comparesOthers), foreignEffects(now, comparesOthers)),
+    ...ingressChanges(oldController, newController),
+    ...diffEffects(
+      foreignEffects(oldController, comparesOtherClasses),
+      foreignEffects(newController, comparesOtherClasses),
+    ),
   ]
-  const hasSettings = [old, now].some(({ snapshot, translation }) =>
+  const hasSettings = [oldController, newController].some(({ snapshot, translation }) =>
     [...snapshot.configMaps].some((one) => keyOf(one) === translation.value.options.configMap),
   )
-  const couldHaveSettings = options.configMap !== undefined || now.snapshot.configMaps.size > 0
+  const couldHaveSettings = options.configMap !== undefined || newController.snapshot.configMaps.size > 0
   // The sample requests already cover a host that moved between an Ingress and a route.
-  const allChanges = [...ofRoutes, ...changes.filter(({ subject }) => !gateways?.moved.has(subject))]
-  return resultOf(inputs, allChanges, [
-    ...(gateways?.notCompared ?? []),
-    ...(otherClassIngresses.length === 0
-      ? []
-      : [
-          `${comparesOthers ? 'the behaviour of ' : ''}Ingresses of another class or of none (see --ingress-class, --watch-ingress-without-class): ${listNames(otherClassIngresses)}`,
-        ]),
-    ...(hasSettings || !couldHaveSettings ? [] : ["the controller's ConfigMap, which was not found (see --configmap)"]),
-  ])
+  const allChanges = [...routeChanges, ...changes.filter(({ subject }) => !gateways?.moved.has(subject))]
+  const notCompared = [...(gateways?.notCompared ?? [])]
+  if (otherClassIngresses.length > 0)
+    notCompared.push(
+      `${comparesOtherClasses ? 'the behaviour of ' : ''}Ingresses of another class or of none (see --ingress-class, --watch-ingress-without-class): ${listNames(otherClassIngresses)}`,
+    )
+  if (couldHaveSettings && !hasSettings)
+    notCompared.push("the controller's ConfigMap, which was not found (see --configmap)")
+  return resultOf(inputs, allChanges, notCompared)
 }
 
 /** Returns a `notCompared` line that names the changed NetworkPolicies, which only `diff` compares. */

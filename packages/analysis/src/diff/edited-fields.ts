@@ -38,11 +38,15 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
     // `harmlessValues` must not hide a change to a kind that Kubewire analyses (`isReadKind`), other than a workload.
     return [...releaseFields, ...(isReadKind(object) ? tuningAnnotations : harmlessValues)]
   }
-  const [old, now] = [groupBy(before.objects, nameOfObject), groupBy(after.objects, nameOfObject)]
-  const ofObjects = [...new Map([...old, ...now])].flatMap(([name, definitions]) => {
+  const [oldByName, newByName] = [groupBy(before.objects, nameOfObject), groupBy(after.objects, nameOfObject)]
+  const ofObjects = [...new Map([...oldByName, ...newByName])].flatMap(([name, definitions]) => {
     const digestsOf = (objects: readonly KubeObject[] = []): readonly NamedDigests[] =>
       objects.map((object) => [name, leafDigests(object)])
-    return editedValues(digestsOf(old.get(name)), digestsOf(now.get(name)), definitions.slice(0, 1).flatMap(harmlessIn))
+    return editedValues(
+      digestsOf(oldByName.get(name)),
+      digestsOf(newByName.get(name)),
+      definitions.slice(0, 1).flatMap(harmlessIn),
+    )
   })
   // Charts and files that were not rendered are compared by their digests. `origins` says how each part is deployed.
   const unrendered = ({ skipped = [], origins = new Map() }: Input): readonly NamedDigests[] => [
@@ -63,17 +67,19 @@ export function editedValues(
   after: readonly NamedDigests[],
   harmless: readonly string[] = [],
 ): readonly EditedField[] {
-  const [old, now] = [groupBy(before, ([name]) => name), groupBy(after, ([name]) => name)]
-  return [...new Set([...old.keys(), ...now.keys()])].flatMap((name) => {
-    const [oldDefinitions, newDefinitions] = [old.get(name) ?? [], now.get(name) ?? []]
-    return (oldDefinitions.length > newDefinitions.length ? oldDefinitions : newDefinitions).flatMap((_, at) => {
-      const [a, b] = [oldDefinitions[at]?.[1] ?? {}, newDefinitions[at]?.[1] ?? {}]
-      return (
-        differingPaths(a, b)
-          // The empty path represents the whole content, which can never be declared harmless.
-          .filter((path) => path === '' || !harmless.some((pattern) => endsLike(path, pattern)))
-          .map((path) => ({ name, path, before: a[path], after: b[path] }))
-      )
+  // The empty path represents the whole content, which can never be declared harmless.
+  const isHarmless = (path: string): boolean => path !== '' && harmless.some((pattern) => endsLike(path, pattern))
+  const oldByName = groupBy(before, ([name]) => name)
+  const newByName = groupBy(after, ([name]) => name)
+  return [...new Set([...oldByName.keys(), ...newByName.keys()])].flatMap((name) => {
+    const [oldDefinitions, newDefinitions] = [oldByName.get(name) ?? [], newByName.get(name) ?? []]
+    const longerList = oldDefinitions.length > newDefinitions.length ? oldDefinitions : newDefinitions
+    return longerList.flatMap((_, index) => {
+      const [, oldDigests = {}] = oldDefinitions[index] ?? []
+      const [, newDigests = {}] = newDefinitions[index] ?? []
+      return differingPaths(oldDigests, newDigests)
+        .filter((path) => !isHarmless(path))
+        .map((path) => ({ name, path, before: oldDigests[path], after: newDigests[path] }))
     })
   })
 }

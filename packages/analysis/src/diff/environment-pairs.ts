@@ -5,7 +5,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { directoriesWith, environmentOf, nameOfObject, repeatedNames } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
-import { changedNames, contentOf, type Version } from './uncompared/not-modelled.ts'
+import { changedNames, contentOf, type NamedContent } from './uncompared/not-modelled.ts'
 
 /** The additional comparisons that `diff` must run. */
 export interface EnvironmentPairs {
@@ -19,8 +19,8 @@ const maxPairs = 6
 
 /** The old and the new version of one directory. One of them is `undefined` if the directory was added or deleted. */
 interface DirectoryPair {
-  readonly old: Input | undefined
-  readonly now: Input | undefined
+  readonly oldDirectory: Input | undefined
+  readonly newDirectory: Input | undefined
 }
 
 /**
@@ -28,34 +28,34 @@ interface DirectoryPair {
  * or deleted directories, and those beyond `maxPairs`, are listed as `uncovered` instead.
  */
 export function environmentPairs([before, after]: readonly [Input, Input]): EnvironmentPairs {
-  const repeated = new Set([...repeatedNames(before), ...repeatedNames(after)])
-  if (repeated.size === 0) return { pairs: [], uncovered: [] }
-  const repeatedIn = (input: Input | undefined): readonly Version[] =>
+  const multiplyDefined = new Set([...repeatedNames(before), ...repeatedNames(after)])
+  if (multiplyDefined.size === 0) return { pairs: [], uncovered: [] }
+  const multiplyDefinedIn = (input: Input | undefined): readonly NamedContent[] =>
     (input?.objects ?? [])
-      .filter((object) => repeated.has(nameOfObject(object)))
+      .filter((object) => multiplyDefined.has(nameOfObject(object)))
       .map((object) => [nameOfObject(object), networkingOf(object)])
 
   const oldDirectories = before.directories?.() ?? []
   const newDirectories = after.directories?.() ?? []
   if (oldDirectories.length === 0 || newDirectories.length === 0)
-    return { pairs: [], uncovered: changedNames(repeatedIn(before), repeatedIn(after)) }
+    return { pairs: [], uncovered: changedNames(multiplyDefinedIn(before), multiplyDefinedIn(after)) }
 
   const pairs: EnvironmentPairs['pairs'][number][] = []
   const uncovered: string[] = []
-  for (const { old, now } of pairDirectories(oldDirectories, newDirectories)) {
-    const changed = changedNames(repeatedIn(old), repeatedIn(now))
+  for (const { oldDirectory, newDirectory } of pairDirectories(oldDirectories, newDirectories)) {
+    const changed = changedNames(multiplyDefinedIn(oldDirectory), multiplyDefinedIn(newDirectory))
     if (changed.length === 0) continue
-    const directory = now?.directory ?? old?.directory ?? ''
-    if (old === undefined || now === undefined || pairs.length === maxPairs) {
+    const directory = newDirectory?.directory ?? oldDirectory?.directory ?? ''
+    if (oldDirectory === undefined || newDirectory === undefined || pairs.length === maxPairs) {
       uncovered.push(...changed.map((name) => `${name} in ${directory}`))
       continue
     }
     // Another directory that defines one of the same objects belongs to another environment and is excluded. Namespaces
     // do not count, because directories of one environment may share them.
-    const defined = [...repeatedIn(old), ...repeatedIn(now)].map(([name]) => name)
-    const contested = new Set(defined.filter((name) => !name.startsWith('Namespace ')))
-    const oldEnvironment = environmentOf(before, old, directoriesWith(before, contested))
-    const newEnvironment = environmentOf(after, now, directoriesWith(after, contested))
+    const defined = [...multiplyDefinedIn(oldDirectory), ...multiplyDefinedIn(newDirectory)].map(([name]) => name)
+    const conflictingNames = new Set(defined.filter((name) => !name.startsWith('Namespace ')))
+    const oldEnvironment = environmentOf(before, oldDirectory, directoriesWith(before, conflictingNames))
+    const newEnvironment = environmentOf(after, newDirectory, directoriesWith(after, conflictingNames))
     pairs.push({ directory, inputs: [oldEnvironment, newEnvironment] })
   }
   return { pairs, uncovered }
@@ -66,13 +66,15 @@ export function environmentPairs([before, after]: readonly [Input, Input]): Envi
  * and not also with `new/eu/prod`.
  */
 function pairDirectories(oldDirectories: readonly Input[], newDirectories: readonly Input[]): readonly DirectoryPair[] {
-  const keptOrAdded = newDirectories.map((now) => {
-    const candidate = closestDirectory(now, oldDirectories)
-    const isMutual = candidate !== undefined && closestDirectory(candidate, newDirectories) === now
-    return { old: isMutual ? candidate : undefined, now }
+  const keptOrAdded = newDirectories.map((newDirectory) => {
+    const candidate = closestDirectory(newDirectory, oldDirectories)
+    const isMutual = candidate !== undefined && closestDirectory(candidate, newDirectories) === newDirectory
+    return { oldDirectory: isMutual ? candidate : undefined, newDirectory }
   })
-  const kept = new Set(keptOrAdded.map(({ old }) => old))
-  const deleted = oldDirectories.filter((old) => !kept.has(old)).map((old) => ({ old, now: undefined }))
+  const kept = new Set(keptOrAdded.map(({ oldDirectory }) => oldDirectory))
+  const deleted = oldDirectories
+    .filter((oldDirectory) => !kept.has(oldDirectory))
+    .map((oldDirectory) => ({ oldDirectory, newDirectory: undefined }))
   return [...keptOrAdded, ...deleted]
 }
 
@@ -83,13 +85,13 @@ function networkingOf(object: KubeObject): unknown {
   const template = podTemplateOf(object)
   if (template === undefined) return [contentOf(object), object.metadata?.labels]
   const { hostNetwork, dnsPolicy, dnsConfig, containers = [] } = template.spec ?? {}
-  const isIdle = (object as { spec?: { replicas?: number } }).spec?.replicas === 0
+  const isScaledToZero = (object as { spec?: { replicas?: number } }).spec?.replicas === 0
   return [
     template.metadata?.labels,
     hostNetwork,
     dnsPolicy,
     dnsConfig,
-    isIdle,
+    isScaledToZero,
     containers.map(({ ports, args }) => [ports, args]),
   ]
 }

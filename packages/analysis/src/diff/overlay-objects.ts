@@ -19,11 +19,11 @@ export function overlayObjects(live: readonly KubeObject[], files: readonly Kube
   // If a Service's selector changes, its EndpointSlices are out of date. They are dropped, so that they are inferred
   // again.
   const staleServices = new Set<string>()
-  for (const file of files.map(withDefaultNamespace)) {
-    const before = liveById.get(idOf(file))
-    merged.set(idOf(file), before === undefined ? file : applied(before, file))
-    if (file.kind !== 'Service' || before === undefined) continue
-    if (!deepEqual(selectorOf(before), selectorOf(file))) staleServices.add(keyOf(file))
+  for (const fileObject of files.map(withDefaultNamespace)) {
+    const liveObject = liveById.get(idOf(fileObject))
+    merged.set(idOf(fileObject), liveObject === undefined ? fileObject : applied(liveObject, fileObject))
+    if (fileObject.kind !== 'Service' || liveObject === undefined) continue
+    if (!deepEqual(selectorOf(liveObject), selectorOf(fileObject))) staleServices.add(keyOf(fileObject))
   }
   return [...merged.values()].filter(
     ({ kind, metadata }) =>
@@ -40,38 +40,41 @@ function selectorOf(object: KubeObject): unknown {
 }
 
 /** Returns the object from the file, with the creation timestamp and status of its live version. */
-function applied(before: KubeObject, file: KubeObject): KubeObject {
-  const { creationTimestamp } = before.metadata ?? {}
-  const { status } = before as { readonly status?: unknown }
+function applied(liveObject: KubeObject, fileObject: KubeObject): KubeObject {
+  const { creationTimestamp } = liveObject.metadata ?? {}
+  const { status } = liveObject as { readonly status?: unknown }
   const object = {
-    ...file,
-    metadata: { ...file.metadata, ...(creationTimestamp === undefined ? {} : { creationTimestamp }) },
+    ...fileObject,
+    metadata: { ...fileObject.metadata, ...(creationTimestamp === undefined ? {} : { creationTimestamp }) },
     ...(status === undefined ? {} : { status }),
   } as KubeObject
-  return file.kind === 'Service' ? appliedService(before, object) : object
+  return fileObject.kind === 'Service' ? appliedService(liveObject, object) : object
 }
 
 /** Keeps the cluster IPs and node ports that the API server allocated to the live Service. */
-function appliedService({ spec: old = {} }: Service, service: Service): Service {
+function appliedService({ spec: liveSpec = {} }: Service, service: Service): Service {
   const { spec = {} } = service
-  const { clusterIP, clusterIPs, ipFamilies, healthCheckNodePort } = old
-  const keepsClusterIp = spec.type !== 'ExternalName' && (spec.clusterIP ?? '') === '' && clusterIP !== undefined
+  const { clusterIP, clusterIPs, ipFamilies, healthCheckNodePort } = liveSpec
+  const needsClusterIp = spec.type !== 'ExternalName' && (spec.clusterIP ?? '') === ''
+  const keepsClusterIp = needsClusterIp && clusterIP !== undefined
+  const keepsIpFamilies = keepsClusterIp && spec.ipFamilies === undefined
   const isExposed = spec.type === 'NodePort' || spec.type === 'LoadBalancer'
-  const ports = spec.ports?.map((port) => (isExposed ? withNodePort(port, old.ports ?? []) : port))
+  const ports = spec.ports?.map((port) => (isExposed ? withNodePort(port, liveSpec.ports ?? []) : port))
   return {
     ...service,
     spec: {
       ...spec,
-      ...(keepsClusterIp ? { clusterIP, ...(clusterIPs === undefined ? {} : { clusterIPs }) } : {}),
-      ...(keepsClusterIp && spec.ipFamilies === undefined && ipFamilies !== undefined ? { ipFamilies } : {}),
-      ...(ports === undefined ? {} : { ports }),
-      ...(healthCheckNodePort === undefined || !isExposed ? {} : { healthCheckNodePort }),
+      ...(keepsClusterIp && { clusterIP }),
+      ...(keepsClusterIp && clusterIPs !== undefined && { clusterIPs }),
+      ...(keepsIpFamilies && ipFamilies !== undefined && { ipFamilies }),
+      ...(ports !== undefined && { ports }),
+      ...(isExposed && healthCheckNodePort !== undefined && { healthCheckNodePort }),
     },
   }
 }
 
-function withNodePort(port: ServicePort, old: readonly ServicePort[]): ServicePort {
-  const livePort = old.find(
+function withNodePort(port: ServicePort, livePorts: readonly ServicePort[]): ServicePort {
+  const livePort = livePorts.find(
     ({ port: number, protocol = 'TCP' }) => number === port.port && protocol === (port.protocol ?? 'TCP'),
   )
   return port.nodePort !== undefined || livePort?.nodePort === undefined

@@ -9,8 +9,8 @@ import type { RequestBranch } from '@kubewire/nginx-gen/internal'
 import type { AuthPolicy, AuthRequirement } from './client.ts'
 
 /**
- * The access controls that apply to one simulated request. `requirements` is valid only for the simulated client address,
- * because an allowed address can replace authentication.
+ * The access controls that apply to one simulated request. `requirements` is valid only for the simulated client
+ * address, because an allowed address can replace authentication.
  */
 export interface RequestAccess extends AuthPolicy {
   readonly protections: Protections
@@ -36,15 +36,13 @@ export function accessOf(
   const clientAuth = decision.server?.clientAuth?.kind === 'verify' ? decision.server.clientAuth : undefined
   // A Gateway listener's client certificate validation takes precedence over the Ingress annotations.
   const validation = gateway?.port.clientValidation
-  const ofListener = validation && (validation.isOptional ? 'optional_no_ca' : 'on')
-  const certificateMode = ofListener ?? clientAuth?.verifyClient ?? 'off'
+  const listenerMode = validation && (validation.isOptional ? 'optional_no_ca' : 'on')
+  const certificateMode = listenerMode ?? clientAuth?.verifyClient ?? 'off'
   const traceEvents = new Set(trace.steps.map(({ fact }) => fact))
   const requirements: AuthRequirement[] = []
   // nginx verifies a certificate only on a TLS connection, but checks the certificate's name on plain HTTP too.
-  if (
-    !traceEvents.has('passthrough') &&
-    (clientAuth?.matchCn !== undefined || (certificateMode === 'on' && scheme === 'https'))
-  )
+  const checksCertificate = clientAuth?.matchCn !== undefined || (certificateMode === 'on' && scheme === 'https')
+  if (checksCertificate && !traceEvents.has('passthrough'))
     requirements.push({ kind: 'client certificate', accepts: ['a certificate'] })
   // The trace records only the one access check that decided the request, so any recorded check means that all
   // configured checks apply. None is recorded if the client's address alone admits it, or if a snippet disables the

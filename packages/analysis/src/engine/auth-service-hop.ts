@@ -39,7 +39,8 @@ export function authServiceHop(
   if (page === undefined) return undefined
   const what = `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
   // A client that already has a session is not sent to the sign-in page, so for it the loop only adds a note.
-  if (!request.credentials?.some(({ kind }) => kind === 'external authentication'))
+  const hasSession = request.credentials?.some(({ kind }) => kind === 'external authentication')
+  if (!hasSession)
     return fails('route', {
       ...fields.signIn,
       what,
@@ -56,7 +57,8 @@ export function authServiceHop(
  */
 function serviceError(context: ExplainContext, url: string): ReturnType<typeof describeAuthError> | undefined {
   const service = authServiceOf(context.snapshot, url)
-  if (service === undefined || (service.error === 'absent' && !context.knows('Service', service.ref.namespace))) {
+  const mayExistElsewhere = service?.error === 'absent' && !context.hasAll('Service', service.ref.namespace)
+  if (service === undefined || mayExistElsewhere) {
     context.notes.add(`the authentication service at ${url} is not in the input, and is assumed to answer`)
     return undefined
   }

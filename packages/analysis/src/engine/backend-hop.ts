@@ -1,12 +1,12 @@
 // The `backend` step of `explain`: resolves the Service and port that an Ingress, a route or a `tcp-services` or
 // `udp-services` ConfigMap refers to.
 
-import { keyOf, printRef } from '@kubewire/kube-model'
+import { keyOf, printRef, type ServicePort } from '@kubewire/kube-model'
 import { nameOfObject } from '../input/environments.ts'
 import { similarServices } from '../input/similar-services.ts'
 import { type Edit, withField } from './edit.ts'
-import { type ExplainContext, missing } from './explain-context.ts'
-import { fails } from './hop.ts'
+import { type ExplainContext, missingObjectHop } from './explain-context.ts'
+import { fails, type Hop } from './hop.ts'
 import { next, type Plan, type StepInputs } from './plan.ts'
 import type { BackendReference } from './web-request.ts'
 
@@ -15,56 +15,46 @@ import type { BackendReference } from './web-request.ts'
  * hop (the result of a step), which suggests a similar one if there is any.
  */
 export function backendHop(context: ExplainContext, { from, reference }: StepInputs['backend']): Plan {
-  const { owner, field, service: ref, port, protocol = 'TCP' } = reference
+  const { service: ref, port, protocol = 'TCP' } = reference
   const service = context.snapshot.services.get(ref.name, ref.namespace)
-  if (service === undefined) {
-    const similar = similarServices(context.snapshot.services, ref.name, ref.namespace)
-    const inSameNamespace = similar.find(({ metadata }) => metadata?.namespace === ref.namespace)
-    const closest = inSameNamespace ?? similar[0]
-    let fix = 'correct the name, or create the Service'
-    if (inSameNamespace) fix = `name ${inSameNamespace.metadata?.name}`
-    else if (closest) fix = `move the ${owner.kind} to namespace ${closest.metadata?.namespace}, or create the Service`
-    return [
-      missing(
-        context,
-        'service',
-        ref,
-        {
-          object: owner,
-          field,
-          fix,
-          edits: inSameNamespace ? editsOf(context, reference, 'name', inSameNamespace.metadata?.name, fix) : [],
-        },
-        closest ? `; there is Service ${keyOf(closest)}` : '',
-      ),
-    ]
-  }
+  if (service === undefined) return [missingServiceHop(context, reference)]
   const ports = (service.spec?.ports ?? []).filter((one) => (one.protocol ?? 'TCP') === protocol)
   const servicePort = ports.find((one) => (typeof port === 'string' ? one.name : one.port) === port)
   // An ExternalName Service does not need to list its ports.
-  if (servicePort === undefined && service.spec?.type !== 'ExternalName') {
-    const portList = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(', ')
-    return [
-      fails('service', {
-        what: `${printRef(ref)} has no ${protocol === 'TCP' && ports.length > 0 ? '' : `${protocol} `}port ${port}${portList && `, only ${portList}`}`,
-        object: owner,
-        field,
-        fix: "name one of the Service's ports, not its targetPort",
-        edits: ports
-          .filter(({ targetPort }) => targetPort === port || ports.length === 1)
-          .flatMap(({ port: number }) =>
-            editsOf(
-              context,
-              reference,
-              'port',
-              owner.kind === 'Ingress' ? { number } : number,
-              `name the Service's port ${number}`,
-            ),
-          ),
-      }),
-    ]
-  }
+  if (servicePort === undefined && service.spec?.type !== 'ExternalName')
+    return [missingPortHop(context, reference, ports)]
   return [next('service', { from, service, port: servicePort?.port ?? Number(port), protocol, via: 'endpoints' })]
+}
+
+function missingServiceHop(context: ExplainContext, reference: BackendReference): Hop {
+  const { owner, field, service: ref } = reference
+  const similar = similarServices(context.snapshot.services, ref.name, ref.namespace)
+  const inSameNamespace = similar.find(({ metadata }) => metadata?.namespace === ref.namespace)
+  const closest = inSameNamespace ?? similar[0]
+  let fix = 'correct the name, or create the Service'
+  if (inSameNamespace) fix = `name ${inSameNamespace.metadata?.name}`
+  else if (closest) fix = `move the ${owner.kind} to namespace ${closest.metadata?.namespace}, or create the Service`
+  const edits = inSameNamespace ? editsOf(context, reference, 'name', inSameNamespace.metadata?.name, fix) : []
+  const hint = closest ? `; there is Service ${keyOf(closest)}` : ''
+  return missingObjectHop(context, 'service', ref, { object: owner, field, fix, edits }, hint)
+}
+
+/** `ports` are the Service's ports that have the protocol of the reference. */
+function missingPortHop(context: ExplainContext, reference: BackendReference, ports: readonly ServicePort[]): Hop {
+  const { owner, field, service, port, protocol = 'TCP' } = reference
+  const portList = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(', ')
+  const protocolPrefix = protocol === 'TCP' && ports.length > 0 ? '' : `${protocol} `
+  const likelyPorts = ports.filter(({ targetPort }) => targetPort === port || ports.length === 1)
+  return fails('service', {
+    what: `${printRef(service)} has no ${protocolPrefix}port ${port}${portList && `, only ${portList}`}`,
+    object: owner,
+    field,
+    fix: "name one of the Service's ports, not its targetPort",
+    edits: likelyPorts.flatMap(({ port: number }) => {
+      const value = owner.kind === 'Ingress' ? { number } : number
+      return editsOf(context, reference, 'port', value, `name the Service's port ${number}`)
+    }),
+  })
 }
 
 /**

@@ -50,18 +50,17 @@ export function callersOfServices(input: Input): (service: ObjectRef) => Service
     // A `Callee` is one port of the Service, with its endpoints.
     const servicePorts = callees.get(printRef(service)) ?? addressCallees(context, service)
     const perPort = servicePorts.map((callee) => ({ callee, callers: callersOf(context, clients, callee) }))
-    const pods = servicePorts.flatMap(({ ends }) =>
-      ends.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod.ref] : [])),
+    const pods = servicePorts.flatMap(({ endpoints }) =>
+      endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod.ref] : [])),
     )
+    // A Pod whose `ref` is a Service was only assumed from the selector, and is not a real workload.
+    const workloads = new Map(pods.filter(({ kind }) => kind !== 'Service').map((ref) => [printRef(ref), ref]))
     return {
-      workloads: [
-        // Skip a Pod whose `ref` is a Service. It was only assumed from the selector, and is not a real workload.
-        ...new Map(pods.filter(({ kind }) => kind !== 'Service').map((ref) => [printRef(ref), ref])).values(),
-      ],
+      workloads: [...workloads.values()],
       // Merge the ports that allow the same clients. `TCP 80` is printed as `80/TCP`.
-      called: [...groupBy(perPort, ({ callers }) => JSON.stringify(callers)).values()].map((alike) => ({
-        ports: alike.map(({ callee }) => callee.name.split(' ').reverse().join('/')),
-        callers: alike[0]?.callers ?? [],
+      called: [...groupBy(perPort, ({ callers }) => JSON.stringify(callers)).values()].map((group) => ({
+        ports: group.map(({ callee }) => callee.name.split(' ').reverse().join('/')),
+        callers: group[0]?.callers ?? [],
       })),
     }
   }
@@ -73,8 +72,10 @@ function addressCallees(context: ExplainContext, ref: ObjectRef): readonly Calle
   if (service === undefined) return []
   return (service.spec?.ports ?? []).flatMap((port) => {
     const { protocol = 'TCP' } = port
-    const ends = endpointsOf(context, slicesFor(context, service), port)
-    return ends.length === 0 ? [] : { subject: printRef(ref), name: `${protocol} ${port.port}`, protocol, ends }
+    const endpoints = endpointsOf(context, slicesFor(context, service), port)
+    return endpoints.length === 0
+      ? []
+      : { subject: printRef(ref), name: `${protocol} ${port.port}`, protocol, endpoints }
   })
 }
 
@@ -86,7 +87,7 @@ function distinctClients(context: ExplainContext): readonly KnownPod[] {
   const pods = [...clientsOf(context).values()].sort((a, b) => compareText(printRef(a.ref), printRef(b.ref)))
   const keyOf = ({ ref, object, namespace, labels }: KnownPod): string =>
     ref.kind === 'Pod' && object.metadata?.ownerReferences?.length ? JSON.stringify([namespace, labels]) : printRef(ref)
-  return [...groupBy(pods, keyOf).values()].flatMap((alike) => alike.slice(0, 1))
+  return [...groupBy(pods, keyOf).values()].flatMap((group) => group.slice(0, 1))
 }
 
 /**
@@ -94,23 +95,27 @@ function distinctClients(context: ExplainContext): readonly KnownPod[] {
  * workloads.
  */
 function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee: Callee): readonly Callers[] {
-  const isBackend = (pod: KnownPod): boolean => callee.ends.some(({ peer }) => peer.kind === 'pod' && peer.pod === pod)
+  const isBackend = (pod: KnownPod): boolean =>
+    callee.endpoints.some(({ peer }) => peer.kind === 'pod' && peer.pod === pod)
   const accessByPod = clients
     .filter((pod) => !isBackend(pod))
     .map((pod) => ({ pod, access: policyAccessOf(context, peerOf(pod), callee) }))
   const unknownPodAccess = policyAccessOf(context, peerOf(unknownPod), callee)
-  const [end] = callee.ends
+  const [endpoint] = callee.endpoints
   // As the example, prefer a client in the backend's namespace.
-  const nearby = accessByPod.find(({ pod }) => end?.peer.kind === 'pod' && pod.namespace === end.peer.pod.namespace)
+  const nearby = accessByPod.find(
+    ({ pod }) => endpoint?.peer.kind === 'pod' && pod.namespace === endpoint.peer.pod.namespace,
+  )
   const example = (nearby ?? accessByPod[0])?.pod.ref
   if (accessByPod.every(({ access }) => access === unknownPodAccess))
     return [{ name: unknownPodAccess === 'denied' ? 'no Pod' : 'any Pod', access: unknownPodAccess, example }]
   const groups = [...groupBy(accessByPod, ({ pod }) => pod.namespace)].flatMap(
-    ([namespace, servicePorts]): readonly Callers[] => {
-      const [first] = servicePorts
-      if (first !== undefined && servicePorts.length > 1 && servicePorts.every(({ access }) => access === first.access))
+    ([namespace, members]): readonly Callers[] => {
+      const [first] = members
+      const isUniform = members.length > 1 && members.every(({ access }) => access === first?.access)
+      if (first !== undefined && isUniform)
         return [{ name: `namespace ${namespace}`, access: first.access, scope: 'namespace', example: first.pod.ref }]
-      return servicePorts.map(({ pod, access }) => ({
+      return members.map(({ pod, access }) => ({
         name: `${namespace}/${pod.ref.name}`,
         access,
         scope: 'workload',

@@ -15,7 +15,7 @@ type Objects = Pick<Input, 'snapshot' | 'objects'>
  * Groups the LoadBalancer and NodePort Services by what they expose: a Gateway (keyed by its reference), `controller`
  * or `other`. Cached for each input and set of controller options.
  */
-const servicesByGateway = oncePer(({ snapshot, objects }: Objects) =>
+const exposedServices = oncePer(({ snapshot, objects }: Objects) =>
   oncePer(({ ingressClass }: Model['options']) => {
     const pods = controllerPods({ snapshot, pods: podIndex(objects) }, ingressClass, true)
     const controllerServices = servicesOf({ snapshot }, pods)
@@ -32,7 +32,7 @@ const servicesByGateway = oncePer(({ snapshot, objects }: Objects) =>
 
 /** Returns the LoadBalancer and NodePort Services of `gateway`, or those of the controller if the Gateway has none. */
 export function frontServices(input: Objects, { options }: Model, gateway?: ObjectRef): readonly Service[] {
-  const services = servicesByGateway(input)(options)
+  const services = exposedServices(input)(options)
   return (gateway && services.get(printRef(gateway))) ?? services.get('controller') ?? []
 }
 

@@ -52,10 +52,10 @@ export function clientHops(
   if (ranges.length > 0 && clientIp === undefined) {
     const what = `access depends on the client's address (${ranges.join(',')}), which is not known`
     const unknownHop = unknown('route', { ...origin, what, fix: 'pass it with --from ADDRESS' })
-    const missing = credentials && unmetRequirement(access, credentials)
+    const unmet = credentials && unmetRequirement(access, credentials)
     // With `satisfy any`, an allowed address replaces a password or session, so missing credentials are not a certain
     // failure. It never replaces a client certificate.
-    const mayBeExempt = access.satisfiesAny && allowed.length > 0 && missing?.kind !== 'client certificate'
+    const mayBeExempt = access.satisfiesAny && allowed.length > 0 && unmet?.kind !== 'client certificate'
     return mayBeExempt && credentials ? [{ ...unknownHop, needsLogin: true }] : [unknownHop, ...auth]
   }
   if (decision.kind !== 'denied' || decision.by !== 'address') return auth
@@ -65,11 +65,11 @@ export function clientHops(
 
 /** Returns a failing hop if the client is known to lack a required credential. */
 export function authHops(auth: AuthPolicy, { credentials }: WebRequest, fieldOf: FieldLocator): readonly Hop[] {
-  const missing = credentials && unmetRequirement(auth, credentials)
-  if (missing === undefined) return []
-  const what = `the URL needs a login: it ${printRequirement(missing)}`
+  const unmet = credentials && unmetRequirement(auth, credentials)
+  if (unmet === undefined) return []
+  const what = `the URL needs a login: it ${printRequirement(unmet)}`
   return [
-    fails('route', { ...fieldOf(missing.kind), what, fix: 'log in, or ask with --credentials all', needsLogin: true }),
+    fails('route', { ...fieldOf(unmet.kind), what, fix: 'log in, or ask with --credentials all', needsLogin: true }),
   ]
 }
 

@@ -38,10 +38,13 @@ export const privateAddresses: readonly string[] = ['10.0.0.1', '172.16.0.1', '1
 /** Parses a list of CIDRs and single addresses, skipping invalid entries. The result is cached for each array. */
 export const parsedRanges: (ranges: readonly string[]) => readonly Cidr[] = oncePer(
   (ranges: readonly string[]): readonly Cidr[] =>
-    ranges.flatMap(
-      (text) => parseCidrSloppy(text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`) ?? [],
-    ),
+    ranges.flatMap((text) => parseCidrSloppy(withPrefixLength(text)) ?? []),
 )
+
+function withPrefixLength(range: string): string {
+  if (range.includes('/')) return range
+  return range.includes(':') ? `${range}/128` : `${range}/32`
+}
 
 /** Reports whether a list of addresses and CIDRs contains `address`. Invalid entries match nothing. */
 export function isListed(ranges: readonly string[], address: string): boolean {
@@ -98,7 +101,7 @@ export function unmetRequirement(
   const isReplaceable = ({ kind }: AuthRequirement): boolean => kind !== 'client certificate'
   // With `satisfy any`, one satisfied password or session requirement excuses the others.
   const isAuthenticated = satisfiesAny && unmet.filter(isReplaceable).length < requirements.filter(isReplaceable).length
-  return unmet.find((requirement) => !(isAuthenticated && isReplaceable(requirement)))
+  return isAuthenticated ? unmet.find((requirement) => !isReplaceable(requirement)) : unmet[0]
 }
 
 /** Describes what happens to a request that does not satisfy a requirement. */

@@ -88,7 +88,7 @@ it.each([
   ['nothing, for an ExternalName', [deployment('web'), service('web', { type: 'ExternalName' })], undefined],
 ])('a Service leads to %s', (_, objects, wanted) => {
   const callee = calleesOf(sceneWith(service('web'), ...objects)).get('Service default/web TCP 80')
-  expect(callee?.ends.map((end) => `${nameOf(end.peer)}:${end.port}`)).toEqual(wanted)
+  expect(callee?.endpoints.map((end) => `${nameOf(end.peer)}:${end.port}`)).toEqual(wanted)
 })
 
 it.each([

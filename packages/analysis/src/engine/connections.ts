@@ -14,7 +14,7 @@ export interface Callee {
   readonly name: string
   readonly protocol: string
   /** One endpoint for each workload behind the destination. */
-  readonly ends: readonly { readonly peer: Peer; readonly port: number }[]
+  readonly endpoints: readonly { readonly peer: Peer; readonly port: number }[]
   readonly isExposed?: boolean
   readonly service?: Service
 }
@@ -29,11 +29,16 @@ export type PolicyAccess = 'allowed' | 'denied' | 'partly allowed' | 'not known'
 export const commonCallees: ReadonlyMap<string, Callee> = new Map([
   [
     'dns',
-    { subject: 'cluster DNS', name: 'UDP 53', protocol: 'UDP', ends: [{ peer: peerOf(typicalDnsPod), port: 53 }] },
+    { subject: 'cluster DNS', name: 'UDP 53', protocol: 'UDP', endpoints: [{ peer: peerOf(typicalDnsPod), port: 53 }] },
   ],
   [
     'internet',
-    { subject: 'the internet', name: 'TCP 443', protocol: 'TCP', ends: [{ peer: { kind: 'address' }, port: 443 }] },
+    {
+      subject: 'the internet',
+      name: 'TCP 443',
+      protocol: 'TCP',
+      endpoints: [{ peer: { kind: 'address' }, port: 443 }],
+    },
   ],
 ])
 
@@ -49,47 +54,58 @@ export function calleesOf(context: ExplainContext): ReadonlyMap<string, Callee> 
     const { ports = [], type } = service.spec ?? {}
     for (const port of ports) {
       const { protocol = 'TCP' } = port
-      const [subject, name] = [printRef(refOf(service, 'Service')), `${protocol} ${port.port}`]
-      const ends = endsOf(context, service, port)
+      const subject = printRef(refOf(service, 'Service'))
+      const name = `${protocol} ${port.port}`
+      const endpoints = workloadEndpoints(context, service, port)
       const isExposed = type === 'LoadBalancer' || type === 'NodePort'
-      if (ends.length > 0) callees.set(`${subject} ${name}`, { subject, name, protocol, ends, isExposed, service })
+      if (endpoints.length > 0)
+        callees.set(`${subject} ${name}`, { subject, name, protocol, endpoints, isExposed, service })
     }
   }
   return new Map([...callees, ...commonCallees])
 }
 
 /** Evaluates the client's egress policies and the ingress policies of each endpoint. */
-export function policyAccessOf({ policies }: ExplainContext, from: Peer, { ends, protocol }: Callee): PolicyAccess {
-  const matches = ends.map(({ peer: to, port }) => {
+export function policyAccessOf(
+  { policies }: ExplainContext,
+  from: Peer,
+  { endpoints, protocol }: Callee,
+): PolicyAccess {
+  const matches = endpoints.map(({ peer: to, port }) => {
     // The DNS Pod is only assumed, so the policies that select it are not known. Check only the client's egress.
     const isAssumedDnsPod = to.kind === 'pod' && to.pod === typicalDnsPod
     const directions = isAssumedDnsPod ? (['egress'] as const) : (['egress', 'ingress'] as const)
     return allMatch(directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).isAllowed))
   })
   if (matches.includes(true) && matches.includes(false)) return 'partly allowed'
-  return matches.some((match) => typeof match === 'string') ? 'not known' : matches[0] ? 'allowed' : 'denied'
+  // A string is the reason why a match is undecided.
+  if (matches.some((match) => typeof match === 'string')) return 'not known'
+  return matches[0] ? 'allowed' : 'denied'
 }
 
 /**
  * Returns one endpoint for each workload behind a Service port. Replicas are merged, because policies treat them alike.
  */
-function endsOf(context: ExplainContext, service: Service, port: ServicePort): Callee['ends'] {
+function workloadEndpoints(context: ExplainContext, service: Service, port: ServicePort): Callee['endpoints'] {
   const ready = endpointsOf(context, slicesFor(context, service), port).filter(({ peer }) => peer.kind === 'pod')
-  const ends = ready.length > 0 ? ready : expectedEnds(context, service, port)
-  const keyOf = ({ peer, port: number }: Callee['ends'][number]): string =>
-    peer.kind === 'pod' ? JSON.stringify([peer.pod.ref.kind === 'Pod' ? peer.pod.labels : peer.pod.ref, number]) : ''
-  return [...new Map(ends.map((end) => [keyOf(end), end])).values()]
+  const endpoints = ready.length > 0 ? ready : expectedEndpoints(context, service, port)
+  const keyOf = ({ peer, port: podPort }: Callee['endpoints'][number]): string => {
+    if (peer.kind !== 'pod') return ''
+    const { ref, labels } = peer.pod
+    return JSON.stringify([ref.kind === 'Pod' ? labels : ref, podPort])
+  }
+  return [...new Map(endpoints.map((endpoint) => [keyOf(endpoint), endpoint])).values()]
 }
 
 /**
  * Returns the expected endpoints of a Service that has no ready one: the workloads that its selector matches. If there
  * are none, assumes a Pod with the selector's labels, such as an operator would create.
  */
-function expectedEnds(
+function expectedEndpoints(
   { pods }: ExplainContext,
   service: Service,
   { port, targetPort = port }: ServicePort,
-): Callee['ends'] {
+): Callee['endpoints'] {
   const { selector: labels = {}, type } = service.spec ?? {}
   if (Object.keys(labels).length === 0 || type === 'ExternalName') return []
   const ref = refOf(service, 'Service')

@@ -34,15 +34,12 @@ export function controllerPods(
   name: string,
   isNginx: boolean,
 ): readonly KnownPod[] {
-  if (!isNginx) {
-    const product = /traefik|haproxy|kong|apisix/.exec(
-      `${snapshot.ingressClasses.get(name)?.spec?.controller} ${name}`,
-    )?.[0]
-    return product === undefined
-      ? []
-      : pods.all.filter((pod) => isServing(pod) && new RegExp(`^${product}(?:-ingress)?$`).test(appOf(pod)))
-  }
   const controller = snapshot.ingressClasses.get(name)?.spec?.controller
+  if (!isNginx) {
+    const product = /traefik|haproxy|kong|apisix/.exec(`${controller} ${name}`)?.[0]
+    if (product === undefined) return []
+    return pods.all.filter((pod) => isServing(pod) && [product, `${product}-ingress`].includes(appOf(pod)))
+  }
   const flag = (pod: KnownPod, prefix: string): string | undefined =>
     commandArgsOf(pod)
       .find((arg) => arg.startsWith(prefix))

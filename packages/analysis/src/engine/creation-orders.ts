@@ -23,23 +23,23 @@ export function forEachCreationOrder(
   // The order matters only if the request gets as far as a controller's routing.
   const orders = hops.some(({ stage }) => stage === 'route') ? otherCreationOrders(context.input, host) : []
   if (orders.length === 0) return hops
-  // Every run appends to the same `context.arrivals`. This returns a comparable key for the backends added since index
-  // `at`.
-  const backendsSince = (at: number): string =>
-    [...new Set(context.arrivals.slice(at).map((arrival) => JSON.stringify(arrival)))].sort().join()
+  // Every run appends to the same `context.arrivals`. This returns a comparable key for the backends added since
+  // `index`.
+  const backendsSince = (index: number): string =>
+    [...new Set(context.arrivals.slice(index).map((arrival) => JSON.stringify(arrival)))].sort().join()
   const backends = new Set([backendsSince(start)])
-  const others = orders.map((input) => {
-    const at = context.arrivals.length
-    const other = followIn({ ...context, input, snapshot: input.snapshot, notes: new Set(), unobserved: new Map() })
-    backends.add(backendsSince(at))
-    return other
+  const otherPaths = orders.map((input) => {
+    const index = context.arrivals.length
+    const otherHops = followIn({ ...context, input, snapshot: input.snapshot, notes: new Set(), unobserved: new Map() })
+    backends.add(backendsSince(index))
+    return otherHops
   })
   const names = undatedContenders(context.input, host)
     .map(({ object }) => nameOfObject(object))
     .sort()
   const what = `it depends on which is older of ${names.slice(0, 5).join(', ')}${names.length > 5 ? ', …' : ''}`
   const fix = 'remove the conflict, or ask a cluster'
-  const path = combineAlternatives([hops, ...others], what, fix)
+  const path = combineAlternatives([hops, ...otherPaths], what, fix)
   if (backends.size === 1) return path
   const warning = `another backend may get the request: ${what}`
   if (compared === 'verdict-and-backends' && verdictOf(path) === 'reaches')

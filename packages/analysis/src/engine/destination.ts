@@ -8,19 +8,19 @@ import { ArgumentError } from '../errors.ts'
 import { otherRoutes } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
-import { isRouted } from './dns-hop.ts'
+import { isIngressOrRouteHost } from './dns-hop.ts'
 import {
-  assume,
   type ExplainContext,
   externalAddresses,
   isNode,
-  missing,
+  missingObjectHop,
+  noteAssumption,
   peerAt,
   portOf,
   publishedNames,
   servicesAt,
 } from './explain-context.ts'
-import { unmatchedRank } from './gateway-hop.ts'
+import { anyHostRank, exactHostRank, unmatchedRank } from './gateway-hop.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import type { EntryPoint, ServiceCall } from './plan.ts'
 import { after, next, oneOf, type Plan, type StepInputs, toEndpoint } from './plan.ts'
@@ -34,14 +34,14 @@ import { isHttp, type WebRequest } from './web-request.ts'
  */
 export function namedServiceHop(
   context: ExplainContext,
-  { from, target, namespace: preferred }: StepInputs['namedService'],
+  { from, target, namespace: defaultNamespace }: StepInputs['namedService'],
 ): Plan {
   const { host, port, protocol } = target
-  const { name, namespace, service } = namedService(context, from, host, preferred)
+  const { name, namespace, service } = namedService(context, from, host, defaultNamespace)
   if (service === undefined) {
     const closest = closestNamed([...context.snapshot.services], name, namespace)
     return [
-      missing(
+      missingObjectHop(
         context,
         'service',
         { kind: 'Service', namespace, name },
@@ -51,21 +51,15 @@ export function namedServiceHop(
     ]
   }
   const { ports = [], type } = service.spec ?? {}
-  const servicePort = ports.find(
-    (one) =>
-      (port === '' || one.name === port || String(one.port) === port) &&
-      (protocol ?? one.protocol ?? 'TCP') === (one.protocol ?? 'TCP'),
-  )
+  const servicePort = ports.find((one) => {
+    const matchesPort = port === '' || one.name === port || String(one.port) === port
+    const matchesProtocol = protocol === undefined || protocol === (one.protocol ?? 'TCP')
+    return matchesPort && matchesProtocol
+  })
   if (servicePort === undefined && !/^\d+$/.test(port))
     throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
-  const via =
-    from.kind !== 'address' || isNode(context, from)
-      ? 'clusterIP'
-      : type === 'LoadBalancer'
-        ? 'loadBalancer'
-        : type === 'NodePort'
-          ? 'nodePort'
-          : 'clusterIP'
+  const hasClusterIpAccess = from.kind !== 'address' || isNode(context, from)
+  const via = hasClusterIpAccess ? 'clusterIP' : externalFrontEnd(type)
   return toService(context, target, {
     from,
     service,
@@ -75,18 +69,23 @@ export function namedServiceHop(
   })
 }
 
+function externalFrontEnd(serviceType: string | undefined): ServiceCall['via'] {
+  if (serviceType === 'LoadBalancer') return 'loadBalancer'
+  return serviceType === 'NodePort' ? 'nodePort' : 'clusterIP'
+}
+
 /**
- * Resolves `[NAMESPACE/]NAME` to a Service. Without a namespace, tries the client Pod's namespace (`preferred` for
- * other clients), and then the only Service of that name in any namespace.
+ * Resolves `[NAMESPACE/]NAME` to a Service. Without a namespace, tries the client Pod's namespace (`defaultNamespace`
+ * for other clients), and then the only Service of that name in any namespace.
  */
 export function namedService(
   { snapshot }: ExplainContext,
   from: Peer,
   text: string,
-  preferred: string,
+  defaultNamespace: string,
 ): { readonly name: string; readonly namespace: string; readonly service: Service | undefined } {
   const [name = '', explicitNamespace] = text.split('/').reverse()
-  const namespace = explicitNamespace ?? (from.kind === 'pod' ? from.pod.namespace : preferred)
+  const namespace = explicitNamespace ?? (from.kind === 'pod' ? from.pod.namespace : defaultNamespace)
   const sameName =
     explicitNamespace === undefined ? [...snapshot.services].filter(({ metadata }) => metadata?.name === name) : []
   return {
@@ -109,18 +108,19 @@ export function addressHop(context: ExplainContext, step: StepInputs['address'])
   const listening = owners.find((one) => portOf(one, port, protocol))
   const service = listening ?? owners[0]
   const isClusterIp = service !== undefined && !externalAddresses(service).includes(ip.text)
-  const isOfNode = isNode(context, { kind: 'address', ip })
-  const nodePortCall = isOfNode && listening === undefined ? atNodePort(context, request) : undefined
+  const isNodeAddress = isNode(context, { kind: 'address', ip })
+  const nodePortCall = isNodeAddress && listening === undefined ? atNodePort(context, request) : undefined
   if (nodePortCall !== undefined) return toService(context, target, { from, ...nodePortCall, ip })
-  const isOfGateway = service !== undefined && gatewayOfService(service) !== undefined
+  const isGatewayService = service !== undefined && gatewayOfService(service) !== undefined
+  const hasOtherOwner = isClusterIp || isGatewayService || context.pods.at(ip.text) !== undefined
   // The Ingress classes and Gateways that publish this address in their status or spec.
-  const byStatus =
-    isClusterIp || isOfGateway || context.pods.at(ip.text) !== undefined
-      ? []
-      : atAddress(entryPointsFor(context, request), ip.text, port, listening !== undefined || isOfNode)
+  const publishers = hasOtherOwner
+    ? []
+    : atAddress(entryPointsFor(context, request), ip.text, port, listening !== undefined || isNodeAddress)
   // If a Service has the address too, go through that Service, unless the controller's Pods are not in the input.
-  if (byStatus.length > 0 && (service === undefined || byStatus.every(({ pods }) => pods.length === 0)))
-    return [throughBest(byStatus, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
+  const usesService = service !== undefined && publishers.some(({ pods }) => pods.length > 0)
+  if (publishers.length > 0 && !usesService)
+    return [throughBest(publishers, (entryPoint) => next('entryPoint', { from, entryPoint, request }))]
   if (service !== undefined)
     return toService(context, target, {
       from,
@@ -136,13 +136,13 @@ export function addressHop(context: ExplainContext, step: StepInputs['address'])
   const headless = named && context.snapshot.services.get(named.name, named.namespace)
   if (headless === undefined) return toEndpoint(flow)
   const plan = toEndpoint(flow, { from, service: headless, port, protocol, via: 'endpoints' })
-  const entry = portOf(headless, port, protocol)
-  const { targetPort = port } = entry ?? {}
-  if (entry === undefined || targetPort === port) return plan
+  const headlessPort = portOf(headless, port, protocol)
+  const { targetPort = port } = headlessPort ?? {}
+  if (headlessPort === undefined || targetPort === port) return plan
   const unmapped = fails('backend', {
     what: `a headless Service does not map ports, so the connection goes to ${joinHostPort(to.kind === 'pod' ? to.pod.name : ip.text, port)}, not to ${targetPort}`,
     object: named,
-    field: `spec.ports[${headless.spec?.ports?.indexOf(entry)}]`,
+    field: `spec.ports[${headless.spec?.ports?.indexOf(headlessPort)}]`,
     fix: `connect to the Pod's port (${targetPort})`,
   })
   // The client uses the Service's port, but the Pod listens on `targetPort`. Report that instead of a vague `unknown`.
@@ -165,7 +165,7 @@ function throughPortMapping(context: ExplainContext, { from, target }: StepInput
   const entryPoints = entryPointsFor(context, request).filter(({ rank }) => rank < unmatchedRank)
   const plan = nodePortCall
     ? toService(context, target, { from, ...nodePortCall })
-    : [throughBest(entryPoints, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
+    : [throughBest(entryPoints, (entryPoint) => next('entryPoint', { from, entryPoint, request }))]
   return [unknownHop, oneOf([plan, []], 'the port may be mapped elsewhere', unknownHop.fix ?? '')]
 }
 
@@ -186,19 +186,19 @@ function atNodePort(
 /**
  * Returns the Ingress classes and Gateways that have this address and listen on the port. If none listens, returns all
  * that have the address, so that the missing listener is reported, unless a Service or node shares the address
- * (`isShared`).
+ * (`sharesAddress`).
  */
 function atAddress(
   entryPoints: readonly EntryPoint[],
   address: string,
   port: number,
-  isShared: boolean,
+  sharesAddress: boolean,
 ): readonly EntryPoint[] {
-  const addressed = entryPoints.filter(({ addresses }) => addresses.includes(address))
-  const listening = addressed.filter(({ carries, gateway }) =>
-    gateway ? carries !== undefined : port === 80 || port === 443,
+  const withAddress = entryPoints.filter(({ addresses }) => addresses.includes(address))
+  const listening = withAddress.filter(({ trafficKind, gateway }) =>
+    gateway ? trafficKind !== undefined : port === 80 || port === 443,
   )
-  return listening.length > 0 || isShared ? listening : addressed
+  return listening.length > 0 || sharesAddress ? listening : withAddress
 }
 
 /**
@@ -213,21 +213,17 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
   )
   const published = owners.find((one) => portOf(one, port, protocol)) ?? owners[0]
   const all = entryPointsFor(context, request)
-  const addressed = atAddress(all, name, port, published !== undefined)
+  const withAddress = atAddress(all, name, port, published !== undefined)
   // A rule without a host matches any request that reaches the controller. But a Pod's request for an arbitrary name is
   // not sent to the controller, so such rules are not considered for it.
-  const isAnyName = from.kind === 'address' && published === undefined && addressed.length === 0
-  // Ranks 0 and 1 mean an exact or wildcard host, and 2 a rule without a host.
-  const entryPoints = all.filter((one) => one.rank < (isAnyName ? unmatchedRank : 2) || addressed.includes(one))
-  // A TCP or UDP listener accepts any name. If an Ingress or route elsewhere lists this name (`isRouted`), DNS probably
-  // points at that one instead.
-  if (
-    !isHttp(request) &&
-    addressed.length === 0 &&
-    entryPoints[0] &&
-    entryPoints.every(({ rank }) => rank >= 2) &&
-    isRouted(context, name)
-  )
+  const allowsRulesWithoutHost = from.kind === 'address' && published === undefined && withAddress.length === 0
+  const rankLimit = allowsRulesWithoutHost ? unmatchedRank : anyHostRank
+  const entryPoints = all.filter((one) => one.rank < rankLimit || withAddress.includes(one))
+  // A TCP or UDP listener accepts any name. If an Ingress or route elsewhere lists this name, DNS probably points at
+  // that one instead.
+  const matchesOnlyByPort =
+    !isHttp(request) && withAddress.length === 0 && entryPoints.every(({ rank }) => rank >= anyHostRank)
+  if (matchesOnlyByPort && entryPoints[0] && isIngressOrRouteHost(context, name))
     return [
       unknown('route', {
         what: `${entryPoints[0].name} listens on port ${port}, but ${name} belongs to another Gateway or Ingress`,
@@ -236,21 +232,24 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
       }),
     ]
   if (entryPoints.length > 0) {
-    assume(context, 'dns', [], `public DNS is assumed to point ${name} at the controller`)
-    const plan = [throughBest(entryPoints, (entryPoint) => next('entrance', { from, entrance: entryPoint, request }))]
+    noteAssumption(context, 'dns', [], `public DNS is assumed to point ${name} at the controller`)
+    const plan = [throughBest(entryPoints, (entryPoint) => next('entryPoint', { from, entryPoint, request }))]
     // If another product's routing object also names the host, public DNS may point at that product instead.
     const vendor =
-      addressed.length === 0 ? vendorHop(context, request.host, otherRoutes(context.input.objects)) : undefined
+      withAddress.length === 0 ? vendorHop(context, request.host, otherRoutes(context.input.objects)) : undefined
     if (vendor) return [after(plan, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
-    const closerClaim = entryPoints.some(({ rank }) => rank === 0) ? undefined : closerClaimHop(context, request.host)
+    const closerClaim = entryPoints.some(({ rank }) => rank === exactHostRank)
+      ? undefined
+      : closerClaimHop(context, request.host)
     return closerClaim ? [closerClaim] : plan
   }
   if (published !== undefined)
     return toService(context, target, { from, service: published, port, protocol, via: 'loadBalancer' })
   const unclaimed = isHttp(request) ? unclaimedHost(context, request.host, from.kind === 'address') : undefined
   // Without a similar host in the input, a Pod's request is taken to be for a host outside the cluster.
-  const end =
-    unclaimed !== undefined && (from.kind === 'address' || unclaimed.cause?.object !== undefined)
+  const isMeantForCluster = from.kind === 'address' || unclaimed?.cause?.object !== undefined
+  const lastHop =
+    unclaimed !== undefined && isMeantForCluster
       ? unclaimed
       : unknown('backend', {
           what: `the connection leaves the cluster for ${name}; nothing in the input serves that name`,
@@ -258,6 +257,6 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
         })
   return [
     next('policy', { flow: { from, to: { kind: 'address' }, port, protocol }, directions: ['egress'] }),
-    after([], () => [end]),
+    after([], () => [lastHop]),
   ]
 }

@@ -39,17 +39,16 @@ export async function followQuestion(
   if (first === undefined) return []
   // Conflicting Ingresses may have no known age, so try each creation order. Only the first run reports its steps to
   // the callback.
-  const hops = forEachCreationOrder(context, requestTo(first, target).host, 'verdict-and-backends', (one) =>
-    follow(one, [split(plans, 'client Pods')], one === context ? onStep : undefined),
+  const hops = forEachCreationOrder(context, requestTo(first, target).host, 'verdict-and-backends', (orderContext) =>
+    follow(orderContext, [split(plans, 'client Pods')], orderContext === context ? onStep : undefined),
   )
-  const { service } =
-    target.isService && isExternalClient(context, first) && verdictOf(hops) === 'fails'
-      ? namedService(context, first, target.host, namespace)
-      : {}
+  const failsFromOutside = isExternalClient(context, first) && verdictOf(hops) === 'fails'
+  if (!target.isService || !failsFromOutside) return hops
+  const { service } = namedService(context, first, target.host, namespace)
   if (service === undefined) return hops
   // The external client cannot reach the Service directly, so try the Ingresses and routes that publish it.
   const published = mostOpen(
-    publishedPaths(context, service, target.port, (one) => followPublished(context, first, one)),
+    publishedPaths(context, service, target.port, (request) => followPublished(context, first, request)),
   )
   if (published === undefined || verdictOf(published.hops) === 'fails') return hops
   context.notes.add(`from outside, the way to the Service is ${published.name}`)
@@ -115,7 +114,7 @@ export function diagnosisOf(
     ...(fix === undefined ? {} : { fix }),
     hops,
     backends: verdict === 'fails' ? [] : [...new Map(arrivals.map((one) => [JSON.stringify(one), one])).values()],
-    ...(unobserved.size > 0 && { unobserved: [...unobserved].map(([note, about]) => ({ note, ...about })) }),
+    ...(unobserved.size > 0 && { unobserved: [...unobserved].map(([note, subject]) => ({ note, ...subject })) }),
     notes: [
       ...notes,
       ...(mesh.length > 0 ? [`not evaluated: ${mesh.length} service mesh objects, such as ${mesh[0]}`] : []),

@@ -2,7 +2,7 @@
 // lookup from look-up.ts. If the name does not resolve, it finds the cause in the Service, the Pod's search list or the
 // Corefile. A *hop* is one reported result, and a `Plan` lists hops and the steps still to run.
 
-import { type Explanation, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
+import { type Explanation, keyOf, type ObjectRef, parseIp, printRef, type Service } from '@kubewire/kube-model'
 import { corefileOf } from '../input/cluster-dns.ts'
 import { routesOf } from '../input/gateway-input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
@@ -11,10 +11,22 @@ import { slicesOf } from '../input/slices-of.ts'
 import { usesClusterDns } from '../layers/pod-resolver.ts'
 import { rulesOf, typicalDnsPod } from '../policy/network-policy.ts'
 import { withField } from './edit.ts'
-import { type ExplainContext, isExternalClient, isNode, isPrivate, missing, peerOf } from './explain-context.ts'
+import {
+  type ExplainContext,
+  isExternalClient,
+  isNode,
+  isPrivate,
+  missingObjectHop,
+  peerOf,
+} from './explain-context.ts'
 import { decidingHop, fails, type Hop, passes, type UntriedHop, unknown } from './hop.ts'
 import { whyNoBackend } from './no-backend.ts'
 import { after, next, type Plan, type StepInputs, split } from './plan.ts'
+
+const corednsConfigMap = { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' }
+
+/** Replaces a missing Service selector, which selects no Pod. The empty selector would select all of them. */
+const selectsNothing = { '': '' }
 
 /** The API server's Service, which every cluster has even if the input omits it. */
 const apiService = { metadata: { namespace: 'default', name: 'kubernetes' } }
@@ -27,18 +39,17 @@ export function nameHop(context: ExplainContext, step: StepInputs['name']): Plan
   const { host: name } = target
   const pod = from.kind === 'pod' ? from.pod : undefined
   const intended = intendedService(context, name, lookup.namespace, lookup.zone)
-  const outside = next('publicName', { from, target, name })
-  const hostAlias = (
-    pod?.spec as { hostAliases?: { ip?: string; hostnames?: string[] }[] } | undefined
-  )?.hostAliases?.find(({ hostnames }) => hostnames?.includes(name))
+  const toPublicName = next('publicName', { from, target, name })
+  const podSpec = pod?.spec as { hostAliases?: { ip?: string; hostnames?: string[] }[] } | undefined
+  const hostAlias = podSpec?.hostAliases?.find(({ hostnames }) => hostnames?.includes(name))
   // For a client other than a Pod, `localhost` is treated as a public name if an Ingress or route lists it.
-  const isLocal = name === 'localhost' && (pod !== undefined || !isRouted(context, name))
+  const isLocal = name === 'localhost' && (pod !== undefined || !isIngressOrRouteHost(context, name))
   const ip = parseIp(isLocal ? '127.0.0.1' : (hostAlias?.ip ?? ''))
   if (ip !== undefined)
     return [passes('dns', `/etc/hosts has ${name} as ${ip.text}`), next('address', { from, target, ip })]
   const isFromNode = isNode(context, from)
   if (isFromNode || isExternalClient(context, from)) {
-    if (intended === undefined || isRouted(context, name)) return [outside]
+    if (intended === undefined || isIngressOrRouteHost(context, name)) return [toPublicName]
     if (isFromNode) {
       const what = `${name} resolves only if the node asks the cluster's DNS, which few nodes do`
       return [unknown('dns', { what, object: intended, fix: 'use the cluster IP, or ask with --from a Pod' })]
@@ -55,7 +66,7 @@ export function nameHop(context: ExplainContext, step: StepInputs['name']): Plan
   if (!usesClusterDns(pod.spec, context.snapshot))
     return intended
       ? [withoutClusterDns(pod)]
-      : [passes('dns', `${name} is left to resolvers outside the cluster`), outside]
+      : [passes('dns', `${name} is left to resolvers outside the cluster`), toPublicName]
   return [...pathToDns(context, pod), after([], () => interpretLookup(context, step, intended))]
 }
 
@@ -68,13 +79,15 @@ function interpretLookup(
   { from, target, lookup }: StepInputs['name'],
   intended: ObjectRef | undefined,
 ): Plan {
-  const { steps, addresses, found, openAlias, isForwarded, names, namespace, zone } = lookup
+  const { steps, addresses, resolvedName, openAlias, isForwarded, names, namespace, zone } = lookup
   const { host: name } = target
-  const serviceOf = (full: string): ObjectRef | undefined => intendedService(context, full, namespace, zone)
-  const done = (hop: Hop, ...rest: Plan): Plan => [{ ...hop, steps }, ...rest]
-  const outside = (full: string): Plan => [next('publicName', { from, target, name: full.replace(/\.$/, '') })]
+  const serviceOf = (fullName: string): ObjectRef | undefined => intendedService(context, fullName, namespace, zone)
+  const withSteps = (hop: Hop, ...rest: Plan): Plan => [{ ...hop, steps }, ...rest]
+  const toPublicName = (fullName: string): Plan => [
+    next('publicName', { from, target, name: fullName.replace(/\.$/, '') }),
+  ]
   if (addresses.length > 0) {
-    const service = serviceOf(found)
+    const service = serviceOf(resolvedName)
     const isAssumed = !context.input.isCluster && service !== undefined
     const result = isAssumed
       ? printRef(service)
@@ -82,8 +95,8 @@ function interpretLookup(
           .slice(0, 3)
           .map(({ text }) => text)
           .join(', ')
-    return done(
-      passes('dns', `${found.replace(/\.$/, '')} resolves to ${result}`, service ? [service] : []),
+    return withSteps(
+      passes('dns', `${resolvedName.replace(/\.$/, '')} resolves to ${result}`, service ? [service] : []),
       split(
         addresses.map((ip) => [next('address', { from, target, ip, named: service })]),
         'addresses',
@@ -97,7 +110,7 @@ function interpretLookup(
     const { externalName = '' } = service.spec
     const problem = { object: intended, field: 'spec.externalName' }
     if (parseIp(externalName) !== undefined)
-      return done(
+      return withSteps(
         fails('dns', {
           ...problem,
           what: `${externalName} is an address, but an ExternalName must be a DNS name`,
@@ -107,12 +120,15 @@ function interpretLookup(
     const aliasedRef =
       alias ?? (externalName.includes(`.svc.${zone.slice(0, -1)}`) ? serviceOf(externalName) : undefined)
     if (aliasedRef === undefined)
-      return done(passes('dns', `${name} is an alias of ${externalName}`, [intended]), ...outside(externalName))
+      return withSteps(
+        passes('dns', `${name} is an alias of ${externalName}`, [intended]),
+        ...toPublicName(externalName),
+      )
     const aliasedService = context.snapshot.services.get(aliasedRef.name, aliasedRef.namespace)
-    return done(
+    return withSteps(
       aliasedService
         ? whyNoBackend(context, aliasedService)
-        : missing(context, 'dns', aliasedRef, {
+        : missingObjectHop(context, 'dns', aliasedRef, {
             ...problem,
             message: `it names ${printRef(aliasedRef)}, which does not exist`,
             fix: 'correct the name',
@@ -120,22 +136,21 @@ function interpretLookup(
     )
   }
   if (intended === undefined) {
-    const misnamed = openAlias === undefined && inOtherDomain(context, name, zone)
-    if (misnamed) return done(misnamed)
+    const wrongDomainHop = openAlias === undefined && inOtherDomain(context, name, zone)
+    if (wrongDomainHop) return withSteps(wrongDomainHop)
     if (isForwarded || openAlias !== undefined)
-      return done(passes('dns', `${name} is left to the upstream resolvers`), ...outside(openAlias ?? name))
-    const object = { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' }
-    if (steps.some(isDeniedByGateway)) return done(withoutGatewayAddress(context, name, object))
-    return done(
+      return withSteps(passes('dns', `${name} is left to the upstream resolvers`), ...toPublicName(openAlias ?? name))
+    if (steps.some(isDeniedByGateway)) return withSteps(withoutGatewayAddress(context, name))
+    return withSteps(
       fails('dns', {
         what: `the Corefile neither answers nor forwards ${name}`,
-        object,
+        object: corednsConfigMap,
         field: 'data.Corefile',
         fix: 'add the forward plugin, or correct the name',
       }),
     )
   }
-  return done(whyNoRecord(context, name, intended, names, zone, from.kind === 'pod' ? from.pod : undefined))
+  return withSteps(whyNoRecord(context, name, intended, names, zone, from.kind === 'pod' ? from.pod : undefined))
 }
 
 /** Returns a hop if the name refers to a known Service but uses the wrong cluster domain. */
@@ -143,17 +158,14 @@ function inOtherDomain({ snapshot, options }: ExplainContext, name: string, zone
   const [, service = '', namespace, domain = ''] = /([^.]+)\.([^.]+)\.svc\.(.+?)\.?$/.exec(name) ?? []
   const isKnown =
     snapshot.services.get(service, namespace) !== undefined || `${namespace}/${service}` === keyOf(apiService)
-  if (
-    !isKnown ||
-    isRouted({ snapshot }, name) ||
-    (options.corefile ?? corefileOf(snapshot)).text.split(/[\s:]+/).some((token) => token.replace(/\.$/, '') === domain)
-  )
-    return undefined
+  if (!isKnown || isIngressOrRouteHost({ snapshot }, name)) return undefined
+  const corefileTokens = (options.corefile ?? corefileOf(snapshot)).text.split(/[\s:]+/)
+  if (corefileTokens.some((token) => token.replace(/\.$/, '') === domain)) return undefined
   // Only `cluster.local` is certainly a mistake. Another domain may belong to another cluster, or to a real Corefile
   // that is not in the input.
   return (domain === 'cluster.local' ? fails : unknown)('dns', {
     what: `the cluster's domain is ${zone.slice(0, -1)}, not ${domain}`,
-    object: { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' },
+    object: corednsConfigMap,
     field: 'data.Corefile',
     fix: `use the name ${service}.${namespace}.svc.${zone.slice(0, -1)}`,
   })
@@ -168,8 +180,12 @@ export function isDeniedByGateway({ name, result, steps = [] }: Explanation): bo
  * Returns the hop for a name that k8s_gateway cannot resolve. The plugin reads addresses from `status`, which manifest
  * files lack, so the failure is certain only for a live cluster.
  */
-function withoutGatewayAddress({ input }: ExplainContext, name: string, object: ObjectRef): Hop {
-  const problem = { what: `k8s_gateway has no object with an address for ${name}`, object, field: 'data.Corefile' }
+function withoutGatewayAddress({ input }: ExplainContext, name: string): Hop {
+  const problem = {
+    what: `k8s_gateway has no object with an address for ${name}`,
+    object: corednsConfigMap,
+    field: 'data.Corefile',
+  }
   return input.isCluster
     ? fails('dns', { ...problem, fix: 'check the status of its Ingress, Gateway or Service, or add fallthrough' })
     : unknown('dns', { ...problem, fix: 'read the objects from the cluster, which have a status' })
@@ -188,13 +204,13 @@ function whyNoRecord(
   pod: KnownPod | undefined,
 ): Hop {
   const service = context.snapshot.services.get(intended.name, intended.namespace)
-  const full = `${intended.name}.${intended.namespace}.svc.${zone}`
+  const fullName = `${intended.name}.${intended.namespace}.svc.${zone}`
   if (service === undefined) {
     const isApi = keyOf({ metadata: intended }) === keyOf(apiService)
     const all = [...context.snapshot.services, ...(isApi ? [] : [apiService])]
     const [closest] = similarServices(all, intended.name, intended.namespace)
     const suggestedName = closest && `${closest.metadata?.name}.${closest.metadata?.namespace}`
-    return missing(
+    return missingObjectHop(
       context,
       'dns',
       intended,
@@ -202,32 +218,26 @@ function whyNoRecord(
       closest ? `; there is Service ${keyOf(closest)}` : '',
     )
   }
-  if (!names.some((one) => one === full || one.endsWith(`.${full}`)))
+  if (!names.some((one) => one === fullName || one.endsWith(`.${fullName}`)))
     return fails('dns', {
-      what: `the search list does not complete ${name} to ${full}`,
+      what: `the search list does not complete ${name} to ${fullName}`,
       object: pod?.ref,
       field: 'spec.dnsConfig',
-      fix: `use the name ${full}`,
+      fix: `use the name ${fullName}`,
     })
   if (service.spec?.clusterIP === 'None') {
-    const ready = context.pods
-      // A Service without a selector selects no Pod. `{}` would match all Pods, so the fallback is a label that none
-      // has.
-      .select(intended.namespace, { matchLabels: service.spec.selector ?? { '': '' } })
-      .filter(({ isReady }) => isReady)
+    const selected = context.pods.select(intended.namespace, { matchLabels: service.spec.selector ?? selectsNothing })
+    const ready = selected.filter(({ isReady }) => isReady)
     // If the name is the Service's own, or no Pod is ready, the cause is the lack of endpoints. Otherwise the name is
     // that of one Pod.
-    if (names.includes(full) || ready.length === 0) return whyNoBackend(context, service)
+    if (names.includes(fullName) || ready.length === 0) return whyNoBackend(context, service)
     const [hostname] = name.split('.')
     const named = ready.find((one) => one.name === hostname || one.spec.hostname === hostname) ?? ready[0]
     const problem = {
       what: `no Pod of the headless ${printRef(intended)} has the hostname ${hostname}`,
       object: named?.ref,
     }
-    if (
-      named === undefined ||
-      [named.ref, ...(named.object.metadata?.ownerReferences ?? [])].some(({ kind }) => kind === 'StatefulSet')
-    )
+    if (named === undefined || isOfStatefulSet(named))
       return fails('dns', {
         ...problem,
         field: named?.ref.kind === 'Pod' ? 'spec.subdomain' : 'spec.serviceName',
@@ -239,20 +249,23 @@ function whyNoRecord(
       fix: `set hostname: ${hostname} and subdomain: ${intended.name}`,
     })
   }
-  if (!names.includes(full))
+  if (!names.includes(fullName))
     return fails('dns', {
       what: `${name} does not resolve: only headless Services have names for their Pods`,
       object: intended,
       field: 'spec.clusterIP',
       fix: 'use a Service with clusterIP: None',
     })
-  const object = { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' }
   return fails('dns', {
     what: `${printRef(intended)} exists, but the Corefile gives no address for it`,
-    object,
+    object: corednsConfigMap,
     field: 'data.Corefile',
     fix: 'check the kubernetes plugin and what comes before it',
   })
+}
+
+function isOfStatefulSet({ ref, object }: KnownPod): boolean {
+  return [ref, ...(object.metadata?.ownerReferences ?? [])].some(({ kind }) => kind === 'StatefulSet')
 }
 
 /**
@@ -269,21 +282,18 @@ function intendedService(
   const bare = name.toLowerCase().replace(/\.$/, '')
   const suffix = [`.svc.${zone.slice(0, -1)}`, '.svc'].find((one) => bare.endsWith(one))
   const labels = bare.slice(0, bare.length - (suffix?.length ?? 0)).split('.')
-  const [last = '', before] = labels.toReversed()
+  const [last = '', secondLast] = labels.toReversed()
   const ref = (service: string, serviceNamespace: string): ObjectRef => ({
     kind: 'Service',
     namespace: serviceNamespace,
     name: service,
   })
   // A single label is a Service in the client's namespace.
-  if (before === undefined) return ref(last, namespace)
-  if (
-    suffix !== undefined ||
-    bare === 'kubernetes.default' ||
-    (labels.length <= 3 && snapshot.services.get(before, last) !== undefined)
-  )
-    return ref(before, last)
-  if (labels.length > 2 || isRouted(context, bare)) return undefined
+  if (secondLast === undefined) return ref(last, namespace)
+  if (suffix !== undefined || bare === 'kubernetes.default') return ref(secondLast, last)
+  // The name is `SERVICE.NAMESPACE` or `POD.SERVICE.NAMESPACE`.
+  if (labels.length <= 3 && snapshot.services.get(secondLast, last) !== undefined) return ref(secondLast, last)
+  if (labels.length > 2 || isIngressOrRouteHost(context, bare)) return undefined
   // `POD.SERVICE` names a Pod of a headless Service in the client's namespace.
   if (snapshot.services.get(last, namespace)?.spec?.clusterIP === 'None') return ref(last, namespace)
   // The last label may be a top-level domain, even if a namespace has that name.
@@ -291,13 +301,12 @@ function intendedService(
   const isNamespace = snapshot.namespaces.get(last) !== undefined || pods.select(last, {}).length > 0
   // RBAC may hide the namespace, so it could exist.
   const isHidden = context.input.partial?.['Namespace'] !== undefined
-  return isNamespace || isHidden || [...snapshot.services].some(({ metadata }) => metadata?.name === before)
-    ? ref(before, last)
-    : undefined
+  const isServiceName = [...snapshot.services].some(({ metadata }) => metadata?.name === secondLast)
+  return isNamespace || isHidden || isServiceName ? ref(secondLast, last) : undefined
 }
 
 /** Reports whether an Ingress or route lists exactly this host. */
-export function isRouted({ snapshot }: Pick<ExplainContext, 'snapshot'>, host: string): boolean {
+export function isIngressOrRouteHost({ snapshot }: Pick<ExplainContext, 'snapshot'>, host: string): boolean {
   return (
     [...snapshot.ingresses].some(({ spec }) => spec?.rules?.some((rule) => rule.host === host)) ||
     routesOf(snapshot).some(({ spec }) => spec?.hostnames?.includes(host))
@@ -323,44 +332,51 @@ export function withoutClusterDns(pod: KnownPod): Hop {
   }
   // A name server with a private address may be the cluster DNS, at an address that the input does not show.
   const server = parseIp(pod.spec.dnsConfig?.nameservers?.[0] ?? '')
-  return (dnsPolicy === 'None' && server !== undefined && isPrivate(server) ? unknown : fails)('dns', problem)
+  const mayUseClusterDns = dnsPolicy === 'None' && server !== undefined && isPrivate(server)
+  return mayUseClusterDns ? unknown('dns', problem) : fails('dns', problem)
 }
 
 /** Follows the Pod's query to the DNS Pods. Yields one hop if the query may not arrive, and none otherwise. */
 function pathToDns(context: ExplainContext, pod: KnownPod): Plan {
   const from = peerOf(pod)
   const service = context.snapshot.services.get('kube-dns', 'kube-system')
-  // Follow the query through the kube-dns Service only if the input shows its Pods, or shows that it has none.
-  // Otherwise check only the client's egress to a typical DNS Pod. The selector `{ '': '' }` matches no Pod.
-  const isKnown =
-    service?.spec?.ports?.some(({ port, protocol }) => port === 53 && protocol === 'UDP') &&
-    (context.pods.select('kube-system', { matchLabels: service.spec.selector ?? { '': '' } }).length > 0 ||
-      (context.input.isCluster &&
-        slicesOf(context.snapshot, service).every(({ endpoints = [] }) => endpoints.length === 0) &&
-        context.knows('Pod', 'kube-system')))
+  // If the DNS Pods are not known, check only the client's egress to a typical DNS Pod.
+  const areDnsPodsKnown = service !== undefined && hasKnownDnsPods(context, service)
   const flow = { from, to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
-  const query =
-    service && isKnown
-      ? next('service', { from, service, port: 53, protocol: 'UDP', via: 'clusterIP', purpose: { kind: 'dns' } })
-      : next('policy', { flow, directions: ['egress'] })
-  return [after([query], (hops) => queryHops(context, pod, decidingHop(hops), isKnown === true))]
+  const query = areDnsPodsKnown
+    ? next('service', { from, service, port: 53, protocol: 'UDP', via: 'clusterIP', purpose: { kind: 'dns' } })
+    : next('policy', { flow, directions: ['egress'] })
+  return [after([query], (hops) => queryHops(context, pod, decidingHop(hops), areDnsPodsKnown))]
+}
+
+/** Reports whether the input shows the Pods behind UDP port 53 of the kube-dns Service, or shows that it has none. */
+function hasKnownDnsPods(context: ExplainContext, service: Service): boolean {
+  if (!service.spec?.ports?.some(({ port, protocol }) => port === 53 && protocol === 'UDP')) return false
+  const pods = context.pods.select('kube-system', { matchLabels: service.spec.selector ?? selectsNothing })
+  if (pods.length > 0) return true
+  if (!context.input.isCluster) return false
+  const hasNoEndpoints = slicesOf(context.snapshot, service).every(({ endpoints = [] }) => endpoints.length === 0)
+  return hasNoEndpoints && context.hasAll('Pod', 'kube-system')
 }
 
 /**
  * Converts the hop that blocks the DNS query, if any, into a `dns` hop.
  *
- * @param isKnown - True if the input shows the DNS Pods, so that their labels need not be assumed.
+ * @param areDnsPodsKnown - If false, the labels of the DNS Pods were assumed.
  */
-function queryHops(context: ExplainContext, pod: KnownPod, hop: Hop | undefined, isKnown: boolean): readonly Hop[] {
+function queryHops(
+  context: ExplainContext,
+  pod: KnownPod,
+  hop: Hop | undefined,
+  areDnsPodsKnown: boolean,
+): readonly Hop[] {
   if (hop === undefined) return []
   const lookup = { ...hop, stage: 'dns', what: `the DNS query: ${hop.what}` } as const
   const unknownHop = (fix: string): UntriedHop => ({ ...lookup, verdict: 'unknown', fix, edits: [] })
-  if (
-    hop.verdict === 'fails' &&
-    context.pods.select('kube-system', { matchLabels: { 'k8s-app': 'node-local-dns' } }).length > 0
-  )
+  if (hop.verdict !== 'fails') return [lookup]
+  if (context.pods.select('kube-system', { matchLabels: { 'k8s-app': 'node-local-dns' } }).length > 0)
     return [unknownHop('NodeLocal DNSCache may answer it instead; try the lookup')]
-  if (isKnown || hop.verdict !== 'fails') return [lookup]
+  if (areDnsPodsKnown) return [lookup]
   // The query is denied only to the assumed DNS Pod. If an egress rule allows a DNS port to other peers, those may be
   // this cluster's real DNS Pods.
   const allowsOtherDnsPeers = context.policies

@@ -23,10 +23,10 @@ export function withField(object: KubeObject, field: string, value: unknown): Ku
 /** Prints a value as YAML in flow style, on one line. */
 export function printFlowYaml(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(printFlowYaml).join(', ')}]`
-  if (typeof value === 'object' && value !== null)
-    return `{${Object.entries(value)
-      .map((entry) => entry.map(printFlowYaml).join(': '))
-      .join(', ')}}`
+  if (typeof value === 'object' && value !== null) {
+    const entries = Object.entries(value).map(([key, item]) => `${printFlowYaml(key)}: ${printFlowYaml(item)}`)
+    return `{${entries.join(', ')}}`
+  }
   const isPlain =
     /^[a-z][\w./-]*$/i.test(String(value)) && !/^(?:true|false|null|yes|no|on|off|y|n)$/i.test(String(value))
   return isPlain ? String(value) : JSON.stringify(value)

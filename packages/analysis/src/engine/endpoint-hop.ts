@@ -6,7 +6,7 @@ import { printLabels } from '../input/selector-miss.ts'
 import { runsSameProgram, strayPods } from '../input/stray-pods.ts'
 import { type Flow, rulesOf } from '../policy/network-policy.ts'
 import { withField } from './edit.ts'
-import { assume, type ExplainContext, nameOf, portOf } from './explain-context.ts'
+import { type ExplainContext, nameOf, noteAssumption, portOf } from './explain-context.ts'
 import { type Hop, type HopProblem, passes, unknown } from './hop.ts'
 import { stateOf } from './no-backend.ts'
 import type { Plan, ServiceCall, StepInputs } from './plan.ts'
@@ -46,7 +46,8 @@ export function endpointHop(context: ExplainContext, { flow, call }: StepInputs[
 function unseenHops(context: ExplainContext, { to }: Flow, { service }: ServiceCall): readonly Hop[] {
   const { namespace } = refOf(service)
   const policy = context.policies.all.find((one) => one.metadata?.namespace === namespace && rulesOf(one, 'ingress'))
-  if (policy === undefined && (!context.input.isCluster || context.knows('NetworkPolicy', namespace))) return []
+  const mayHaveUnreadPolicy = context.input.isCluster && !context.hasAll('NetworkPolicy', namespace)
+  if (policy === undefined && !mayHaveUnreadPolicy) return []
   return [
     unknown('ingress', {
       what: `${policy ? printRef(refOf(policy)) : 'a NetworkPolicy'} may select ${nameOf(to)}, whose labels are not known`,
@@ -67,7 +68,9 @@ function podHop(
   call: ServiceCall | undefined,
 ): Hop {
   const name = printRef(pod.ref)
-  if (!pod.isReady && pod.ref.kind === 'Pod' && (call === undefined || call.service.spec?.publishNotReadyAddresses))
+  const isUnreadyPod = pod.ref.kind === 'Pod' && !pod.isReady
+  const bypassesReadiness = call === undefined || call.service.spec?.publishNotReadyAddresses
+  if (isUnreadyPod && bypassesReadiness)
     return unknown('backend', {
       what: `${name} gets the connection but is not ready: ${stateOf(pod.object)}`,
       object: pod.ref,
@@ -88,20 +91,25 @@ function podHop(
       object: pod.ref,
       fix: 'make it listen on 0.0.0.0',
     })
-  const selectorProblem = call && wideSelector(context, pod, port, call)
+  const selectorProblem = call && wideSelectorProblem(context, pod, port, call)
   if (selectorProblem === undefined && !lacksPort(pod, port)) {
     if (!declaredPorts(pod).some((one) => one.port === port))
-      assume(context, 'backend', [pod.ref], `${name} does not declare port ${port}; it is assumed to listen there`)
+      noteAssumption(
+        context,
+        'backend',
+        [pod.ref],
+        `${name} does not declare port ${port}; it is assumed to listen there`,
+      )
     return passes('backend', `${name}, ${protocol} port ${port}`, [pod.ref])
   }
   const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')
-  const entry = call && portOf(call.service, call.port, protocol)
+  const servicePort = call && portOf(call.service, call.port, protocol)
   return unknown('backend', {
     what: `the connection goes to port ${port} of ${name}, which declares ${declared === '' ? 'no port' : `only ${declared}`}`,
-    ...(call && entry
+    ...(call && servicePort
       ? {
           object: refOf(call.service, 'Service'),
-          field: `spec.ports[${call.service.spec?.ports?.indexOf(entry)}].targetPort`,
+          field: `spec.ports[${call.service.spec?.ports?.indexOf(servicePort)}].targetPort`,
         }
       : { object: pod.ref }),
     fix: `unless the process also listens on ${port}, use ${declared}; if it does, declare the port`,
@@ -113,28 +121,31 @@ function podHop(
  * Attributes a missing port to the Service's selector if other selected Pods do have the port, and suggests narrower
  * selectors.
  */
-function wideSelector(
+function wideSelectorProblem(
   { pods }: ExplainContext,
-  stray: KnownPod,
+  podWithoutPort: KnownPod,
   port: number,
   { service }: ServiceCall,
 ): Partial<HopProblem> | undefined {
   const { selector = {} } = service.spec ?? {}
-  // The selected Pods that declare the port, and those (`strays`) that do not mention it at all.
-  const { meant: podsWithPort, strays } = strayPods(pods, service, port)
+  const { podsWithPort, podsWithoutPort } = strayPods(pods, service, port)
   const [first] = podsWithPort
-  if (first === undefined || !strays.includes(stray)) return undefined
+  if (first === undefined || !podsWithoutPort.includes(podWithoutPort)) return undefined
   // Declaring ports is optional. A Pod that runs the same program without declaring any, such as a canary, is assumed
   // to listen like the others.
-  if (!lacksPort(stray, port) && podsWithPort.some((pod) => runsSameProgram(stray, pod, port))) return undefined
+  if (!lacksPort(podWithoutPort, port) && podsWithPort.some((pod) => runsSameProgram(podWithoutPort, pod, port)))
+    return undefined
   const narrower: readonly Labels[] = Object.entries(first.labels)
-    .filter(([key, value]) => stray.labels[key] !== value && podsWithPort.every(({ labels }) => labels[key] === value))
+    .filter(
+      ([key, value]) =>
+        podWithoutPort.labels[key] !== value && podsWithPort.every(({ labels }) => labels[key] === value),
+    )
     // Skip labels that change with each rollout or replica.
     .filter(([key]) => !/hash|revision|pod-name|pod-index/.test(key))
     .map(([key, value]) => ({ ...selector, [key]: value }))
   return {
     field: 'spec.selector',
-    message: `it selects ${printRef(stray.ref)} as well as ${printRef(first.ref)}, which has port ${port}`,
+    message: `it selects ${printRef(podWithoutPort.ref)} as well as ${printRef(first.ref)}, which has port ${port}`,
     fix: `unless both listen on ${port}, select only ${printRef(first.ref)}`,
     edits: narrower.map((labels) => ({
       text: `unless both listen on ${port}, select ${printLabels(labels)}`,
@@ -151,9 +162,8 @@ function loopbackArgument({ spec: { containers = [] } }: KnownPod, port: number)
   const owners = containers.filter(
     ({ ports }) => containers.length === 1 || ports?.some((one) => one.containerPort === port),
   )
-  const line = owners.flatMap(({ command = [], args = [] }) => [command, args].flat()).join(' ')
+  const commandLine = owners.flatMap(({ command = [], args = [] }) => [command, args].flat()).join(' ')
   const flag = '--?(?:b|bind|bind[-_](?:ip|addr|address)|host|listen|listen[-_](?:addr|address)|addr|address|ip)'
-  return new RegExp(`(?<=^|\\s)${flag}[= ](?:127\\.0\\.0\\.1|localhost|\\[?::1\\]?)(?::${port})?(?=\\s|$)`).exec(
-    line,
-  )?.[0]
+  const loopback = '(?:127\\.0\\.0\\.1|localhost|\\[?::1\\]?)'
+  return new RegExp(`(?<=^|\\s)${flag}[= ]${loopback}(?::${port})?(?=\\s|$)`).exec(commandLine)?.[0]
 }

@@ -1,5 +1,5 @@
-// Defines `ExplainContext`, the context that every step of `explain` receives, and helpers that look up addresses, Pods and
-// Services in it.
+// Defines `ExplainContext`, the context that every step of `explain` receives, and helpers that look up addresses, Pods
+// and Services in it.
 
 import {
   type ClusterSnapshot,
@@ -42,7 +42,7 @@ export interface ExplainOptions {
 
 /**
  * The context for explaining one connection: the input, its indexes, and the notes and backends that the steps collect.
- * `knows(kind, namespace)` reports whether the input has all such objects, so that a missing one does not exist.
+ * `hasAll(kind, namespace)` reports whether the input has all such objects, so that a missing one does not exist.
  */
 export interface ExplainContext {
   readonly input: Input
@@ -52,15 +52,15 @@ export interface ExplainContext {
   readonly policies: PolicyIndex
   readonly notes: Set<string>
   /**
-   * The stage and objects of each note that `assume` added, keyed by the note. `--probe` drops such a note once it has
-   * observed that stage.
+   * The stage and objects of each note that `noteAssumption` added, keyed by the note. `--probe` drops such a note once
+   * it has observed that stage.
    */
   readonly unobserved: Map<string, Pick<Hop, 'stage' | 'objects'>>
   /** True if an external client can also reach internal Ingresses and Gateways. */
   readonly isOnPrivateNetwork?: boolean
   /** The backends that the connection has reached so far. */
   readonly arrivals: Arrival[]
-  knows(kind: string, namespace?: string): boolean
+  hasAll(kind: string, namespace?: string): boolean
 }
 
 /**
@@ -68,12 +68,13 @@ export interface ExplainContext {
  * authentication Secrets are assumed to exist.
  */
 export function createExplainContext(
-  given: Input,
+  originalInput: Input,
   options: ExplainOptions,
   question: { readonly credentials?: unknown } = {},
 ): ExplainContext {
   const isComplete = options.isComplete === true
-  const input = question.credentials && !given.isCluster && !isComplete ? withAssumedSecrets(given) : given
+  const mayLackSecrets = !originalInput.isCluster && !isComplete
+  const input = question.credentials && mayLackSecrets ? withAssumedSecrets(originalInput) : originalInput
   return {
     input,
     snapshot: input.snapshot,
@@ -83,12 +84,12 @@ export function createExplainContext(
     notes: new Set(),
     unobserved: new Map(),
     arrivals: [],
-    knows: (kind, namespace) => hasAllOfKind(input, isComplete, kind, namespace),
+    hasAll: (kind, namespace) => hasAllOfKind(input, isComplete, kind, namespace),
   }
 }
 
 /** Records an assumption as a note. `--probe` can confirm or refute it by observing this stage. */
-export function assume(
+export function noteAssumption(
   context: ExplainContext,
   stage: Hop['stage'],
   objects: readonly ObjectRef[],
@@ -102,23 +103,21 @@ export function assume(
  * Returns the hop (the result of one step) for an object that is not in the input. Its verdict is `fails` if the object
  * is known not to exist, and `unknown` otherwise.
  */
-export function missing(
+export function missingObjectHop(
   context: ExplainContext,
   stage: Hop['stage'],
   ref: ObjectRef,
   problem: Partial<HopProblem> & { readonly fix: string },
   hint = '',
 ): Hop {
-  if (
-    !context.input.isCluster &&
-    ['Service default/kubernetes', 'Service kube-system/kube-dns'].includes(printRef(ref))
-  )
+  const isBuiltIn = ['Service default/kubernetes', 'Service kube-system/kube-dns'].includes(printRef(ref))
+  if (isBuiltIn && !context.input.isCluster)
     return unknown(stage, {
       what: `${printRef(ref)} belongs to the cluster, and is not in the files`,
       object: ref,
       fix: 'ask a cluster',
     })
-  if (context.knows(ref.kind, ref.namespace))
+  if (context.hasAll(ref.kind, ref.namespace))
     return fails(stage, { what: `${printRef(ref)} does not exist${hint}`, object: ref, ...problem })
   return unknown(stage, {
     what: `${printRef(ref)} ${context.input.isCluster ? 'cannot be read' : 'is not in the files'}${hint}`,
@@ -161,7 +160,7 @@ export function peerAt(context: ExplainContext, ip: Ip): Peer {
   if (pod !== undefined) return { kind: 'pod', pod, ip }
   const mayBePod =
     !isNode(context, { kind: 'address', ip }) &&
-    !context.knows('Pod') &&
+    !context.hasAll('Pod') &&
     context.policies.environment.podNetworks.some((network) => contains(network, ip))
   return mayBePod ? { kind: 'unseen', name: `the owner of ${ip.text}`, ip } : { kind: 'address', ip }
 }

@@ -1,6 +1,6 @@
 // The checks that `explain` makes at a Gateway, apart from matching route rules: listeners, route attachment, source
 // ranges, reported status and vendor policies. Each check returns hops (steps of the connection) that fail or are
-// `unknown`, and nothing if it passes. `context.knows(kind)` says whether the input has all objects of that kind.
+// `unknown`, and nothing if it passes. `context.hasAll(kind)` says whether the input has all objects of that kind.
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import {
@@ -19,7 +19,7 @@ import { completenessAdvice } from '../input/completeness.ts'
 import { isSpecReason, vendorCertificate } from '../input/spec-gateways.ts'
 import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
 import { isListed } from './client.ts'
-import { type ExplainContext, missing } from './explain-context.ts'
+import { type ExplainContext, missingObjectHop } from './explain-context.ts'
 import { fails, type Hop, type HopProblem, unknown } from './hop.ts'
 import { settingOf, type WebRequest } from './web-request.ts'
 
@@ -45,7 +45,7 @@ export function listenerHops(
 ): readonly Hop[] {
   if (isAssumed)
     return [
-      missing(context, 'route', gateway.ref, {
+      missingObjectHop(context, 'route', gateway.ref, {
         object: routes[0]?.ref,
         field: 'spec.parentRefs',
         fix: 'correct the reference, or create the Gateway',
@@ -55,7 +55,7 @@ export function listenerHops(
   // For a controller that is not simulated, trust the error only if every conformant implementation would report it.
   if (failure !== undefined && (model !== undefined || isSpecReason(failure.reason))) {
     // The missing ReferenceGrant may exist outside the input.
-    const mayHaveGrant = failure.reason === 'RefNotPermitted' && !context.knows('ReferenceGrant')
+    const mayHaveGrant = failure.reason === 'RefNotPermitted' && !context.hasAll('ReferenceGrant')
     return [
       (mayHaveGrant ? unknown : fails)('route', {
         what: `listener ${object.name} is invalid: ${failure.message}`,
@@ -71,21 +71,25 @@ export function listenerHops(
     name,
   }))
   // `vendorCertificate` is a placeholder for a certificate that the implementation provides without a Secret.
-  const [absent] = secrets.filter(
+  const [missingSecret] = secrets.filter(
     ({ name, namespace }) => name !== vendorCertificate && !context.snapshot.secrets.get(name, namespace),
   )
   // Only a live cluster shows that the Secret is missing. One that manifest files lack may still be created by
   // cert-manager or a secret store.
-  if (absent !== undefined && context.input.isCluster && context.knows('Secret', absent.namespace))
-    return [missing(context, 'route', absent, { object: ref, field: 'spec.listeners', fix: 'create the TLS Secret' })]
-  const className = gateway.object.spec?.gatewayClassName ?? ''
-  if (
-    context.input.isCluster &&
-    context.knows('GatewayClass') &&
-    !(context.snapshot as GatewaySnapshot).gatewayClasses?.get(className)
-  )
+  if (missingSecret !== undefined && context.input.isCluster && context.hasAll('Secret', missingSecret.namespace))
     return [
-      missing(
+      missingObjectHop(context, 'route', missingSecret, {
+        object: ref,
+        field: 'spec.listeners',
+        fix: 'create the TLS Secret',
+      }),
+    ]
+  const className = gateway.object.spec?.gatewayClassName ?? ''
+  const gatewayClass = (context.snapshot as GatewaySnapshot).gatewayClasses?.get(className)
+  const knowsAllClasses = context.input.isCluster && context.hasAll('GatewayClass')
+  if (gatewayClass === undefined && knowsAllClasses)
+    return [
+      missingObjectHop(
         context,
         'route',
         { kind: 'GatewayClass', name: className },
@@ -106,17 +110,17 @@ function statusHops(
     readonly status?: Status & { readonly listeners?: readonly (Status & { readonly name: string })[] }
   }
   const fix = "see the controller's logs"
-  const ofListener = status?.listeners
+  const listenerFailure = status?.listeners
     ?.find(({ name }) => name === object.name)
     ?.conditions?.find((one) => one.type === 'Programmed' && one.status === 'False')
-  if (ofListener !== undefined) {
-    const what = `the controller has not programmed listener ${object.name}: ${ofListener.message}`
+  if (listenerFailure !== undefined) {
+    const what = `the controller has not programmed listener ${object.name}: ${listenerFailure.message}`
     return [fails('route', { what, object: ref, field: 'status.listeners', fix })]
   }
-  const notTrue = (status?.conditions ?? []).filter(
+  const unmetConditions = (status?.conditions ?? []).filter(
     (one) => /^(?:Accepted|Programmed)$/.test(one.type) && one.status !== 'True',
   )
-  const reported = notTrue.find((one) => one.status === 'False') ?? notTrue[0]
+  const reported = unmetConditions.find((one) => one.status === 'False') ?? unmetConditions[0]
   if (reported === undefined) return []
   const { type, reason, message } = reported
   const what = `${printRef(gateway)} has ${type}=${reported.status} (${reason}): ${message}`
@@ -159,11 +163,11 @@ export function sourceRangeHops(
       'whitelist-source-range': simulatedAccess?.allowed,
       'denylist-source-range': simulatedAccess?.denied,
       'block-cidrs': undefined,
-    }).map(([key, ofGateway = []]) => {
+    }).map(([key, gatewayRanges = []]) => {
       const isDeny = key !== 'whitelist-source-range'
       const list =
-        ofGateway.length > 0
-          ? { object: gateway.ref, field: 'spec.infrastructure.parametersRef', ranges: ofGateway }
+        gatewayRanges.length > 0
+          ? { object: gateway.ref, field: 'spec.infrastructure.parametersRef', ranges: gatewayRanges }
           : {
               object: { kind: 'ConfigMap', namespace, name },
               field: `data.${key}`,
@@ -174,7 +178,7 @@ export function sourceRangeHops(
   ]
   return lists.flatMap(({ ranges, isDeny, isCertain, ...origin }) => {
     if (ranges.length === 0 || (!isDeny && admitsAll(ranges, clientIp))) return []
-    const rule = `${isDeny ? '' : 'only '}${ranges.join(', ')} may ${isDeny ? 'not ' : ''}connect`
+    const rule = isDeny ? `${ranges.join(', ')} may not connect` : `only ${ranges.join(', ')} may connect`
     if (clientIp === undefined)
       return unknown('route', {
         ...origin,
@@ -182,15 +186,16 @@ export function sourceRangeHops(
         what: `${rule}, and the client's address is not known`,
         fix: 'pass it with --from ADDRESS',
       })
-    // The client is denied if a deny list contains it, or an allow list does not.
-    return isListed(ranges, clientIp.text) === isDeny
-      ? (isCertain ? fails : unknown)('route', {
-          ...origin,
-          ranges,
-          what: `${rule}, and the client is ${clientIp.text}`,
-          fix: "allow the client's range",
-        })
-      : []
+    const isInRanges = isListed(ranges, clientIp.text)
+    const isAllowed = isDeny ? !isInRanges : isInRanges
+    if (isAllowed) return []
+    const problem = {
+      ...origin,
+      ranges,
+      what: `${rule}, and the client is ${clientIp.text}`,
+      fix: "allow the client's range",
+    }
+    return isCertain ? fails('route', problem) : unknown('route', problem)
   })
 }
 
@@ -221,12 +226,12 @@ export function noListener(
   wanted: string,
 ): Hop {
   const { ref: object, listeners } = parent.gateway
-  const foreign = listeners.find(
+  const vendorListener = listeners.find(
     (one) => one.object.port === port && !/^(?:HTTPS?|TLS|TCP|UDP)$/.test(one.object.protocol),
   )
-  if (foreign !== undefined && parent.model === undefined)
+  if (vendorListener !== undefined && parent.model === undefined)
     return unknown('route', {
-      what: `a listener of protocol ${foreign.object.protocol} is not evaluated`,
+      what: `a listener of protocol ${vendorListener.object.protocol} is not evaluated`,
       object,
       field: 'spec.listeners',
       fix: 'try the connection',
@@ -273,7 +278,8 @@ export function notAttached(
       what: `whether the route attaches depends on the labels of Namespace ${route.ref.namespace}`,
       fix: completenessAdvice(context.input, 'Namespace'),
     })
-  return (model !== undefined || isSpecReason(failure.reason) ? fails : unknown)('route', problem)
+  const isCertain = model !== undefined || isSpecReason(failure.reason)
+  return isCertain ? fails('route', problem) : unknown('route', problem)
 }
 
 /** Returns a failing hop if the route's status says that the Gateway's controller has not accepted it. */
@@ -293,7 +299,9 @@ export function routeStatusHops(route: GatewayRoute | undefined, gateway: Object
     )
     .flatMap(({ conditions = [] }) => conditions.filter(({ type }) => type === 'Accepted'))
   const [first] = accepted
-  if (route === undefined || first === undefined || accepted.some((one) => one.status !== 'False')) return []
+  if (route === undefined || first === undefined) return []
+  const isRejected = accepted.every((condition) => condition.status === 'False')
+  if (!isRejected) return []
   return [
     fails('route', {
       what: `the controller has not accepted the route: ${first.message}`,

@@ -26,6 +26,14 @@ import type { EntryPoint, RouteResult } from './plan.ts'
 import { throughStreamRoutes } from './stream-route-hop.ts'
 import { isHttp, type WebRequest } from './web-request.ts'
 
+// Ranks say how closely an Ingress class or Gateway matches a host. The lowest rank wins.
+export const exactHostRank = 0
+const wildcardRank = 1
+/** The rank of a listener for the exact host that has no route for it. */
+const listenerOnlyRank = 1.5
+export const anyHostRank = 2
+/** Added to the rank of a route whose kind does not fit the port, such as a TLSRoute for an HTTPS listener. */
+const wrongKindPenalty = 1.5
 /** The rank of a Gateway that does not serve the host. It gets only connections that are sent to its own address. */
 export const unmatchedRank = 4
 
@@ -57,10 +65,10 @@ export function gatewayEntryPoints(context: ExplainContext, model: Model, reques
       ({ key }) => key,
     )
     return (resolution?.gateways ?? []).map((gateway) => {
-      const uses = [gateway, ...gateway.listenerSets].flatMap(({ ref }) => byParent.get(printRef(ref)) ?? [])
+      const attachments = [gateway, ...gateway.listenerSets].flatMap(({ ref }) => byParent.get(printRef(ref)) ?? [])
       const parent = {
         gateway,
-        routes: [...new Set(uses.map(({ route }) => route))],
+        routes: [...new Set(attachments.map(({ route }) => route))],
         model: resolution === ownResolution ? model : undefined,
         isAssumed: others.assumed.has(keyOf(gateway.object)),
       }
@@ -82,30 +90,27 @@ function entryPointOf(
   const className = gatewayObject?.spec?.gatewayClassName ?? ''
   const isTraefik = /traefik/.test(snapshot.gatewayClasses?.get(className)?.spec?.controllerName ?? className)
   // Traefik's listeners use the ports of its Pods, 8000 and 8443. Its chart's Service maps 80 and 443 to them.
-  const atListener = (one: WebRequest): WebRequest =>
-    isTraefik && !gateway.listeners.some(({ object }) => object.port === one.port)
-      ? { ...one, port: { 80: 8000, 443: 8443 }[one.port] ?? one.port, publicPort: one.port }
-      : one
+  const traefikPorts: Record<number, number> = { 80: 8000, 443: 8443 }
+  const atListener = (sent: WebRequest): WebRequest => {
+    if (!isTraefik || gateway.listeners.some(({ object }) => object.port === sent.port)) return sent
+    return { ...sent, port: traefikPorts[sent.port] ?? sent.port, publicPort: sent.port }
+  }
   const { status } = (gatewayObject ?? {}) as {
     readonly status?: { readonly addresses?: readonly { value?: string }[] }
   }
   const streams = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
   // ingress-ts and Traefik serve all Gateways from the same Pods. Other controllers create Pods that are labelled with
   // the Gateway's name.
+  const sharedPodLabels = { 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }
   const selectors =
-    model !== undefined || isTraefik
-      ? [{ 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }]
-      : nameLabels.map((key) => ({ [key]: gateway.ref.name }))
+    model !== undefined || isTraefik ? [sharedPodLabels] : nameLabels.map((key) => ({ [key]: gateway.ref.name }))
   const pods = selectors.flatMap((matchLabels) => context.pods.select(undefined, { matchLabels }))
   const port = portUse(parent, atListener(request))
+  const hasOwnAddress = services.length > 0 || Boolean(gatewayObject?.spec?.addresses?.length)
   return {
     name: `the controller of ${printRef(gateway.ref)}`,
-    isOther: model === undefined && !isAssumed,
-    isShared:
-      model !== undefined &&
-      services.length === 0 &&
-      !gatewayObject?.spec?.addresses?.length &&
-      port.carries === 'requests',
+    hasOtherController: model === undefined && !isAssumed,
+    sharesAddress: model !== undefined && !hasOwnAddress && port.trafficKind === 'requests',
     rank: rankOf(parent, port, request),
     pods: pods.length === 0 && model !== undefined ? context.pods.select(undefined, underUpstreamChart) : pods,
     addresses: [
@@ -121,54 +126,54 @@ function entryPointOf(
     ],
     gateway: { ref: gateway.ref, services },
     privacy: { ...gatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }), object: gateway.ref },
-    carries: port.carries,
-    // Use `next` and not `request`, because they differ after a redirect.
-    route: (from, next) => {
+    trafficKind: port.trafficKind,
+    // `currentRequest` differs from `request` after a redirect.
+    route: (from, currentRequest) => {
       // A request with credentials is simulated later, and that simulation applies nginx's source ranges. Omit the
       // model then, so that the ranges are not applied twice.
-      const isSimulated = next.credentials !== undefined && port.carries === 'requests'
+      const isSimulated = currentRequest.credentials !== undefined && port.trafficKind === 'requests'
       const access = sourceRangeHops(
         context,
         isSimulated ? { ...parent, model: undefined } : parent,
-        next,
+        currentRequest,
         services.length > 0,
       )
-      const result = throughListener(context, parent, from, atListener(next))
+      const result = throughListener(context, parent, from, atListener(currentRequest))
       return { ...result, hops: andThen(access, () => result.hops) }
     },
   }
 }
 
 function throughListener(context: ExplainContext, parent: ParentGateway, from: Peer, request: WebRequest): RouteResult {
-  const { host, protocol, isOpaque } = request
-  const { carries, listener } = portUse(parent, request)
-  if (carries === 'streams') {
+  const { host, protocol, lacksUrl } = request
+  const { trafficKind, listener } = portUse(parent, request)
+  if (trafficKind === 'streams') {
     const routes = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
     return { hops: throughStreamRoutes(context, { ...parent, routes }, listener, from, request) }
   }
-  if (carries === undefined && !isHttp(request))
+  if (trafficKind === undefined && !isHttp(request))
     return { hops: [noListener(context, { ...parent, routes: [] }, request, protocol)] }
   const web = routesForHost(parent, host, ['HTTPRoute', 'GRPCRoute'])
   // Without an HTTPRoute or GRPCRoute for the host, an unattached TLSRoute may be the cause to report.
   const routes = web.length === 0 && request.scheme === 'https' ? routesForHost(parent, host, ['TLSRoute']) : web
-  const ofListener = listener?.object.protocol === 'HTTPS' ? 'https' : 'http'
-  // `isOpaque` means that the user gave `HOST:PORT` instead of a URL, so the listener determines the scheme.
-  const scheme = isOpaque && listener ? ofListener : request.scheme
+  const listenerScheme = listener?.object.protocol === 'HTTPS' ? 'https' : 'http'
+  // `lacksUrl` means that the user gave `HOST:PORT` instead of a URL, so the listener determines the scheme.
+  const scheme = lacksUrl && listener ? listenerScheme : request.scheme
   return throughHttpRoutes(context, { ...parent, routes }, from, { ...request, scheme })
 }
 
 /** What a Gateway does on the port of a connection. */
 interface PortUse {
-  readonly carries: EntryPoint['carries']
+  readonly trafficKind: EntryPoint['trafficKind']
   /** The listener whose hostname matches most specifically. */
   readonly listener: ResolvedListener | undefined
 }
 
 /** Finds the listener for a connection, and whether its port serves HTTP requests or TLS, TCP or UDP streams. */
 function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): PortUse {
-  const { host, port, protocol, scheme, isOpaque } = request
+  const { host, port, protocol, scheme, lacksUrl } = request
   const names = coveringHostnames(host)
-  const hasName = ({ routes }: ResolvedListener): boolean =>
+  const hasRouteForHost = ({ routes }: ResolvedListener): boolean =>
     routes.some(({ hostnames }) => hostnames.some((name) => name !== anyHostname && names.includes(name)))
   const protocols = protocol === 'TCP' ? ['HTTP', 'HTTPS', 'TLS', 'TCP'] : [protocol]
   const usable = gateway.listeners.filter(({ object }) => protocols.includes(object.protocol))
@@ -176,11 +181,12 @@ function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): Po
     // The Gateway is not in the input, so its listeners can only be inferred from the routes.
     const listener = usable.find((one) =>
       one.object.protocol === 'TLS'
-        ? hasName(one) && (isOpaque || scheme === 'https')
+        ? hasRouteForHost(one) && (lacksUrl || scheme === 'https')
         : isStreamListener(one.object) &&
           one.routes.some(({ object }) => object.spec?.parentRefs?.some((ref) => ref.port === port)),
     )
-    return { listener, carries: listener ? 'streams' : isHttp(request) ? 'requests' : undefined }
+    if (listener) return { listener, trafficKind: 'streams' }
+    return { listener, trafficKind: isHttp(request) ? 'requests' : undefined }
   }
   const onPort = usable.filter(({ object }) => object.port === port)
   // Try the hostnames from most to least specific. A TCP or UDP listener matches any host. On a tie, prefer a listener
@@ -188,10 +194,11 @@ function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): Po
   const [listener] = names.flatMap((name) =>
     onPort
       .filter(({ object, hostname }) => (object.protocol === protocol ? anyHostname : hostname) === name)
-      .sort((a, b) => Number(hasName(b)) - Number(hasName(a))),
+      .sort((a, b) => Number(hasRouteForHost(b)) - Number(hasRouteForHost(a))),
   )
   const isStream = (listener ? [listener] : onPort).every(({ object }) => isStreamListener(object))
-  return { listener, carries: onPort.length === 0 ? undefined : isStream ? 'streams' : 'requests' }
+  if (onPort.length === 0) return { listener, trafficKind: undefined }
+  return { listener, trafficKind: isStream ? 'streams' : 'requests' }
 }
 
 /**
@@ -213,31 +220,30 @@ function routesForHost(
   )
 }
 
-/**
- * Ranks how closely a Gateway matches the host. The lowest value that applies is the rank:
- *
- * - A route gives 0 for the exact host, 1 for a wildcard and 2 for any host. If its kind does not fit the port, 1.5 is
- *   added.
- * - A listener for the exact host gives 1.5, even without a route.
- * - A TCP or UDP listener gives 2.
- */
-function rankOf(parent: ParentGateway, { carries, listener }: PortUse, request: WebRequest): number {
-  if (carries === undefined && !isHttp(request)) return unmatchedRank
+/** Returns the lowest rank that one of the Gateway's routes or listeners has for the host. */
+function rankOf(parent: ParentGateway, { trafficKind, listener }: PortUse, request: WebRequest): number {
+  if (trafficKind === undefined && !isHttp(request)) return unmatchedRank
   const { host, protocol } = request
   const names = coveringHostnames(host)
-  const ofListeners = parent.gateway.listeners.map(({ hostname }) => hostname).filter((one) => names.includes(one))
+  const listenerHostnames = parent.gateway.listeners
+    .map(({ hostname }) => hostname)
+    .filter((one) => names.includes(one))
+  const rankOfHostname = (hostname: string): number => {
+    if (hostname === host) return exactHostRank
+    return hostname === anyHostname ? anyHostRank : wildcardRank
+  }
   const rankBy = (...kinds: string[]): number => {
     const named = routesForHost(parent, host, kinds).flatMap(({ hostnames }) =>
       hostnames.filter((one) => names.includes(one)),
     )
     // A route without hostnames inherits those of the listeners.
-    const all = named.includes(anyHostname) ? [...named, ...ofListeners] : named
-    return Math.min(...all.map((one) => (one === host ? 0 : one === anyHostname ? 2 : 1)))
+    const all = named.includes(anyHostname) ? [...named, ...listenerHostnames] : named
+    return Math.min(...all.map(rankOfHostname))
   }
   const [web, tls] = [rankBy('HTTPRoute', 'GRPCRoute'), rankBy('TLSRoute')]
-  const byListener = ofListeners.includes(host) ? 1.5 : unmatchedRank
+  const byListener = listenerHostnames.includes(host) ? listenerOnlyRank : unmatchedRank
   // A TCP or UDP listener accepts any name that resolves to the Gateway.
-  if (listener?.object.protocol === protocol) return Math.min(web, tls, byListener, 2)
-  const [fitting, other] = carries === 'streams' ? [tls, web] : [web, tls]
-  return Math.min(fitting, other + 1.5, byListener)
+  if (listener?.object.protocol === protocol) return Math.min(web, tls, byListener, anyHostRank)
+  const [fitting, other] = trafficKind === 'streams' ? [tls, web] : [web, tls]
+  return Math.min(fitting, other + wrongKindPenalty, byListener)
 }

@@ -32,23 +32,23 @@ export function noteServerName({ notes }: ExplainContext, { serverName, host, po
  * Returns a failure if the Ingress's TLS Secret for the host is known not to exist. Only the names of Secrets are read.
  */
 export function missingTlsSecret(
-  { snapshot, knows }: ExplainContext,
+  { snapshot, hasAll }: ExplainContext,
   ingress: Ingress,
   host: string,
 ): HopProblem | undefined {
   const object = refOf(ingress, 'Ingress')
   const { namespace } = object
   const entries = ingress.spec?.tls ?? []
-  const at = entries.findIndex(({ hosts }) => hosts?.some((one) => hostRank(one, host) !== undefined))
-  const name = entries[at]?.secretName
-  if (!name || !knows('Secret', namespace) || snapshot.secrets.get(name, namespace)) return undefined
-  // The other namespaces that have a Secret of this name.
-  const others = [...snapshot.secrets].flatMap(({ metadata }) => (metadata?.name === name && metadata.namespace) || [])
-  const elsewhere = `; namespace ${others.sort()[0]} has one of that name, but an Ingress uses only those of its own`
+  const index = entries.findIndex(({ hosts }) => hosts?.some((one) => hostRank(one, host) !== undefined))
+  const name = entries[index]?.secretName
+  if (!name || !hasAll('Secret', namespace) || snapshot.secrets.get(name, namespace)) return undefined
+  const sameName = [...snapshot.secrets].filter(({ metadata }) => metadata?.name === name)
+  const otherNamespaces = sameName.map(({ metadata }) => metadata?.namespace).filter(Boolean)
+  const hint = `; namespace ${otherNamespaces.sort()[0]} has one of that name, but an Ingress uses only those of its own`
   return {
-    what: `Secret ${namespace}/${name} does not exist${others.length > 0 ? elsewhere : ''}`,
+    what: `Secret ${namespace}/${name} does not exist${otherNamespaces.length > 0 ? hint : ''}`,
     object,
-    field: `spec.tls[${at}].secretName`,
+    field: `spec.tls[${index}].secretName`,
     fix: `create the Secret in namespace ${namespace}, or correct the name`,
   }
 }

@@ -178,9 +178,9 @@ export function combineShares(paths: readonly (readonly Hop[])[], noun: string):
     paths.filter((hops) => verdictOf(hops) === verdict)
   const [failing] = withVerdict('fails')
   if (failing === undefined) return withVerdict('partly')[0] ?? withVerdict('unknown')[0] ?? paths[0] ?? []
-  const count = withVerdict('fails').length
-  if (count === paths.length) return failing
-  const verdict = count + withVerdict('unknown').length === paths.length ? 'unknown' : 'partly'
+  const failingCount = withVerdict('fails').length
+  if (failingCount === paths.length) return failing
+  const verdict = failingCount + withVerdict('unknown').length === paths.length ? 'unknown' : 'partly'
   const rest =
     verdict === 'unknown' ? `; the others are not known: ${decidingHop(withVerdict('unknown')[0] ?? [])?.what}` : ''
   return failing.map((hop) =>
@@ -188,7 +188,7 @@ export function combineShares(paths: readonly (readonly Hop[])[], noun: string):
       ? {
           ...hop,
           verdict,
-          what: `for ${count} of ${paths.length} ${noun}, ${hop.what}${rest}`,
+          what: `for ${failingCount} of ${paths.length} ${noun}, ${hop.what}${rest}`,
           ...(verdict === 'unknown' && { failsForSome: true }),
         }
       : hop,

@@ -43,7 +43,7 @@ it.each([
 it.each([
   ['http://web', 'name policy address service policy endpoint'],
   ['svc/web', 'namedService service policy endpoint'],
-  ['http://shop.test', 'name policy publicName entrance policy policy route backend service policy endpoint'],
+  ['http://shop.test', 'name policy publicName entryPoint policy policy route backend service policy endpoint'],
 ])('the way to %s is %s', async (to, wanted) => {
   const legs = []
   await followQuestion(scene(), { from: 'deploy/client', to }, ({ hop }) => legs.push(hop))

@@ -15,7 +15,9 @@ import { entryPointHop, routeHop } from './web-hops.ts'
  * The steps, in the order in which a connection reaches them. After `backend`, the connection goes through `service`
  * and the later steps again.
  */
-const hops: { readonly [Name in keyof StepInputs]: (context: ExplainContext, given: StepInputs[Name]) => Plan } = {
+const stepHandlers: {
+  readonly [Name in keyof StepInputs]: (context: ExplainContext, stepInput: StepInputs[Name]) => Plan
+} = {
   /** Chooses the address that the client would use for `svc/NAMESPACE/NAME`. */
   namedService: namedServiceHop,
   /** Evaluates the DNS query, the search list and the Corefile. */
@@ -25,7 +27,7 @@ const hops: { readonly [Name in keyof StepInputs]: (context: ExplainContext, giv
   /** Finds the owner of an IP address. */
   address: addressHop,
   /** Takes the client to the Pods of an ingress controller or Gateway. */
-  entrance: entryPointHop,
+  entryPoint: entryPointHop,
   /** Applies kube-proxy's rules, and finds the endpoints. */
   service: serviceHop,
   /** Applies NetworkPolicy. */
@@ -55,8 +57,8 @@ export function follow(context: ExplainContext, plan: Plan, onStep?: (step: Pend
   return path
 }
 
-function runStep<Name extends keyof StepInputs>(context: ExplainContext, { hop, given }: PendingStep<Name>): Plan {
-  return hops[hop](context, given)
+function runStep<Name extends keyof StepInputs>(context: ExplainContext, { hop, stepInput }: PendingStep<Name>): Plan {
+  return stepHandlers[hop](context, stepInput)
 }
 
 /**
@@ -64,5 +66,6 @@ function runStep<Name extends keyof StepInputs>(context: ExplainContext, { hop, 
  * often deny the connection too, and both need fixing.
  */
 function endsPath({ verdict, stage, cause }: Hop): boolean {
-  return verdict === 'fails' && !(stage === 'dns' && cause?.object?.kind === 'NetworkPolicy')
+  const isDeniedDnsQuery = stage === 'dns' && cause?.object?.kind === 'NetworkPolicy'
+  return verdict === 'fails' && !isDeniedDnsQuery
 }

@@ -4,7 +4,6 @@
 import { keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
   coveringHostnames,
-  type GatewayRoute,
   type RequestRedirect,
   type ResolvedRule,
   type RouteRule,
@@ -39,7 +38,7 @@ export function throughHttpRoutes(
   from: Peer,
   request: WebRequest,
 ): RouteResult {
-  const { gateway, routes, isAssumed, model } = parent
+  const { gateway, isAssumed, model } = parent
   const object = gateway.ref
   const names = coveringHostnames(request.host)
   const onPort = gateway.listeners.filter(
@@ -51,43 +50,12 @@ export function throughHttpRoutes(
     ? gateway.listeners
     : names.flatMap((name) => onPort.filter(({ hostname }) => hostname === name)).slice(0, 1)
   const [listener] = listeners
-  const [firstRoute] = routes
   if (listener === undefined) return { hops: [noListener(context, parent, request, request.scheme.toUpperCase())] }
   const listenerProblems = listenerHops(context, parent, listener)
   if (listenerProblems[0]?.verdict === 'fails') return { hops: listenerProblems }
-  const winner = chooseRule(listeners, request, model, object)
-  if (winner === undefined) {
-    const unattached = routes.map((route) => notAttached(context, parent, route)).find(Boolean)
-    if (unattached !== undefined) return { hops: [...listenerProblems, unattached] }
-    const attached = routes.find((route) => listeners.some((one) => one.routes.includes(route)))
-    const problem = attached
-      ? {
-          what: `no rule matches ${request.method ?? 'GET'} ${request.path}, so the answer is 404`,
-          object: attached.ref,
-          field: 'spec.rules',
-          fix: 'add a rule for it',
-        }
-      : {
-          what: `no route for ${request.host} is attached to listener ${listener.object.name} of ${printRef(object)}`,
-          object: firstRoute?.ref ?? object,
-          field: firstRoute ? 'spec.parentRefs' : '',
-          fix: 'attach a route to that listener, or use another scheme',
-        }
-    // The input may lack a catch-all route, such as a redirect to HTTPS, which is usually deployed with the Gateway.
-    const isCertain = attached !== undefined || context.knows('HTTPRoute')
-    return {
-      hops: [
-        ...listenerProblems,
-        isCertain
-          ? fails('route', problem)
-          : unknown('route', {
-              ...problem,
-              fix: `${problem.fix}; or ${completenessAdvice(context.input, 'HTTPRoute')}`,
-            }),
-      ],
-    }
-  }
-  const { route, rule, isRegex } = winner
+  const chosen = chooseRule(listeners, request, model, object)
+  if (chosen === undefined) return { hops: [...listenerProblems, noRuleHop(context, parent, listeners, request)] }
+  const { route, rule, isRegex } = chosen
   const field = `spec.rules[${rule.index}]`
   const declaredRoute = writtenRoute(context.snapshot, route.ref)
   const declaredRule = declaredRoute?.spec?.rules?.[rule.index] ?? {}
@@ -136,6 +104,36 @@ export function throughHttpRoutes(
   }
 }
 
+/** Explains why no rule on these listeners matches the request. */
+function noRuleHop(
+  context: ExplainContext,
+  parent: ParentGateway,
+  listeners: ParentGateway['gateway']['listeners'],
+  request: WebRequest,
+): Hop {
+  const { gateway, routes } = parent
+  const unattached = routes.map((route) => notAttached(context, parent, route)).find(Boolean)
+  if (unattached !== undefined) return unattached
+  const attached = routes.find((route) => listeners.some((listener) => listener.routes.includes(route)))
+  if (attached !== undefined)
+    return fails('route', {
+      what: `no rule matches ${request.method ?? 'GET'} ${request.path}, so the answer is 404`,
+      object: attached.ref,
+      field: 'spec.rules',
+      fix: 'add a rule for it',
+    })
+  const [firstRoute] = routes
+  const problem = {
+    what: `no route for ${request.host} is attached to listener ${listeners[0]?.object.name} of ${printRef(gateway.ref)}`,
+    object: firstRoute?.ref ?? gateway.ref,
+    field: firstRoute ? 'spec.parentRefs' : '',
+    fix: 'attach a route to that listener, or use another scheme',
+  }
+  if (context.hasAll('HTTPRoute')) return fails('route', problem)
+  // The input may lack a catch-all route, such as a redirect to HTTPS, which is usually deployed with the Gateway.
+  return unknown('route', { ...problem, fix: `${problem.fix}; or ${completenessAdvice(context.input, 'HTTPRoute')}` })
+}
+
 /**
  * Returns the hops at which the rule denies the client; none if it admits the client. Returns undefined if the client's
  * credentials or the effect of a filter are not known.
@@ -152,13 +150,13 @@ function admissionHops(
   if (model === undefined) {
     const requirements = (declaredRule.filters ?? []).flatMap((filter) => filterRequirements(filter, origin.object))
     const hops = authHops({ requirements }, request, () => origin)
-    return request.credentials && (hops.length > 0 || vendorFilters(declaredRule).length === requirements.length)
-      ? hops
-      : undefined
+    const hasOnlyAuthFilters = vendorFilters(declaredRule).length === requirements.length
+    const isDecided = hops.length > 0 || hasOnlyAuthFilters
+    return request.credentials && isDecided ? hops : undefined
   }
-  const answer = simulateController(...simulationOf(model, request), keyOf(gateway.object))
-  const paths = answer.branches.map((branch) => {
-    const access = accessOf(model, request, branch, answer.gateway)
+  const simulation = simulateController(...simulationOf(model, request), keyOf(gateway.object))
+  const paths = simulation.branches.map((branch) => {
+    const access = accessOf(model, request, branch, simulation.gateway)
     noteReplacedAddress(context, model, access, gateway.ref)
     const hops = clientHops(access, branch.decision, request, () => origin)
     // nginx denies the request for a reason other than the client's address or credentials, so the result is not known.
@@ -174,15 +172,13 @@ function admissionHops(
 function locationOf(redirect: RequestRedirect, rule: ResolvedRule, request: WebRequest): string {
   const { scheme = request.scheme, hostname = request.host } = redirect
   const defaultPort = scheme === 'https' ? 443 : 80
-  const { port = redirect.scheme === undefined ? (request.publicPort ?? request.port) : defaultPort } = redirect
+  const requestPort = request.publicPort ?? request.port
+  const { port = redirect.scheme === undefined ? requestPort : defaultPort } = redirect
   return `${scheme}://${hostname}${port === defaultPort ? '' : `:${port}`}${modifiedPath(rule, request, redirect.path)}`
 }
 
 /** Describes the rule's filters whose effect is not evaluated. */
-function vendorFilters({
-  filters = [],
-  backendRefs = [],
-}: NonNullable<NonNullable<GatewayRoute['spec']>['rules']>[number]): readonly string[] {
+function vendorFilters({ filters = [], backendRefs = [] }: RouteRule): readonly string[] {
   return [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]
     .filter(({ type }) => type === 'ExtensionRef' || type === 'ExternalAuth')
     .map(({ type, extensionRef }) =>

@@ -26,10 +26,10 @@ export function chooseRule(
 ): { readonly route: ResolvedRoute; readonly rule: ResolvedRule; readonly isRegex: boolean } | undefined {
   const routes = listeners.flatMap((listener) => listener.routes)
   if (model !== undefined) {
-    const traced = simulateGateway(model, request, `${gateway.namespace}/${gateway.name}`)
-    const [first] = traced?.rules ?? []
+    const trace = simulateGateway(model, request, `${gateway.namespace}/${gateway.name}`)
+    const [first] = trace?.rules ?? []
     const route = routes.find(({ ref }) => first !== undefined && printRef(ref) === printRef(first.route))
-    return route && first && { route, rule: first.rule, isRegex: traced?.isUncertain === true }
+    return route && first && { route, rule: first.rule, isRegex: trace?.isUncertain === true }
   }
   // Try the hostnames from most to least specific. The first with a matching rule wins.
   for (const name of coveringHostnames(request.host)) {
@@ -43,12 +43,20 @@ export function chooseRule(
       .sort((a, b) => compareMatches(a.match, b.match))
     if (best === undefined) continue
     const { pathType, headers, queryParams } = best.match
-    return {
-      ...best,
-      isRegex: [pathType, ...[...headers, ...queryParams].map(({ type }) => type)].includes('RegularExpression'),
-    }
+    const hasRegexValue = [...headers, ...queryParams].some(({ type }) => type === 'RegularExpression')
+    return { ...best, isRegex: pathType === 'RegularExpression' || hasRegexValue }
   }
   return undefined
+}
+
+function matchesPath(pathType: ResolvedMatch['pathType'], path: string, requestPath: string): boolean {
+  if (pathType === 'Exact') return requestPath === path
+  if (pathType === 'PathPrefix') return `${requestPath}/`.startsWith(`${path}/`)
+  // A regular expression with alternatives has no common prefix.
+  if (path.includes('|')) return true
+  // The literal prefix of `^/apis?/.*` is `/api`, because the `s` is optional.
+  const literalPrefix = /^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? ''
+  return requestPath.startsWith(literalPrefix)
 }
 
 /**
@@ -60,24 +68,19 @@ function mayMatch(
   request: WebRequest,
 ): boolean {
   const [requestPath = '/', query = ''] = request.path.split('?')
-  const sent = new Map(Object.entries(request.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]))
-  const matchesValue = ({ type, value }: ResolvedMatch['headers'][number], found: string | null | undefined): boolean =>
-    found != null && (type === 'RegularExpression' || found === value)
-  // The literal prefix of the path's regular expression: `/api` for `^/apis?/.*`, because the `s` is optional. An
-  // expression with `|` gets an empty prefix.
-  const literalPrefix = path.includes('|') ? '' : (/^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? '')
-  const matchesPath =
-    pathType === 'Exact'
-      ? requestPath === path
-      : pathType === 'PathPrefix'
-        ? `${requestPath}/`.startsWith(`${path}/`)
-        : requestPath.startsWith(literalPrefix)
+  const requestHeaders = new Map(
+    Object.entries(request.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]),
+  )
+  const matchesValue = (
+    { type, value }: ResolvedMatch['headers'][number],
+    actual: string | null | undefined,
+  ): boolean => actual != null && (type === 'RegularExpression' || actual === value)
   return (
-    matchesPath &&
+    matchesPath(pathType, path, requestPath) &&
     // `pathSuffix` is `/Method` for a gRPC match on a method of any service, and empty otherwise.
     requestPath.endsWith(pathSuffix) &&
     (method === undefined || method === (request.method ?? 'GET')) &&
-    headers.every((one) => matchesValue(one, sent.get(one.name))) &&
+    headers.every((one) => matchesValue(one, requestHeaders.get(one.name))) &&
     queryParams.every((one) => matchesValue(one, new URLSearchParams(query).get(one.name)))
   )
 }

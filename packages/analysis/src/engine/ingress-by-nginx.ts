@@ -25,13 +25,14 @@ import type { WebRequest } from './web-request.ts'
  * `explain` follows next.
  *
  * @param ingresses - The Ingresses of this class that match the host.
- * @param first - The Ingress with the closest host match, which is reported if no location belongs to an Ingress.
+ * @param closestIngress - The Ingress with the closest host match, which is reported if no location belongs to an
+ * Ingress.
  */
 export function throughNginx(
   context: ExplainContext,
   controller: InferredController,
   ingresses: readonly Ingress[],
-  first: Ingress,
+  closestIngress: Ingress,
   from: Peer,
   request: WebRequest,
 ): RouteResult {
@@ -43,7 +44,7 @@ export function throughNginx(
   const { targets, location } = decision
   const steps = explainAnswer(simulatedRequest, trace, model).steps ?? []
   const owner = location?.route.ingress
-  const ingress = (owner && context.snapshot.ingresses.get(owner.name, owner.namespace)) ?? first
+  const ingress = (owner && context.snapshot.ingresses.get(owner.name, owner.namespace)) ?? closestIngress
   const object = refOf(ingress)
   if (decision.kind === 'redirected')
     return {
@@ -55,17 +56,13 @@ export function throughNginx(
     targets.length > 0
       ? targets.every(({ backend }) => backend.name === defaultBackendName)
       : decision.kind === 'denied' && decision.by === 'no-rule'
-  if (hasNoRule && decision.kind !== 'unknown')
-    return {
-      hops: [
-        {
-          ...(rejectedHop(context, controller, ingresses) ??
-            displacedHop(controller, simulatedRequest) ??
-            noServedPath(controller, ingresses, first, request)),
-          steps,
-        },
-      ],
-    }
+  if (hasNoRule && decision.kind !== 'unknown') {
+    const hop =
+      rejectedHop(context, controller, ingresses) ??
+      hostOwnershipHop(controller, simulatedRequest) ??
+      noServedPath(controller, ingresses, closestIngress, request)
+    return { hops: [{ ...hop, steps }] }
+  }
   const access = accessHops(context, model, ingress, branch, request)
   if (verdictOf(access) === 'fails' || hasNoRule || targets.length === 0) {
     const fix = 'see the steps of this hop with -v'
@@ -77,24 +74,25 @@ export function throughNginx(
   if (secretProblem)
     context.notes.add(`clients get the default certificate and must skip verification: ${secretProblem.what}`)
   // There are several targets if a canary takes a share of the requests.
-  const shares = targets.map((target) => ({
+  const weightedTargets = targets.map((target) => ({
     ...target,
     rule: ruleForBackend(target.backend, ingresses, ingress, location?.route.rulePath, request.host),
   }))
-  const names = shares.map(({ backend, probability, rule }) => {
+  const names = weightedTargets.map(({ backend, probability, rule }) => {
     const name = backend.service?.name ?? rule?.backend?.service?.name
-    return `Service ${name}${shares.length > 1 ? ` (${Number((100 * probability).toPrecision(3))}%)` : ''}`
+    return `Service ${name}${weightedTargets.length > 1 ? ` (${Number((100 * probability).toPrecision(3))}%)` : ''}`
   })
   const { outcome } = trace
   const rewritten = outcome.kind === 'proxy' && outcome.path !== request.path ? `, as ${outcome.path}` : ''
-  const path = shares[0]?.rule?.pathType === 'default' ? '(default)' : location?.route.rulePath
-  const what = `${printRef(object)} ${isPassthrough ? 'passes TLS through' : `path ${path} leads`} to ${names.join(' and ')}${rewritten}`
+  const path = weightedTargets[0]?.rule?.pathType === 'default' ? '(default)' : location?.route.rulePath
+  const action = isPassthrough ? 'passes TLS through' : `path ${path} leads`
+  const what = `${printRef(object)} ${action} to ${names.join(' and ')}${rewritten}`
   return {
     hops: [
       passes('route', what, [object], steps),
       ...access,
       split(
-        shares.map(({ backend, rule }) => toTarget(context, from, object, backend, rule)),
+        weightedTargets.map(({ backend, rule }) => toTarget(context, from, object, backend, rule)),
         'backends',
       ),
     ],
@@ -114,13 +112,13 @@ function ruleForBackend(
   path: string | undefined,
   host: string,
 ): IngressPathRule | undefined {
-  const likeness = (rule: IngressPathRule): number =>
+  const similarity = (rule: IngressPathRule): number =>
     Number(rule.ingress === owner) + Number(rule.path === path) + Number(hostRank(rule.host, host) !== undefined)
   return (
     rulesIn(ingresses)
       // If two backends would have the same name, the model appends `~NAMESPACE~SERVICE`. Strip that suffix.
       .filter((rule) => upstreamOf(rule) === name.replace(/~.*/, ''))
-      .sort((a, b) => likeness(b) - likeness(a))[0]
+      .sort((a, b) => similarity(b) - similarity(a))[0]
   )
 }
 
@@ -165,13 +163,8 @@ function rejectedHop(
       const rejections = translation.problems.filter(
         ({ object, effect }) => effect === 'rejects' && printRef(object) === name,
       )
-      return (
-        decidingHop(
-          rejections.map((problem) =>
-            problemHop(context, translation.value, problem, `the controller rejects ${name}`),
-          ),
-        ) ?? []
-      )
+      const what = `the controller rejects ${name}`
+      return decidingHop(rejections.map((problem) => problemHop(context, translation.value, problem, what))) ?? []
     })
   return hops.find(({ verdict }) => verdict === 'unknown') ?? hops[0]
 }
@@ -180,7 +173,7 @@ function rejectedHop(
 function noServedPath(
   { translation }: InferredController,
   ingresses: readonly Ingress[],
-  first: Ingress,
+  closestIngress: Ingress,
   request: WebRequest,
 ): Hop {
   const accepted = new Set(translation.accepted.map(printRef))
@@ -189,8 +182,8 @@ function noServedPath(
   const rank = (rule: IngressPathRule): number => hostRank(rule.host, request.host) ?? Number.POSITIVE_INFINITY
   const rules = rulesIn(served).filter(({ pathType }) => pathType !== 'default')
   const best = rules.reduce((min, rule) => Math.min(min, rank(rule)), Number.POSITIVE_INFINITY)
-  const ofServer = rules.filter((rule) => rank(rule) === best)
-  return noPath(served.includes(first) ? first : (served[0] ?? first), ofServer, request)
+  const serverRules = rules.filter((rule) => rank(rule) === best)
+  return noPath(served.includes(closestIngress) ? closestIngress : (served[0] ?? closestIngress), serverRules, request)
 }
 
 /** Returns the model as it would be without `--host-ownership`. */
@@ -203,7 +196,7 @@ const withoutOwnership = oncePer(
  * Returns a failing hop if an Ingress would serve the request, but `--host-ownership` gives the host to another
  * namespace.
  */
-function displacedHop(controller: InferredController, request: SimulatedRequest): Hop | undefined {
+function hostOwnershipHop(controller: InferredController, request: SimulatedRequest): Hop | undefined {
   const ownershipProblems = controller.translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
   if (!controller.options.hostOwnership || ownershipProblems.length === 0) return undefined
   const { variables } = simulateIngresses(withoutOwnership(controller), request).trace

@@ -5,7 +5,7 @@ import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { isProtection, vendorAnnotations } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { andThen, passes, unknown } from './hop.ts'
+import { andThen, type Hop, passes, unknown } from './hop.ts'
 import { hostRank, type IngressPathRule, noPath, rulesIn, toBackend } from './ingress-rules.ts'
 import type { RouteResult } from './plan.ts'
 import type { WebRequest } from './web-request.ts'
@@ -17,60 +17,49 @@ import type { WebRequest } from './web-request.ts'
 export function bySpecification(
   context: ExplainContext,
   ingresses: readonly Ingress[],
-  first: Ingress,
+  closestIngress: Ingress,
   from: Peer,
   request: WebRequest,
 ): RouteResult {
   const [path = '/'] = request.path.split('?')
   const rules = rulesIn(ingresses).filter(({ host }) => hostRank(host, request.host) !== undefined)
   const [rule] = matchingRules(rules, request.host, path)
-  const ingress = rule?.ingress ?? first
+  const ingress = rule?.ingress ?? closestIngress
   const object = refOf(ingress)
   const annotations = vendorAnnotations(ingress)
   if (annotations.length > 0)
     context.notes.add(`not evaluated: the annotations ${annotations.join(', ')} of ${printRef(object)}`)
   if (rule === undefined) {
-    const hop = noPath(first, rules, request)
+    const hop = noPath(closestIngress, rules, request)
     // Some controllers match more than the specification does. Traefik, for example, compares a Prefix path as a string
     // and not by segment.
     const mayMatch =
       rules.some((one) => one.pathType !== 'Exact' && path.startsWith(one.path)) ||
       annotations.some((key) => /regex|matcher|app-root|redirect-|conditions/.test(key))
-    return {
-      hops: [
-        mayMatch
-          ? {
-              ...hop,
-              verdict: 'unknown',
-              fix: 'the specification says 404, but this controller may differ; try the request',
-            }
-          : hop,
-      ],
-    }
+    if (!mayMatch) return { hops: [hop] }
+    const fix = 'the specification says 404, but this controller may differ; try the request'
+    return { hops: [{ ...hop, verdict: 'unknown', fix }] }
   }
   const decidingAnnotation = annotations.find((key) => isProtection(key) || /actions\.|conditions\.|snippet/.test(key))
-  const unknownHops = [
-    ...(mayBePattern(rule, path)
-      ? [
-          unknown('route', {
-            what: `the controller decides whether ${rule.path} matches ${path}`,
-            object,
-            field: `${rule.field}.pathType`,
-            fix: 'use pathType Prefix or Exact',
-          }),
-        ]
-      : []),
-    ...(decidingAnnotation
-      ? [
-          unknown('route', {
-            what: `the annotation ${decidingAnnotation} is not evaluated`,
-            object,
-            field: `metadata.annotations["${decidingAnnotation}"]`,
-            fix: "see the controller's documentation, or try the request",
-          }),
-        ]
-      : []),
-  ]
+  const unknownHops: Hop[] = []
+  if (mayBePattern(rule, path))
+    unknownHops.push(
+      unknown('route', {
+        what: `the controller decides whether ${rule.path} matches ${path}`,
+        object,
+        field: `${rule.field}.pathType`,
+        fix: 'use pathType Prefix or Exact',
+      }),
+    )
+  if (decidingAnnotation)
+    unknownHops.push(
+      unknown('route', {
+        what: `the annotation ${decidingAnnotation} is not evaluated`,
+        object,
+        field: `metadata.annotations["${decidingAnnotation}"]`,
+        fix: "see the controller's documentation, or try the request",
+      }),
+    )
   const matched = passes(
     'route',
     `${printRef(object)} path ${rule.path || '(default)'} leads to Service ${rule.backend?.service?.name ?? '(none)'}`,
@@ -90,9 +79,9 @@ export function matchingRules(
   path: string,
 ): readonly IngressPathRule[] {
   // The part of the path before its first regular expression character.
-  const literal = (rule: IngressPathRule): string => rule.path.replace(/^\^/, '').split(/[*([{.+?|$\\]/)[0] ?? ''
+  const literalPrefix = (rule: IngressPathRule): string => rule.path.replace(/^\^/, '').split(/[*([{.+?|$\\]/)[0] ?? ''
   const matches = (rule: IngressPathRule): boolean => {
-    if (mayBePattern(rule, path)) return `${path}/`.startsWith(literal(rule))
+    if (mayBePattern(rule, path)) return `${path}/`.startsWith(literalPrefix(rule))
     return rule.pathType === 'Exact' ? rule.path === path : `${path}/`.startsWith(`${rule.path.replace(/\/$/, '')}/`)
   }
   return rules
@@ -101,7 +90,7 @@ export function matchingRules(
       (a, b) =>
         Number(a.pathType === 'default') - Number(b.pathType === 'default') ||
         (hostRank(a.host, host) ?? 0) - (hostRank(b.host, host) ?? 0) ||
-        literal(b).length - literal(a).length ||
+        literalPrefix(b).length - literalPrefix(a).length ||
         Number(b.pathType === 'Exact') - Number(a.pathType === 'Exact'),
     )
 }
@@ -111,9 +100,6 @@ export function matchingRules(
  * counts even for `Prefix` and `Exact`, because a vendor annotation can turn on patterns for those too.
  */
 function mayBePattern(rule: IngressPathRule, path: string): boolean {
-  return (
-    rule.path !== path &&
-    rule.pathType !== 'default' &&
-    (rule.pathType === 'ImplementationSpecific' || /[*(]/.test(rule.path))
-  )
+  if (rule.path === path || rule.pathType === 'default') return false
+  return rule.pathType === 'ImplementationSpecific' || /[*(]/.test(rule.path)
 }

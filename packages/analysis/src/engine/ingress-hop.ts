@@ -17,7 +17,7 @@ import { fails, type Hop, unknown } from './hop.ts'
 import { throughNginx } from './ingress-by-nginx.ts'
 import { bySpecification } from './ingress-by-spec.ts'
 import { nginxPrefix } from './ingress-rules.ts'
-import { withOwnDefaults } from './older-nginx.ts'
+import { withVersionDefaults } from './older-nginx.ts'
 import type { EntryPoint } from './plan.ts'
 
 /**
@@ -40,27 +40,38 @@ export function ingressEntryPoints(
     const controller = nginxController(context, main, name, ingresses)
     const pods = controllerPods(context, name, controller !== undefined)
     const rank = Math.min(...ingresses.map((ingress) => rankOf(ingress, host) ?? 2))
-    const first = ingresses.find((ingress) => rankOf(ingress, host) === rank) ?? {}
+    const closestIngress = ingresses.find((ingress) => rankOf(ingress, host) === rank) ?? {}
     // The class counts as internal only if all its best-matching Ingresses are.
-    const mostPublic = ingresses.find((one) => rankOf(one, host) === rank && !ingressPrivacy(one).isInternal) ?? first
+    const mostPublic =
+      ingresses.find((one) => rankOf(one, host) === rank && !ingressPrivacy(one).isInternal) ?? closestIngress
     return {
       name: name === '' ? 'the Ingress controller' : `the controller of class ${name}`,
-      isOther: name !== '' && controller !== main,
-      isShared: controller === main,
+      hasOtherController: name !== '' && controller !== main,
+      sharesAddress: controller === main,
       rank,
       pods,
       privacy: { ...ingressPrivacy(mostPublic), object: refOf(mostPublic, 'Ingress') },
-      carries: 'requests',
+      trafficKind: 'requests',
       addresses: ingresses.flatMap(({ status }) =>
         (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []),
       ),
       route: (from, request) => {
         // Report at most one reason why no controller may serve the Ingress.
-        const unserved = [...classHop(context, name, first, main), ...statusHop(context, name, first, pods)].slice(0, 1)
+        const unserved = [
+          ...classHop(context, name, closestIngress, main),
+          ...statusHop(context, name, closestIngress, pods),
+        ].slice(0, 1)
         if (unserved[0]?.verdict === 'fails') return { hops: unserved }
         const result = controller
-          ? throughNginx(context, withOwnDefaults(context, controller, pods), ingresses, first, from, request)
-          : bySpecification(context, ingresses, first, from, request)
+          ? throughNginx(
+              context,
+              withVersionDefaults(context, controller, pods),
+              ingresses,
+              closestIngress,
+              from,
+              request,
+            )
+          : bySpecification(context, ingresses, closestIngress, from, request)
         return { ...result, hops: [...unserved, ...result.hops] }
       },
     }
@@ -85,8 +96,11 @@ const ingressesByName = oncePer((ingresses: ExplainContext['snapshot']['ingresse
 function rankOf(ingress: Ingress, host: string): number | undefined {
   const ranks = claimsOf(ingress)
     .filter((claim) => claim.source !== 'tls' && matchesHost(claim, host))
-    // `unclaimed` is the match type of a rule without a host.
-    .map(({ match }) => (match === 'exact' ? 0 : match === 'unclaimed' ? 2 : 1))
+    .map(({ match }) => {
+      if (match === 'exact') return 0
+      // `unclaimed` is the match type of a rule without a host.
+      return match === 'unclaimed' ? 2 : 1
+    })
   return ranks.length === 0 ? undefined : Math.min(...ranks)
 }
 
@@ -97,9 +111,8 @@ function nginxController(
   name: string,
   ingresses: readonly Ingress[],
 ): InferredController | undefined {
-  // `main.others` has the Ingresses that the main controller ignores because of their class.
-  const names = new Set(main.others.map((one) => printRef(refOf(one))))
-  if (ingresses.some((one) => !names.has(printRef(refOf(one))))) return main
+  const ignored = new Set(main.ignoredIngresses.map((one) => printRef(refOf(one))))
+  if (ingresses.some((one) => !ignored.has(printRef(refOf(one))))) return main
   if (nginxClasses(main).includes(name))
     return findController(context.input, { ...context.options.ingress, ingressClass: name })
   // An Ingress without a class but with ingress-nginx annotations is assumed to be served by ingress-nginx.
@@ -111,15 +124,16 @@ function nginxController(
 
 /** Returns a hop if, in a live cluster, the Ingress has no address in its status and no controller Pod was found. */
 function statusHop(context: ExplainContext, name: string, ingress: Ingress, pods: readonly KnownPod[]): readonly Hop[] {
-  if (!context.input.isCluster || pods.length > 0 || ingress.status?.loadBalancer?.ingress?.length) return []
-  const isMentioned = (pod: KnownPod): boolean => [pod.name, ...commandArgsOf(pod)].some((arg) => arg.includes(name))
+  const hasController = pods.length > 0 || ingress.status?.loadBalancer?.ingress?.length
+  if (hasController || !context.input.isCluster) return []
+  const mentionsClass = (pod: KnownPod): boolean => [pod.name, ...commandArgsOf(pod)].some((arg) => arg.includes(name))
+  const isInputComplete = context.hasAll('Pod') && context.hasAll('IngressClass')
   // GKE's controllers (classes `gce*`) run outside the cluster and have no IngressClass.
-  const isCertain =
-    context.knows('Pod') &&
-    context.knows('IngressClass') &&
-    !context.snapshot.ingressClasses.get(name) &&
-    !name.startsWith('gce') &&
-    !context.pods.all.some(isMentioned)
+  const mayHaveController =
+    context.snapshot.ingressClasses.get(name) !== undefined ||
+    name.startsWith('gce') ||
+    context.pods.all.some(mentionsClass)
+  const isCertain = isInputComplete && !mayHaveController
   const object = refOf(ingress)
   return [
     (isCertain ? fails : unknown)('route', {
@@ -139,14 +153,11 @@ function classHop(context: ExplainContext, name: string, ingress: Ingress, main:
     .filter(({ kind }) => kind === 'IngressClass')
     .map(({ metadata }) => metadata?.name)
   // An address in the status shows that some controller serves the Ingress.
-  const hasController = ingress.status?.loadBalancer?.ingress?.length || !main.others.includes(ingress)
-  if (
-    hasController ||
-    classes.includes(name) ||
-    ingress.metadata?.annotations?.['kubernetes.io/ingress.class'] !== undefined
-  )
-    return []
-  if (!context.knows('IngressClass') || (classes.length === 0 && !context.input.isCluster)) {
+  const hasController = ingress.status?.loadBalancer?.ingress?.length || !main.ignoredIngresses.includes(ingress)
+  const hasLegacyClass = ingress.metadata?.annotations?.['kubernetes.io/ingress.class'] !== undefined
+  if (hasController || hasLegacyClass || classes.includes(name)) return []
+  const filesHaveNoClass = classes.length === 0 && !context.input.isCluster
+  if (filesHaveNoClass || !context.hasAll('IngressClass')) {
     context.notes.add(
       name === ''
         ? `${printRef(refOf(ingress))} has no class; a default controller is assumed`

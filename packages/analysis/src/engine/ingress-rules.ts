@@ -1,5 +1,5 @@
-// Flattens Ingresses into one `IngressPathRule` for each path, and builds the steps of `explain` from a rule to its backend.
-// `diff` uses the rules too.
+// Flattens Ingresses into one `IngressPathRule` for each path, and builds the steps of `explain` from a rule to its
+// backend. `diff` uses the rules too.
 
 import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
 import type { Peer } from '../policy/network-policy.ts'
@@ -32,14 +32,14 @@ export function hostRank(pattern: string, host: string): number | undefined {
 /** Returns every path and default backend of the Ingresses. */
 export function rulesIn(ingresses: readonly Ingress[]): readonly IngressPathRule[] {
   return ingresses.flatMap((ingress) => [
-    ...(ingress.spec?.rules ?? []).flatMap(({ host = '', http }, r) =>
-      (http?.paths ?? []).map(({ path = '/', pathType = 'ImplementationSpecific', backend }, p) => ({
+    ...(ingress.spec?.rules ?? []).flatMap(({ host = '', http }, ruleIndex) =>
+      (http?.paths ?? []).map(({ path = '/', pathType = 'ImplementationSpecific', backend }, pathIndex) => ({
         ingress,
         host,
         path,
         pathType,
         backend,
-        field: `spec.rules[${r}].http.paths[${p}]`,
+        field: `spec.rules[${ruleIndex}].http.paths[${pathIndex}]`,
       })),
     ),
     ...(ingress.spec?.defaultBackend
@@ -92,16 +92,13 @@ export function toBackend(
 /**
  * Returns the failure that `explain` reports for a request that matches no path, with up to five of the host's paths.
  */
-export function noPath(first: Ingress, rules: readonly IngressPathRule[], { path, host }: WebRequest): Hop {
-  const paths = [
-    ...new Set(
-      rules.filter((rule) => hostRank(rule.host, host) !== undefined).map((rule) => `${rule.path} (${rule.pathType})`),
-    ),
-  ]
+export function noPath(ingress: Ingress, rules: readonly IngressPathRule[], { path, host }: WebRequest): Hop {
+  const hostRules = rules.filter((rule) => hostRank(rule.host, host) !== undefined)
+  const paths = [...new Set(hostRules.map((rule) => `${rule.path} (${rule.pathType})`))]
   const what = `no path matches ${path}, so the answer is 404`
   return fails('route', {
     what,
-    object: refOf(first),
+    object: refOf(ingress),
     field: 'spec.rules',
     message: `${what}; there is ${paths.slice(0, 5).join(', ') || 'none'}`,
     fix: 'add the path, or use pathType Prefix',

@@ -20,7 +20,7 @@ it('asks for each name of the search list until one has an address', async () =>
   const { steps, ...lookup } = await ask([], 'web.shop')
   expect(lookup).toMatchObject({
     namespace: 'shop',
-    found: 'web.shop.svc.cluster.local.',
+    resolvedName: 'web.shop.svc.cluster.local.',
     addresses: ['10.96.0.5'],
     isForwarded: false,
     notes: [],
@@ -44,7 +44,7 @@ it('gives the addresses in one order, although the server shuffles them', async 
 
 it('leaves a public name to the upstream resolvers', async () => {
   const lookup = await ask([], 'example.org')
-  expect(lookup).toMatchObject({ found: '', addresses: [], isForwarded: true, steps: { length: 4 } })
+  expect(lookup).toMatchObject({ resolvedName: '', addresses: [], isForwarded: true, steps: { length: 4 } })
 })
 
 it('stops at an alias of a public name', async () => {
@@ -63,7 +63,7 @@ it.each([
 
 it('prefers cluster.local among several cluster domains', async () => {
   const both = corefile('corp.test {\n  kubernetes corp.test\n}\n. {\n  kubernetes cluster.local\n}')
-  expect(await ask([both], 'web')).toMatchObject({ found: 'web.shop.svc.cluster.local.' })
+  expect(await ask([both], 'web')).toMatchObject({ resolvedName: 'web.shop.svc.cluster.local.' })
 })
 
 it("assumes kubeadm's Corefile if the cluster's cannot be run, and says so", async () => {

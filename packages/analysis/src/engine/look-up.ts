@@ -18,7 +18,7 @@ import type { Peer } from '../policy/network-policy.ts'
 import { type ExplainContext, isExternalClient, isNode } from './explain-context.ts'
 
 /** The result of a simulated lookup in the cluster DNS. */
-export interface SimulatedLookup extends Walk {
+export interface SimulatedLookup extends SearchResult {
   /** The cluster domain, with a trailing dot. */
   readonly zone: string
   /** The namespace in which unqualified names are resolved. */
@@ -30,32 +30,33 @@ export interface SimulatedLookup extends Walk {
 /**
  * Resolves a name as the client would. The result is empty if the client does not use the cluster DNS.
  *
- * @param fallback - The namespace to use if the client is not a Pod.
+ * @param defaultNamespace - The namespace to use if the client is not a Pod.
  */
 export async function lookUp(
   context: ExplainContext,
   from: Peer,
   name: string,
-  fallback: string,
+  defaultNamespace: string,
 ): Promise<SimulatedLookup> {
   const corefile = context.options.corefile ?? corefileOf(context.snapshot)
   const domains = [...corefile.text.matchAll(/^\s*kubernetes\s+([a-z][\w.-]*)/gm)].map(([, zone = '']) =>
     zone.replace(/\.?$/, '.'),
   )
   const zone = domains.includes('cluster.local.') ? 'cluster.local.' : (domains[0] ?? 'cluster.local.')
-  const { spec = {}, namespace = fallback } = from.kind === 'pod' ? from.pod : {}
-  if (isNode(context, from) || isExternalClient(context, from) || !usesClusterDns(spec, context.snapshot))
-    return { zone, namespace, names: [], steps: [], addresses: [], found: '', isForwarded: false }
+  const { spec = {}, namespace = defaultNamespace } = from.kind === 'pod' ? from.pod : {}
+  const isOutsidePodNetwork = isNode(context, from) || isExternalClient(context, from)
+  if (isOutsidePodNetwork || !usesClusterDns(spec, context.snapshot))
+    return { zone, namespace, names: [], steps: [], addresses: [], resolvedName: '', isForwarded: false }
   const names = searchNames(name, podResolver(spec, namespace, zone))
-  return { zone, namespace, names, ...(await walk(context, names, corefile, from)) }
+  return { zone, namespace, names, ...(await querySearchList(context, names, corefile, from)) }
 }
 
 /** The result of querying the names of the search list in turn. */
-interface Walk {
+interface SearchResult {
   readonly steps: readonly Explanation[]
   readonly addresses: readonly Ip[]
   /** The name from the search list that got an answer, or an empty string. */
-  readonly found: string
+  readonly resolvedName: string
   /** The target of a CNAME that the cluster DNS did not resolve to an address. */
   readonly openAlias?: string | undefined
   /** True if any query would be forwarded to an upstream resolver. */
@@ -63,18 +64,19 @@ interface Walk {
 }
 
 /** Queries each name in turn, until one has an address or an unresolved CNAME. */
-async function walk(
+async function querySearchList(
   context: ExplainContext,
   names: readonly string[],
   corefile: ReturnType<typeof corefileOf>,
   from: Peer,
-): Promise<Walk> {
+): Promise<SearchResult> {
   const snapshot = withNamespaces(context.snapshot)
   let dns: ReturnType<typeof startClusterDns>
   try {
     dns = startClusterDns(snapshot, corefile)
   } catch (error) {
-    if (!(error instanceof InputError) || context.options.corefile !== undefined) throw error
+    const isUserCorefile = context.options.corefile !== undefined
+    if (isUserCorefile || !(error instanceof InputError)) throw error
     context.notes.add(`kubeadm's Corefile is assumed, since the cluster's cannot be run offline: ${error.message}`)
     dns = startClusterDns(snapshot, corefileOf(emptySnapshot))
   }
@@ -88,12 +90,12 @@ async function walk(
         if (type === 'A' || addresses.length > 0) steps.push(step)
         isForwarded ||= outcome === 'forwarded'
         if (addresses.length > 0 || openAlias !== undefined)
-          return { steps, addresses, found: name, openAlias, isForwarded }
+          return { steps, addresses, resolvedName: name, openAlias, isForwarded }
         // Try AAAA only if the name exists but has no A record.
         if (outcome !== 'no records') break
       }
     }
-    return { steps, addresses: [], found: '', isForwarded }
+    return { steps, addresses: [], resolvedName: '', isForwarded }
   } finally {
     dns.server.close()
   }

@@ -7,7 +7,7 @@ import type { Decision, RequestBranch } from '@kubewire/nginx-gen/internal'
 import { accessOf } from './auth-requirements.ts'
 import { authServiceHop } from './auth-service-hop.ts'
 import { clientHops, type FieldLocator, noteReplacedAddress } from './client-hops.ts'
-import { type ExplainContext, missing } from './explain-context.ts'
+import { type ExplainContext, missingObjectHop } from './explain-context.ts'
 import { decidingHop, fails, type Hop, unknown } from './hop.ts'
 import { nginxPrefix } from './ingress-rules.ts'
 import { settingOf, type WebRequest } from './web-request.ts'
@@ -37,12 +37,14 @@ export function accessHops(
   const hops = isUncertain ? [] : clientHops(access, decision, request, fieldOf)
   const url = fieldOf('external authentication')
   const signIn = { ...url, field: url.field?.replace('auth-url', 'auth-signin') ?? '' }
-  const ofAuthService = isUncertain ? undefined : authServiceHop(context, model, access, request, { url, signIn })
+  const authHop = isUncertain ? undefined : authServiceHop(context, model, access, request, { url, signIn })
   // nginx checks the client's address before it sends the auth subrequest.
-  if (ofAuthService) return [...hops.filter(({ ranges }) => ranges !== undefined), ofAuthService]
+  if (authHop) return [...hops.filter(({ ranges }) => ranges !== undefined), authHop]
+  if (hops.length > 0) return hops
   // If the client's credentials are known, `clientHops` has already checked them.
-  if (hops.length > 0 || (decision.kind === 'needs-credentials' && request.credentials)) return hops
-  return [decisionHop(model, ingress, decision) ?? []].flat()
+  if (decision.kind === 'needs-credentials' && request.credentials) return []
+  const hop = decisionHop(model, ingress, decision)
+  return hop === undefined ? [] : [hop]
 }
 
 /**
@@ -109,8 +111,13 @@ const sources = {
 export function problemHop(context: ExplainContext, model: Model, problem: Problem, what: string): Hop {
   const { object, path: field, message } = problem
   if (problem.missing !== undefined)
-    return missing(context, 'route', problem.missing, { object, field, fix: `create the ${problem.missing.kind}` })
-  if (problem.needsSetting !== undefined && !context.knows('ConfigMap') && model.options.configMap === undefined)
+    return missingObjectHop(context, 'route', problem.missing, {
+      object,
+      field,
+      fix: `create the ${problem.missing.kind}`,
+    })
+  const areSettingsUnknown = model.options.configMap === undefined && !context.hasAll('ConfigMap')
+  if (problem.needsSetting !== undefined && areSettingsUnknown)
     return unknown('route', {
       what: `${what} under its default settings (${settingsFor(problem)}; see controller.config of kubewire.yaml)`,
       object,
@@ -119,10 +126,8 @@ export function problemHop(context: ExplainContext, model: Model, problem: Probl
       fix: "add the controller's ConfigMap to the input, or its settings to controller.config of kubewire.yaml",
     })
   // Manifest files often contain placeholders for credentials or for the URL of the auth service.
-  const mayBePlaceholder =
-    problem.effect === 'denies' &&
-    !context.knows('Secret', object.namespace) &&
-    Object.values(credentialKinds).some((kind) => field === annotationField(sources[kind].names[0]))
+  const isAuthField = Object.values(credentialKinds).some((kind) => field === annotationField(sources[kind].names[0]))
+  const mayBePlaceholder = isAuthField && problem.effect === 'denies' && !context.hasAll('Secret', object.namespace)
   return (mayBePlaceholder ? unknown : fails)('route', { what, object, field, message, fix: 'correct the field' })
 }
 

@@ -12,7 +12,7 @@ import { fails, type Hop, unknown } from './hop.ts'
 
 /**
  * Returns a failing hop (one step of the connection, with its verdict) that names the cause. The verdict is `unknown`
- * instead if the input may lack the Pods or EndpointSlices, which `context.knows` tells for a kind and namespace.
+ * instead if the input may lack the Pods or EndpointSlices, which `context.hasAll` tells for a kind and namespace.
  */
 export function whyNoBackend(context: ExplainContext, service: Service, port?: ServicePort): Hop {
   const object = refOf(service, 'Service')
@@ -28,11 +28,11 @@ export function whyNoBackend(context: ExplainContext, service: Service, port?: S
     portField: `spec.ports[${port === undefined ? 0 : ports.indexOf(port)}]`,
   }
   if (Object.keys(selector).length === 0) return explainWithoutSelector(subject)
-  if (areSlicesUnreadable(subject) && !context.knows('Pod', namespace))
+  if (areSlicesUnreadable(subject) && !context.hasAll('Pod', namespace))
     return notKnown(subject, 'EndpointSlice', 'neither its EndpointSlices nor its Pods can be read')
   const selected = context.pods.select(namespace, { matchLabels: selector })
-  const ready = selected.find(({ isReady }) => isReady)
-  if (ready !== undefined) return explainReadyPod(subject, ready)
+  const readyPod = selected.find(({ isReady }) => isReady)
+  if (readyPod !== undefined) return explainReadyPod(subject, readyPod)
   return explainUnreadyPods(subject, selected) ?? explainSelector(subject, selected.length > 0)
 }
 
@@ -60,14 +60,14 @@ function notKnown({ context, object, namespace }: UnservedPort, kind: string, me
 }
 
 function areSlicesUnreadable({ context, namespace }: UnservedPort): boolean {
-  return context.input.isCluster === true && !context.knows('EndpointSlice', namespace)
+  return context.input.isCluster === true && !context.hasAll('EndpointSlice', namespace)
 }
 
 /** Explains a Service whose EndpointSlices are written by the user. */
 function explainWithoutSelector(subject: UnservedPort): Hop {
   const { context, service, port, object, namespace, what, portField } = subject
   const slices = slicesOf(context.snapshot, service)
-  if (slices.length === 0 && !context.knows('EndpointSlice', namespace))
+  if (slices.length === 0 && !context.hasAll('EndpointSlice', namespace))
     return notKnown(subject, 'EndpointSlice', 'it has no selector, and its EndpointSlices are not in the input')
   return readyEndpoints(slices).length > 0
     ? fails('backend', {
@@ -87,22 +87,21 @@ function explainWithoutSelector(subject: UnservedPort): Hop {
 }
 
 /** Explains why a selected, ready Pod is not an endpoint: usually it lacks the named target port. */
-function explainReadyPod(subject: UnservedPort, ready: KnownPod): Hop {
+function explainReadyPod(subject: UnservedPort, readyPod: KnownPod): Hop {
   const { service, port, object, what, portField } = subject
-  const names = declaredPorts(ready).flatMap(({ name, protocol }) =>
-    protocol === (port?.protocol ?? 'TCP') ? (name ?? []) : [],
-  )
+  const portsOfProtocol = declaredPorts(readyPod).filter(({ protocol }) => protocol === (port?.protocol ?? 'TCP'))
+  const names = portsOfProtocol.flatMap(({ name }) => name ?? [])
   if (typeof port?.targetPort === 'string' && !names.includes(port.targetPort)) {
     const { targetPort, protocol = 'TCP' } = port
     let fix = "use the port's number, or name the container's port"
     if (names.length > 0) fix = `use one of its port names (${names.join(', ')}) or a number`
-    else if (declaredPorts(ready).some(({ name }) => name === targetPort))
+    else if (declaredPorts(readyPod).some(({ name }) => name === targetPort))
       fix = `declare the container's port with protocol: ${protocol}, or use its number`
     return fails('backend', {
       what,
       object,
       field: `${portField}.targetPort`,
-      message: `${printRef(ready.ref)} ${whyNoNamedPort(ready, targetPort, protocol)}`,
+      message: `${printRef(readyPod.ref)} ${whyNoNamedPort(readyPod, targetPort, protocol)}`,
       fix,
       edits: (names.length === 1 ? names : []).map((name) => ({
         text: `use its port name ${name}, or a number`,
@@ -112,8 +111,8 @@ function explainReadyPod(subject: UnservedPort, ready: KnownPod): Hop {
   }
   if (areSlicesUnreadable(subject)) return notKnown(subject, 'EndpointSlice', 'its EndpointSlices cannot be read')
   // The EndpointSlices in the files, or the EndpointSlice controller, are out of date with the Pods.
-  const message = `${printRef(ready.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`
-  if (ready.ref.kind === 'Pod')
+  const message = `${printRef(readyPod.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`
+  if (readyPod.ref.kind === 'Pod')
     return fails('backend', {
       what,
       object,
@@ -122,13 +121,15 @@ function explainReadyPod(subject: UnservedPort, ready: KnownPod): Hop {
     })
   return fails('backend', {
     what,
-    object: ready.ref,
+    object: readyPod.ref,
     message: 'none of its Pods is ready',
-    fix: `see kubectl describe ${kubectlTarget(ready)}`,
+    fix: `see kubectl describe ${kubectlTarget(readyPod)}`,
   })
 }
 
-/** Explains selected Pods that are not ready, or a selected workload without Pods. Returns undefined for other causes. */
+/**
+ * Explains selected Pods that are not ready, or a selected workload without Pods. Returns undefined for other causes.
+ */
 function explainUnreadyPods(
   { context, namespace, what }: UnservedPort,
   selected: readonly KnownPod[],
@@ -143,7 +144,8 @@ function explainUnreadyPods(
       fix: `see kubectl describe ${kubectlTarget(pod)}, and its logs`,
     })
   const [workload] = selected
-  if (workload !== undefined && (workload.object as { spec?: { replicas?: number } }).spec?.replicas === 0)
+  if (workload === undefined) return undefined
+  if ((workload.object as { spec?: { replicas?: number } }).spec?.replicas === 0)
     return fails('backend', {
       what,
       object: workload.ref,
@@ -151,7 +153,7 @@ function explainUnreadyPods(
       message: 'it is scaled to 0',
       fix: 'scale it up',
     })
-  if (workload !== undefined && context.input.isCluster && context.knows('Pod', namespace))
+  if (context.input.isCluster && context.hasAll('Pod', namespace))
     return fails('backend', {
       what,
       object: workload.ref,
@@ -166,19 +168,26 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
   const { context, service, object, namespace, what } = subject
   const { selector = {} } = service.spec ?? {}
   // The workload that comes closest to matching the selector, with a corrected selector if there is one.
-  const miss = selectorMiss(context.pods, service)
-  const message = `the selector ${printLabels(selector)} matches no Pod${miss ? `; ${miss.text}` : ''}`
+  const nearMatch = selectorMiss(context.pods, service)
+  const message = `the selector ${printLabels(selector)} matches no Pod${nearMatch ? `; ${nearMatch.text}` : ''}`
   // An empty corrected selector would match every Pod, so suggest labelling the workload instead.
-  const isUnlabelled = miss?.selector !== undefined && Object.keys(miss.selector).length === 0
+  const isUnlabelled = nearMatch?.selector !== undefined && Object.keys(nearMatch.selector).length === 0
   const edits =
-    miss?.selector === undefined || isUnlabelled
+    nearMatch?.selector === undefined || isUnlabelled
       ? []
-      : [{ text: `select ${printLabels(miss.selector)}`, object: withField(service, 'spec.selector', miss.selector) }]
+      : [
+          {
+            text: `select ${printLabels(nearMatch.selector)}`,
+            object: withField(service, 'spec.selector', nearMatch.selector),
+          },
+        ]
   // For a workload in the same namespace, `selectorMiss` omits the corrected selector only if the differing label is
   // probably set at run time, such as a database's `role`.
-  const isSetLater = miss !== undefined && miss.selector === undefined && miss.pod.namespace === namespace
+  const isSetAtRunTime =
+    nearMatch !== undefined && nearMatch.selector === undefined && nearMatch.pod.namespace === namespace
   // A label that is set at run time shows only on a real Pod object. Without one, the result is unknown.
-  if (isSetLater && !context.input.isCluster && !(miss.pod.ref.kind === 'Pod' && context.knows('Pod', namespace)))
+  const hasRealPods = context.input.isCluster || (nearMatch?.pod.ref.kind === 'Pod' && context.hasAll('Pod', namespace))
+  if (isSetAtRunTime && !hasRealPods)
     return unknown('backend', {
       what: `the endpoints of ${printRef(object)} are not known`,
       object,
@@ -186,12 +195,10 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
       message: `${message}, but such labels are often set at run time`,
       fix: 'ask a cluster',
     })
-  if (context.knows('Pod', namespace) || (miss?.isCertain && !selectsWorkload)) {
-    const fix = isUnlabelled
-      ? `label ${printRef(miss.pod.ref)} with ${printLabels(selector)}`
-      : isSetLater
-        ? 'check what sets that label at run time'
-        : 'correct the selector, or deploy the Pods'
+  if (context.hasAll('Pod', namespace) || (nearMatch?.isCertain && !selectsWorkload)) {
+    let fix = 'correct the selector, or deploy the Pods'
+    if (isUnlabelled) fix = `label ${printRef(nearMatch.pod.ref)} with ${printLabels(selector)}`
+    else if (isSetAtRunTime) fix = 'check what sets that label at run time'
     return fails('backend', { what, object, field: 'spec.selector', message, fix, edits })
   }
   if (context.input.isCluster && slicesOf(context.snapshot, service).length > 0)

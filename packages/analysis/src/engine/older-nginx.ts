@@ -11,13 +11,13 @@ import type { ExplainContext } from './explain-context.ts'
 const snippetKeys = ['allow-snippet-annotations', 'annotations-risk-level']
 
 /** Caches the variants of each controller, keyed by the number of older defaults that they apply. */
-const olderOf = oncePer((_: InferredController) => new Map<number, InferredController>())
+const variantCache = oncePer((_: InferredController) => new Map<number, InferredController>())
 
 /**
  * Returns the controller with the snippet defaults of the release that its Pods run, and adds a note if they differ
  * from the current ones.
  */
-export function withOwnDefaults(
+export function withVersionDefaults(
   { input, notes }: ExplainContext,
   controller: InferredController,
   pods: readonly KnownPod[],
@@ -29,10 +29,9 @@ export function withOwnDefaults(
     snippetKeys.includes(setting?.[0] ?? ''),
   )
   if (version === undefined || defaults.length === 0) return controller
-  notes.add(
-    `the controller is ingress-nginx ${version.number.split('.', 2).join('.')}, so its defaults for snippets apply`,
-  )
-  const older = olderOf(controller).get(defaults.length) ?? withSettings(input, controller, defaults)
-  olderOf(controller).set(defaults.length, older)
+  const minorVersion = version.number.split('.', 2).join('.')
+  notes.add(`the controller is ingress-nginx ${minorVersion}, so its defaults for snippets apply`)
+  const older = variantCache(controller).get(defaults.length) ?? withSettings(input, controller, defaults)
+  variantCache(controller).set(defaults.length, older)
   return older
 }

@@ -8,6 +8,7 @@ import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { diagnosisOf } from './diagnosis.ts'
 import { createExplainContext } from './explain-context.ts'
+import { anyHostRank } from './gateway-hop.ts'
 import type { Diagnosis } from './hop.ts'
 import { follow } from './hops.ts'
 import { entryPointsFor, throughBest, toRoutes } from './web-hops.ts'
@@ -26,11 +27,13 @@ export function explainOtherController(
   const host = request.host.replace(/:\d+$/, '').toLowerCase()
   if (ingress.ingressClass !== undefined || hasIngressHost(model, host)) return undefined
   const context = createExplainContext(input, { ingress })
-  const webRequest = { ...request, scheme, host, path, port, protocol: 'TCP', isOpaque: false, clientIp: undefined }
-  // Keep the classes and Gateways that name the host exactly (rank 0) or by a wildcard (rank 1).
-  const entryPoints = entryPointsFor(context, webRequest).filter(({ rank }) => rank < 2)
-  if (entryPoints.length === 0 || entryPoints.some(({ isOther, carries }) => !isOther && carries !== 'streams'))
-    return undefined
+  const webRequest = { ...request, scheme, host, path, port, protocol: 'TCP', lacksUrl: false, clientIp: undefined }
+  // Keep the classes and Gateways that name the host exactly or by a wildcard.
+  const entryPoints = entryPointsFor(context, webRequest).filter(({ rank }) => rank < anyHostRank)
+  const isInModel = entryPoints.some(
+    ({ hasOtherController, trafficKind }) => !hasOtherController && trafficKind !== 'streams',
+  )
+  if (entryPoints.length === 0 || isInModel) return undefined
   const hops = follow(context, [
     throughBest(entryPoints, (entryPoint) => toRoutes(entryPoint, entryPoint.pods[0], webRequest)),
   ])

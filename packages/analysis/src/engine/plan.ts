@@ -22,8 +22,8 @@ export interface StepInputs {
     readonly ip: Ip
     readonly named?: ObjectRef | undefined
   }
-  /** The client connects to an ingress controller or Gateway. `entrance` is the Ingress class or Gateway. */
-  readonly entrance: { readonly from: Peer; readonly entrance: EntryPoint; readonly request: WebRequest }
+  /** The client connects to an ingress controller or Gateway. `entryPoint` is the Ingress class or Gateway. */
+  readonly entryPoint: { readonly from: Peer; readonly entryPoint: EntryPoint; readonly request: WebRequest }
   readonly service: ServiceCall
   readonly policy: {
     readonly flow: Flow
@@ -33,7 +33,7 @@ export interface StepInputs {
   readonly endpoint: { readonly flow: Flow; readonly call?: ServiceCall | undefined }
   /** `visited` lists the earlier requests of a redirect chain. */
   readonly route: {
-    readonly entrance: EntryPoint
+    readonly entryPoint: EntryPoint
     readonly controller: Peer
     readonly request: WebRequest
     readonly visited?: readonly string[]
@@ -68,7 +68,7 @@ export interface ServiceCall {
 export type Purpose =
   | { readonly kind: 'dns' }
   /** The endpoints are the controller of this Ingress class or Gateway. */
-  | { readonly kind: 'entrance'; readonly entrance: EntryPoint; readonly request: WebRequest }
+  | { readonly kind: 'entryPoint'; readonly entryPoint: EntryPoint; readonly request: WebRequest }
   /**
    * The endpoints may turn out to be a controller. `hasHost` is false for a `svc/NAME` destination without a Host
    * header, for which no HTTP rule can be chosen.
@@ -80,9 +80,9 @@ export interface EntryPoint {
   /** A description for messages, such as `the controller of class nginx`. */
   readonly name: string
   /** True for a class or Gateway that the main simulated controller does not serve. */
-  readonly isOther: boolean
+  readonly hasOtherController: boolean
   /** True if the main simulated controller serves it on that controller's own address. */
-  readonly isShared: boolean
+  readonly sharesAddress: boolean
   /**
    * How closely it matches the host: 0 for an exact host, 1 for a wildcard, 2 for a rule without a host, and higher for
    * weaker matches.
@@ -99,7 +99,7 @@ export interface EntryPoint {
   /**
    * Whether the port serves HTTP requests or TLS, TCP or UDP streams. Undefined if there is no listener on the port.
    */
-  readonly carries: 'requests' | 'streams' | undefined
+  readonly trafficKind: 'requests' | 'streams' | undefined
   /** Routes a request that has arrived at the controller. */
   route(controller: Peer, request: WebRequest): RouteResult
 }
@@ -135,7 +135,7 @@ export interface SentRequest {
 /** A step that is still to be run, with its input. */
 export interface PendingStep<Name extends keyof StepInputs = keyof StepInputs> {
   readonly hop: Name
-  readonly given: StepInputs[Name]
+  readonly stepInput: StepInputs[Name]
 }
 
 /**
@@ -149,9 +149,9 @@ export interface Fork {
 /** The items of a path, in order. After a failing hop, `follow` runs no further step or fork. */
 export type Plan = readonly (Hop | PendingStep | Fork)[]
 
-/** Creates the plan item that runs the step `hop` with the input `given`. */
-export function next<Name extends keyof StepInputs>(hop: Name, given: StepInputs[Name]): PendingStep {
-  return { hop, given }
+/** Creates the plan item that runs the step `hop` with the input `stepInput`. */
+export function next<Name extends keyof StepInputs>(hop: Name, stepInput: StepInputs[Name]): PendingStep {
+  return { hop, stepInput }
 }
 
 /**

@@ -78,28 +78,33 @@ function peerFor(peerEnd: Peer, namespace: string, labelsOf: (pod: KnownPod) => 
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } },
   })
   if (peerEnd.kind === 'unseen') return inNamespace('ITS-NAMESPACE')
-  if (peerEnd.kind === 'address')
-    return { ipBlock: { cidr: peerEnd.ip ? `${peerEnd.ip.text}/${peerEnd.ip.family === 4 ? 32 : 128}` : 'ITS-RANGE' } }
+  if (peerEnd.kind === 'address') {
+    const { ip } = peerEnd
+    if (ip === undefined) return { ipBlock: { cidr: 'ITS-RANGE' } }
+    return { ipBlock: { cidr: `${ip.text}/${ip.family === 4 ? 32 : 128}` } }
+  }
   const podSelector = { matchLabels: labelsOf(peerEnd.pod) }
   return peerEnd.pod.namespace === namespace ? { podSelector } : { ...inNamespace(peerEnd.pod.namespace), podSelector }
 }
 
 /** Returns the Pod's labels that stay the same across rollouts, starting with those that name the application. */
 function stableLabels({ labels }: KnownPod): readonly (readonly [string, string])[] {
-  const isName = (key: string): number => Number(/^(?:app|name|k8s-app|app\.kubernetes\.io\/name)$/.test(key))
+  const isName = (key: string): boolean => /^(?:app|name|k8s-app|app\.kubernetes\.io\/name)$/.test(key)
   return Object.entries(labels)
     .filter(([key]) => !/hash|revision|version|generation|pod-name|pod-index|uid$|chart|managed-by/.test(key))
-    .sort(([a], [b]) => isName(b) - isName(a))
+    .sort(([a], [b]) => Number(isName(b)) - Number(isName(a)))
 }
 
 /** Picks the stable labels that are needed to distinguish the Pod from the others in its namespace. */
 function labelsFor({ pods }: ExplainContext, pod: KnownPod): Labels {
   let chosen: Labels = {}
-  let count = Number.POSITIVE_INFINITY
+  let fewestMatches = Number.POSITIVE_INFINITY
   for (const [key, value] of stableLabels(pod)) {
     const matchLabels = { ...chosen, [key]: value }
-    const { length } = pods.select(pod.namespace, { matchLabels })
-    if (length < count) [chosen, count] = [matchLabels, length]
+    const matches = pods.select(pod.namespace, { matchLabels }).length
+    if (matches >= fewestMatches) continue
+    chosen = matchLabels
+    fewestMatches = matches
   }
   return chosen
 }

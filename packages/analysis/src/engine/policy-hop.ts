@@ -26,14 +26,14 @@ import { allowOnly } from './policy-fix.ts'
  * fix.
  */
 export function policyHop(context: ExplainContext, { flow, directions, call }: StepInputs['policy']): readonly Hop[] {
-  return directions.flatMap((direction) => oneSide(context, flow, direction, call))
+  return directions.flatMap((direction) => checkDirection(context, flow, direction, call))
 }
 
 /**
  * Checks one direction. Returns no hop unless the client (for egress) or the destination (for ingress) is a Pod of the
  * input.
  */
-function oneSide(
+function checkDirection(
   context: ExplainContext,
   flow: Flow,
   direction: Direction,
@@ -42,7 +42,7 @@ function oneSide(
   const [ownEnd, peerEnd] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
   if (ownEnd.kind !== 'pod') return []
   const decision = context.policies.decide(flow, direction)
-  const { isAllowed, isolating, rules, doubted: undecidedPolicy } = decision
+  const { isAllowed, isolating, rules, undecidedPolicy } = decision
   const traffic = `${flow.protocol} ${flow.port} ${direction === 'egress' ? 'to' : 'from'} ${nameOf(peerEnd)}`
   const steps = stepsOf(decision)
   // A string means that the result is undecided, and says what it depends on.
@@ -86,9 +86,12 @@ function denial(
   // The port before DNAT. Policies often list it by mistake instead of the Pod's port.
   const servicePort = call?.port
   // Corrections to an existing policy come before a new rule, because they are probably what the author intended.
-  const fixes = (policy: NetworkPolicy | undefined, ...first: readonly Edit[]): Pick<HopProblem, 'fix' | 'edits'> => {
+  const fixes = (
+    policy: NetworkPolicy | undefined,
+    ...corrections: readonly Edit[]
+  ): Pick<HopProblem, 'fix' | 'edits'> => {
     const { fix, edits = [] } = allowOnly(context, flow, direction, policy, call?.service.spec?.selector)
-    return { fix, edits: [...first, ...edits] }
+    return { fix, edits: [...corrections, ...edits] }
   }
   const what = `NetworkPolicy denies ${traffic} for ${printRef(pod.ref)}`
   const peerEnd = direction === 'egress' ? flow.to : flow.from
@@ -96,16 +99,17 @@ function denial(
     if (policy.metadata?.namespace !== pod.namespace) continue
     // The Pod's label, as `key=value`, that the selector seems to misspell.
     const label = misspeltLabel(policy.spec?.podSelector?.matchLabels ?? {}, pod.labels)
+    if (label === undefined) continue
     const wouldAllow = (rulesOf(policy, direction) ?? []).some(
       (rule) =>
         allMatch([matchPeers(rule, peerEnd, pod.namespace, context.policies.environment), matchPorts(rule, flow)]) ===
         true,
     )
-    const [key = '', value] = label?.split('=') ?? []
+    const [key = '', value] = label.split('=')
     const matching = Object.entries(policy.spec?.podSelector?.matchLabels ?? {}).filter(
       ([name, text]) => pod.labels[name] === text,
     )
-    if (label !== undefined && wouldAllow)
+    if (wouldAllow)
       return {
         what,
         object: refOf(policy),
@@ -118,20 +122,21 @@ function denial(
       }
   }
   // A rule whose peers match. Skip a rule that only allows DNS to everyone, since it is not meant for this connection.
-  const wrongPort = rules.find(
-    ({ peers, rule }) => peers === true && (rule.peers.length > 0 || rule.ports.some(({ port }) => port !== 53)),
-  )
+  const wrongPort = rules.find(({ peers, rule }) => {
+    const isDnsRule = rule.peers.length === 0 && rule.ports.every(({ port }) => port === 53)
+    return peers === true && !isDnsRule
+  })
   // A rule whose ports match, preferably one that lists them explicitly.
   const wrongPeer =
     rules.find(({ ports, rule }) => ports === true && rule.ports.length > 0) ??
     rules.find(({ ports }) => ports === true)
   const namesServicePort = wrongPort?.rule.ports.some(({ port }) => port === servicePort)
-  // Whether the `wrongPort` rule restricts its peers. A rule that is open to all namespaces, such as one for metrics,
-  // is probably not meant for this connection, so `wrongPeer` is then the better guess.
-  const namesClient = wrongPort?.rule.peers.some(
+  // A rule that is open to all namespaces, such as one for metrics, is probably not meant for this connection.
+  const restrictsPeers = wrongPort?.rule.peers.some(
     ({ ipBlock, podSelector, namespaceSelector }) => ipBlock ?? podSelector ?? Object.keys(namespaceSelector ?? {})[0],
   )
-  if (wrongPort !== undefined && (namesServicePort || namesClient || wrongPeer === undefined)) {
+  const isPortLikelier = namesServicePort || restrictsPeers || wrongPeer === undefined
+  if (wrongPort !== undefined && isPortLikelier) {
     const listed = wrongPort.rule.ports.map(
       ({ protocol = 'TCP', port = 'all', endPort }) => `${protocol} ${port}${endPort ? `-${endPort}` : ''}`,
     )
@@ -176,14 +181,16 @@ function denial(
 }
 
 function stepsOf({ isolating, rules }: PolicyDecision): readonly Explanation[] {
-  const describeMatch = (match: PolicyMatch): string =>
-    typeof match === 'string' ? `may match (${match})` : match ? 'match' : 'do not match'
+  const describeMatch = (match: PolicyMatch): string => {
+    if (typeof match === 'string') return `may match (${match})`
+    return match ? 'match' : 'do not match'
+  }
   return isolating.map((policy) => {
-    const ownEnd = rules.filter((result) => result.policy === policy)
+    const policyRules = rules.filter((result) => result.policy === policy)
     return {
       where: printRef(refOf(policy)),
-      what: ownEnd.length === 0 ? 'selects the Pod and has no rule' : 'selects the Pod',
-      steps: ownEnd.map(({ rule, peers, ports }) => ({
+      what: policyRules.length === 0 ? 'selects the Pod and has no rule' : 'selects the Pod',
+      steps: policyRules.map(({ rule, peers, ports }) => ({
         where: rule.path,
         what: `peers ${describeMatch(peers)}; ports ${describeMatch(ports)}`,
       })),

@@ -16,7 +16,8 @@ export function printDiagnosis(
 ): string {
   const line = (text: string): string => `${escapeLine(text)}\n`
   const subject = subjectOf(cause)
-  const message = subject !== '' && summary.endsWith(`: ${cause?.message}`) ? '' : cause?.message
+  const repeatsSummary = summary.endsWith(`: ${cause?.message}`)
+  const message = subject !== '' && repeatsSummary ? '' : cause?.message
   return [
     line(`${verdict}: ${summary}`),
     cause === undefined ? '' : line(`cause: ${[subject, message].filter(Boolean).join(': ')}`),

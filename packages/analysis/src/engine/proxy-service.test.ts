@@ -18,9 +18,9 @@ import { requestTo } from './proxy-service.ts'
 import { readTarget } from './read-question.ts'
 
 it.each([
-  ['shop.test:443', [], { scheme: 'https', host: 'shop.test', path: '/', port: 443, isOpaque: true }],
+  ['shop.test:443', [], { scheme: 'https', host: 'shop.test', path: '/', port: 443, lacksUrl: true }],
   ['shop.test.:8443', [], { scheme: 'http', host: 'shop.test' }],
-  ['https://shop.test:80/a', [], { scheme: 'https', path: '/a', port: 80, isOpaque: false }],
+  ['https://shop.test:80/a', [], { scheme: 'https', path: '/a', port: 80, lacksUrl: false }],
   ['192.0.2.1:80', ['Host: Shop.Test.:8080'], { host: 'shop.test', port: 80 }],
   ['[2001:db8::1]:80', [], { host: '2001:db8::1' }],
   ['svc/edge:80', [], { protocol: 'TCP' }],

@@ -2,15 +2,15 @@
 // at the controller's Pods.
 //
 // A `Plan` lists the results so far (hops) and the steps that `explain` runs next. An `EntryPoint` is an Ingress class
-// or Gateway that could take the request. Its `rank` says how closely it matches the host (0 is best), and `carries`
-// says whether the port serves HTTP requests or streams, or has no listener (`undefined`).
+// or Gateway that could take the request. Its `rank` says how closely it matches the host (0 is best), and
+// `trafficKind` says whether the port serves HTTP requests or streams, or has no listener (`undefined`).
 
 import { printRef } from '@kubewire/kube-model'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
 import { type ExplainContext, peerOf, portOf } from './explain-context.ts'
-import { unmatchedRank } from './gateway-hop.ts'
+import { anyHostRank, unmatchedRank } from './gateway-hop.ts'
 import { fails, passes, verdictOf } from './hop.ts'
 import type { EntryPoint, Purpose, ServiceCall } from './plan.ts'
 import { after, next, type Plan } from './plan.ts'
@@ -21,6 +21,7 @@ import { isHttp, type WebRequest } from './web-request.ts'
 /** Builds the request that a controller would receive. If the destination is not a URL, assumes a request for `/`. */
 export function requestTo(from: Peer, target: ConnectionTarget): WebRequest {
   const { request, hostHeader, serverName, port, protocol = 'TCP' } = target
+  // Removes a trailing dot and a port, unless the host is an IPv6 address.
   const host = (hostHeader ?? target.host).toLowerCase().replace(/^([^:]*?)\.?(?::\d+)?$/, '$1')
   return {
     scheme: port === '443' ? 'https' : 'http',
@@ -30,7 +31,7 @@ export function requestTo(from: Peer, target: ConnectionTarget): WebRequest {
     ...(serverName !== undefined && serverName !== host && { serverName }),
     port: Number(port),
     protocol,
-    isOpaque: request === undefined,
+    lacksUrl: request === undefined,
     ...(target.credentials && { credentials: target.credentials }),
     // A Pod's address may be replaced when it passes through a load balancer, so it counts as unknown.
     clientIp: from.kind === 'address' ? from.ip : undefined,
@@ -49,10 +50,7 @@ export function toService(context: ExplainContext, target: ConnectionTarget, cal
     entryPointsOf(context, request, hasHost).find(({ gateway }) => gateway?.services.includes(service))
   if (entryPoint === undefined) return [next('service', { ...call, purpose: { kind: 'request', request, hasHost } })]
   const plan = [
-    next(
-      'service',
-      entryPoint.carries ? { ...call, purpose: { kind: 'entrance', entrance: entryPoint, request } } : call,
-    ),
+    next('service', entryPoint.trafficKind ? { ...call, purpose: { kind: 'entryPoint', entryPoint, request } } : call),
   ]
   if (portOf(service, port, protocol)) return plan
   // The Service lacks the port. The controller derives its ports from the listeners, so report the Gateway's failure if
@@ -70,8 +68,9 @@ export function beyondEndpoint(
 ): Plan | undefined {
   // For a DNS query, reaching the DNS Pod is enough.
   if (purpose?.kind === 'dns') return []
-  if (purpose?.kind === 'entrance') return [toRoutes(purpose.entrance, pod, purpose.request)]
-  if (purpose === undefined || pod === undefined || !isController(pod)) return undefined
+  if (purpose?.kind === 'entryPoint') return [toRoutes(purpose.entryPoint, pod, purpose.request)]
+  const isAtController = pod !== undefined && isController(pod)
+  if (purpose === undefined || !isAtController) return undefined
   return (
     throughConfigMap(context, pod, purpose.request) ?? throughController(context, pod, purpose.request, purpose.hasHost)
   )
@@ -81,7 +80,7 @@ export function beyondEndpoint(
  * Returns the entry points for a request. Without a host no HTTP rule can be chosen, so HTTP entry points are dropped.
  */
 function entryPointsOf(context: ExplainContext, request: WebRequest, hasHost: boolean): readonly EntryPoint[] {
-  return entryPointsFor(context, request).filter(({ carries }) => hasHost || carries !== 'requests')
+  return entryPointsFor(context, request).filter(({ trafficKind }) => hasHost || trafficKind !== 'requests')
 }
 
 /**
@@ -97,10 +96,12 @@ function throughController(
   const entryPoints = entryPointsOf(context, request, hasHost)
   const isWebPort = hasHost && request.protocol === 'TCP' && (request.port === 80 || request.port === 443)
   const candidates = entryPoints.filter(
-    ({ rank, carries }) => rank < unmatchedRank && (isWebPort || carries !== undefined),
+    ({ rank, trafficKind }) => rank < unmatchedRank && (isWebPort || trafficKind !== undefined),
   )
   // If a Gateway of ingress-ts has its own Service, it is served only through that Service.
-  const viaOwnService = candidates.filter(({ isOther, gateway }) => !isOther && gateway?.services.length)
+  const viaOwnService = candidates.filter(
+    ({ hasOtherController, gateway }) => !hasOtherController && gateway?.services.length,
+  )
   const viaThisService = candidates.filter((one) => !viaOwnService.includes(one))
   const ofThisPod = viaThisService.filter(({ pods }) => pods.includes(pod))
   if (ofThisPod.length === 0 && !isWebPort) return undefined
@@ -110,8 +111,8 @@ function throughController(
         toRoutes(entryPoint, pod, request),
       ),
     ]
-  // Ranks below 2 mean that the Gateway names the host, exactly or by a wildcard.
-  const { ref, services: [service] = [] } = viaOwnService.find(({ rank }) => rank < 2)?.gateway ?? {}
+  const namingHost = viaOwnService.find(({ rank }) => rank < anyHostRank)
+  const { ref, services: [service] = [] } = namingHost?.gateway ?? {}
   if (ref === undefined) return [unclaimedHost(context, request.host, true)]
   return [
     fails('route', {
@@ -130,15 +131,16 @@ function throughController(
 function throughConfigMap(context: ExplainContext, pod: KnownPod, request: WebRequest): Plan | undefined {
   const { port, protocol } = request
   const flag = `--${protocol.toLowerCase()}-services-configmap=`
-  const [configMapNamespace = '', name = ''] = (commandArgsOf(pod).find((arg) => arg.startsWith(flag)) ?? '')
+  const argument = commandArgsOf(pod).find((arg) => arg.startsWith(flag)) ?? ''
+  const [configMapNamespace = '', name = ''] = argument
     .slice(flag.length)
     .replace('$(POD_NAMESPACE)', pod.namespace)
     .split('/')
   const entry = context.snapshot.configMaps.get(name, configMapNamespace)?.data?.[port]
   const [, namespace, backend = '', backendPort = ''] = /^([^/]+)\/([^:]+):([^:]+)/.exec(entry ?? '') ?? []
-  // TCP ports 80 and 443 serve HTTP, whatever the ConfigMap says. `isOpaque` makes `isHttp` look only at the protocol
+  // TCP ports 80 and 443 serve HTTP, whatever the ConfigMap says. `lacksUrl` makes `isHttp` look only at the protocol
   // and port.
-  if (namespace === undefined || isHttp({ ...request, isOpaque: true })) return undefined
+  if (namespace === undefined || isHttp({ ...request, lacksUrl: true })) return undefined
   const owner = { kind: 'ConfigMap', namespace: configMapNamespace, name }
   return [
     passes('route', `${printRef(owner)} leads port ${port} to Service ${namespace}/${backend}`, [owner]),

@@ -46,16 +46,16 @@ export interface FollowedPath {
  * rule shadows.
  */
 export const publicationsOf: (input: Input) => readonly Publication[] = oncePer((input: Input) => [
-  ...[...input.snapshot.ingresses].flatMap(ofIngress),
-  ...ofRoutes(input),
+  ...[...input.snapshot.ingresses].flatMap(ingressPublications),
+  ...routePublications(input),
 ])
 
 /** Follows a connection to a public name, skipping the client's DNS lookup. */
 export function followPublished(context: ExplainContext, from: Peer, question: Question): FollowedPath {
   const target = readTarget(question)
   const pathContext: ExplainContext = { ...context, arrivals: [] }
-  const hops = forEachCreationOrder(pathContext, target.host, 'verdict', (one) =>
-    follow(one, [next('publicName', { from, target, name: target.host })]),
+  const hops = forEachCreationOrder(pathContext, target.host, 'verdict', (orderContext) =>
+    follow(orderContext, [next('publicName', { from, target, name: target.host })]),
   )
   return { hops, arrivals: pathContext.arrivals }
 }
@@ -65,8 +65,10 @@ export function followPublished(context: ExplainContext, from: Peer, question: Q
  */
 export function sampleUrl(scheme: string, host: string, path: string, port?: number): string {
   const example = /[\^$*+?([|\\]/.test(path) ? regexExample(path) : path
-  const isDefaultPort = portNumber(port) === undefined || port === (scheme === 'https' ? 443 : 80)
-  return `${scheme}://${sampleHost(host)}${isDefaultPort ? '' : `:${port}`}/${example.replace(/^\//, '').replaceAll(/\s/g, encodeURIComponent)}`
+  const defaultPort = scheme === 'https' ? 443 : 80
+  const portSuffix = validPort(port) === undefined || port === defaultPort ? '' : `:${port}`
+  const encodedPath = example.replace(/^\//, '').replaceAll(/\s/g, encodeURIComponent)
+  return `${scheme}://${sampleHost(host)}${portSuffix}/${encodedPath}`
 }
 
 /**
@@ -78,7 +80,7 @@ function sampleHost(host: string): string {
   return name.length < 254 && /^(?:[\w-]{1,63}\.)*[a-z][\w-]{0,62}$/.test(name) ? name : 'any.invalid'
 }
 
-function ofIngress(ingress: Ingress): readonly Publication[] {
+function ingressPublications(ingress: Ingress): readonly Publication[] {
   const owner = refOf(ingress, 'Ingress')
   const annotation = (name: string): string | undefined => ingress.metadata?.annotations?.[nginxPrefix + name]
   // For a canary Ingress, send the header or cookie that selects it.
@@ -96,19 +98,19 @@ function ofIngress(ingress: Ingress): readonly Publication[] {
     const isDefault = pathType === 'default'
     // A default backend serves the unmatched paths of the Ingress's own hosts.
     const hosts = isDefault && rules.length > 0 ? rules.map((rule) => rule.host ?? '') : [host]
-    return hosts.flatMap((one) =>
+    return hosts.flatMap((hostname) =>
       schemes.map((scheme) => ({
         owner,
         service: { ...owner, kind: 'Service', name },
         port: port?.name || port?.number,
         isOtherScheme: scheme !== schemes[0],
-        question: { to: sampleUrl(scheme, one, isDefault ? '/any' : path), headers },
+        question: { to: sampleUrl(scheme, hostname, isDefault ? '/any' : path), headers },
       })),
     )
   })
 }
 
-function ofRoutes({ snapshot }: Input): readonly Publication[] {
+function routePublications({ snapshot }: Input): readonly Publication[] {
   if (routesOf(snapshot).length === 0) return []
   // Resolve every Gateway by the specification, including those that ingress-ts serves. `assumed` has the Gateways that
   // are not in the input.
@@ -118,7 +120,7 @@ function ofRoutes({ snapshot }: Input): readonly Publication[] {
       owner: route,
       service,
       port: servicePort,
-      question: { to: `${sampleHost(hostname)}:${portNumber(port) ?? 443}${route.kind === 'UDPRoute' ? '/udp' : ''}` },
+      question: { to: `${sampleHost(hostname)}:${validPort(port) ?? 443}${route.kind === 'UDPRoute' ? '/udp' : ''}` },
     })),
     ...servedRules({ gateway: { ports: [{ listeners }] } }).flatMap((rule) =>
       weighted(writtenRoute(snapshot, rule.route)?.spec?.rules?.[rule.index]?.backendRefs).map(
@@ -163,5 +165,5 @@ function sampleRequestFor({ listener: resolved, hostname, match }: ServedRule, i
 // Drops malformed headers, so that an invalid object cannot make the sample request invalid.
 const wellFormed = (headers: readonly string[]): readonly string[] =>
   headers.filter((line) => /^[^:\s]+: .*$/.test(line))
-const portNumber = (port = 0): number | undefined =>
+const validPort = (port = 0): number | undefined =>
   Number.isInteger(port) && port > 0 && port < 65_536 ? port : undefined

@@ -45,14 +45,14 @@ export function publishedPaths(
   send: (question: Question) => FollowedPath,
 ): readonly NetworkPath[] {
   const name = printRef(refOf(service, 'Service'))
-  const entry = service.spec?.ports?.find((one) => one.name === port || String(one.port) === port)
+  const servicePort = service.spec?.ports?.find((one) => one.name === port || String(one.port) === port)
   const rules = publicationsOf(context.input).filter((one) => printRef(one.service) === name)
+  const isAllPorts = port === ''
+  if (!isAllPorts && servicePort === undefined) return []
   const paths = rules
-    .filter(
-      (one) => port === '' || (entry !== undefined && [entry.port, entry.name, entry.targetPort].includes(one.port)),
-    )
-    .map((one) => conclusivePath(one, send(one.question)))
-  return port === '' || entry !== undefined ? [...paths, ...otherPaths(context, service, rules.length > 0)] : paths
+    .filter((rule) => isAllPorts || [servicePort?.port, servicePort?.name, servicePort?.targetPort].includes(rule.port))
+    .map((rule) => conclusivePath(rule, send(rule.question)))
+  return [...paths, ...otherPaths(context, service, rules.length > 0)]
 }
 
 /**
@@ -65,15 +65,16 @@ function conclusivePath({ owner, service, question }: Publication, { hops, arriv
   const { verdict, stage, cause } = decidingHop(hops) ?? {}
   if (path.arrivals.length > 0 || verdict === 'unknown') return path
   // A failure before routing, or at the Service and its Pods, applies to every request.
-  const endsEarly = !hops.some((hop) => hop.stage === 'route')
-  const endsBehind = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
+  const failsBeforeRouting = !hops.some((hop) => hop.stage === 'route')
+  const failsAtService = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
   // So does a failure caused by a specific field of the Ingress or route, a Gateway or the ConfigMap. An unmatched path
   // (`spec.rules`) or a cause without a field, such as a snippet, may depend on the request.
-  const isBarred =
-    cause?.object !== undefined &&
-    !['', 'spec.rules'].includes(cause.field) &&
-    (printRef(cause.object) === printRef(owner) || ['ConfigMap', 'Gateway'].includes(cause.object.kind))
-  if (verdict === 'fails' && (endsEarly || endsBehind || isBarred)) return path
+  const hasSpecificField = cause !== undefined && !['', 'spec.rules'].includes(cause.field)
+  const isOwnerOrSettings = (ref: ObjectRef): boolean =>
+    printRef(ref) === printRef(owner) || ['ConfigMap', 'Gateway'].includes(ref.kind)
+  const failsByConfiguration = hasSpecificField && cause.object !== undefined && isOwnerOrSettings(cause.object)
+  const failsForAll = failsBeforeRouting || failsAtService || failsByConfiguration
+  if (verdict === 'fails' && failsForAll) return path
   return unknownPath(
     `${printRef(owner)} names ${printRef(service)}; ${question.to} does not get there, but another request may`,
     owner,
@@ -93,12 +94,11 @@ function otherPaths({ input, options }: ExplainContext, service: Service, hasRul
   const vendors = otherRoutes(input.objects).filter((one) => 'spec' in one && namesService([one.spec]))
   // Annotations such as `default-backend`, `mirror-target` and `auth-url`, and snippets, can also refer to a Service.
   const annotated = [...input.snapshot.ingresses].filter(({ metadata: { namespace, annotations = {} } = {} }) =>
-    Object.entries(annotations).some(
-      ([key, value]) =>
-        key.startsWith(nginxPrefix) &&
-        (String(value).includes(`//${ref.name}.${ref.namespace}`) ||
-          (key === `${nginxPrefix}default-backend` && value === ref.name && namespace === ref.namespace)),
-    ),
+    Object.entries(annotations).some(([key, value]) => {
+      if (!key.startsWith(nginxPrefix)) return false
+      if (String(value).includes(`//${ref.name}.${ref.namespace}`)) return true
+      return key === `${nginxPrefix}default-backend` && value === ref.name && namespace === ref.namespace
+    }),
   )
   const isStream = models.some(({ stream }) => stream.some(isService))
   const isBackend = !hasRules && models.some(({ backends }) => backends.some(isService))

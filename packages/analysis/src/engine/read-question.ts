@@ -1,5 +1,5 @@
-// Parses the arguments of `explain`: the destination (`to`) into a `ConnectionTarget`, and the source (`from`) into client Pods
-// or an address.
+// Parses the arguments of `explain`: the destination (`to`) into a `ConnectionTarget`, and the source (`from`) into
+// client Pods or an address.
 
 import { type Ip, type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
 import { closestNamed, printObjectName } from '@kubewire/kube-model/internal'
@@ -9,7 +9,7 @@ import { parseConnectionEnd } from '../layers/connection-end.ts'
 import { requestOf } from '../layers/http-request.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { type Credential, parseCredentials } from './client.ts'
-import { type ExplainContext, missing, peerAt, peerOf } from './explain-context.ts'
+import { type ExplainContext, missingObjectHop, peerAt, peerOf } from './explain-context.ts'
 import type { Hop } from './hop.ts'
 
 /** The connection that `explain` follows. */
@@ -75,7 +75,7 @@ export function readTarget({
     const named = hostOf(request.host.replace(/:\d+$/, ''), to)
     const port = String(request.port ?? (request.scheme === 'https' ? 443 : 80))
     return {
-      ...(resolve === '' ? named : resolved(resolve, `${named.host}:${port}:`)),
+      ...(resolve === '' ? named : resolvedAddress(resolve, `${named.host}:${port}:`)),
       port,
       protocol: 'TCP',
       isService: false,
@@ -88,9 +88,17 @@ export function readTarget({
   if (credentials) throw new ArgumentError(`a question about credentials needs a URL, found ${quoteFound(to)}`)
   if (resolve !== '') throw new ArgumentError(`--resolve needs a URL, found ${quoteFound(to)}`)
   const [, destination = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(String(to)) ?? []
-  const [, service, name = ''] = /^(?:svc|services?)\/((?:[\w.-]+\/)?[\w.-]+)(?::([\w-]+))?$/.exec(destination) ?? []
+  const [, service, servicePort = ''] =
+    /^(?:svc|services?)\/((?:[\w.-]+\/)?[\w.-]+)(?::([\w-]+))?$/.exec(destination) ?? []
   if (service !== undefined)
-    return { host: service, ip: undefined, port: name, protocol: protocol?.toUpperCase(), isService: true, hostHeader }
+    return {
+      host: service,
+      ip: undefined,
+      port: servicePort,
+      protocol: protocol?.toUpperCase(),
+      isService: true,
+      hostHeader,
+    }
   const [, host = '', port = ''] = /^(.+):(\d+)$/.exec(destination) ?? []
   if (Number(port) < 1 || Number(port) > 65_535) throw malformed(to)
   return { ...hostOf(host, to), port, protocol: protocol?.toUpperCase() ?? 'TCP', isService: false, hostHeader }
@@ -105,7 +113,7 @@ function hostOf(text: string, whole: string): Pick<ConnectionTarget, 'host' | 'i
 }
 
 /** Returns the address of a `--resolve` entry, which must start with `prefix` (`HOST:PORT:`). */
-function resolved(entry: string, prefix: string): Pick<ConnectionTarget, 'host' | 'ip'> {
+function resolvedAddress(entry: string, prefix: string): Pick<ConnectionTarget, 'host' | 'ip'> {
   const address = entry.toLowerCase().startsWith(prefix) ? entry.slice(prefix.length) : ''
   const ip = parseIp(address.replace(/^\[(.*)\]$/, '$1'))
   if (ip === undefined) throw new ArgumentError(`expected --resolve ${prefix}ADDRESS, found ${quoteFound(entry)}`)
@@ -116,7 +124,7 @@ function malformed(to: string): ArgumentError {
   return new ArgumentError(`expected a URL, HOST:PORT or svc/NAMESPACE/NAME:PORT, found ${quoteFound(to)}`)
 }
 
-const kinds: { readonly [prefix: string]: string } = {
+const kindsByShortName: { readonly [prefix: string]: string } = {
   po: 'Pod',
   deploy: 'Deployment',
   sts: 'StatefulSet',
@@ -125,7 +133,7 @@ const kinds: { readonly [prefix: string]: string } = {
   rc: 'ReplicationController',
   cj: 'CronJob',
 }
-const fullKinds = [...Object.values(kinds), 'Job', 'Rollout', 'DeploymentConfig', 'CloneSet']
+const fullKinds = [...Object.values(kindsByShortName), 'Job', 'Rollout', 'DeploymentConfig', 'CloneSet']
 
 /**
  * Resolves `from` to clients. For a workload, returns one Pod for each combination of node and labels, at most
@@ -135,13 +143,13 @@ const fullKinds = [...Object.values(kinds), 'Job', 'Rollout', 'DeploymentConfig'
  */
 export function readClients(
   context: ExplainContext,
-  { from = '', namespace: preferred, credentials }: Question,
+  { from = '', namespace: defaultNamespace, credentials }: Question,
   maxClients = 20,
 ): readonly Peer[] | Hop {
   if (from === '') return [{ kind: 'address' }]
   const [, prefix = '', explicitNamespace, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
-  const kind = Object.hasOwn(kinds, prefix)
-    ? kinds[prefix]
+  const kind = Object.hasOwn(kindsByShortName, prefix)
+    ? kindsByShortName[prefix]
     : fullKinds.find((one) => [one.toLowerCase(), `${one.toLowerCase()}s`].includes(prefix.toLowerCase()))
   if (kind === undefined) {
     if (prefix !== 'node' && parseIp(from) === undefined)
@@ -156,26 +164,13 @@ export function readClients(
   }
   const named = context.pods.all.filter((pod) => isNamed(pod, kind, name))
   const namespaces = [...new Set(named.map((pod) => pod.namespace))]
-  const fallback = preferred || 'default'
+  const fallback = defaultNamespace || 'default'
   if (explicitNamespace === undefined && !namespaces.includes(fallback) && namespaces.length > 1)
     throw new ArgumentError(`${from} is in the namespaces ${namespaces.join(', ')}; write ${prefix}/NAMESPACE/${name}`)
-  const namespace = explicitNamespace ?? (namespaces.includes(fallback) ? fallback : (namespaces[0] ?? fallback))
+  const impliedNamespace = namespaces.includes(fallback) ? fallback : namespaces[0]
+  const namespace = explicitNamespace ?? impliedNamespace ?? fallback
   const inNamespace = named.filter((pod) => pod.namespace === namespace)
-  // In a live cluster, also find the workload's Pods by its selector.
-  const selector = (
-    inNamespace.find(({ ref }) => ref.kind !== 'Pod')?.object as { spec?: { selector?: LabelSelector } } | undefined
-  )?.spec?.selector
-  const selected =
-    context.input.isCluster && (selector?.matchLabels || selector?.matchExpressions)
-      ? context.pods.select(namespace, selector).filter(({ ref }) => ref.kind === 'Pod')
-      : []
-  const candidates = [...inNamespace, ...selected]
-  // Prefer ready Pods, then Pods with an address, then any, including Pod templates.
-  const [pods = []] = [
-    candidates.filter(({ isReady }) => isReady),
-    candidates.filter(({ addresses }) => addresses.length > 0),
-    candidates,
-  ].filter(({ length }) => length > 0)
+  const pods = bestClients([...inNamespace, ...livePodsOf(context, namespace, inNamespace)])
   if (pods.length > 0) {
     const distinct = new Map(pods.map((pod) => [JSON.stringify([pod.nodeName, pod.labels]), pod]))
     if (distinct.size > maxClients) context.notes.add(`only ${maxClients} of ${distinct.size} client Pods are followed`)
@@ -183,20 +178,37 @@ export function readClients(
   }
   // The client may exist outside the input, because RBAC hides Pods or some files were not rendered.
   const isHidden = context.input.isCluster
-    ? !context.knows('Pod', namespace)
-    : !context.knows('Pod') && context.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
+    ? !context.hasAll('Pod', namespace)
+    : !context.hasAll('Pod') && context.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
   const all = [...new Set(context.pods.all.map(({ object }) => object))]
   const ofKind = all.filter((object) => object.kind === kind)
   const closest = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
   const hint = closest && `; did you mean ${printObjectName(closest)}?`
   if (isHidden)
-    // `missing` builds the hop for an absent object. Overriding `knows` makes its verdict `unknown`, for which it
-    // supplies its own fix.
-    return missing({ ...context, knows: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)
+    // `missingObjectHop` builds the hop for an absent object. Overriding `hasAll` makes its verdict `unknown`, for
+    // which it supplies its own fix.
+    return missingObjectHop({ ...context, hasAll: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)
   const existing = ofKind.slice(0, 5).map(printObjectName).join(', ') || `no ${kind}`
   throw new ArgumentError(
     `${kind} ${explicitNamespace === undefined ? name : `${explicitNamespace}/${name}`} is not in the input${hint ?? `; there is ${existing}`}`,
   )
+}
+
+/** In a live cluster, returns the Pods that the selector of the first workload in `matches` selects. */
+function livePodsOf(context: ExplainContext, namespace: string, matches: readonly KnownPod[]): readonly KnownPod[] {
+  if (!context.input.isCluster) return []
+  const workload = matches.find(({ ref }) => ref.kind !== 'Pod')?.object
+  const selector = (workload as { spec?: { selector?: LabelSelector } } | undefined)?.spec?.selector
+  if (!selector?.matchLabels && !selector?.matchExpressions) return []
+  return context.pods.select(namespace, selector).filter(({ ref }) => ref.kind === 'Pod')
+}
+
+/** Prefers ready Pods, then Pods with an address, then any, including Pod templates. */
+function bestClients(candidates: readonly KnownPod[]): readonly KnownPod[] {
+  const ready = candidates.filter(({ isReady }) => isReady)
+  if (ready.length > 0) return ready
+  const withAddress = candidates.filter(({ addresses }) => addresses.length > 0)
+  return withAddress.length > 0 ? withAddress : candidates
 }
 
 function isNamed({ ref, name: podName, object, labels }: KnownPod, kind: string, name: string): boolean {

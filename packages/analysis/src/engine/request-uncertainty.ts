@@ -1,7 +1,9 @@
 // Tells the `toServe` test matcher when simulating one controller is not enough to know what happens to a request.
+
 import { printRef, refOf } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import type { Input } from '../input/input.ts'
+import { mayHideObjects } from '../input/input.ts'
 import { otherRoutes, vendorObjectForHost } from '../input/vendor-objects.ts'
 
 /**
@@ -17,9 +19,6 @@ export function requestUncertainty(
   const name = host.replace(/:\d+$/, '').toLowerCase()
   const vendor = vendorObjectForHost(otherRoutes(objects), name)
   if (vendor !== undefined) return `${printRef(refOf(vendor))} names ${name} and is not evaluated`
-  // A skipped item has a digest only if its content could affect networking.
-  const unread = skipped.find(
-    ({ digest, reason }) => digest !== undefined && reason !== 'encrypted' && reason !== 'not-manifest',
-  )
+  const unread = skipped.find(mayHideObjects)
   return unread && !isServed ? `${unread.name} is not rendered, and may serve ${name}` : undefined
 }

@@ -29,12 +29,11 @@ export function toRouteBackends(
   rules: readonly ResolvedRule[],
 ): Plan {
   const branches = rules.flatMap(({ index, targets }) =>
-    // `at` is the index in `backendRefs`. `share` is the index among the backends with a positive weight, which is the
-    // order of `targets`.
-    weighted(object.spec?.rules?.[index]?.backendRefs).map(({ reference, at }, share): Plan => {
-      const origin = { object: ref, field: `spec.rules[${index}].backendRefs[${at}]` }
+    // `weighted` keeps the backends with a positive weight, which are those that `targets` lists.
+    weighted(object.spec?.rules?.[index]?.backendRefs).map(({ reference, refIndex }, targetIndex): Plan => {
+      const origin = { object: ref, field: `spec.rules[${index}].backendRefs[${refIndex}]` }
       const { kind = 'Service', name, namespace = ref.namespace ?? '', port } = reference
-      const target = targets[share] ?? targets[0]
+      const target = targets[targetIndex] ?? targets[0]
       const failure = target?.failure
       if (kind !== 'Service' && model === undefined)
         return [
@@ -42,9 +41,9 @@ export function toRouteBackends(
         ]
       if (failure !== undefined && target?.lacksGrant) {
         // If the files define the Service, they would probably define its ReferenceGrant too.
-        const isCertain =
-          context.knows('ReferenceGrant', namespace) ||
-          (!context.input.isCluster && context.snapshot.services.get(name, namespace) !== undefined)
+        const isServiceInFiles =
+          !context.input.isCluster && context.snapshot.services.get(name, namespace) !== undefined
+        const isCertain = context.hasAll('ReferenceGrant', namespace) || isServiceInFiles
         const fix = `add a ReferenceGrant in namespace ${namespace} from ${ref.kind}s of namespace ${ref.namespace} to Service ${name}`
         const grant = {
           apiVersion: `${gatewayGroup}/v1beta1`,

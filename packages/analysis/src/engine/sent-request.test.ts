@@ -11,8 +11,8 @@ function sent(objects, to) {
   const context = createExplainContext(toInput([...app('other'), ...app('web'), ...objects]), {})
   const client = { kind: 'address' }
   const request = requestTo(client, readTarget({ to }))
-  const [entrance] = entryPointsFor(context, request)
-  const { kind, host, path } = entrance.route(client, request).sends(context.snapshot.services.get('web', 'default'))
+  const [entryPoint] = entryPointsFor(context, request)
+  const { kind, host, path } = entryPoint.route(client, request).sends(context.snapshot.services.get('web', 'default'))
   return `${kind}://${host}${path}`
 }
 

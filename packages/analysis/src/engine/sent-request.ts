@@ -45,8 +45,9 @@ export function sentByRule(
   const backendRef = declaredRule.backendRefs?.find(({ name }) => name === service.metadata?.name)
   const { urlRewrite } =
     [...(declaredRule.filters ?? []), ...(backendRef?.filters ?? [])].findLast((one) => one.urlRewrite) ?? {}
+  const scheme = backend?.tls ? 'https' : 'http'
   return {
-    kind: backend?.isHttp2 ? 'tcp' : backend?.tls ? 'https' : 'http',
+    kind: backend?.isHttp2 ? 'tcp' : scheme,
     host: urlRewrite?.hostname ?? request.host,
     path: modifiedPath(rule, request, urlRewrite?.path),
   }

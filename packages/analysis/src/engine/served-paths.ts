@@ -31,13 +31,15 @@ type PathsOf = (ingress: Ingress) => readonly ServedPath[]
  * rejected Ingress keeps its declared paths, because the input may lack the settings under which it is accepted.
  */
 export function servedPaths(input: Input, options: IngressOptions = {}): PathsOf {
-  const readers = new Map(
-    controllersOf(input, options).flatMap((controller) => {
-      const read = pathsInModel(controller)
-      return controller.translation.accepted.map((ref) => [printRef(ref), read] as const)
-    }),
-  )
-  return (ingress) => (readers.get(printRef(refOf(ingress, 'Ingress'))) ?? declaredPaths)(ingress)
+  const listerByIngress = new Map<string, PathsOf>()
+  for (const controller of controllersOf(input, options)) {
+    const listPaths = pathsInModel(controller)
+    for (const ref of controller.translation.accepted) listerByIngress.set(printRef(ref), listPaths)
+  }
+  return (ingress) => {
+    const listPaths = listerByIngress.get(printRef(refOf(ingress, 'Ingress'))) ?? declaredPaths
+    return listPaths(ingress)
+  }
 }
 
 function declaredPaths(ingress: Ingress): readonly ServedPath[] {

@@ -25,7 +25,7 @@ export interface ServiceEndpoint {
 /** Returns a Service's EndpointSlices. If RBAC hides them, derives them from the Pods. */
 export function slicesFor(context: ExplainContext, service: Service): readonly EndpointSlice[] {
   const { namespace } = service.metadata ?? {}
-  if (!context.input.isCluster || context.knows('EndpointSlice', namespace)) return slicesOf(context.snapshot, service)
+  if (!context.input.isCluster || context.hasAll('EndpointSlice', namespace)) return slicesOf(context.snapshot, service)
   const pods = [...context.snapshot.pods].filter(({ metadata }) => metadata?.namespace === namespace)
   return [...manifestSnapshot([service, ...pods]).snapshot.endpointSlices]
 }
@@ -72,11 +72,14 @@ export function endpointsOf(
  * whose address is only assumed is shown by name.
  */
 export function printBackends(backends: readonly ServiceEndpoint[]): string {
-  const shown = backends
+  const isAssumed = ({ peer }: ServiceEndpoint): boolean => peer.kind === 'pod' && peer.pod.isAddressAssumed
+  const examples = backends
     .slice(0, 3)
     .map(({ peer, ip, port }) =>
       peer.kind === 'pod' && peer.pod.isAddressAssumed ? `${peer.pod.name}:${port}` : joinHostPort(ip.text, port),
     )
-  const state = backends.every(({ peer }) => peer.kind === 'pod' && peer.pod.isAddressAssumed) ? 'assumed' : 'ready'
-  return `${backends.length} ${state} ${backends.length === 1 ? 'endpoint' : 'endpoints'} (${shown.join(', ')}${backends.length > 3 ? ', …' : ''})`
+  if (backends.length > examples.length) examples.push('…')
+  const state = backends.every(isAssumed) ? 'assumed' : 'ready'
+  const noun = backends.length === 1 ? 'endpoint' : 'endpoints'
+  return `${backends.length} ${state} ${noun} (${examples.join(', ')})`
 }

@@ -120,10 +120,9 @@ function balancerHops(context: ExplainContext, { service, via, from, purpose, ip
   // Ignore `spec.loadBalancerIP`, which requests an address but does not show that one was assigned.
   const { loadBalancerIP: _, ...spec } = service.spec
   if (!context.input.isCluster || externalAddresses({ ...service, spec }).length > 0) return []
-  // The Service of an ingress controller (`entrance`) may still be reachable through host ports or node ports, as in a
-  // kind cluster.
+  // An ingress controller may still be reachable through host ports or node ports, as in a kind cluster.
   return [
-    (purpose?.kind === 'entrance' ? unknown : fails)('service', {
+    (purpose?.kind === 'entryPoint' ? unknown : fails)('service', {
       what: `the load balancer of ${printRef(object)} is pending: it has no address`,
       object,
       field: 'status.loadBalancer',
@@ -148,8 +147,9 @@ function noSuchPort(context: ExplainContext, service: Service, { port, protocol 
   const withThatTargetPort = ports.find(
     ({ targetPort, name = '' }) => targetPort === port || targets.some((one) => one.port === port && one.name === name),
   )
+  const portList = ports.map((one) => `${one.port}/${one.protocol ?? 'TCP'}`).join(', ')
   return fails('service', {
-    what: `${printRef(object)} has no port ${port}/${protocol}, only ${ports.map((one) => `${one.port}/${one.protocol ?? 'TCP'}`).join(', ') || 'none'}`,
+    what: `${printRef(object)} has no port ${port}/${protocol}, only ${portList || 'none'}`,
     object,
     field: 'spec.ports',
     message: `port ${port}/${protocol} is not listed`,

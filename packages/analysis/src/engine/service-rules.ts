@@ -40,7 +40,7 @@ export function throughRules(
   const { service, from, via } = call
   const { spec = {} } = service
   const object = refOf(service, 'Service')
-  const field = via === 'clusterIP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'
+  const policyField = via === 'clusterIP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'
   const addressedNode = [...context.snapshot.nodes].find(({ status }) =>
     status?.addresses?.some(({ address }) => address === call.ip?.text),
   )
@@ -55,19 +55,18 @@ export function throughRules(
     call.node !== undefined || (node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined))
   const trace = traceService(context, call, port, slices, isNodeKnown ? node : undefined)
   // With the Local policy, the load balancer's health checks select every node that has an endpoint.
-  const others =
-    isBalanced && isNodeKnown && spec[field] === 'Local' ? new Set(backends.map(({ nodeName }) => nodeName)) : []
-  const traces = [trace, ...[...others].slice(1, maxNodes).map((one) => traceService(context, call, port, slices, one))]
+  const reachesAllEndpointNodes = isBalanced && isNodeKnown && spec[policyField] === 'Local'
+  const endpointNodes = [...new Set(backends.map(({ nodeName }) => nodeName))]
+  const furtherNodes = reachesAllEndpointNodes ? endpointNodes.slice(1, maxNodes) : []
+  const traces = [trace, ...furtherNodes.map((name) => traceService(context, call, port, slices, name))]
   const steps = explainPacket(trace).steps ?? []
   const accepted = traces
     .flatMap(({ outcomes }) => outcomes)
     .filter(({ verdict, packet }) => verdict === 'accept' && packet.isDnat)
     .map(({ packet }) => packet)
   const reached = backends.filter(({ ip }) => accepted.some(({ destination }) => destination.text === ip.text))
-  const isSnat =
-    via !== 'clusterIP' &&
-    (spec.externalTrafficPolicy !== 'Local' || from.kind === 'pod') &&
-    accepted.some((packet) => packet.isSnat)
+  const keepsClientIp = via === 'clusterIP' || (spec.externalTrafficPolicy === 'Local' && from.kind !== 'pod')
+  const isSnat = !keepsClientIp && accepted.some((packet) => packet.isSnat)
   const result = (hop: Hop): ReturnType<typeof throughRules> => ({
     hop,
     reached: reached.length > 0 ? reached : backends,
@@ -87,10 +86,8 @@ export function throughRules(
           fix: 'pass it with --from ADDRESS',
         }),
       )
-    if (
-      reached.length === 0 &&
-      !ranges.flatMap((text) => parseCidr(text.trim()) ?? []).some((range) => contains(range, source))
-    )
+    const isInRanges = ranges.flatMap((text) => parseCidr(text.trim()) ?? []).some((range) => contains(range, source))
+    if (reached.length === 0 && !isInRanges)
       return result(
         fails('service', {
           ...problem,
@@ -99,10 +96,10 @@ export function throughRules(
         }),
       )
   }
-  if (spec[field] === 'Local') {
+  if (spec[policyField] === 'Local') {
     const fix = 'set it to Cluster, or run a Pod on every node'
-    const edits = [{ text: fix, object: withField(service, `spec.${field}`, 'Cluster') }]
-    const problem = { object, field: `spec.${field}`, steps, fix, edits }
+    const edits = [{ text: fix, object: withField(service, `spec.${policyField}`, 'Cluster') }]
+    const problem = { object, field: `spec.${policyField}`, steps, fix, edits }
     if (reached.length === 0 && isNodeKnown)
       return result(
         fails('service', {
@@ -111,8 +108,9 @@ export function throughRules(
         }),
       )
     // A DaemonSet is assumed to have an endpoint on every node.
-    const isEverywhere = backends.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet')
-    if (!isNodeKnown && !isEverywhere && via !== 'loadBalancer')
+    const isDaemonSet = backends.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet')
+    const nodeHasEndpoint = isDaemonSet || via === 'loadBalancer'
+    if (!isNodeKnown && !nodeHasEndpoint)
       return result(
         unknown('service', {
           ...problem,
@@ -165,11 +163,12 @@ function traceService(
   const { service, from, via } = call
   const clusterIp = parseIp(service.spec?.clusterIP ?? '')
   const family = call.ip?.family ?? clusterIp?.family ?? 4
-  const example = (host: number): Ip => parseIp(family === 4 ? `192.0.2.${host}` : `2001:db8::${host}`) as Ip
-  const destination = call.ip ?? (via === 'clusterIP' ? clusterIp : undefined) ?? example(254)
+  const documentationIp = (host: number): Ip => parseIp(family === 4 ? `192.0.2.${host}` : `2001:db8::${host}`) as Ip
+  const destination = call.ip ?? (via === 'clusterIP' ? clusterIp : undefined) ?? documentationIp(254)
   const podIp = from.kind === 'pod' ? from.pod.addresses.find((ip) => ip.family === family) : undefined
-  const source = podIp ?? (from.ip?.family === family ? from.ip : example(99))
-  const isSourceKnown = from.ip !== undefined && !(from.kind === 'pod' && from.pod.isAddressAssumed)
+  const source = podIp ?? (from.ip?.family === family ? from.ip : documentationIp(99))
+  const isSourceAssumed = from.kind === 'pod' && from.pod.isAddressAssumed
+  const isSourceKnown = from.ip !== undefined && !isSourceAssumed
   // Disable the settings that cannot be simulated: Local policies on an unknown node, and source ranges for an unknown
   // client or an external IP. `throughRules` reports the unknown cases itself.
   const spec = {
@@ -180,7 +179,7 @@ function traceService(
   const status = { loadBalancer: { ingress: via === 'loadBalancer' ? [{ ip: destination.text }] : [] } }
   const serviceSnapshot = snapshotOf([{ ...service, kind: 'Service', spec, status }, ...slices])
   // Choose a Pod network that contains the client if it is a Pod, and excludes it otherwise.
-  const clusterCidrs = [`${(from.kind === 'address' ? example(253) : source).text}/${familyBits(family)}`]
+  const clusterCidrs = [`${(from.kind === 'address' ? documentationIp(253) : source).text}/${familyBits(family)}`]
   const options = proxyOptionsOf(context.snapshot, { ...context.options.proxy, node: node ?? '', clusterCidrs }, family)
   const isNodePort = via === 'nodePort'
   const packet = {

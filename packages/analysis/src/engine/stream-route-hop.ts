@@ -34,12 +34,14 @@ export function throughStreamRoutes(
   const object = parent.gateway.ref
   const isTls = (listener?.object.protocol ?? 'TLS') === 'TLS'
   const routes = listener === undefined ? [] : bestRoutes(listener, request.host)
-  // `isOpaque` means that the user gave `HOST:PORT` instead of a URL. A plain HTTP URL cannot use a TLS listener.
-  if (isTls && !request.isOpaque && request.scheme === 'http') return [noListener(context, parent, request, 'HTTP')]
+  // `lacksUrl` means that the user gave `HOST:PORT` instead of a URL. A plain HTTP URL cannot use a TLS listener.
+  if (isTls && !request.lacksUrl && request.scheme === 'http') return [noListener(context, parent, request, 'HTTP')]
   const names = parent.routes.flatMap(({ hostnames }) => hostnames).filter((name) => name !== anyHostname)
   // A connection to an IP address does not show which TLS server name the client sends. The route is then unknown,
   // unless one matches and no route is limited to particular hostnames.
-  if (isTls && request.isOpaque && parseIp(request.host) !== undefined && (routes.length === 0 || names.length > 0))
+  const isServerNameUnknown = request.lacksUrl && parseIp(request.host) !== undefined
+  const dependsOnServerName = isTls && (routes.length === 0 || names.length > 0)
+  if (isServerNameUnknown && dependsOnServerName)
     return [
       unknown('route', {
         what: `${printRef(object)} chooses the route by the TLS server name, which is not known`,
@@ -116,13 +118,13 @@ function noRoute(
     .map((route) => notAttached(context, parent, route))
     .find(Boolean)
   if (unattached !== undefined) return unattached
-  const trouble = {
+  const problem = {
     what: `no ${kind}${kind === 'TLSRoute' ? ` for ${host}` : ''} is attached to listener ${listener.name} of ${printRef(object)}`,
     object,
     field: 'spec.listeners',
     fix: `attach a ${kind} to that listener`,
   }
-  return context.knows(kind)
-    ? fails('route', trouble)
-    : unknown('route', { ...trouble, fix: completenessAdvice(context.input, kind) })
+  return context.hasAll(kind)
+    ? fails('route', problem)
+    : unknown('route', { ...problem, fix: completenessAdvice(context.input, kind) })
 }

@@ -2,12 +2,20 @@
 // for a host that nothing serves. An `EntryPoint` is an Ingress class or Gateway that could take the request. A hop is
 // the result of one step, which passes, fails or is `unknown`.
 
-import { isOneEditAway, type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import {
+  isOneEditAway,
+  type KubeObject,
+  printRef,
+  refOf,
+  type Service,
+  withDefaultNamespace,
+} from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
 import { completenessAdvice, oncePer } from '../input/completeness.ts'
 import { findController } from '../input/find-controller.ts'
 import { routesOf } from '../input/gateway-input.ts'
+import { mayHideObjects } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { hostsIn, isOfOtherApi, otherRouteKinds, otherRoutes, vendorObjectForHost } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
@@ -26,18 +34,19 @@ const controllerOf = oncePer(({ input, options }: ExplainContext) => findControl
 export function entryPointsFor(context: ExplainContext, request: WebRequest): readonly EntryPoint[] {
   const snapshot: GatewaySnapshot = context.snapshot
   const hasIngresses = isHttp(request) && snapshot.ingresses.size > 0
-  if (!hasIngresses && !snapshot.gateways?.size && routesOf(snapshot).length === 0) return []
+  const hasRoutingObjects = hasIngresses || snapshot.gateways?.size || routesOf(snapshot).length > 0
+  if (!hasRoutingObjects) return []
   const main = controllerOf(context)
   const { value: model } = main.translation
-  const ofIngresses = hasIngresses ? ingressEntryPoints(context, main, request.host) : []
-  const ofGateways = gatewayEntryPoints(context, model, request)
-  const usesSharedAddress = ({ isShared }: EntryPoint): boolean => isShared
-  if (!ofIngresses.some(usesSharedAddress) || !ofGateways.some(usesSharedAddress))
-    return [...ofIngresses, ...ofGateways]
+  const ingressClasses = hasIngresses ? ingressEntryPoints(context, main, request.host) : []
+  const gateways = gatewayEntryPoints(context, model, request)
+  const usesSharedAddress = ({ sharesAddress }: EntryPoint): boolean => sharesAddress
+  if (!ingressClasses.some(usesSharedAddress) || !gateways.some(usesSharedAddress))
+    return [...ingressClasses, ...gateways]
   // An Ingress and a Gateway share the controller's address, so the simulation decides which gets the request.
   return simulateGateway(model, request) === undefined
-    ? [...ofIngresses, ...ofGateways.filter((one) => !usesSharedAddress(one))]
-    : [...ofIngresses.filter((one) => !usesSharedAddress(one)), ...ofGateways]
+    ? [...ingressClasses, ...gateways.filter((one) => !usesSharedAddress(one))]
+    : [...ingressClasses.filter((one) => !usesSharedAddress(one)), ...gateways]
 }
 
 /**
@@ -60,7 +69,7 @@ export function throughBest(
 /** Returns the `route` step for an entry point. `pod` is the controller Pod, if one is known. */
 export function toRoutes(entryPoint: EntryPoint, pod: KnownPod | undefined, request: WebRequest): PendingStep {
   return next('route', {
-    entrance: entryPoint,
+    entryPoint,
     request,
     controller: pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name },
   })
@@ -70,12 +79,10 @@ export function toRoutes(entryPoint: EntryPoint, pod: KnownPod | undefined, requ
  * Follows a client that connects to a host name, not to a specific Service or Pod, as far as the controller. The path
  * leads through the controller's load balancer if it has one.
  */
-export function entryPointHop(
-  context: ExplainContext,
-  { from, entrance: entryPoint, request }: StepInputs['entrance'],
-): Plan {
-  const { pods, name, gateway, privacy } = entryPoint
-  if (privacy?.isInternal && !context.isOnPrivateNetwork && isExternalClient(context, from)) {
+export function entryPointHop(context: ExplainContext, { from, entryPoint, request }: StepInputs['entryPoint']): Plan {
+  const { pods, name, privacy } = entryPoint
+  const isOnInternet = !context.isOnPrivateNetwork && isExternalClient(context, from)
+  if (privacy?.isInternal && isOnInternet) {
     const what = `${printRef(privacy.object)} ${privacy.isDeclared ? 'has' : 'seems by its name or class to have'} an internal load balancer`
     const fix = 'connect from the private network, and ask with --from such an address'
     // Users' tests use the default client, which has no address, to mean any external client. Do not fail that client
@@ -85,24 +92,23 @@ export function entryPointHop(
     context.notes.add(`${what}; the client is taken to be on its network`)
   }
   const flow = { from, port: request.port, protocol: request.protocol }
-  const service = gateway?.services.length
-    ? gateway.services.find((one) => portOf(one, request.port, request.protocol))
-    : // `carries` is undefined if there is no listener on the port.
-      entryPoint.carries === undefined
-      ? undefined
-      : frontService(context, pods, request.port, request.protocol)
+  const service = entryPointService(context, entryPoint, request)
   const running = pods.filter(({ isReady }) => isReady)
-  if (service !== undefined && (service.spec?.type === 'LoadBalancer' || running.length === 0)) {
-    const via = service.spec?.type === 'LoadBalancer' ? 'loadBalancer' : 'endpoints'
-    return [next('service', { ...flow, service, via, purpose: { kind: 'entrance', entrance: entryPoint, request } })]
+  const isLoadBalancer = service?.spec?.type === 'LoadBalancer'
+  if (service !== undefined && (isLoadBalancer || running.length === 0)) {
+    const via = isLoadBalancer ? 'loadBalancer' : 'endpoints'
+    return [next('service', { ...flow, service, via, purpose: { kind: 'entryPoint', entryPoint, request } })]
   }
   // The client's egress policy sees either the load balancer or, if kube-proxy short-circuits it, the controller's Pod.
-  const ends: readonly Peer[] = [{ kind: 'address' }, running[0] ? peerOf(running[0]) : { kind: 'unseen', name }]
+  const destinations: readonly Peer[] = [
+    { kind: 'address' },
+    running[0] ? peerOf(running[0]) : { kind: 'unseen', name },
+  ]
   // Follow at most five controller Pods. `undefined` represents a controller that is not in the input.
   const controllers = running.length === 0 ? [undefined] : running.slice(0, 5)
   return [
     oneOf(
-      ends.map((to) => [next('policy', { flow: { ...flow, to }, directions: ['egress'] })]),
+      destinations.map((to) => [next('policy', { flow: { ...flow, to }, directions: ['egress'] })]),
       "it is not known whether the host's address is inside the cluster",
       'try the request',
     ),
@@ -113,13 +119,24 @@ export function entryPointHop(
   ]
 }
 
+/** Returns the Service that exposes the request's port of an Ingress class or Gateway. */
+function entryPointService(
+  context: ExplainContext,
+  { gateway, pods, trafficKind }: EntryPoint,
+  { port, protocol }: WebRequest,
+): Service | undefined {
+  if (gateway?.services.length) return gateway.services.find((service) => portOf(service, port, protocol))
+  const hasListener = trafficKind !== undefined
+  return hasListener ? frontService(context, pods, port, protocol) : undefined
+}
+
 const maxRedirects = 10
 
 /**
  * Routes a request that has reached the controller. Follows redirects to the same host, and reports a redirect loop.
  */
 export function routeHop(context: ExplainContext, step: StepInputs['route']): Plan {
-  const { entrance: entryPoint, controller, request, visited = [] } = step
+  const { entryPoint, controller, request, visited = [] } = step
   noteServerName(context, request)
   const { hops, location = '' } = entryPoint.route(controller, request)
   const [, scheme, host, port, path = '/'] = /^(https?):\/\/([^/:]+)(?::(\d+))?(\/.*)?$/.exec(location) ?? []
@@ -128,7 +145,7 @@ export function routeHop(context: ExplainContext, step: StepInputs['route']): Pl
   const isSecure = scheme === 'https'
   const redirected: WebRequest = {
     ...request,
-    isOpaque: false,
+    lacksUrl: false,
     serverName: undefined,
     scheme: isSecure ? 'https' : 'http',
     port: Number(port ?? (isSecure ? 443 : 80)),
@@ -140,9 +157,9 @@ export function routeHop(context: ExplainContext, step: StepInputs['route']): Pl
     return [...hops, next('route', { ...step, request: redirected, visited: seen })]
   const fix = 'exclude the target from the redirect'
   return [
-    after(hops, (done) => [
-      ...done,
-      fails('route', { what: 'the redirects never end', object: done[0]?.objects[0], fix }),
+    after(hops, (routeHops) => [
+      ...routeHops,
+      fails('route', { what: 'the redirects never end', object: routeHops[0]?.objects[0], fix }),
     ]),
   ]
 }
@@ -151,9 +168,9 @@ export function routeHop(context: ExplainContext, step: StepInputs['route']): Pl
 export function vendorHop(
   { input }: ExplainContext,
   host: string,
-  among: readonly KubeObject[] = input.objects,
+  candidates: readonly KubeObject[] = input.objects,
 ): Hop | undefined {
-  const vendor = vendorObjectForHost(among, host)
+  const vendor = vendorObjectForHost(candidates, host)
   return (
     vendor &&
     unknown('route', {
@@ -183,6 +200,16 @@ export function closerClaimHop({ input }: ExplainContext, host: string): Hop | u
         object,
         fix: 'add what it creates to the files, or ask a cluster',
       })
+}
+
+/** Reports whether something that is not evaluated, or was not read, could serve a host. */
+function mayBeServedElsewhere({ input, snapshot }: ExplainContext): boolean {
+  // Routes of other APIs may match the host by a pattern.
+  if (otherRoutes(input.objects).length > 0) return true
+  const hasUnlistedRoutes = otherRouteKinds.some(({ kind, group }) => input.partial?.[`${kind}.${group}`] !== undefined)
+  if (hasUnlistedRoutes || input.skipped?.some(mayHideObjects)) return true
+  const hasOtherController = [...snapshot.ingressClasses].some(({ spec }) => !spec?.controller?.startsWith('k8s.io/'))
+  return input.isCluster === true && hasOtherController
 }
 
 /**
@@ -216,18 +243,10 @@ export function unclaimedHost(context: ExplainContext, host: string, isCertain: 
     object: closest && refOf(closest.object),
     field: closest?.field ?? '',
   }
-  if (!context.knows('Ingress'))
+  if (!context.hasAll('Ingress'))
     return unknown('route', { ...problem, fix: completenessAdvice(context.input, 'Ingress') })
-  // Routes of other APIs may match the host by a pattern, and a cluster may have such objects that were not read.
-  const { input, snapshot } = context
-  const mayBeElsewhere =
-    otherRoutes(input.objects).length > 0 ||
-    otherRouteKinds.some(({ kind, group }) => input.partial?.[`${kind}.${group}`] !== undefined) ||
-    input.skipped?.some(
-      ({ digest, reason }) => digest !== undefined && reason !== 'encrypted' && reason !== 'not-manifest',
-    ) ||
-    (input.isCluster && [...snapshot.ingressClasses].some(({ spec }) => !spec?.controller?.startsWith('k8s.io/')))
-  if (isCertain && !mayBeElsewhere) return fails('route', { ...problem, fix: 'add a rule for the host, or correct it' })
+  if (isCertain && !mayBeServedElsewhere(context))
+    return fails('route', { ...problem, fix: 'add a rule for the host, or correct it' })
   return unknown('route', {
     ...problem,
     fix: 'it is served outside the cluster, by another routing API or not at all; try the request',

@@ -10,8 +10,8 @@ it.each([
   [true, 'TCP', 443, true],
   [true, 'TCP', 8080, false],
   [true, 'UDP', 443, false],
-])('a connection that names no URL (%s) to %s %i is HTTP: %s', (isOpaque, protocol, port, wanted) => {
-  expect(isHttp({ isOpaque, protocol, port })).toBe(wanted)
+])('a connection that names no URL (%s) to %s %i is HTTP: %s', (lacksUrl, protocol, port, wanted) => {
+  expect(isHttp({ lacksUrl, protocol, port })).toBe(wanted)
 })
 
 const own = (name, spec = {}) => service(name, { selector: { app: 'edge' }, ...spec })

@@ -13,7 +13,7 @@ export interface WebRequest extends SimulatedRequest {
   /** TCP, UDP or SCTP. */
   readonly protocol: string
   /** True if the user gave `HOST:PORT` or a Service instead of a URL, so that the HTTP fields are guesses. */
-  readonly isOpaque: boolean
+  readonly lacksUrl: boolean
   readonly scheme: 'http' | 'https'
   /**
    * The host of the HTTPS URL, if it differs from `host`. `--probe` uses it as the TLS server name, whereas the
@@ -34,8 +34,8 @@ export interface WebRequest extends SimulatedRequest {
  * Reports whether a connection is assumed to be HTTP regardless of listeners: it was given as a URL, or uses TCP port
  * 80 or 443.
  */
-export function isHttp({ isOpaque, port, protocol }: WebRequest): boolean {
-  return !isOpaque || (protocol === 'TCP' && (port === 80 || port === 443))
+export function isHttp({ lacksUrl, port, protocol }: WebRequest): boolean {
+  return !lacksUrl || (protocol === 'TCP' && (port === 80 || port === 443))
 }
 
 /** Returns the object and field for a key of the controller's ConfigMap, to report as the cause of a failure. */

@@ -24,29 +24,36 @@ export function assumptionsOf(
   const asClient = (...args: readonly string[]): string =>
     client?.kind === 'pod' ? inPod(client.pod.ref, ...args) : command(...args)
   const { workload, port: podPort } = backends[0] ?? {}
-  const isRouted = hops.some(({ stage }) => stage === 'route')
+  const passesController = hops.some(({ stage }) => stage === 'route')
   const headers = (question.headers ?? []).flatMap((line) => ['-H', line])
   const resolve = question.resolve ? ['--resolve', question.resolve] : []
   const connect = request
     ? ['curl', '-sv', '-o', '/dev/null', ...headers, ...resolve, question.to]
     : ['nc', protocol === 'UDP' ? '-vzu' : '-vz', host, port]
   const isTls = request?.scheme === 'https'
-  const all = [
-    workload && {
+  const assumptions: Assumption[] = []
+  if (workload)
+    assumptions.push({
       what: `${printRef(workload)} listens on port ${podPort}, and not on loopback only`,
       check: inPod(workload, 'ss', protocol === 'UDP' ? '-lnu' : '-lnt'),
-    },
-    readiness(context, clients, backends[0]),
-    request && {
-      what: `it answers ${request.path ?? '/'}${isRouted ? ' in the protocol that the controller uses' : isTls ? ' over TLS' : ' without TLS'}${isTls ? ', and the client accepts the certificate' : ''}`,
+    })
+  const ready = readiness(context, clients, backends[0])
+  if (ready) assumptions.push(ready)
+  if (request) {
+    const directProtocol = isTls ? 'over TLS' : 'without TLS'
+    const backendProtocol = passesController ? 'in the protocol that the controller uses' : directProtocol
+    const certificate = isTls ? ', and the client accepts the certificate' : ''
+    assumptions.push({
+      what: `it answers ${request.path ?? '/'} ${backendProtocol}${certificate}`,
       check: asClient(...connect),
-    },
-    isRouted &&
-      ip === undefined &&
-      !isService && { what: `${host} resolves to the controller`, check: asClient('nslookup', host) },
-    !request && !isService && { what: 'no firewall or network fault drops the packets', check: asClient(...connect) },
-  ]
-  return all.filter((one) => typeof one === 'object')
+    })
+  }
+  if (isService) return assumptions
+  if (passesController && ip === undefined)
+    assumptions.push({ what: `${host} resolves to the controller`, check: asClient('nslookup', host) })
+  if (!request)
+    assumptions.push({ what: 'no firewall or network fault drops the packets', check: asClient(...connect) })
+  return assumptions
 }
 
 /**
@@ -59,8 +66,8 @@ function readiness(
   { service: ref, workload }: Partial<Arrival> = {},
 ): Assumption | undefined {
   const service = ref && snapshot.services.get(ref.name, ref.namespace)
-  if (input.isCluster || workload === undefined || service === undefined || service.spec?.publishNotReadyAddresses)
-    return undefined
+  if (workload === undefined || service === undefined) return undefined
+  if (input.isCluster || service.spec?.publishNotReadyAddresses) return undefined
   const isBackend = (pod: KnownPod): boolean => printRef(pod.ref) === printRef(workload)
   const containers = pods.select(workload.namespace, {}).find(isBackend)?.spec.containers ?? []
   if (!containers.some((container) => 'readinessProbe' in container)) return undefined

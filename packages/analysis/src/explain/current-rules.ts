@@ -62,15 +62,15 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
         })),
       )
     const { answers, lists } = await answersByClient(explainFrom)
-    const add = ({ from, credentials }: ClientResult, expect: object): unknown =>
+    const addAssertion = ({ from, credentials }: ClientResult, expect: object): unknown =>
       rules.connections.push({ ...requestFields(from), credentials: [credentials], expect })
     const admitted = answers.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
-    if (admitted) for (const backend of new Set(routedServices(admitted.diagnosis))) add(admitted, { backend })
+    if (admitted) for (const backend of new Set(routedServices(admitted.diagnosis))) addAssertion(admitted, { backend })
     // A failure is asserted only if another client is admitted or source ranges cause it. Otherwise the URL may simply
     // be broken.
     for (const answer of answers)
       if (isDenied(answer) && (admitted || decidingHop(answer.diagnosis.hops)?.ranges))
-        add(answer, { verdict: 'fails' })
+        addAssertion(answer, { verdict: 'fails' })
     // The URLs of one object usually share their source ranges, so the edges of the ranges are tested only on the
     // first.
     const key = JSON.stringify([printRef(owner), lists])
@@ -78,8 +78,8 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
       listsWithBoundaries.add(key)
       for (const answer of await answersAtBoundaries(explainFrom, lists)) {
         const [backend] = routedServices(answer.diagnosis)
-        if (isDenied(answer)) add(answer, { verdict: 'fails' })
-        else if (backend !== undefined) add(answer, { backend })
+        if (isDenied(answer)) addAssertion(answer, { verdict: 'fails' })
+        else if (backend !== undefined) addAssertion(answer, { backend })
       }
     }
     const authResults = (admitted ? [admitted, ...answers] : answers).map(({ from }) => ({
@@ -88,8 +88,9 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
     }))
     const required = authResults.find(({ login }) => login === 'required')
     const [first] = authResults
+    const isGap = !admitted || first?.login === 'unknown'
     if (required) rules.requireLogin.push(requestFields(required.from))
-    else if (first && (!admitted || first.login === 'unknown')) rules.gaps.push(first.diagnosis.summary)
+    else if (first && isGap) rules.gaps.push(first.diagnosis.summary)
   }
   return { ...rules, connections: [...firstOfEach(rules.connections, (one) => one)] }
 }
@@ -108,7 +109,8 @@ async function answersByClient(
   const lists = first.flatMap(({ diagnosis }) => diagnosis.hops.flatMap(({ ranges }) => (ranges ? [ranges] : [])))
   if (lists.length === 0) return { answers: first, lists }
   // Behind an internal load balancer, only a private address can show that a source range denies a client.
-  const isInternal = (await explainFrom([outsideAddress]))[0]?.diagnosis.hops.every(({ stage }) => stage !== 'route')
+  const [fromInternet] = await explainFrom([outsideAddress])
+  const isInternal = fromInternet?.diagnosis.hops.every(({ stage }) => stage !== 'route')
   return { answers: await explainFrom(addressesAround(isInternal ? [...lists, privateAddresses] : lists)), lists }
 }
 

@@ -42,14 +42,14 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
   // older.
   const path = accountForUnreadInput(
     context.input,
-    forEachCreationOrder(context, target.host, 'verdict', (one) => follow(one, plan)),
+    forEachCreationOrder(context, target.host, 'verdict', (orderContext) => follow(orderContext, plan)),
   )
-  const repeated = path
+  const multiplyDefined = path
     .filter(({ stage }) => stage === 'route')
     .flatMap(({ objects }) => objects.map(printRef))
     .find((name) => repeatedNames(context.input).has(name))
-  const hops = repeated
-    ? [unknown('route', { what: `${repeated} has several definitions`, fix: 'name one environment' })]
+  const hops = multiplyDefined
+    ? [unknown('route', { what: `${multiplyDefined} has several definitions`, fix: 'name one environment' })]
     : path
   return {
     login: authOf(hops),

@@ -26,12 +26,12 @@ import { withTriedFixes } from './try-fixes.ts'
  * const { verdict, cause, fix } = await explain(manifests, { from: 'deploy/shop/web', to: 'http://api/cups' })
  */
 export async function explain(source: Source, question: Question, options: ExplainOptions = {}): Promise<Diagnosis> {
-  const { context, deciding, hops } = await followEverywhere(source, question, options)
-  const tried = await withTriedFixes(deciding, question, hops)
-  for (const note of lintNotes(deciding, hops)) context.notes.add(note)
+  const { context, decidingContext, hops } = await followInEachEnvironment(source, question, options)
+  const tried = await withTriedFixes(decidingContext, question, hops)
+  for (const note of lintNotes(decidingContext, hops)) context.notes.add(note)
   const diagnosis = conclude(context, question, tried)
   if (diagnosis.verdict !== 'reaches') return diagnosis
-  return { ...diagnosis, assumptions: assumptionsOf(deciding, question, diagnosis) }
+  return { ...diagnosis, assumptions: assumptionsOf(decidingContext, question, diagnosis) }
 }
 
 /**
@@ -42,7 +42,7 @@ export async function explainVerdict(
   question: Question,
   options: ExplainOptions = {},
 ): Promise<Diagnosis> {
-  const { context, hops } = await followEverywhere(source, question, options)
+  const { context, hops } = await followInEachEnvironment(source, question, options)
   return conclude(context, question, hops)
 }
 
@@ -51,20 +51,24 @@ function conclude(context: ExplainContext, { from, to }: Question, hops: readonl
 }
 
 /**
- * Follows the connection in each environment that defines its objects, and combines the hops. `deciding` is the context
- * of the environment that the returned hops come from.
+ * Follows the connection in each environment that defines its objects, and combines the hops. `decidingContext` is the
+ * context of the environment that the returned hops come from.
  */
-async function followEverywhere(
+async function followInEachEnvironment(
   source: Source,
   question: Question,
   options: ExplainOptions,
-): Promise<{ readonly context: ExplainContext; readonly deciding: ExplainContext; readonly hops: readonly Hop[] }> {
+): Promise<{
+  readonly context: ExplainContext
+  readonly decidingContext: ExplainContext
+  readonly hops: readonly Hop[]
+}> {
   const { host, hostHeader } = readTarget(question)
   const context = createExplainContext(toInput(source), options, question)
   // The first pass over the whole input shows which objects are on the path.
-  const first = await followQuestion(context, question)
+  const firstHops = await followQuestion(context, question)
   const followed: { readonly context: ExplainContext; readonly hops: readonly Hop[] }[] = []
-  for (const input of environmentsOf(context, first, hostHeader ?? host)) {
+  for (const input of environmentsOf(context, firstHops, hostHeader ?? host)) {
     const environmentContext = {
       ...createExplainContext(input, options, question),
       notes: context.notes,
@@ -79,15 +83,15 @@ async function followEverywhere(
   }
   if (followed.length > 1)
     context.notes.add(`${followed.length} directories define these objects; each was followed on its own`)
-  if (followed.length === 0) followed.push({ context, hops: first })
+  if (followed.length === 0) followed.push({ context, hops: firstHops })
   const hops = combineAlternatives(
     followed.map((one) => one.hops),
     'the directories that define these objects differ',
     'name one of them with -f or -k',
   )
   // If the environments disagree, the combined hops belong to none of them and have no fix to verify.
-  const deciding = followed.find((one) => one.hops === hops)?.context ?? context
-  return { context: { ...context, arrivals: followed.flatMap((one) => one.context.arrivals) }, deciding, hops }
+  const decidingContext = followed.find((one) => one.hops === hops)?.context ?? context
+  return { context: { ...context, arrivals: followed.flatMap((one) => one.context.arrivals) }, decidingContext, hops }
 }
 
 const maxEnvironments = 20

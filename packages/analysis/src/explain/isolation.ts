@@ -1,5 +1,6 @@
 // Determines whether a client is isolated from a Service or workload. Unlike `explain`, which follows one connection,
 // it tries every port, address and route, and does not require DNS.
+
 import { keyOf, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
 import { namedService } from '../engine/destination.ts'
 import { diagnosisOf } from '../engine/diagnosis.ts'
@@ -23,6 +24,7 @@ import { entryPointsFor, toRoutes } from '../engine/web-hops.ts'
 import { ArgumentError } from '../errors.ts'
 import { repeatedNames } from '../input/environments.ts'
 import { hostPortsOf } from '../input/host-ports.ts'
+import { mayHideObjects } from '../input/input.ts'
 import { declaredPorts } from '../input/pod-index.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { type Peer, rulesOf } from '../policy/network-policy.ts'
@@ -44,9 +46,9 @@ export function explainAnyPath(
       `expected svc/NAMESPACE/NAME or a workload such as deploy/NAMESPACE/NAME, without a port, found ${quoteFound(to)}`,
     )
   const paths = peersNamed(context, from).flatMap((client) => {
-    const { ends, services } = destinationOf(context, client, to)
+    const { endpoints, services } = destinationOf(context, client, to)
     return [
-      ...ends.flatMap((end) => directPaths(context, client, end)),
+      ...endpoints.flatMap((endpoint) => directPaths(context, client, endpoint)),
       ...services.flatMap((service) => servicePaths(context, client, service)),
     ]
   })
@@ -71,42 +73,44 @@ function destinationOf(
   context: ExplainContext,
   client: Peer,
   to: string,
-): { readonly ends: readonly Peer[]; readonly services: readonly Service[] } {
+): { readonly endpoints: readonly Peer[]; readonly services: readonly Service[] } {
   const [, name] = /^(?:svc|services?)\/(.*)$/.exec(to) ?? []
   const service = name === undefined ? undefined : namedService(context, client, name, 'default').service
   if (name !== undefined && service === undefined) throw new ArgumentError(`Service ${name} is not in the input`)
   if (service?.spec?.type === 'ExternalName')
     throw new ArgumentError(`Service ${name} is only a name for ${service.spec.externalName}; name what it stands for`)
-  const ends = service ? endsOf(context, service) : peersNamed(context, to)
-  const names = new Set(ends.map(nameOf))
+  const endpoints = service ? peersBehind(context, service) : peersNamed(context, to)
+  const names = new Set(endpoints.map(nameOf))
   const all = [...context.snapshot.services]
-  const direct = all.filter((one) => one === service || endsOf(context, one).some((end) => names.has(nameOf(end))))
+  const direct = all.filter(
+    (one) => one === service || peersBehind(context, one).some((endpoint) => names.has(nameOf(endpoint))),
+  )
   // ExternalName Services that point to one of these Services lead there too.
   const aliases = all.filter(({ spec }) =>
     direct.some(({ metadata }) => `${spec?.externalName}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`)),
   )
-  return { ends, services: [...direct, ...aliases] }
+  return { endpoints, services: [...direct, ...aliases] }
 }
 
 /**
  * Returns the Pods or addresses behind a Service. Pods that are not ready are included, because they may become ready.
  */
-function endsOf(context: ExplainContext, service: Service): readonly Peer[] {
+function peersBehind(context: ExplainContext, service: Service): readonly Peer[] {
   const { selector = {}, ports = [] } = service.spec ?? {}
   const selected =
     Object.keys(selector).length === 0 ? [] : context.pods.select(refOf(service).namespace, { matchLabels: selector })
-  const ends =
+  const endpoints =
     selected.length > 0
       ? selected.map(peerOf)
       : ports.flatMap((port) => endpointsOf(context, slicesFor(context, service), port)).map(({ peer }) => peer)
-  return ends.length > 0 ? ends : [{ kind: 'unseen', name: `the Pods of Service ${keyOf(service)}` }]
+  return endpoints.length > 0 ? endpoints : [{ kind: 'unseen', name: `the Pods of Service ${keyOf(service)}` }]
 }
 
 /**
  * Follows the steps of `plan`, and records the backends that it reaches (`arrivals`) separately from those of other
  * paths.
  */
-function followed(context: ExplainContext, plan: Plan): FollowedPath {
+function followPlan(context: ExplainContext, plan: Plan): FollowedPath {
   const pathContext: ExplainContext = { ...context, arrivals: [] }
   return { hops: follow(pathContext, plan), arrivals: pathContext.arrivals }
 }
@@ -129,26 +133,19 @@ function directPaths(context: ExplainContext, from: Peer, to: Peer): readonly Ne
  * Pod's declared ports, and port 80 for rules without ports.
  */
 function openPorts(context: ExplainContext, from: Peer, to: Peer, isSelf = false): readonly NetworkPath[] {
-  const listed = (
-    [
-      [from, 'egress'],
-      [to, 'ingress'],
-    ] as const
-  ).flatMap(([peer, direction]) =>
-    peer.kind === 'pod'
-      ? context.policies
-          .isolating(peer.pod, direction)
-          .flatMap((policy) => rulesOf(policy, direction) ?? [])
-          .flatMap(({ ports }) => ports)
-      : [],
-  )
+  const policyPorts = (peer: Peer, direction: 'egress' | 'ingress') => {
+    if (peer.kind !== 'pod') return []
+    const rules = context.policies.isolating(peer.pod, direction).flatMap((policy) => rulesOf(policy, direction) ?? [])
+    return rules.flatMap(({ ports }) => ports)
+  }
+  const listed = [...policyPorts(from, 'egress'), ...policyPorts(to, 'ingress')]
   const numbers = [...(to.kind === 'pod' ? declaredPorts(to.pod) : []), ...listed].flatMap(({ port }) =>
     typeof port === 'number' ? port : [],
   )
   return ['TCP', 'UDP', 'SCTP'].flatMap((protocol) =>
     [...new Set([...numbers, 80])].map((port) => ({
       name: `${protocol} port ${port}`,
-      ...followed(context, [
+      ...followPlan(context, [
         next('policy', { flow: { from, to, port, protocol }, directions: isSelf ? [] : ['egress', 'ingress'] }),
         passes('backend', `nothing keeps it from ${nameOf(to)}`),
       ]),
@@ -162,12 +159,11 @@ function openPorts(context: ExplainContext, from: Peer, to: Peer, isSelf = false
  */
 function servicePaths(context: ExplainContext, from: Peer, service: Service): readonly NetworkPath[] {
   const { type, ports = [], externalIPs = [], allocateLoadBalancerNodePorts } = service.spec ?? {}
+  const allocatesNodePorts = allocateLoadBalancerNodePorts !== false || ports.some(({ nodePort }) => nodePort)
+  const hasNodePorts = type === 'NodePort' || (type === 'LoadBalancer' && allocatesNodePorts)
   const addresses = [
     ...(type === 'LoadBalancer' ? [{ name: 'the load balancer', via: 'loadBalancer' } as const] : []),
-    ...(type === 'NodePort' ||
-    (type === 'LoadBalancer' && (allocateLoadBalancerNodePorts !== false || ports.some(({ nodePort }) => nodePort)))
-      ? [{ name: 'the node port', via: 'nodePort' } as const]
-      : []),
+    ...(hasNodePorts ? [{ name: 'the node port', via: 'nodePort' } as const] : []),
     ...externalIPs.map(
       (text) => ({ name: `the external IP ${text}`, via: 'loadBalancer', ip: parseIp(text) }) as const,
     ),
@@ -175,11 +171,12 @@ function servicePaths(context: ExplainContext, from: Peer, service: Service): re
   const exposed = addresses.flatMap(({ name, ...address }) =>
     ports.map(({ port, protocol = 'TCP' }) => ({
       name: `${name} of Service ${keyOf(service)}`,
-      ...followed(context, [next('service', { from, service, port, protocol, ...address })]),
+      ...followPlan(context, [next('service', { from, service, port, protocol, ...address })]),
     })),
   )
-  const published = [followPublished, ...(isExternalClient(context, from) ? [] : [throughControllerPods])].flatMap(
-    (send) => publishedPaths(context, service, '', (question) => send(context, from, question)),
+  const senders = isExternalClient(context, from) ? [followPublished] : [followPublished, throughControllerPods]
+  const published = senders.flatMap((send) =>
+    publishedPaths(context, service, '', (question) => send(context, from, question)),
   )
   // A path that fails only at the backend opens as soon as the backend works, so it does not count as closed.
   return [...exposed, ...published].map((path) => {
@@ -203,9 +200,9 @@ function throughControllerPods(context: ExplainContext, from: Peer, question: Qu
     .filter((one) => one.rank === rank)
     .flatMap((entryPoint) =>
       (entryPoint.pods.length > 0 ? entryPoint.pods : [undefined]).map((pod) => {
-        const { hops = [] } =
-          mostOpen(openPorts(context, from, pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name })) ?? {}
-        return followed(context, [...hops, toRoutes(entryPoint, pod, request)])
+        const controller: Peer = pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name }
+        const hops = mostOpen(openPorts(context, from, controller))?.hops ?? []
+        return followPlan(context, [...hops, toRoutes(entryPoint, pod, request)])
       }),
     )
   return mostOpen(paths) ?? followPublished(context, from, question)
@@ -216,11 +213,7 @@ function throughControllerPods(context: ExplainContext, from: Peer, question: Qu
  * unread part may contain a route or policy that allows more.
  */
 function unreadPaths({ input, options }: ExplainContext): readonly NetworkPath[] {
-  const unread = options.isComplete
-    ? undefined
-    : input.skipped?.find(
-        ({ digest, reason }) => digest !== undefined && reason !== 'encrypted' && reason !== 'not-manifest',
-      )
+  const unread = options.isComplete ? undefined : input.skipped?.find(mayHideObjects)
   const repeated = [...repeatedNames(input)].find((name) => !/^(?:Namespace|Secret) /.test(name))
   return [
     ...(unread

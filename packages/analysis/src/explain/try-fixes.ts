@@ -53,20 +53,21 @@ async function objectionTo(
   // A `doubtful` connection may be cut, but the input does not show whether it is.
   const [cut, doubtful] = [inSection(entries, 'cut'), inSection(entries, 'doubtful')]
   const lostIsolation = workloadEntries([input, changed]).flatMap((one) => (one.isIsolationLost ? one.change : []))
-  const listed = (changes: readonly EffectChange[]): string =>
-    changes
-      .slice(0, 3)
-      .map(({ subject, question: what }) => `${subject} ${what}`)
-      .join('; ') + (changes.length > 3 ? ` and ${changes.length - 3} more` : '')
-  if (cut.length > 0) return `this would cut ${listed(cut)}`
-  if (doubtful.length > 0) return `this may cut ${listed(doubtful)}`
-  if (lostIsolation.length > 0) return `this would no longer restrict ${listed(lostIsolation)}`
+  if (cut.length > 0) return `this would cut ${printExamples(cut)}`
+  if (doubtful.length > 0) return `this may cut ${printExamples(doubtful)}`
+  if (lostIsolation.length > 0) return `this would no longer restrict ${printExamples(lostIsolation)}`
   const hops = await followQuestion(createExplainContext(changed, options, question), question)
   // Only this hop's stage is checked. A failure at a later stage is a separate problem, which appears once this one is
   // fixed.
   const remainingFailure = hops.find(({ stage, verdict }) => stage === hop.stage && verdict !== 'reaches')
   if (remainingFailure === undefined) return undefined
   return `${remainingFailure.verdict === 'unknown' ? 'this may not be enough' : 'this is not enough'} (${remainingFailure.what})`
+}
+
+function printExamples(changes: readonly EffectChange[]): string {
+  const examples = changes.slice(0, 3).map(({ subject, question }) => `${subject} ${question}`)
+  const omitted = changes.length - examples.length
+  return examples.join('; ') + (omitted > 0 ? ` and ${omitted} more` : '')
 }
 
 /**
@@ -76,13 +77,11 @@ async function objectionTo(
 function applied(input: Input, object: KubeObject): Input {
   const { name, namespace } = object.metadata ?? {}
   const isService = object.kind === 'Service'
-  const isStale = (one: KubeObject): boolean =>
-    nameOfObject(one) === nameOfObject(object) ||
-    (isService &&
-      one.kind === 'EndpointSlice' &&
-      one.metadata?.namespace === namespace &&
-      one.metadata?.labels?.[serviceNameLabel] === name &&
-      'selector' in ((object as { spec?: object }).spec ?? {}))
+  const hasSelector = isService && 'selector' in ((object as { spec?: object }).spec ?? {})
+  const isOwnSlice = ({ kind, metadata }: KubeObject): boolean =>
+    kind === 'EndpointSlice' && metadata?.namespace === namespace && metadata?.labels?.[serviceNameLabel] === name
+  const isStale = (other: KubeObject): boolean =>
+    nameOfObject(other) === nameOfObject(object) || (hasSelector && isOwnSlice(other))
   const objects = [...input.objects.filter((one) => !isStale(one)), object]
   // NetworkPolicies are read from `objects`, so the snapshot need not be rebuilt.
   if (object.kind === 'NetworkPolicy') return { ...input, objects }

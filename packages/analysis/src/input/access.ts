@@ -13,12 +13,12 @@ export const isInternalName = (name = ''): boolean => /internal|private|tailscal
 
 /** Reports whether a cloud provider's annotation requests a load balancer on the private network. */
 function hasInternalAnnotation(annotations: { readonly [key: string]: string } = {}): boolean {
-  return Object.entries(annotations).some(
-    ([key, value]) =>
-      (/internal(?:-load-balancer)?$|load-?balancer.*private$|private-load-?balancer/.test(key) && value !== 'false') ||
-      (/scheme$|load-?balancer-(?:type|address-type|network)$|ip-type$/.test(key) &&
-        /^(?:internal|private|intranet)$/i.test(value)),
-  )
+  const switchKey = /internal(?:-load-balancer)?$|load-?balancer.*private$|private-load-?balancer/
+  const schemeKey = /scheme$|load-?balancer-(?:type|address-type|network)$|ip-type$/
+  return Object.entries(annotations).some(([key, value]) => {
+    if (switchKey.test(key) && value !== 'false') return true
+    return schemeKey.test(key) && /^(?:internal|private|intranet)$/i.test(value)
+  })
 }
 
 /** Reports whether a Service's class or annotations put its load balancer on a private network. */
@@ -82,13 +82,13 @@ export function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gat
   const { annotations = {}, parametersRef } = spec?.infrastructure ?? {}
   const dataOf = (reference: typeof parametersRef, namespace: string | undefined): { readonly [key: string]: string } =>
     (reference?.kind === 'ConfigMap' && snapshot.configMaps.get(reference.name, namespace)?.data) || {}
-  const ofClass = snapshot.gatewayClasses?.get(spec?.gatewayClassName ?? '')?.spec?.parametersRef
+  const classParametersRef = snapshot.gatewayClasses?.get(spec?.gatewayClassName ?? '')?.spec?.parametersRef
   const {
     'whitelist-source-range': whitelist,
     'allowlist-source-range': allowed = whitelist,
     ...gatewayParameters
   } = dataOf(parametersRef, metadata?.namespace)
-  const parameters = { ...dataOf(ofClass, ofClass?.namespace), ...gatewayParameters }
+  const parameters = { ...dataOf(classParametersRef, classParametersRef?.namespace), ...gatewayParameters }
   const isDeclared = [metadata?.annotations, annotations].some(hasInternalAnnotation)
   return {
     isInternal:

@@ -61,7 +61,8 @@ export function typeMetaError({
   if (group === gatewayGroup) return misspeltKind(kind, Object.keys(gatewayKinds))
   // The group of a custom resource always contains a dot.
   const isBuiltIn = !group.includes('.') || group === groupOf(current ?? 'networking.k8s.io/')
-  if (!isBuiltIn && (!builtInVersions.has(kind) || isOtherGroup({ apiVersion, kind }))) return undefined
+  const isMisspeltGroup = builtInVersions.has(kind) && !isOtherGroup({ apiVersion, kind })
+  if (!isBuiltIn && !isMisspeltGroup) return undefined
   if (kind === 'PodSecurityPolicy')
     return { path: 'kind', message: 'PodSecurityPolicy was removed in Kubernetes 1.25: use Pod Security admission' }
   if (current !== undefined)

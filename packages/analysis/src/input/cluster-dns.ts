@@ -73,17 +73,16 @@ export function parserEnvironmentOf(files: MountedFiles, unread: Set<string> = n
     const directory = Object.hasOwn(files, importing) ? importing.replace(/[^/]*$/, '') : '/etc/coredns/'
     const path = pattern.startsWith('/') ? pattern : directory + pattern.replace(/^\.\//, '')
     // Only the first `?` and the first `*` are converted to wildcards.
-    const glob = new RegExp(
-      `^${path
-        .replaceAll(/[^\w*?]/g, '\\$&')
-        .replace('?', '[^/]')
-        .replace('*', '[^/]*')}$`,
-    )
+    const escaped = path.replaceAll(/[^\w*?]/g, '\\$&')
+    const glob = new RegExp(`^${escaped.replace('?', '[^/]').replace('*', '[^/]*')}$`)
     const found = Object.entries(files).flatMap(([file, text]) => (glob.test(file) ? { file, text } : []))
     if (found.length === 0) unread.add(`import ${pattern}`)
     return found
   }
-  return { files: { read }, environment: (name) => void unread.add(`variable ${name}`) }
+  const environment = (name: string): undefined => {
+    unread.add(`variable ${name}`)
+  }
+  return { files: { read }, environment }
 }
 
 /**

@@ -47,7 +47,7 @@ export function otherCreationOrders(input: Input, host: string): readonly Input[
     .filter(({ length }) => length > 2)
     .flat()
     .map(({ object }) => object)
-  return [reversed(input), ...[...new Set(sharingPath)].filter(isUndated).map(withOldest(input))]
+  return [withReversedOrder(input), ...[...new Set(sharingPath)].filter(isUndated).map(withOldest(input))]
 }
 
 const isUndated = (object: KubeObject): boolean => creationTimeMs(object) === undefined
@@ -97,15 +97,15 @@ const reversedTimestamps = oncePer((input: Input): ReadonlyMap<string, number> =
     .filter(isUndated)
     .sort((a, b) => compareText(keyOf(a), keyOf(b)))
   return new Map(
-    undated.map((object, at) => [
+    undated.map((object, index) => [
       nameOfObject(object),
       // The objects are one second apart. Ingresses become the newest objects, and routes the oldest.
-      object.kind === 'Ingress' ? farFutureMs + 1000 * at : 1000 * (undated.length + 1 - at),
+      object.kind === 'Ingress' ? farFutureMs + 1000 * index : 1000 * (undated.length + 1 - index),
     ]),
   )
 })
 
-const reversed = oncePer((input: Input) => withTimestamps(input, reversedTimestamps(input)))
+const withReversedOrder = oncePer((input: Input) => withTimestamps(input, reversedTimestamps(input)))
 /** Returns the input with the reversed timestamps, except that `oldest` gets the earliest one. */
 const withOldest = oncePer((input: Input) =>
   oncePer((oldest: KubeObject) =>

@@ -1,17 +1,21 @@
 // Computes short, non-cryptographic digests of content that `diff` cannot evaluate and only checks for changes.
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 
+const fnvOffsetBasis = 0x811c9dc5
+const fnvPrime = 0x01000193
+
 /** Returns a digest of a value's JSON: its length and two 32-bit FNV-1a hashes. The order of keys does not matter. */
 export function digestOf(value: unknown): string {
-  const sorted = (_: string, part: unknown): unknown =>
+  const sortKeys = (_: string, part: unknown): unknown =>
     typeof part === 'object' && part !== null && !Array.isArray(part)
       ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))
       : part
-  const text = JSON.stringify(value, sorted) ?? ''
-  let [forward, backward] = [0x811c9dc5, 0x811c9dc5]
-  for (let at = 0; at < text.length; at++) {
-    forward = Math.imul(forward ^ text.charCodeAt(at), 0x01000193)
-    backward = Math.imul(backward ^ text.charCodeAt(text.length - 1 - at), 0x01000193)
+  const text = JSON.stringify(value, sortKeys) ?? ''
+  let forward = fnvOffsetBasis
+  let backward = fnvOffsetBasis
+  for (let index = 0; index < text.length; index++) {
+    forward = Math.imul(forward ^ text.charCodeAt(index), fnvPrime)
+    backward = Math.imul(backward ^ text.charCodeAt(text.length - 1 - index), fnvPrime)
   }
   return [text.length, forward >>> 0, backward >>> 0].map((number) => number.toString(36)).join('-')
 }
@@ -26,18 +30,16 @@ export function leafDigests(value: unknown): { readonly [path: string]: string }
     const entries =
       typeof part === 'object' && part !== null ? Object.entries(part).filter(([, inner]) => inner !== undefined) : []
     if (entries.length === 0 && path !== '') leaves.set(path, digestOf(part))
-    for (const [key, inner] of entries) {
-      // A key that contains a dot or a bracket is quoted, as in `labels["app.kubernetes.io/name"]`.
-      const step = Array.isArray(part)
-        ? `[${key}]`
-        : /^[^.[\]]+$/.test(key)
-          ? `${path && '.'}${key}`
-          : `[${JSON.stringify(key)}]`
-      visit(inner, path + step)
-    }
+    for (const [key, inner] of entries) visit(inner, Array.isArray(part) ? `${path}[${key}]` : fieldPath(path, key))
   }
   visit(typeof value === 'object' ? value : { content: value }, '')
   return Object.fromEntries(leaves)
+}
+
+/** A key that contains a dot or a bracket is quoted, as in `labels["app.kubernetes.io/name"]`. */
+function fieldPath(parent: string, key: string): string {
+  if (!/^[^.[\]]+$/.test(key)) return `${parent}[${JSON.stringify(key)}]`
+  return parent === '' ? key : `${parent}.${key}`
 }
 
 /** Parses YAML or JSON text. Returns the text unchanged if it does not parse or a document is a scalar. */

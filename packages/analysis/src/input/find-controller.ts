@@ -31,48 +31,49 @@ export interface InferredController {
   /** The options from the arguments of the controller's container, if the input contains it. */
   readonly args?: IngressOptions | undefined
   /** The Ingresses that this controller ignores because of their class. */
-  readonly others: readonly Ingress[]
+  readonly ignoredIngresses: readonly Ingress[]
 }
 
 /** The cache of `findController`: the controllers that were already built for an input, with their options. */
 const controllersIn = oncePer(
-  (_: Input): { readonly given: IngressOptions; readonly controller: InferredController }[] => [],
+  (_: Input): { readonly userOptions: IngressOptions; readonly controller: InferredController }[] => [],
 )
 
 /**
  * Returns the main controller of an input. The given options override the arguments of a controller in the input, which
  * override the defaults. The result is cached per input and options, so all analyses share one model.
  */
-export function findController(input: Input, given: IngressOptions = {}): InferredController {
+export function findController(input: Input, userOptions: IngressOptions = {}): InferredController {
   const cache = controllersIn(input)
-  const cached = cache.find((one) => deepEqual(one.given, given))
+  const cached = cache.find((one) => deepEqual(one.userOptions, userOptions))
   if (cached !== undefined) return cached.controller
-  const controller = readController(input, given)
-  cache.push({ given: { ...given }, controller })
+  const controller = readController(input, userOptions)
+  cache.push({ userOptions: { ...userOptions }, controller })
   return controller
 }
 
-function readController(input: Input, given: IngressOptions): InferredController {
+function readController(input: Input, userOptions: IngressOptions): InferredController {
   const objects = input.objects.filter(isReadKind)
-  const installed = objects.flatMap(argumentsOf)
+  const installedControllers = objects.flatMap(argumentsOf)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
-  const namedControllerClass = classes.find(({ metadata }) => metadata?.name === given.ingressClass)?.spec?.controller
+  const namedControllerClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)?.spec
+    ?.controller
   // Prefers the controller in the input that has the requested class, by default `nginx`. Failing that, takes the
   // controller that the requested IngressClass names. If no class was requested, the fallback is the first controller.
-  const installedArgs =
-    installed.find(({ ingressClass = 'nginx' }) => ingressClass === (given.ingressClass ?? 'nginx')) ??
-    installed.find(
-      ({ controllerClass }) =>
-        given.ingressClass === undefined ||
-        (namedControllerClass !== undefined && controllerClass === namedControllerClass),
-    )
+  const hasRequestedClass = ({ ingressClass = 'nginx' }: IngressOptions): boolean =>
+    ingressClass === (userOptions.ingressClass ?? 'nginx')
+  const isFallback = ({ controllerClass }: IngressOptions): boolean => {
+    if (userOptions.ingressClass === undefined) return true
+    return namedControllerClass !== undefined && controllerClass === namedControllerClass
+  }
+  const installedArgs = installedControllers.find(hasRequestedClass) ?? installedControllers.find(isFallback)
   // The port flags are dropped, because requests go to the controller's Service regardless of the ports that its
   // container listens on.
   const { httpPort: _http, httpsPort: _https, ...installedFlags } = installedArgs ?? {}
   const flags = {
     ...(namedControllerClass === undefined ? {} : { controllerClass: namedControllerClass }),
     ...installedFlags,
-    ...definedOptions(given),
+    ...definedOptions(userOptions),
   }
   // A cluster's IngressClasses are used as they are if all could be listed. Otherwise the missing ones are assumed.
   const { ingressClasses } =
@@ -90,10 +91,10 @@ function readController(input: Input, given: IngressOptions): InferredController
     configMap: flags.configMap ?? findConfigMap(snapshot, flags.ingressClass),
   }
   const translation = translateInput(snapshot, options)
-  const others = translation.problems.flatMap(({ code, object }) =>
+  const ignoredIngresses = translation.problems.flatMap(({ code, object }) =>
     code === 'CLI_NOT_OURS' ? (snapshot.ingresses.get(object.name, object.namespace) ?? []) : [],
   )
-  return { snapshot, translation, options, others, args: installedArgs }
+  return { snapshot, translation, options, ignoredIngresses, args: installedArgs }
 }
 
 /**
@@ -102,12 +103,12 @@ function readController(input: Input, given: IngressOptions): InferredController
  */
 export function controllersOf(
   input: Input,
-  given: IngressOptions = {},
+  userOptions: IngressOptions = {},
 ): readonly [InferredController, ...InferredController[]] {
-  const main = findController(input, given)
-  const classes = given.ingressClass === undefined ? nginxClasses(main) : []
+  const main = findController(input, userOptions)
+  const classes = userOptions.ingressClass === undefined ? nginxClasses(main) : []
   // Only the main controller takes the Ingresses without a class.
-  const { watchWithoutClass: _takenByMain, ...rest } = given
+  const { watchWithoutClass: _takenByMain, ...rest } = userOptions
   return [main, ...classes.map((ingressClass) => findController(input, { ...rest, ingressClass }))]
 }
 
@@ -115,15 +116,13 @@ export function controllersOf(
  * Returns the classes of the controller's ignored Ingresses that appear to be ingress-nginx, going by the
  * IngressClass's controller, the class name or the annotations.
  */
-export function nginxClasses({ others, snapshot }: InferredController): readonly string[] {
-  const names = others.flatMap((ingress) => {
+export function nginxClasses({ ignoredIngresses, snapshot }: InferredController): readonly string[] {
+  const names = ignoredIngresses.flatMap((ingress) => {
     const name = classOf(ingress) ?? ''
     const controller = snapshot.ingressClasses.get(name)?.spec?.controller
     const isAnnotated = Object.keys(ingress.metadata?.annotations ?? {}).some((key) => key.startsWith('nginx.ingress.'))
-    const isNginx =
-      controller === undefined
-        ? name.includes('nginx') || (isAnnotated && !otherProduct.test(name))
-        : controller.startsWith('k8s.io/')
+    const looksLikeNginx = name.includes('nginx') || (isAnnotated && !otherProduct.test(name))
+    const isNginx = controller === undefined ? looksLikeNginx : controller.startsWith('k8s.io/')
     return isNginx && name !== '' ? [name] : []
   })
   return [...new Set(names)]

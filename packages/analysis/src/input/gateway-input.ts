@@ -77,7 +77,7 @@ export function unhandledParents(
   snapshot: GatewaySnapshot,
   { ref, object, parents }: ResolvedRoute,
 ): readonly UnhandledParent[] {
-  return (object.spec?.parentRefs ?? []).flatMap((parentRef, at) => {
+  return (object.spec?.parentRefs ?? []).flatMap((parentRef, refIndex) => {
     const { kind = 'Gateway', name, namespace = ref.namespace } = parentRef
     const key = parentKey(ref, parentRef)
     // An empty key means that the parent is in another API group. `parents` has the parents that the controller
@@ -89,7 +89,7 @@ export function unhandledParents(
       gateway === undefined
         ? 'belongs to no handled Gateway'
         : `has the class ${gateway.spec?.gatewayClassName}, which is not handled (see --gateway-class)`
-    return { path: `spec.parentRefs[${at}]`, message: `${key} ${isMissing ? 'does not exist' : why}`, isMissing }
+    return { path: `spec.parentRefs[${refIndex}]`, message: `${key} ${isMissing ? 'does not exist' : why}`, isMissing }
   })
 }
 
@@ -178,11 +178,13 @@ export function servedStreams(
 }
 
 /**
- * Returns the backendRefs with a positive weight, each with its original index (`at`). Their order matches the resolved
+ * Returns the backendRefs with a positive weight, each with its original index. Their order matches the resolved
  * rule's `targets`.
  */
 export function weighted<T extends GatewayReference & { readonly weight?: number }>(
   backendRefs: readonly T[] = [],
-): readonly { readonly reference: T; readonly at: number }[] {
-  return backendRefs.map((reference, at) => ({ reference, at })).filter(({ reference }) => (reference.weight ?? 1) > 0)
+): readonly { readonly reference: T; readonly refIndex: number }[] {
+  return backendRefs
+    .map((reference, refIndex) => ({ reference, refIndex }))
+    .filter(({ reference }) => (reference.weight ?? 1) > 0)
 }

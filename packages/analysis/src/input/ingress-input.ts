@@ -27,8 +27,8 @@ export function translateInput(snapshot: ClusterSnapshot, options: IngressOption
 // tools needs to know why they have no effect.
 function ignoredIngressWarnings(snapshot: ClusterSnapshot, { accepted, refused, problems }: Translation): Problem[] {
   // An Ingress whose hosts all belong to other namespaces is in neither `accepted` nor `refused`.
-  const displaced = problems.flatMap(({ code, object }) => (code === 'NGX_HOST_OWNED' ? object : []))
-  const selected = new Set([...accepted, ...refused, ...displaced].map(printRef))
+  const withoutOwnedHosts = problems.flatMap(({ code, object }) => (code === 'NGX_HOST_OWNED' ? object : []))
+  const selected = new Set([...accepted, ...refused, ...withoutOwnedHosts].map(printRef))
   return sortedObjects(snapshot.ingresses)
     .filter((ingress) => !selected.has(printRef(refOf(ingress, 'Ingress'))))
     .map((ingress) => {

@@ -111,6 +111,11 @@ export interface Skipped {
   readonly alters?: readonly string[]
 }
 
+/** Reports whether a skipped item may contain networking objects, such as a route or a policy. */
+export function mayHideObjects({ digest, reason }: Skipped): boolean {
+  return digest !== undefined && reason !== 'encrypted' && reason !== 'not-manifest'
+}
+
 /** Reports whether a problem means that part of the input could not be read. */
 export function isUnreadable({ code }: Problem): boolean {
   return (

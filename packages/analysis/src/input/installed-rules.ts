@@ -17,8 +17,8 @@ export function readInstalledRules(text: string, family: IpFamily, fileName: str
       `${fileName}: table ${unprinted} is missing because iptables-save could not print it; the packet cannot be traced`,
     )
   // The text may also be the output of `iptables -S`, which is converted first.
-  const read = parseSave(listingToSave(text) ?? partOf(text, family), { family, fileName })
-  const tables = Object.values(read.value.tables)
+  const parsed = parseSave(listingToSave(text) ?? familySection(text, family), { family, fileName })
+  const tables = Object.values(parsed.value.tables)
   if (tables.length === 0) {
     const found = text.split('\n').find((line) => line.trim() !== '')
     const what = found === undefined ? 'nothing' : quoteFound(found)
@@ -29,7 +29,7 @@ export function readInstalledRules(text: string, family: IpFamily, fileName: str
       `${fileName}: no built-in chain such as PREROUTING: this is iptables-restore input; \`kubewire proxy render -o save\` prints rules that can be traced`,
     )
   }
-  return read
+  return parsed
 }
 
 const builtInChains = ['PREROUTING', 'INPUT', 'FORWARD', 'OUTPUT', 'POSTROUTING']
@@ -37,9 +37,9 @@ const builtInChains = ['PREROUTING', 'INPUT', 'FORWARD', 'OUTPUT', 'POSTROUTING'
 /**
  * Returns the section for one IP family. `proxy render` prints both families, under the headings `# IPv4` and `# IPv6`.
  */
-function partOf(text: string, family: IpFamily): string {
+function familySection(text: string, family: IpFamily): string {
   const parts = text.split(/^# IPv([46])$/m)
-  const at = parts.indexOf(String(family))
+  const index = parts.indexOf(String(family))
   // `split` puts each captured family number at an odd index, followed by its section.
-  return at % 2 === 1 ? (parts[at + 1] ?? '') : text
+  return index % 2 === 1 ? (parts[index + 1] ?? '') : text
 }

@@ -31,18 +31,13 @@ export function neverReady(pods: PodIndex, { metadata, spec = {} }: Service): Br
 }
 
 function brokenProbe(pod: KnownPod): BrokenProbe | undefined {
-  for (const [at, container] of (pod.spec.containers ?? []).entries())
+  for (const [index, container] of (pod.spec.containers ?? []).entries())
     for (const name of ['readinessProbe', 'startupProbe'] as const) {
       const probe = (container as Probes)[name]
       const port = (probe?.['httpGet'] ?? probe?.['tcpSocket'])?.port
-      // Skips a port that is a number, is not a plain port name, or is declared.
-      if (
-        typeof port !== 'string' ||
-        !/^[a-z][a-z\d-]*$/.test(port) ||
-        container.ports?.some((one) => one.name === port)
-      )
-        continue
-      const field = `${pod.ref.kind === 'Pod' ? '' : 'spec.template.'}spec.containers[${at}].${name}`
+      const isPortName = typeof port === 'string' && /^[a-z][a-z\d-]*$/.test(port)
+      if (!isPortName || container.ports?.some((declared) => declared.name === port)) continue
+      const field = `${pod.ref.kind === 'Pod' ? '' : 'spec.template.'}spec.containers[${index}].${name}`
       return {
         pod,
         field,

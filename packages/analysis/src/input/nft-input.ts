@@ -43,8 +43,8 @@ export function nftOptionsOf(
  * @throws InputError when the listing does not contain that table
  */
 export function readInstalledTable(text: string, family: IpFamily, fileName: string): ParsedNftRuleset {
-  const read = parseNftRuleset(text, family)
-  if (read !== undefined) return read
+  const parsed = parseNftRuleset(text, family)
+  if (parsed !== undefined) return parsed
   throw new InputError(
     `${fileName}: the listing has no table ${family === 4 ? 'ip' : 'ip6'} kube-proxy; for a node in iptables mode, pass the output of iptables-save`,
   )

@@ -47,12 +47,14 @@ export interface PodIndex {
 }
 
 /** Returns the Pod index for a list of objects. The result is cached. */
-export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((given) => {
-  const all = knownPods(given)
+export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((inputObjects) => {
+  const all = knownPods(inputObjects)
   // Pods are indexed by namespace, by namespace and label, and by label alone, with `*` as the namespace.
   const byKey = new Map<string, KnownPod[]>()
   const add = (key: string, pod: KnownPod): void => {
-    if (byKey.get(key)?.push(pod) === undefined) byKey.set(key, [pod])
+    const pods = byKey.get(key)
+    if (pods === undefined) byKey.set(key, [pod])
+    else pods.push(pod)
   }
   for (const pod of all) {
     add(pod.namespace, pod)
@@ -72,11 +74,11 @@ export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((g
     named: (namespace, name) => byName.get(`${namespace}/${name}`),
     select: (namespace, selector) => {
       // Starts from the smallest index entry that contains all matches, and then applies the full selector.
-      const [candidates = namespace === undefined ? all : (byKey.get(namespace) ?? [])] = Object.entries(
-        selector.matchLabels ?? {},
-      )
+      const [smallest] = Object.entries(selector.matchLabels ?? {})
         .map(([key, value]) => byKey.get(`${namespace ?? '*'} ${key}=${value}`) ?? [])
         .sort((a, b) => a.length - b.length)
+      const inNamespace = namespace === undefined ? all : (byKey.get(namespace) ?? [])
+      const candidates = smallest ?? inNamespace
       const requirements = selectorOf(selector)
       return requirements === undefined ? [] : candidates.filter(({ labels }) => matchesSelector(requirements, labels))
     },
@@ -153,8 +155,8 @@ function templateOf(object: KubeObject): Pod | undefined {
   return object.kind === 'CronJob' ? spec?.jobTemplate?.spec?.template : podTemplateOf(object)
 }
 
-function knownPods(given: readonly KubeObject[]): readonly KnownPod[] {
-  const relevant = given.filter(
+function knownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
+  const relevant = inputObjects.filter(
     (object) => isReadKind(object) && (object.kind === 'Node' || templateOf(object) !== undefined),
   )
   const objects = new Map(relevant.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
@@ -163,10 +165,8 @@ function knownPods(given: readonly KubeObject[]): readonly KnownPod[] {
   const isLive = ({ kind, metadata }: KubeObject): boolean =>
     kind !== 'Pod' && kind !== 'Node' && metadata?.uid !== undefined
   const hasPods = relevant.some(({ kind }) => kind === 'Pod')
-  const running = groupBy(
-    assumedPods([...objects.values()].filter((object) => !(hasPods && isLive(object)))),
-    ({ origin }) => origin,
-  )
+  const podSources = hasPods ? [...objects.values()].filter((object) => !isLive(object)) : [...objects.values()]
+  const podsByOrigin = groupBy(assumedPods(podSources), ({ origin }) => origin)
   return [...objects].flatMap(([key, object]): readonly KnownPod[] => {
     const template = templateOf(object)
     if (template === undefined) return []
@@ -177,9 +177,9 @@ function knownPods(given: readonly KubeObject[]): readonly KnownPod[] {
       ...(object.kind === 'Job' ? { 'job-name': name, 'batch.kubernetes.io/job-name': name } : {}),
       ...template.metadata?.labels,
     }
-    // A workload without Pods, such as a CronJob, is represented by its template.
-    return (
-      running.get(key)?.map((pod) => ({
+    const pods = podsByOrigin.get(key)
+    if (pods !== undefined)
+      return pods.map((pod) => ({
         ...base,
         name: pod.name,
         labels: pod.labels,
@@ -187,17 +187,18 @@ function knownPods(given: readonly KubeObject[]): readonly KnownPod[] {
         addresses: [pod.ipv4, pod.ipv6].flatMap((text) => parseIp(text ?? '') ?? []),
         isAddressAssumed: pod.isAddressAssumed,
         isReady: pod.isReady && !pod.isTerminating,
-      })) ?? [
-        {
-          ...base,
-          name: object.kind === 'Pod' ? name : `${name}-template`,
-          labels,
-          nodeName: base.spec.nodeName,
-          addresses: [],
-          isAddressAssumed: true,
-          isReady: false,
-        },
-      ]
-    )
+      }))
+    // A workload without Pods, such as a CronJob, is represented by its template.
+    return [
+      {
+        ...base,
+        name: object.kind === 'Pod' ? name : `${name}-template`,
+        labels,
+        nodeName: base.spec.nodeName,
+        addresses: [],
+        isAddressAssumed: true,
+        isReady: false,
+      },
+    ]
   })
 }

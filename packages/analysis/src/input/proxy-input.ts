@@ -104,8 +104,8 @@ function allAddresses(node: Node | undefined): Ip[] {
 
 function configurationOf(node: Node | undefined, settings: ProxySettings): ProxyConfiguration {
   const { podCIDR, podCIDRs = podCIDR === undefined ? [] : [podCIDR] } = node?.spec ?? {}
-  const given = new Map(settings.nftablesLayout === undefined ? [] : [['mode', 'nftables']])
-  const { clusterCidrs = [], configuration = { ...withDefaults(given), clusterCidrs: podCIDRs } } = settings
+  const modeSetting = new Map(settings.nftablesLayout === undefined ? [] : [['mode', 'nftables']])
+  const { clusterCidrs = [], configuration = { ...withDefaults(modeSetting), clusterCidrs: podCIDRs } } = settings
   const invalid = clusterCidrs.find((text) => parseCidr(text) === undefined)
   if (invalid !== undefined)
     throw new ArgumentError(`expected a network such as 10.244.0.0/16, found ${JSON.stringify(invalid)}`)

@@ -52,16 +52,16 @@ export interface ReadOptions {
 export function readManifests(source: string | readonly ManifestFile[], options: ReadOptions = {}): Input {
   const files = typeof source === 'string' ? [{ name: 'manifests', text: source }] : source
   const kustomizations = readKustomizations(files)
-  const reading: ReadState = { placed: [], problems: [], skipped: [] }
+  const state: ReadState = { placed: [], problems: [], skipped: [] }
   for (const file of files) {
     options.onFile?.(file)
     const parsed = parseManifests(file.text, file.name)
     const reason = file.isDiscovered ? (kustomizations.roleOf(file.name) ?? whySkipFile(file, parsed)) : undefined
     if (reason !== undefined) {
-      reading.skipped.push(skippedFile(file, reason))
+      state.skipped.push(skippedFile(file, reason))
       continue
     }
-    for (const problem of parsed.problems) reading.problems.push(problem)
+    for (const problem of parsed.problems) state.problems.push(problem)
     const namespace = kustomizations.namespaceOf(file.name) ?? file.namespace ?? options.namespace
     // If the file is rendered output (of Helm or kustomize), an object is reported at its definition in the source
     // files, provided that exactly one definition has its kind and name.
@@ -70,12 +70,12 @@ export function readManifests(source: string | readonly ManifestFile[], options:
       ({ object }) => `${object.kind} ${object.metadata?.name}`,
     )
     for (const placed of parsed.placed) {
-      const [source, ...more] = sources.get(`${placed.object.kind} ${placed.object.metadata?.name}`) ?? []
-      const located = source === undefined || more.length > 0 ? inRealFile(placed, file) : source
-      readObject({ ...located, object: inNamespace(placed.object, namespace) }, file, options, reading)
+      const [source, ...otherSources] = sources.get(`${placed.object.kind} ${placed.object.metadata?.name}`) ?? []
+      const located = source === undefined || otherSources.length > 0 ? inRealFile(placed, file) : source
+      readObject({ ...located, object: inNamespace(placed.object, namespace) }, file, options, state)
     }
   }
-  return inputOf(reading)
+  return inputOf(state)
 }
 
 /** A parsed object with its position, and the directory and cluster that it was read for. */
@@ -94,10 +94,10 @@ interface ReadState {
   readonly skipped: Skipped[]
 }
 
-function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOptions, reading: ReadState): void {
+function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOptions, state: ReadState): void {
   const reason = whySkipObject(placed.object)
   if (reason !== undefined) {
-    reading.skipped.push(skippedObject(nameOf(placed), placed.object, reason))
+    state.skipped.push(skippedObject(nameOf(placed), placed.object, reason))
     return
   }
   const { object, problems } = checkObject(placed, options)
@@ -105,16 +105,16 @@ function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOpt
   // quotes a placeholder such as `{{`.
   const isTemplate = file.isDiscovered && problems.some(({ message }) => placeholder.test(message))
   if (isTemplate || object === undefined)
-    reading.skipped.push(skippedObject(nameOf(placed), placed.object, isTemplate ? 'template' : 'invalid'))
+    state.skipped.push(skippedObject(nameOf(placed), placed.object, isTemplate ? 'template' : 'invalid'))
   else {
     const { cluster } = file
     const directory = directoryOf(file.name) + (cluster === undefined ? '' : ` for ${cluster}`)
-    reading.placed.push({ ...placed, object, directory, cluster })
+    state.placed.push({ ...placed, object, directory, cluster })
   }
   if (isTemplate) return
-  for (const problem of problems) reading.problems.push(problem)
+  for (const problem of problems) state.problems.push(problem)
   // The code is replaced because, in this package, a `MODEL_` code means that input could not be read.
-  for (const problem of duplicateKeyProblems(placed)) reading.problems.push({ ...problem, code: 'CLI_DUPLICATE_KEY' })
+  for (const problem of duplicateKeyProblems(placed)) state.problems.push({ ...problem, code: 'CLI_DUPLICATE_KEY' })
 }
 
 function checkObject(placed: ManifestObject, { validate }: ReadOptions): CheckedObject {
@@ -164,24 +164,24 @@ function inNamespace(object: KubeObject, namespace: string | undefined): KubeObj
  * snapshot, so that routes can attach to them.
  */
 function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly ReadObject[] = []): Input {
-  const read = placed.filter(({ object }) => isReadKind(object))
+  const analysed = placed.filter(({ object }) => isReadKind(object))
   const others = placed.filter(({ object }) => !isReadKind(object))
-  const byName = new Map([...others, ...read].map((one) => [nameOf(one), one]))
-  const repeated = [...groupBy(read, nameOf).values()].filter((copies) => copies.length > 1)
-  const inferred = manifestSnapshot([...borrowed, ...read].map(({ object }) => object))
+  const byName = new Map([...others, ...analysed].map((one) => [nameOf(one), one]))
+  const repeated = [...groupBy(analysed, nameOf).values()].filter((copies) => copies.length > 1)
+  const inferred = manifestSnapshot([...borrowed, ...analysed].map(({ object }) => object))
   const directoryAt = ({ directory }: ReadObject): string => directory
   // If two directories define the same object, they are taken to be different environments. A repeated Namespace object
   // does not count.
-  const hasVariants = repeated.some(
+  const hasEnvironments = repeated.some(
     (copies) => copies[0]?.object.kind !== 'Namespace' && groupBy(copies, directoryAt).size > 1,
   )
   let parts: readonly Input[] | undefined
   const directories = (): readonly Input[] => {
-    parts ??= split()
+    parts ??= splitByDirectory()
     return parts
   }
-  const split = (): readonly Input[] => {
-    const shared = sharedGatewayObjects(read)
+  const splitByDirectory = (): readonly Input[] => {
+    const shared = sharedGatewayObjects(analysed)
     return [...groupBy(placed, directoryAt)].map(([directory, part]) => ({
       directory,
       ...(part[0]?.cluster === undefined ? {} : { cluster: part[0].cluster }),
@@ -192,7 +192,7 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
     }))
   }
   return {
-    objects: [...read, ...others].map(({ object }) => object),
+    objects: [...analysed, ...others].map(({ object }) => object),
     snapshot: inferred.snapshot,
     problems: [
       ...new Map(problems.map((one) => [JSON.stringify(one), one])).values(),
@@ -202,7 +202,7 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
     positions: new Map([...byName].map(([name, { position }]) => [name, position])),
     positionOf: (ref, path) => byName.get(ref)?.positionOf(parseFieldPath(path)),
     skipped,
-    ...(hasVariants ? { directories } : {}),
+    ...(hasEnvironments ? { directories } : {}),
   }
 }
 
@@ -210,9 +210,9 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
  * Returns the objects that routes need in order to attach, such as Gateways and ReferenceGrants. They usually have
  * their own directory, so the other directories borrow them. An object with conflicting definitions is left out.
  */
-function sharedGatewayObjects(read: readonly ReadObject[]): readonly ReadObject[] {
+function sharedGatewayObjects(analysed: readonly ReadObject[]): readonly ReadObject[] {
   const kinds = ['GatewayClass', 'Gateway', 'ListenerSet', 'ReferenceGrant', 'Namespace']
-  const wanted = read.filter(({ object }) => kinds.includes(object.kind ?? ''))
+  const wanted = analysed.filter(({ object }) => kinds.includes(object.kind ?? ''))
   return [...groupBy(wanted, nameOf).values()].flatMap(([first, ...rest]) =>
     first !== undefined && rest.every(({ object }) => deepEqual(object, first.object)) ? first : [],
   )
@@ -223,12 +223,12 @@ function nameOf({ object }: ManifestObject): string {
 }
 
 function duplicateProblems(copies: readonly ManifestObject[]): readonly Problem[] {
-  return copies.slice(1).map(({ object, position }, at) => ({
+  return copies.slice(1).map(({ object, position }, index) => ({
     code: 'CLI_DUPLICATE_OBJECT',
     severity: 'warning',
     object: refOf(withDefaultNamespace(object)),
     path: 'metadata.name',
-    message: `duplicate object, also defined at ${copies[at]?.position.file}:${copies[at]?.position.line}`,
+    message: `duplicate object, also defined at ${copies[index]?.position.file}:${copies[index]?.position.line}`,
     fallback: 'the last definition is used',
     position,
   }))

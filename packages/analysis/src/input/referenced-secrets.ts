@@ -49,24 +49,25 @@ const assumedAuthority = '-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICAT
  * an Ingress or route would deny every request.
  */
 export function assumedSecrets(inputs: readonly Input[]): readonly Secret[] {
-  return (
-    inputs
-      // The references are in the annotations of an Ingress, or in the `data` of a ConfigMap.
-      .flatMap(({ snapshot }): readonly ConfigMap[] => [...snapshot.ingresses, ...snapshot.configMaps])
-      .flatMap(({ metadata, data }) =>
-        Object.entries(data ?? metadata?.annotations ?? {})
-          .filter(([key]) => /(^|\/)(auth|auth-tls|proxy-ssl)-secret$/.test(key))
-          .flatMap(([key, value]) => {
-            const [name = '', namespace = metadata?.namespace ?? ''] = String(value).split('/').reverse()
-            if (inputs.some(({ snapshot }) => snapshot.secrets.get(name, namespace))) return []
-            // Each password Secret gets its own name as content, so that different Secrets have different passwords.
-            const content = key.endsWith('auth-secret')
-              ? { auth: btoa(`${namespace}/${name}`.replaceAll(/[^ -~]/g, '')) }
-              : { 'ca.crt': btoa(assumedAuthority) }
-            return { apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name }, data: content }
-          }),
-      )
-  )
+  const secrets: Secret[] = []
+  // The references are in the annotations of an Ingress, or in the `data` of a ConfigMap.
+  const objects = inputs.flatMap(({ snapshot }): readonly ConfigMap[] => [
+    ...snapshot.ingresses,
+    ...snapshot.configMaps,
+  ])
+  for (const { metadata, data } of objects) {
+    for (const [key, value] of Object.entries(data ?? metadata?.annotations ?? {})) {
+      if (!/(^|\/)(auth|auth-tls|proxy-ssl)-secret$/.test(key)) continue
+      const [name = '', namespace = metadata?.namespace ?? ''] = String(value).split('/').reverse()
+      if (inputs.some(({ snapshot }) => snapshot.secrets.get(name, namespace))) continue
+      // Each password Secret gets its own name as content, so that different Secrets have different passwords.
+      const content = key.endsWith('auth-secret')
+        ? { auth: btoa(`${namespace}/${name}`.replaceAll(/[^ -~]/g, '')) }
+        : { 'ca.crt': btoa(assumedAuthority) }
+      secrets.push({ apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name }, data: content })
+    }
+  }
+  return secrets
 }
 
 /** Returns the input with placeholders for missing password and CA Secrets, so that authentication can be evaluated. */

@@ -39,16 +39,16 @@ export const placeholder: RegExp = /\{\{|\{%|\$\{\w|\$\(?[A-Z][A-Z0-9_]|<[A-Z][A
  * Returns the reason to skip a file that was found in a directory, or `undefined` if it should be read as a manifest.
  */
 export function whySkipFile({ text }: ManifestFile, { objects, problems }: Manifests): SkipReason | undefined {
-  const isBroken = problems.some(({ code }) => code === 'MODEL_YAML')
-  if (!isBroken && objects.length > 0 && objects.every(isToolConfiguration) && !/^metadata:/m.test(text))
-    return 'not-manifest'
+  const hasYamlError = problems.some(({ code }) => code === 'MODEL_YAML')
+  const isToolFile = objects.length > 0 && objects.every(isToolConfiguration) && !/^metadata:/m.test(text)
+  if (isToolFile && !hasYamlError) return 'not-manifest'
   if (problems.length === 0) return undefined
   // The file has errors. It counts as a broken manifest only if it still looks like one.
   const keys = new Set(text.match(/^(?:apiVersion|kind|metadata)(?=:)/gm))
-  const isManifest =
-    objects.length > 0 || keys.size > 1 || (isBroken && /^(?:apiVersion|kind):|^\s*\{[^{]*apiVersion/m.test(text))
+  const isUnparsedManifest = hasYamlError && /^(?:apiVersion|kind):|^\s*\{[^{]*apiVersion/m.test(text)
+  const isManifest = objects.length > 0 || keys.size > 1 || isUnparsedManifest
   if (!isManifest) return 'not-manifest'
-  return isBroken && /\{\{|\{%|^[ \t]*\$\{/m.test(text) ? 'template' : undefined
+  return hasYamlError && /\{\{|\{%|^[ \t]*\$\{/m.test(text) ? 'template' : undefined
 }
 
 /**
@@ -88,10 +88,10 @@ const networkingKey =
  */
 function mayContainSettings(id: string, text: string): boolean {
   if (/values|helmfile/i.test(id)) return true
-  return (
-    !/(?:^|\/)(?:(?:docker-)?compose[\w.-]*\.ya?ml|package(?:-lock)?\.json|pnpm-lock\.yaml)$/.test(id) &&
-    networkingKey.test(text)
+  const isOtherToolFile = /(?:^|\/)(?:(?:docker-)?compose[\w.-]*\.ya?ml|package(?:-lock)?\.json|pnpm-lock\.yaml)$/.test(
+    id,
   )
+  return !isOtherToolFile && networkingKey.test(text)
 }
 
 /** Returns the record of a skipped object. */
@@ -138,9 +138,8 @@ export function readKustomizations(files: readonly ManifestFile[]): Kustomizatio
   for (const { name, text } of files.filter((file) => /(?:^|\/)kustomization\.ya?ml$/.test(file.name))) {
     roles.set(normalPath(name), 'kustomization')
     const [document] = decodeDocuments(text)
-    const fields = (document !== undefined && 'value' in document ? document.value : {}) as Readonly<
-      Record<string, unknown>
-    >
+    const fields = (document !== undefined && 'value' in document ? document.value : {}) as Record<string, unknown>
+    // An entry is a path, or an object with a `path`. Both are relative to the kustomization.
     const paths = (key: string): readonly string[] =>
       [fields[key] ?? []]
         .flat()

@@ -41,14 +41,14 @@ export function selectInput(input: Input, selection: InputSelection): Input {
 export function selectInputs(inputs: readonly Input[], selection: InputSelection): readonly Input[] {
   if (selection.namespace === '' && selection.selector === '') return inputs
   const isSelected = selectedBy(selection)
-  const subjects = inputs.flatMap(({ snapshot }) => [
+  const selectable = inputs.flatMap(({ snapshot }) => [
     ...snapshot.services,
     ...snapshot.ingresses,
     ...routesOf(snapshot),
   ])
   // With only `-n`, any object in the namespace is enough, even if it is not a Service, Ingress or route.
   const hasNamespaceObjects = selection.selector === '' && inputs.some(({ objects }) => objects.some(isSelected))
-  if (!hasNamespaceObjects && !subjects.some(isSelected)) throw nothingSelected(selection, subjects)
+  if (!hasNamespaceObjects && !selectable.some(isSelected)) throw nothingSelected(selection, selectable)
   return inputs.map((input) => narrowed(input, selection, isSelected))
 }
 
@@ -62,7 +62,7 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
     ...routes.flatMap(routeServices).map(printRef),
   ])
   const isKept = (object: KubeObject): boolean =>
-    !isSubject(object) || isSelected(object) || referencedServices.has(printRef(refOf(object)))
+    !isSelectableKind(object) || isSelected(object) || referencedServices.has(printRef(refOf(object)))
   const kept: GatewaySnapshot = snapshotOf([...services, ...ingresses, ...routes].filter(isKept))
   const collections = routeKinds.map((kind) => gatewayKinds[kind]).filter((name) => name in input.snapshot)
   const byRef = new Map([...services, ...ingresses].map((object) => [printRef(refOf(object)), object]))
@@ -82,7 +82,7 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
 }
 
 /** Reports whether the selection applies to this kind of object. */
-function isSubject({ kind }: KubeObject): boolean {
+function isSelectableKind({ kind }: KubeObject): boolean {
   return ['Service', 'Ingress', ...routeKinds].includes(kind ?? '')
 }
 
@@ -120,13 +120,13 @@ function servicesOf({ metadata, spec }: Ingress): readonly string[] {
   )
 }
 
-function nothingSelected({ namespace, selector }: InputSelection, subjects: readonly KubeObject[]): ArgumentError {
-  const namespaces = [...new Set(subjects.map(({ metadata }) => metadata?.namespace ?? ''))].sort()
+function nothingSelected({ namespace, selector }: InputSelection, selectable: readonly KubeObject[]): ArgumentError {
+  const namespaces = [...new Set(selectable.map(({ metadata }) => metadata?.namespace ?? ''))].sort()
   const wanted = [
     ...(namespace === '' ? [] : [`of namespace ${quoteFound(namespace)}`]),
     ...(selector === '' ? [] : [`with labels ${quoteFound(selector)}`]),
   ]
   const foundText =
-    namespaces.length === 0 ? 'none at all' : `none among ${subjects.length} of namespace ${namespaces.join(', ')}`
+    namespaces.length === 0 ? 'none at all' : `none among ${selectable.length} of namespace ${namespaces.join(', ')}`
   return new ArgumentError(`expected a Service or Ingress ${wanted.join(' ')}, found ${foundText}`)
 }

@@ -20,6 +20,11 @@ export interface SelectorMiss {
 // Operators and sidecars move these labels between Pods, for example to mark the primary of a database.
 const runTimeLabel = /role|leader|master|primary|active|standby/i
 
+function isSetAtRunTime([key, value]: readonly [string, string]): boolean {
+  const namesApplication = /^(?:app|name|run)\b/.test(key)
+  return !namesApplication && runTimeLabel.test(`${key}=${value}`)
+}
+
 /**
  * Returns the closest workload in the Service's namespace, or else one in another namespace that matches the selector.
  * Returns `undefined` if there is no candidate, or if the closest one already matches.
@@ -28,21 +33,28 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
   const { selector = {} } = service.spec ?? {}
   const wanted = Object.entries(selector)
   const hasSameName = ({ object }: KnownPod): boolean => keyOf(object) === keyOf(service)
-  // A matching label scores 2, because it is counted by both filters. Its value under another key scores 1. A typo (3)
-  // or the Service's own name (2.5) outweighs one matching label.
-  const similarity = (pod: KnownPod): number =>
-    wanted.filter(([key, value]) => pod.labels[key] === value).length +
-    wanted.filter(([, value]) => Object.values(pod.labels).includes(value)).length +
-    (misspeltLabel(selector, pod.labels) === undefined ? 0 : 3) +
-    (hasSameName(pod) ? 2.5 : 0)
+  if (wanted.length === 0) return undefined
+  // A typo or the Service's own name outweighs one matching label.
+  const similarity = (pod: KnownPod): number => {
+    let score = 0
+    for (const [key, value] of wanted) {
+      if (pod.labels[key] === value) score += 2
+      else if (Object.values(pod.labels).includes(value)) score += 1
+    }
+    if (misspeltLabel(selector, pod.labels) !== undefined) score += 3
+    if (hasSameName(pod)) score += 2.5
+    return score
+  }
   let pod: KnownPod | undefined
-  let best = 0
-  for (const one of wanted.length === 0 ? [] : pods.select(service.metadata?.namespace ?? 'default', {})) {
-    const score = similarity(one)
-    if (score > best) [pod, best] = [one, score]
+  let bestScore = 0
+  for (const candidate of pods.select(service.metadata?.namespace ?? 'default', {})) {
+    const score = similarity(candidate)
+    if (score <= bestScore) continue
+    pod = candidate
+    bestScore = score
   }
   if (pod === undefined) {
-    const [elsewhere] = wanted.length === 0 ? [] : pods.select(undefined, { matchLabels: selector })
+    const [elsewhere] = pods.select(undefined, { matchLabels: selector })
     return (
       elsewhere && {
         pod: elsewhere,
@@ -52,24 +64,20 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
     )
   }
   const { labels } = pod
-  const missed = wanted.filter(([key, value]) => labels[key] !== value)
-  if (missed.length === 0) return undefined
+  const unmatched = wanted.filter(([key, value]) => labels[key] !== value)
+  if (unmatched.length === 0) return undefined
   const typo = misspeltLabel(selector, labels)
   // For each label that does not match, finds the Pod's counterpart: the same key, or else the same value or a typo.
-  const replacements = missed.map(([key, value]) =>
+  const replacements = unmatched.map(([key, value]) =>
     Object.entries(labels).find(([name, text]) =>
       key in labels ? name === key : text === value || `${name}=${text}` === typo,
     ),
   )
-  const parts = missed.map(([key], at) => replacements[at]?.join('=') ?? `no label ${key}`)
+  const parts = unmatched.map(([key], index) => replacements[index]?.join('=') ?? `no label ${key}`)
   const text = `${printRef(pod.ref)} has ${parts.join(' and ')}`
-  if (
-    typo === undefined &&
-    missed.every((label) => runTimeLabel.test(label.join('=')) && !/^(?:app|name|run)\b/.test(label[0]))
-  )
-    return { pod, text, isCertain: false }
+  if (typo === undefined && unmatched.every(isSetAtRunTime)) return { pod, text, isCertain: false }
   const kept = [
-    ...wanted.filter((label) => !missed.includes(label)),
+    ...wanted.filter((label) => !unmatched.includes(label)),
     ...replacements.filter((one) => one !== undefined),
   ]
   return {

@@ -13,11 +13,11 @@ export function similarServices(
 ): readonly Service[] {
   const all = [...services].sort((a, b) => compareText(keyOf(a), keyOf(b)))
   const nameOf = ({ metadata }: Service): string => metadata?.name ?? ''
-  const neighbours = all.filter((one) => one.metadata?.namespace === namespace && nameOf(one) !== name)
+  const sameNamespace = all.filter((one) => one.metadata?.namespace === namespace && nameOf(one) !== name)
   const similar = [
     ...all.filter((one) => nameOf(one) === name && one.metadata?.namespace !== namespace),
-    ...neighbours.filter((one) => isOneEditAway(nameOf(one), name)),
-    ...neighbours.filter((one) => isOneWordLonger(nameOf(one), name) || isOneWordLonger(name, nameOf(one))),
+    ...sameNamespace.filter((one) => isOneEditAway(nameOf(one), name)),
+    ...sameNamespace.filter((one) => isOneWordLonger(nameOf(one), name) || isOneWordLonger(name, nameOf(one))),
   ]
   return [...new Set(similar)]
 }
@@ -28,5 +28,5 @@ export function similarServices(
  */
 function isOneWordLonger(long: string, short: string): boolean {
   const words = long.split('-')
-  return words.slice(0, -1).some((_, at) => words.toSpliced(at, 1).join('-') === short)
+  return words.slice(0, -1).some((_, index) => words.toSpliced(index, 1).join('-') === short)
 }

@@ -54,14 +54,14 @@ function resolve(snapshot: GatewaySnapshot, ownGateways: OwnGateways): SpecGatew
   const handled = new Set(ownGateways.gateways.map(({ object }) => keyOf(object)))
   const routes = routesOf(snapshot)
   const absent = absentGateways(snapshot, routes)
-  // The `plain…` functions remove the implementation-specific fields. A Service's `appProtocol` is removed too.
-  const plain: GatewaySnapshot = snapshotOf([
+  // Keep only the fields that every implementation treats alike, which excludes a Service's `appProtocol`.
+  const portable: GatewaySnapshot = snapshotOf([
     ...wellFormed('Gateway', snapshot.gateways)
       .filter((one) => !handled.has(keyOf(one)))
-      .map(plainGateway),
-    ...wellFormed('ListenerSet', snapshot.listenerSets).map(plainListenerSet),
+      .map(portableGateway),
+    ...wellFormed('ListenerSet', snapshot.listenerSets).map(portableListenerSet),
     ...absent,
-    ...routes.map(plainRoute),
+    ...routes.map(portableRoute),
     ...[...(routes.length > 0 ? snapshot.services : [])].map((service) => ({
       ...service,
       spec: { ...service.spec, ports: (service.spec?.ports ?? []).map(({ appProtocol: _, ...port }) => port) },
@@ -69,7 +69,7 @@ function resolve(snapshot: GatewaySnapshot, ownGateways: OwnGateways): SpecGatew
     ...(snapshot.referenceGrants ?? []),
   ])
   const resolution = resolveGateways(
-    { ...plain, namespaces: snapshot.namespaces, secrets: snapshot.secrets },
+    { ...portable, namespaces: snapshot.namespaces, secrets: snapshot.secrets },
     {
       controllerName: '',
       assumedClasses: ['*'],
@@ -102,7 +102,7 @@ export function specErrors({ resolution }: SpecGateways): readonly ObjectFault[]
   return resolutionFaults(resolution).filter((error) => isSpecReason(error.reason))
 }
 
-function plainListener({ filters: _, tls, ...listener }: Listener): Listener {
+function portableListener({ filters: _, tls, ...listener }: Listener): Listener {
   if (listener.protocol === 'TLS') return { ...listener, tls: { mode: tls?.mode ?? 'Terminate' } }
   if (listener.protocol !== 'HTTPS') return listener
   const secrets = (tls?.certificateRefs ?? []).filter(({ kind = 'Secret' }) => kind === 'Secret')
@@ -112,17 +112,17 @@ function plainListener({ filters: _, tls, ...listener }: Listener): Listener {
 /** The placeholder Secret name for a listener that gets its certificate from vendor-specific options. */
 export const vendorCertificate = 'certificate-of-the-implementation'
 
-function plainGateway({ spec, ...gateway }: Gateway): Gateway {
+function portableGateway({ spec, ...gateway }: Gateway): Gateway {
   if (spec === undefined) return gateway
   const { addresses: _addresses, infrastructure: _infrastructure, tls: _tls, ...rest } = spec
-  return { ...gateway, spec: { ...rest, listeners: (spec.listeners ?? []).map(plainListener) } }
+  return { ...gateway, spec: { ...rest, listeners: (spec.listeners ?? []).map(portableListener) } }
 }
 
-function plainListenerSet(set: ListenerSet): ListenerSet {
-  return set.spec ? { ...set, spec: { ...set.spec, listeners: (set.spec.listeners ?? []).map(plainListener) } } : set
+function portableListenerSet(set: ListenerSet): ListenerSet {
+  return set.spec ? { ...set, spec: { ...set.spec, listeners: (set.spec.listeners ?? []).map(portableListener) } } : set
 }
 
-function plainRoute(route: GatewayRoute): GatewayRoute {
+function portableRoute(route: GatewayRoute): GatewayRoute {
   const redirects = (filters: readonly RouteFilter[] = []): readonly RouteFilter[] =>
     filters.filter(({ type }) => type === 'RequestRedirect')
   const rules = route.spec?.rules?.map(({ matches = [], filters, backendRefs = [] }) => ({
@@ -156,10 +156,10 @@ function absentGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayR
         ({ sectionName, port, protocol }) => sectionName ?? `${protocol.toLowerCase()}-${port ?? 'listener'}`,
       ),
     ]
-    const listeners = sections.map(([section, parents], at) => ({
+    const listeners = sections.map(([section, parents], index) => ({
       name: section,
       // If no route names a port, any distinct number will do.
-      port: parents.find(({ port }) => port !== undefined)?.port ?? at + 1,
+      port: parents.find(({ port }) => port !== undefined)?.port ?? index + 1,
       // TLS is preferred, because a TLS listener in Terminate mode accepts TCPRoutes too.
       protocol: (parents.find(({ protocol }) => protocol === 'TLS') ?? parents[0])?.protocol ?? 'HTTP',
       allowedRoutes: { namespaces: { from: 'All' } },

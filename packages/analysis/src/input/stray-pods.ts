@@ -5,19 +5,21 @@ import { deepEqual, type Service } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod, mentionsPort, type PodIndex } from './pod-index.ts'
 
 /**
- * Returns the selected Pods that declare `port` (`meant`) and, if there are any, those that do not mention the port at
- * all (`strays`).
+ * Returns the selected Pods that declare `port` and, if there are any, those that do not mention the port at all.
  */
 export function strayPods(
   pods: PodIndex,
   { metadata, spec }: Service,
   port: number,
-): { readonly meant: readonly KnownPod[]; readonly strays: readonly KnownPod[] } {
+): { readonly podsWithPort: readonly KnownPod[]; readonly podsWithoutPort: readonly KnownPod[] } {
   const { selector = {} } = spec ?? {}
   const selected =
     Object.keys(selector).length === 0 ? [] : pods.select(metadata?.namespace ?? 'default', { matchLabels: selector })
-  const meant = selected.filter((pod) => declaredPorts(pod).some((one) => one.port === port))
-  return { meant, strays: meant.length === 0 ? [] : selected.filter((pod) => !mentionsPort(pod, port)) }
+  const podsWithPort = selected.filter((pod) => declaredPorts(pod).some((one) => one.port === port))
+  return {
+    podsWithPort,
+    podsWithoutPort: podsWithPort.length === 0 ? [] : selected.filter((pod) => !mentionsPort(pod, port)),
+  }
 }
 
 /**
@@ -26,9 +28,8 @@ export function strayPods(
  */
 export function runsSameProgram(pod: KnownPod, other: KnownPod, port: number): boolean {
   const servers = (other.spec.containers ?? []).filter(({ ports }) => ports?.some((one) => one.containerPort === port))
-  return (pod.spec.containers ?? [])
-    .map(programOf)
-    .some((own) => own && servers.some((one) => deepEqual(programOf(one), own)))
+  const programs = (pod.spec.containers ?? []).map(programOf).filter((program) => program !== undefined)
+  return programs.some((program) => servers.some((server) => deepEqual(programOf(server), program)))
 }
 
 function programOf(container: object): readonly unknown[] | undefined {

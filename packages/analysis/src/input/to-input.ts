@@ -24,10 +24,10 @@ export function toInput(source: Source): Input {
   if (typeof source === 'string') return readManifests(source)
   if ('snapshot' in source) return source
   const { objects, problems } = receivedObjects(source)
-  const [untyped] = problems
-  if (untyped?.path === '') throw new ArgumentError(`${printRef(untyped.object)}: ${untyped.message}`)
-  if (untyped !== undefined)
-    throw new ArgumentError(`${printRef(untyped.object)} has no kind; set it, or pass files to readManifests`)
+  const [problem] = problems
+  if (problem?.path === '') throw new ArgumentError(`${printRef(problem.object)}: ${problem.message}`)
+  if (problem !== undefined)
+    throw new ArgumentError(`${printRef(problem.object)} has no kind; set it, or pass files to readManifests`)
   return { objects, ...manifestSnapshot(objects.filter(isReadKind)), positions: new Map() }
 }
 

@@ -5,14 +5,18 @@ import { type KubeObject, type ObjectRef, refOf, type Service, withDefaultNamesp
 import { isReadKind } from './api-versions.ts'
 import { oncePer } from './completeness.ts'
 
-const groups =
+const networkingGroups =
   /traefik|istio\.io|cilium\.io|projectcalico|antrea|projectcontour|route\.openshift|linkerd|konghq|envoyproxy|metallb|k8s\.aws|networking\.gke|cloud\.google\.com|networking\.(?:x-)?k8s\.io|externaldns|nginx\.org|getambassador|solo\.io|kgateway|apisix|haproxy|k8s\.ovn|cni\.cncf|knative|kuma\.io|consul\.|tailscale|ngrok|cloudflare/
-const kinds = /Route|Ingress|Gateway|NetworkPolicy|Middleware|LoadBalancer|HTTPProxy|VirtualServ/
+const networkingKinds = /Route|Ingress|Gateway|NetworkPolicy|Middleware|LoadBalancer|HTTPProxy|VirtualServ/
 
 /** Reports whether an object is another product's networking resource, going by its API group and kind. */
 export function isVendorNetworking(object: KubeObject): boolean {
   const [group = ''] = (object.apiVersion ?? '').split('/')
-  return !isReadKind(object) && group.includes('.') && (groups.test(group) || kinds.test(object.kind ?? ''))
+  return (
+    !isReadKind(object) &&
+    group.includes('.') &&
+    (networkingGroups.test(group) || networkingKinds.test(object.kind ?? ''))
+  )
 }
 
 // The API groups and kinds that are known not to affect networking. Any other custom resource may make an operator

@@ -23,11 +23,10 @@ export interface AuthService {
  * as a Service only if that Service is in the snapshot.
  */
 export function authServiceOf({ services }: ClusterSnapshot, url: string): AuthService | undefined {
-  const [, scheme, name, namespace, suffix = '', written] =
-    /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]+)?)?(?::(\d+))?(?:[/?]|$)/.exec(url.toLowerCase()) ??
-    []
+  const serviceUrl = /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]+)?)?(?::(\d+))?(?:[/?]|$)/
+  const [, scheme, name, namespace, suffix = '', urlPort] = serviceUrl.exec(url.toLowerCase()) ?? []
   if (name === undefined || namespace === undefined) return undefined
-  const target = { ref: { kind: 'Service', namespace, name }, port: Number(written ?? (scheme === 'https' ? 443 : 80)) }
+  const target = { ref: { kind: 'Service', namespace, name }, port: Number(urlPort ?? (scheme === 'https' ? 443 : 80)) }
   const service = services.get(name, namespace)
   if (service === undefined)
     return /^\.svc(?:\.cluster\.local\.?)?$/.test(suffix) ? { ...target, error: 'absent' } : undefined
@@ -70,12 +69,12 @@ export function runsIngressNginx(objects: readonly KubeObject[]): boolean | unde
 export function protectedSignIn(model: Model, request: SimulatedRequest): string | undefined {
   const { host = '', scheme = 'http' } = request
   const requestAuth = externalAuthOf(model, request)
-  const written = requestAuth?.signIn
+  const signInUrl = requestAuth?.signIn
     ?.replace(/\?.*/, '')
     .replaceAll(/\$\{?(?:best_http_host|http_host|host|server_name)\b\}?/g, host)
     .replace(/^\$\{?(?:pass_access_)?scheme\}?/, scheme)
-  if (written === undefined || written.includes('$') || !URL.canParse(written)) return undefined
-  const { protocol, hostname, pathname, port } = new URL(written)
+  if (signInUrl === undefined || signInUrl.includes('$') || !URL.canParse(signInUrl)) return undefined
+  const { protocol, hostname, pathname, port } = new URL(signInUrl)
   if (port !== '') return undefined
   const pageAuth = externalAuthOf(model, {
     scheme: protocol === 'https:' ? 'https' : 'http',
@@ -84,7 +83,8 @@ export function protectedSignIn(model: Model, request: SimulatedRequest): string
   })
   // `_` is the default server. If it gets the sign-in request, no rule names that host, so it may be served elsewhere.
   const isServedHere = hostname === host || pageAuth?.server !== '_'
-  return isServedHere && pageAuth?.url === requestAuth?.url && pageAuth?.signIn !== undefined ? written : undefined
+  const hasSameAuth = pageAuth?.url === requestAuth?.url && pageAuth?.signIn !== undefined
+  return isServedHere && hasSameAuth ? signInUrl : undefined
 }
 
 /**
@@ -99,8 +99,8 @@ function externalAuthOf(
   // The last argument of the innermost `location` directive is its path, with a leading `^` if it is a regex.
   const path = trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '') ?? ''
   const { authUrl, satisfiesAny } = protectionsOf(model, features, path, target)
-  if (authUrl === undefined || satisfiesAny || decision.location === undefined || decision.kind === 'redirected')
-    return undefined
+  if (authUrl === undefined || satisfiesAny) return undefined
+  if (decision.location === undefined || decision.kind === 'redirected') return undefined
   const { signin } = features['external-auth'] as { readonly signin?: string }
   return { url: authUrl, signIn: signin, server: decision.server?.host }
 }

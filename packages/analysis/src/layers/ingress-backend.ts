@@ -20,11 +20,12 @@ export function printServing(model: Model, upstream: string, serving: readonly S
     probability === 1 ? backend.name : `${backend.name} [${printPercent(probability)}]`,
   )
   const backends = backendsByName(model)
-  const alternative = backends.get(backends.get(upstream)?.alternatives[0] ?? '')
+  const canaryBackend = backends.get(backends.get(upstream)?.alternatives[0] ?? '')
   // The conditions are shown only if the weight decides, and not if the request itself already forces a backend.
-  const conditions = serving.some(({ isByWeight }) => !isByWeight) ? [] : canaryConditions(alternative)
-  const also = conditions.length === 0 ? '' : ` (always to ${alternative?.name} where ${conditions.join(' or ')})`
-  return `${names.join(' or ')}${also}`
+  const conditions = serving.some(({ isByWeight }) => !isByWeight) ? [] : canaryConditions(canaryBackend)
+  const conditionText =
+    conditions.length === 0 ? '' : ` (always to ${canaryBackend?.name} where ${conditions.join(' or ')})`
+  return `${names.join(' or ')}${conditionText}`
 }
 
 /**
@@ -43,8 +44,8 @@ export function explainDataPlane(
 }
 
 /** Describes the header and cookie conditions that send a request to the canary regardless of its weight. */
-function canaryConditions(alternative: Backend | undefined): readonly string[] {
-  const { header, headerValue, headerPattern, cookie } = alternative?.canary ?? {}
+function canaryConditions(canaryBackend: Backend | undefined): readonly string[] {
+  const { header, headerValue, headerPattern, cookie } = canaryBackend?.canary ?? {}
   const wanted = headerValue ?? (headerPattern === undefined ? 'always' : `a match for ${headerPattern}`)
   return [
     ...(header === undefined ? [] : [`the header ${header} is ${wanted}`]),

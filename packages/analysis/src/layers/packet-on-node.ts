@@ -17,14 +17,14 @@ interface NodeInfo {
  * generated if its source is a local address and no input interface is given.
  */
 export function packetOnNode(
-  given: Packet,
+  packet: Packet,
   node: Node | undefined,
   { nodeAddresses = [], inInterface, outInterface }: NodeInfo,
 ): { readonly packet: Packet; readonly localAddresses: readonly Cidr[] } {
   const nodeCidrs = [...localAddresses(node), ...nodeAddresses.map(hostPrefix)]
-  const entry = !inInterface && nodeCidrs.some((cidr) => contains(cidr, given.source)) ? 'local' : 'arriving'
+  const entry = !inInterface && nodeCidrs.some((cidr) => contains(cidr, packet.source)) ? 'local' : 'arriving'
   return {
-    packet: { ...given, entry, ...(inInterface ? { inInterface } : {}), ...(outInterface ? { outInterface } : {}) },
+    packet: { ...packet, entry, ...(inInterface ? { inInterface } : {}), ...(outInterface ? { outInterface } : {}) },
     localAddresses: nodeCidrs,
   }
 }

@@ -13,8 +13,8 @@ export function summarizeOutcomes(outcomes: readonly Outcome[]): string {
     if (verdict !== 'accept') return [verdict, rejectsWith].filter(Boolean).join(' ')
     if (!packet.isDnat) return 'untouched'
     const endpoint = joinHostPort(packet.destination.text, packet.destinationPort ?? 0)
-    const chance = outcomes.length === 1 ? '' : ` ${Math.round(probability * 1000) / 10}%`
-    return `${endpoint}${chance}${packet.isSnat ? ' masqueraded' : ''}`
+    const percentage = outcomes.length === 1 ? '' : ` ${Math.round(probability * 1000) / 10}%`
+    return `${endpoint}${percentage}${packet.isSnat ? ' masqueraded' : ''}`
   })
   return [...new Set(parts)].sort().join(', ')
 }

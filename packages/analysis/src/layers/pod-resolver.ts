@@ -78,7 +78,6 @@ export function usesClusterDns(spec: PodSpec, { services }: ClusterSnapshot): bo
   if (policy !== 'None') return policy !== 'Default'
   const [server = ''] = spec.dnsConfig?.nameservers ?? []
   const nodeLocalCache = '169.254.20.10'
-  return [nodeLocalCache, ...(services.get('kube-dns', 'kube-system')?.spec?.clusterIPs ?? ['10.96.0.10'])].includes(
-    server,
-  )
+  const serviceIps = services.get('kube-dns', 'kube-system')?.spec?.clusterIPs ?? ['10.96.0.10']
+  return server === nodeLocalCache || serviceIps.includes(server)
 }

@@ -1,6 +1,9 @@
 // Generates a string that a regex probably matches, with text in each group, for use in sample requests and queries.
 // Callers simulate the sample, so a string that does not match is harmless.
 
+const maxRepetitions = 64
+const maxPartLength = 256
+
 /**
  * Returns an example string for `pattern`. Where there are alternatives, it takes the one at index `choice`, wrapping
  * around.
@@ -12,27 +15,29 @@ export function regexExample(pattern: string, choice = 0): string {
     pattern
       .replaceAll(/\(\?[a-z]+\)/g, '')
       .match(/\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\((?:\?(?:[a-z]*:|<?[=!]|P?<\w+>))?|\{\d+(?:,\d*)?\}|./gs) ?? []
-  let at = 0
+  let position = 0
   // Consumes the tokens up to the end of the current group, and returns their example. A lookaround adds no text. A
   // count repeats the previous part its minimum number of times, within a size limit.
-  const group = (): string => {
+  const readGroup = (): string => {
     const alternatives: string[] = []
     let parts: string[] = []
-    for (let token = tokens[at++]; token !== undefined && token !== ')'; token = tokens[at++]) {
+    for (let token = tokens[position++]; token !== undefined && token !== ')'; token = tokens[position++]) {
       if (token === '|') {
         alternatives.push(parts.join(''))
         parts = []
       } else if (token.startsWith('(')) {
-        const inner = group()
+        const inner = readGroup()
         parts.push(/[=!]$/.test(token) ? '' : inner)
-      } else if (/^\{\d/.test(token))
-        parts.push((parts.pop() ?? '').repeat(Math.min(Number.parseInt(token.slice(1), 10), 64)).slice(0, 256))
-      else if (!'^$*+?'.includes(token)) parts.push(characterOf(token))
+      } else if (/^\{\d/.test(token)) {
+        const count = Math.min(Number.parseInt(token.slice(1), 10), maxRepetitions)
+        const previous = parts.pop() ?? ''
+        parts.push(previous.repeat(count).slice(0, maxPartLength))
+      } else if (!'^$*+?'.includes(token)) parts.push(characterOf(token))
     }
     alternatives.push(parts.join(''))
     return alternatives[choice % alternatives.length] ?? ''
   }
-  return group()
+  return readGroup()
 }
 
 /** Returns a character that a single token, such as `a`, `\d` or `[a-z]`, matches, or `''` if none is found. */
@@ -40,6 +45,7 @@ function characterOf(token: string): string {
   if (token.length === 1) return token === '.' ? 'x' : token
   try {
     const set = new RegExp(token)
+    // Try a few typical characters, and then those of the token itself.
     return [...`x7aA-/${token}`].find((character) => set.test(character)) ?? ''
   } catch {
     return 'x'

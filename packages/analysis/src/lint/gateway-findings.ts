@@ -49,10 +49,9 @@ const otherGatewayErrors = oncePer((snapshot: ClusterSnapshot) =>
  * so files that lack the object probably lack its grant too.
  */
 function mayBeGranted({ services, secrets }: ClusterSnapshot, { ungranted }: ObjectFault): boolean {
-  return (
-    ungranted !== undefined &&
-    (ungranted.kind === 'Service' ? services : secrets).get(ungranted.name, ungranted.namespace) === undefined
-  )
+  if (ungranted === undefined) return false
+  const collection = ungranted.kind === 'Service' ? services : secrets
+  return collection.get(ungranted.name, ungranted.namespace) === undefined
 }
 
 /** Reports whether the error depends on the labels of a Namespace that the input does not have labels for. */

@@ -75,16 +75,14 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   // directory is a part. Otherwise, or with `isComplete`, the whole input is one part.
   const parts = (options.isComplete ? undefined : whole.directories?.()) ?? [whole]
   const results = parts.map((part) => lintPart(part, rules, options))
-  // Removes duplicates, because every Kustomize overlay repeats the findings of its base.
-  const findings = [
-    ...new Map(results.flatMap((result) => result.findings).map((one) => [JSON.stringify(one), one])).values(),
-  ]
-    // A part borrows Gateways and similar objects from other directories, and has no position for them. Drop those
-    // findings, because the part that defines the object reports them.
-    .filter(
-      ({ object, position }) =>
-        isSelected(object) && !(parts.length > 1 && object.kind in gatewayKinds && position === undefined),
-    )
+  // A part borrows Gateways and similar objects from other directories, and has no position for them. The part that
+  // defines such an object reports its findings.
+  const isOfBorrowedObject = ({ object, position }: RuleFinding): boolean =>
+    parts.length > 1 && object.kind in gatewayKinds && position === undefined
+  // Every Kustomize overlay repeats the findings of its base.
+  const findings = withoutDuplicates(results.flatMap((result) => result.findings)).filter(
+    (finding) => isSelected(finding.object) && !isOfBorrowedObject(finding),
+  )
   const isDuplicate = ({ code }: Problem): boolean => code === 'CLI_DUPLICATE_OBJECT'
   const objects = new Map(input.objects.map((object) => [printRef(refOf(withDefaultNamespace(object))), object]))
   const problems = [
@@ -96,33 +94,41 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
       lintRules.map(({ id }) => id),
     ),
   ]
-  const otherIngresses = results
-    .flatMap((result) => result.unchecked)
-    .map((one) => `${printRef(refOf(one))} of class ${classOf(one) ?? 'none'}`)
-  const count = (wanted: string): number =>
-    input.objects.filter((object) => object.kind === wanted && isReadKind(object)).length
-  const foreign = [...new Set(results.flatMap((result) => result.foreignGateways))]
+  const isClean = !problems.some(isRejection) && !findings.some(isFailing)
+  return { isClean, findings, problems, notes: [...coverageNotes(input, results), summaryNote(input, rules)] }
+}
+
+function withoutDuplicates(findings: readonly RuleFinding[]): readonly RuleFinding[] {
+  return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()]
+}
+
+/** Says what was checked only in part, or not at all. */
+function coverageNotes(input: Input, results: readonly PartResult[]): readonly string[] {
+  const gateways = [...new Set(results.flatMap((result) => result.foreignGateways))]
+  const ingresses = results.flatMap((result) => result.otherIngresses)
+  const ingressNames = ingresses.map((ingress) => `${printRef(refOf(ingress))} of class ${classOf(ingress) ?? 'none'}`)
+  const vendorObjects = input.objects.filter(isVendorNetworking).map((object) => printRef(refOf(object)))
+  const noteOn = (title: string, names: readonly string[]): readonly string[] =>
+    names.length > 0 ? [`${title}: ${listNames(names)}`] : []
+  const directoriesNote = `some objects are defined in several directories, so each of the ${results.length} was checked on its own, and "the files" means that directory`
+  return [
+    ...noteOn('Gateways of other controllers and their routes checked by the specification only', gateways),
+    ...(results.length > 1 ? [directoriesNote] : []),
+    ...noteOn('Ingresses of other controllers checked by the specification only', ingressNames),
+    ...noteOn('annotations of other controllers not evaluated', ingresses.flatMap(vendorAnnotations)),
+    ...noteOn('policies and routes of other APIs not evaluated', vendorObjects),
+  ]
+}
+
+function summaryNote({ objects }: Input, rules: readonly LintRule[]): string {
+  const count = (kind: string): number => objects.filter((object) => object.kind === kind && isReadKind(object)).length
   const routes = ['HTTP', 'GRPC', 'TLS', 'TCP', 'UDP'].reduce((sum, name) => sum + count(`${name}Route`), 0)
   const policies = count('NetworkPolicy')
-  const annotations = results.flatMap((result) => result.unchecked).flatMap(vendorAnnotations)
-  const vendors = input.objects.filter(isVendorNetworking).map((one) => printRef(refOf(one)))
-  const notes = [
-    ...(foreign.length > 0
-      ? [`Gateways of other controllers and their routes checked by the specification only: ${listNames(foreign)}`]
-      : []),
-    ...(parts.length > 1
-      ? [
-          `some objects are defined in several directories, so each of the ${parts.length} was checked on its own, and "the files" means that directory`,
-        ]
-      : []),
-    ...(otherIngresses.length > 0
-      ? [`Ingresses of other controllers checked by the specification only: ${listNames(otherIngresses)}`]
-      : []),
-    ...(annotations.length > 0 ? [`annotations of other controllers not evaluated: ${listNames(annotations)}`] : []),
-    ...(vendors.length > 0 ? [`policies and routes of other APIs not evaluated: ${listNames(vendors)}`] : []),
-    `checked ${counted(count('Service'), 'Service')}${routes > 0 ? `, ${counted(routes, 'route')}` : ''}${policies > 0 ? `, ${policies} ${policies === 1 ? 'NetworkPolicy' : 'NetworkPolicies'}` : ''} and ${counted(count('Ingress'), 'Ingress')} among ${counted(input.objects.length, 'object')} with ${counted(rules.length, 'rule')}`,
-  ]
-  return { isClean: !problems.some(isRejection) && !findings.some(isFailing), findings, problems, notes }
+  const checked = [counted(count('Service'), 'Service')]
+  if (routes > 0) checked.push(counted(routes, 'route'))
+  if (policies > 0) checked.push(counted(policies, 'NetworkPolicy', 'NetworkPolicies'))
+  const ingresses = counted(count('Ingress'), 'Ingress', 'Ingresses')
+  return `checked ${checked.join(', ')} and ${ingresses} among ${counted(objects.length, 'object')} with ${counted(rules.length, 'rule')}`
 }
 
 /**
@@ -133,8 +139,8 @@ export function isRejection({ severity, code }: Problem): boolean {
   return severity === 'error' || code === 'CLI_UNKNOWN_FIELD'
 }
 
-function counted(count: number, noun: string): string {
-  return `${Math.max(count, 0)} ${noun}${count === 1 ? '' : noun.endsWith('s') ? 'es' : 's'}`
+function counted(count: number, singular: string, plural = `${singular}s`): string {
+  return `${count} ${count === 1 ? singular : plural}`
 }
 
 function chooseRules({ only = [], skip = [] }: LintOptions): readonly LintRule[] {
@@ -143,41 +149,39 @@ function chooseRules({ only = [], skip = [] }: LintOptions): readonly LintRule[]
   return lintRules.filter(({ id }) => !skip.includes(id) && (only.length === 0 || only.includes(id)))
 }
 
-function lintPart(
-  input: Input,
-  rules: readonly LintRule[],
-  options: LintOptions,
-): {
+interface PartResult {
   readonly findings: readonly RuleFinding[]
-  readonly unchecked: readonly Ingress[]
+  /** The Ingresses that no simulated controller serves. */
+  readonly otherIngresses: readonly Ingress[]
   readonly foreignGateways: readonly string[]
-} {
+}
+
+function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions): PartResult {
   // Ingresses without a class are checked too. The rule `ingress-of-nobody` reports that they may not be served.
   const controllers = controllersOf(input, { ...options.ingress, watchWithoutClass: true })
   const [main] = controllers
   const wanted = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)
-  const run = { ...options, isComplete: options.isComplete === true || input.isCluster === true }
-  const views = controllers.map(viewOf)
-  // The Ingresses that no simulated controller serves. Only `anyClassRules` are run on them.
-  const otherIngresses = main.others.filter(
-    ({ metadata }) => !views.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
+  const runOptions = { ...options, isComplete: options.isComplete === true || input.isCluster === true }
+  const snapshots = controllers.map(controllerSnapshot)
+  const otherIngresses = main.ignoredIngresses.filter(
+    ({ metadata }) => !snapshots.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
   )
-  const others = { ...main.snapshot, ingresses: snapshotOf(otherIngresses).ingresses }
-  ofOtherControllers.add(others)
+  const otherSnapshot = { ...main.snapshot, ingresses: snapshotOf(otherIngresses).ingresses }
+  ofOtherControllers.add(otherSnapshot)
   const findings = [
-    ...views.flatMap((snapshot) => runLint({ ...input, snapshot }, wanted, run)),
+    ...snapshots.flatMap((snapshot) => runLint({ ...input, snapshot }, wanted, runOptions)),
     ...(otherIngresses.length === 0
       ? []
       : runLint(
-          { ...input, snapshot: others },
+          { ...input, snapshot: otherSnapshot },
           wanted.filter(({ id }) => anyClassRules.includes(id)),
-          run,
+          runOptions,
         )),
   ]
   return {
-    findings: [...new Map(findings.map((one) => [JSON.stringify(one), one])).values()],
+    findings: withoutDuplicates(findings),
     foreignGateways: foreignGateways(main),
-    unchecked: otherIngresses,
+    otherIngresses,
   }
 }
 
@@ -195,8 +199,8 @@ function foreignGateways({ snapshot, translation }: InferredController): readonl
  * Returns a snapshot with only this controller's Ingresses. It also registers the controller's translation (its model
  * of the cluster), which the rules look up by that snapshot.
  */
-function viewOf({ snapshot, translation, others }: InferredController): ClusterSnapshot {
-  const foreign = new Set(others)
+function controllerSnapshot({ snapshot, translation, ignoredIngresses }: InferredController): ClusterSnapshot {
+  const foreign = new Set(ignoredIngresses)
   const view = {
     ...snapshot,
     ingresses: snapshotOf([...snapshot.ingresses].filter((one) => !foreign.has(one))).ingresses,

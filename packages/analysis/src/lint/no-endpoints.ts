@@ -18,9 +18,9 @@ export function noEndpoints(
   message: string,
 ): (service: Service) => LintFinding {
   return (service) => {
-    const miss = selectorMiss(podIndex(objects), service)
-    const hint = miss === undefined ? '' : `; ${miss.text}`
-    if (miss?.isCertain || slicesOf(snapshot, service).length > 0)
+    const nearMatch = selectorMiss(podIndex(objects), service)
+    const hint = nearMatch === undefined ? '' : `; ${nearMatch.text}`
+    if (nearMatch?.isCertain || slicesOf(snapshot, service).length > 0)
       return finding(service, 'spec.selector', message + hint)
     return finding(
       service,

@@ -21,10 +21,12 @@ export function printJunit(findings: readonly RuleFinding[]): string {
 }
 
 function caseOf(name: string, findings: readonly RuleFinding[]): JunitCase {
-  const shown = findings.filter(({ suppression }) => suppression === undefined)
-  const isSuppressed = shown.length === 0 && findings.length > 0
-  const outcome = shown.some(({ severity }) => severity !== 'note') ? 'failed' : isSuppressed ? 'skipped' : 'passed'
-  return { classname: 'kubewire.lint', name, outcome, detail: shown.map(lineOf).join('\n') }
+  const unsuppressed = findings.filter(({ suppression }) => suppression === undefined)
+  const isSuppressed = unsuppressed.length === 0 && findings.length > 0
+  let outcome: JunitCase['outcome'] = 'passed'
+  if (unsuppressed.some(({ severity }) => severity !== 'note')) outcome = 'failed'
+  else if (isSuppressed) outcome = 'skipped'
+  return { classname: 'kubewire.lint', name, outcome, detail: unsuppressed.map(lineOf).join('\n') }
 }
 
 function lineOf({ object, path, message, position }: RuleFinding): string {

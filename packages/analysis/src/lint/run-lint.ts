@@ -38,29 +38,10 @@ export function runLint(
     onRule?.(id)
     return check(input.snapshot, objects).flatMap(
       ({ ifIncomplete, needsComplete, ...lintFinding }): readonly RuleFinding[] => {
-        // `caveat` replaces the message, and makes the finding a note, if the input may be incomplete. The rule
-        // supplies it as `ifIncomplete`, or it is derived for a message that quotes a template placeholder.
-        const caveat =
-          ifIncomplete ??
-          (placeholder.test(lintFinding.message)
-            ? `unless the placeholder is substituted: ${lintFinding.message}`
-            : undefined)
-        const isHiddenByRbac =
-          input.isCluster &&
-          (requiredKinds[id] ?? ['Service']).some(
-            (kind) =>
-              !hasAllOfKind(
-                input,
-                false,
-                kind,
-                acrossNamespaces.includes(id) ? undefined : lintFinding.object.namespace,
-              ),
-          )
-        if (needsComplete && (!isComplete || isHiddenByRbac)) return []
-        const note =
-          (isComplete && !isHiddenByRbac) || caveat === undefined
-            ? {}
-            : ({ severity: 'note', message: caveat } as const)
+        const mayBeIncomplete = !isComplete || isHiddenByRbac(input, id, lintFinding.object.namespace)
+        if (needsComplete && mayBeIncomplete) return []
+        const caveat = ifIncomplete ?? placeholderCaveat(lintFinding.message)
+        const note = mayBeIncomplete && caveat !== undefined ? ({ severity: 'note', message: caveat } as const) : {}
         const ref = printRef(lintFinding.object)
         const position = input.positionOf?.(ref, lintFinding.path) ?? input.positions.get(ref)
         return [{ rule: id, severity, ...lintFinding, ...note, ...(position === undefined ? {} : { position }) }]
@@ -68,6 +49,19 @@ export function runLint(
     )
   })
   return suppressFindings(findings, objects, today)
+}
+
+/** Reports whether the cluster may have objects that the rule looks for, but that could not be listed. */
+function isHiddenByRbac(input: Input, ruleId: string, findingNamespace: string | undefined): boolean {
+  if (!input.isCluster) return false
+  const namespace = acrossNamespaces.includes(ruleId) ? undefined : findingNamespace
+  const kinds = requiredKinds[ruleId] ?? ['Service']
+  return kinds.some((kind) => !hasAllOfKind(input, false, kind, namespace))
+}
+
+/** Returns a milder form of a message that quotes a template placeholder. */
+function placeholderCaveat(message: string): string | undefined {
+  return placeholder.test(message) ? `unless the placeholder is substituted: ${message}` : undefined
 }
 
 /** Reports whether a finding fails a run. Notes and suppressed findings do not. */

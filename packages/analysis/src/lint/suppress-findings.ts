@@ -20,8 +20,9 @@ export function suppressFindings(
 ): readonly RuleFinding[] {
   const annotations = new Map<string, { readonly [key: string]: string }>()
   for (const object of objects) {
-    const own = object.metadata?.annotations ?? {}
-    if (Object.keys(own).some((key) => key.startsWith(suppressionPrefix))) annotations.set(printRef(refOf(object)), own)
+    const objectAnnotations = object.metadata?.annotations ?? {}
+    if (Object.keys(objectAnnotations).some((key) => key.startsWith(suppressionPrefix)))
+      annotations.set(printRef(refOf(object)), objectAnnotations)
   }
   return findings.map((finding) => {
     const text = annotations.get(printRef(finding.object))?.[`${suppressionPrefix}${finding.rule}`]

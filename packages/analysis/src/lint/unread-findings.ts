@@ -5,7 +5,7 @@ import type { Problem } from '@kubewire/kube-model'
 import type { RuleFinding } from './rule-finding.ts'
 
 /** For each problem code, the name that is reported in place of a rule name. */
-const names: { readonly [code: string]: string } = {
+const ruleNames: { readonly [code: string]: string } = {
   CLI_DUPLICATE_KEY: 'duplicate-key',
   CLI_DUPLICATE_OBJECT: 'duplicate-object',
   CLI_NOT_RENDERED: 'unreadable-input',
@@ -16,13 +16,13 @@ const names: { readonly [code: string]: string } = {
 
 /** Reports whether a problem from reading the input belongs in a lint report. Notes about inferred values do not. */
 export function isUnread({ code }: Problem): boolean {
-  return code.startsWith('MODEL_') || code in names
+  return code.startsWith('MODEL_') || code in ruleNames
 }
 
 /** Returns a finding for each document, object or field that was unreadable, rejected or duplicated. */
 export function unreadFindings(problems: readonly Problem[]): readonly RuleFinding[] {
   return problems.filter(isUnread).map(({ code, severity, object, path, message, fallback, position }) => ({
-    rule: names[code] ?? 'unreadable-input',
+    rule: ruleNames[code] ?? 'unreadable-input',
     severity,
     object,
     path,

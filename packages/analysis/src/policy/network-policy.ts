@@ -105,8 +105,8 @@ export function rulesOf({ spec = {} }: NetworkPolicy, direction: Direction): rea
   const types = spec.policyTypes?.length ? spec.policyTypes : defaults
   if (!types.includes(direction === 'ingress' ? 'Ingress' : 'Egress')) return undefined
   const peersField = direction === 'ingress' ? 'from' : 'to'
-  return (spec[direction] ?? []).map((rule, at) => ({
-    path: `spec.${direction}[${at}]`,
+  return (spec[direction] ?? []).map((rule, index) => ({
+    path: `spec.${direction}[${index}]`,
     peersField,
     peers: rule?.[peersField] ?? [],
     ports: rule?.ports ?? [],
@@ -125,12 +125,14 @@ export function selects(selector: LabelSelector | undefined, labels: Labels): bo
 
 /** Three-valued OR: true if any match is true, else the first undecided match, else false. */
 function anyMatch(matches: readonly PolicyMatch[]): PolicyMatch {
-  return matches.includes(true) || (matches.find((one) => one !== false) ?? false)
+  if (matches.includes(true)) return true
+  return matches.find((match) => match !== false) ?? false
 }
 
 /** Three-valued AND: false if any match is false, else the first undecided match, else true. */
 export function allMatch(matches: readonly PolicyMatch[]): PolicyMatch {
-  return !matches.includes(false) && (matches.find((one) => one !== true) ?? true)
+  if (matches.includes(false)) return false
+  return matches.find((match) => match !== true) ?? true
 }
 
 /** Matches a rule's ports against a connection. A named port is looked up in the destination Pod. */
@@ -139,7 +141,8 @@ export function matchPorts({ ports }: PolicyRule, flow: Flow): PolicyMatch {
   return anyMatch(
     ports.map(({ protocol, port, endPort }): PolicyMatch => {
       if ((protocol || 'TCP') !== flow.protocol) return false
-      if (typeof port !== 'string') return port === undefined || (flow.port >= port && flow.port <= (endPort ?? port))
+      if (port === undefined) return true
+      if (typeof port !== 'string') return flow.port >= port && flow.port <= (endPort ?? port)
       if (flow.to.kind === 'unseen') return `it depends on whether ${flow.to.name} names this port "${port}"`
       return (
         flow.to.kind === 'pod' &&
@@ -168,10 +171,11 @@ export function matchPeers(
 export function matchNamespace(selector: LabelSelector, name: string, environment: PolicyEnvironment): PolicyMatch {
   const labels = environment.namespaceLabels(name)
   const allLabels = { ...labels, [nameLabel]: name }
+  const requirements = requirementsOf(selector)
+  // An invalid selector matches nothing.
+  if (requirements === undefined) return false
   return allMatch(
-    // An invalid selector becomes one undefined requirement, which matches nothing.
-    (requirementsOf(selector) ?? [undefined]).map((requirement): PolicyMatch => {
-      if (requirement === undefined) return false
+    requirements.map((requirement): PolicyMatch => {
       if (labels !== undefined || requirement.key === nameLabel) return matchesSelector([requirement], allLabels)
       return `it depends on the label ${requirement.key} of Namespace ${name}, which is not in the input`
     }),
@@ -187,7 +191,8 @@ function matchPeer(
   environment: PolicyEnvironment,
 ): PolicyMatch {
   if (ipBlock !== undefined) return matchBlock(ipBlock, other, environment)
-  if (other.kind === 'address' || (podSelector === undefined && namespaceSelector === undefined)) return false
+  if (other.kind === 'address') return false
+  if (podSelector === undefined && namespaceSelector === undefined) return false
   // A Pod outside the input is assumed to be in another namespace, so only a `namespaceSelector` can match it.
   if (other.kind === 'unseen') {
     if (namespaceSelector === undefined) return false
@@ -215,7 +220,7 @@ export function hostNetworkCaveat({ namespace, name }: KnownPod): string {
 const parseBlock = oncePer(({ cidr = '', except = [] }: NonNullable<PolicyPeer['ipBlock']>) => ({
   cidr,
   block: parseCidrSloppy(cidr),
-  holes: except.flatMap((text) => parseCidrSloppy(text) ?? []),
+  excepted: except.flatMap((text) => parseCidrSloppy(text) ?? []),
 }))
 
 /**
@@ -227,19 +232,22 @@ function matchBlock(
   other: Peer,
   environment: PolicyEnvironment,
 ): PolicyMatch {
-  const { cidr, block, holes: excepted } = parseBlock(ipBlock)
+  const { cidr, block, excepted } = parseBlock(ipBlock)
   if (block === undefined) return false
   const isPod = other.kind !== 'address'
   const ip = other.kind === 'pod' && other.pod.isAddressAssumed ? undefined : other.ip
   const family = other.ip?.family ?? (isPod ? environment.podNetworks[0]?.family : 4)
   let match: PolicyMatch
-  if (ip !== undefined) match = contains(block, ip) && !excepted.some((hole) => contains(hole, ip))
+  if (ip !== undefined) match = contains(block, ip) && !excepted.some((exception) => contains(exception, ip))
   else if (block.family !== family) match = false
   else {
     const undecided = `it depends on whether ${isPod ? "the Pod's address" : 'the address'} is in ipBlock ${cidr}`
     const ranges = isPod ? environment.podNetworks.filter(({ family }) => family === block.family) : []
-    const shares = isPod ? ranges.map((range) => coverage(range, block, excepted)) : [publicCoverage(block, excepted)]
-    match = !shares.every((one) => one === 'none') && (shares.every((one) => one === 'all') || undecided)
+    const coverages = isPod
+      ? ranges.map((range) => coverage(range, block, excepted))
+      : [publicCoverage(block, excepted)]
+    if (coverages.every((covered) => covered === 'none')) match = false
+    else match = coverages.every((covered) => covered === 'all') ? true : undecided
   }
   return match !== false && isPod ? (environment.ipBlockCaveat ?? match) : match
 }
@@ -250,8 +258,8 @@ const overlaps = (a: Cidr, b: Cidr): boolean => within(a, b) || within(b, a)
 
 /** Reports how much of `range` lies in `block` and outside its `excepted` ranges. */
 function coverage(range: Cidr, block: Cidr, excepted: readonly Cidr[]): 'all' | 'none' | 'some' {
-  if (!overlaps(range, block) || excepted.some((hole) => within(range, hole))) return 'none'
-  return within(range, block) && !excepted.some((hole) => overlaps(hole, range)) ? 'all' : 'some'
+  if (!overlaps(range, block) || excepted.some((exception) => within(range, exception))) return 'none'
+  return within(range, block) && !excepted.some((exception) => overlaps(exception, range)) ? 'all' : 'some'
 }
 
 /** The private address ranges of RFC 1918 and RFC 4193. */

@@ -96,9 +96,9 @@ function specApplies(
   }
   if (group.endsWith('projectcalico.org')) {
     // Without `types`, Calico restricts the directions that have rules, or ingress if neither has any.
-    const {
-      types = ['ingress', 'egress'].filter((one) => spec[one] !== undefined || (one === 'ingress' && !spec['egress'])),
-    } = spec
+    const defaultTypes = ['ingress', 'egress'].filter((type) => spec[type] !== undefined)
+    if (!spec['egress']) defaultTypes.push('ingress')
+    const { types = defaultTypes } = spec
     // Only `key == 'value'` terms joined by `&&` are understood. Any other Calico selector may match.
     const terms = typeof spec.selector === 'string' && !/[|!(]/.test(spec.selector) ? spec.selector.split('&&') : []
     const isRuledOut = terms.some((term) => {

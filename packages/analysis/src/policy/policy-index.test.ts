@@ -29,10 +29,10 @@ const allow = (...from) => policy('shop/allow', { ...app('api'), ingress: [{ fro
 /** `allowed`, `denied`, or `unknown` with the name of the object in doubt. By default, web calls api. */
 function decide(objects, { from = pod('web'), to = pod('api'), direction = 'ingress', isComplete, ...input } = {}) {
   const index = policyIndex({ objects, snapshot: snapshotOf(objects), ...input }, isComplete)
-  const { isAllowed, doubted } = index.decide({ from, to, port: 8080, protocol: 'TCP' }, direction)
+  const { isAllowed, undecidedPolicy } = index.decide({ from, to, port: 8080, protocol: 'TCP' }, direction)
   if (typeof isAllowed === 'boolean') return isAllowed ? 'allowed' : 'denied'
   expect(isAllowed).toMatch(/\w/)
-  return doubted === undefined ? 'unknown' : `unknown: ${doubted.metadata.name}`
+  return undecidedPolicy === undefined ? 'unknown' : `unknown: ${undecidedPolicy.metadata.name}`
 }
 
 describe('NetworkPolicies', () => {

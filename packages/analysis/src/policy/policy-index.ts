@@ -51,7 +51,7 @@ export interface PolicyDecision {
   readonly isolating: readonly NetworkPolicy[]
   readonly rules: readonly RuleResult[]
   /** The policy that makes the result undecided, if there is one. */
-  readonly doubted?: KubeObject | undefined
+  readonly undecidedPolicy?: KubeObject | undefined
 }
 
 /**
@@ -105,16 +105,20 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const generators = input.isCluster ? [] : policyGenerators(input.objects)
 
   /** Returns the reasons why the result could differ: policies of other APIs, and policy kinds that RBAC hides. */
-  const unevaluatedFor = (pod: KnownPod, direction: Direction, isAllowed: PolicyMatch): readonly PartialDecision[] => {
+  const unevaluatedPolicies = (
+    pod: KnownPod,
+    direction: Direction,
+    isAllowed: PolicyMatch,
+  ): readonly PartialDecision[] => {
     // If the connection is already denied, only a kind that can override NetworkPolicy could change the result.
     const matters = (kind = ''): boolean => isAllowed !== false || mayOverrule(kind)
-    const foreign = otherPolicies.filter(
+    const applicable = otherPolicies.filter(
       (policy) => matters(policy.kind) && couldApply(policy, pod, direction, environment),
     )
-    const names = [...new Set(foreign.map((policy) => printRef(otherRef(policy))))].slice(0, 5)
+    const names = [...new Set(applicable.map((policy) => printRef(otherRef(policy))))].slice(0, 5)
     return [
-      ...foreign.slice(0, 1).map((doubted) => ({
-        doubted,
+      ...applicable.slice(0, 1).map((undecidedPolicy) => ({
+        undecidedPolicy,
         isAllowed: `${names.join(', ')} could apply and ${names.length > 1 ? 'are' : 'is'} not evaluated`,
       })),
       ...partlyRead
@@ -127,12 +131,12 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
    * Returns a reason for each malformed, unrendered or generated NetworkPolicy that could select the Pod. The caller
    * needs these only if no known rule allows the connection, because NetworkPolicies are additive.
    */
-  const unreadFor = ({ namespace, labels }: KnownPod, direction: Direction): readonly PartialDecision[] => [
+  const unreadablePolicies = ({ namespace, labels }: KnownPod, direction: Direction): readonly PartialDecision[] => [
     ...malformed
       .filter(({ metadata, spec }) => metadata?.namespace === namespace && selects(spec?.podSelector, labels))
-      .map((doubted) => ({
-        doubted,
-        isAllowed: `${printRef(refOf(doubted))} has the unknown field ${unknownField(doubted)}`,
+      .map((undecidedPolicy) => ({
+        undecidedPolicy,
+        isAllowed: `${printRef(refOf(undecidedPolicy))} has the unknown field ${unknownField(undecidedPolicy)}`,
       })),
     ...unrendered
       .filter(({ policiesIn }) => policiesIn === '*' || policiesIn === namespace)
@@ -159,29 +163,29 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
           ports: matchPorts(rule, flow),
         })),
       )
-    const byRules = (): PartialDecision => {
+    const decideByRules = (): PartialDecision => {
       const results = rules.map(({ peers, ports }) => allMatch([peers, ports]))
       if (results.includes(true)) return { isAllowed: true }
-      const [unread] = unreadFor(pod, direction)
+      const [unread] = unreadablePolicies(pod, direction)
       if (unread !== undefined) return unread
       if (policies.length === 0) return { isAllowed: true }
       // No rule allows the connection for certain, so look for an undecided one.
-      const undecidedAt = results.findIndex((one) => one !== false)
-      if (undecidedAt >= 0) return { isAllowed: results[undecidedAt] ?? false, doubted: rules[undecidedAt]?.policy }
-      const isAllowed = pod.spec.hostNetwork
-        ? hostNetworkCaveat(pod)
-        : direction === 'ingress' && isOwnNode(input, pod, other)
-      return typeof isAllowed === 'string' ? { isAllowed, doubted: policies[0] } : { isAllowed }
+      const undecidedIndex = results.findIndex((one) => one !== false)
+      if (undecidedIndex >= 0)
+        return { isAllowed: results[undecidedIndex] ?? false, undecidedPolicy: rules[undecidedIndex]?.policy }
+      if (pod.spec.hostNetwork) return { isAllowed: hostNetworkCaveat(pod), undecidedPolicy: policies[0] }
+      const isAllowed = direction === 'ingress' && isOwnNode(input, pod, other)
+      return typeof isAllowed === 'string' ? { isAllowed, undecidedPolicy: policies[0] } : { isAllowed }
     }
-    const result = byRules()
+    const result = decideByRules()
     // An unevaluated policy, if there is one, makes the result undecided.
-    const [decision = result] = unevaluatedFor(pod, direction, result.isAllowed)
+    const [decision = result] = unevaluatedPolicies(pod, direction, result.isAllowed)
     return { isolating: policies, rules, ...decision }
   }
   return { all, environment, isolating, decide }
 }
 
-type PartialDecision = Pick<PolicyDecision, 'isAllowed' | 'doubted'>
+type PartialDecision = Pick<PolicyDecision, 'isAllowed' | 'undecidedPolicy'>
 
 /** Reports whether the client is the Pod's own node, from which NetworkPolicy always allows connections. */
 function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): PolicyMatch {
@@ -195,7 +199,8 @@ function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): PolicyMatc
   if (pod.nodeName !== undefined) return isClient(snapshot.nodes.get(pod.nodeName))
   // The Pod's node is not known, so the result is undecided if the client is any node.
   const node = client.kind === 'address' && !client.isMasquerade ? [...snapshot.nodes].find(isClient) : undefined
-  return node !== undefined && `it is allowed only if ${printRef(pod.ref)} runs on node ${keyOf(node)}`
+  if (node === undefined) return false
+  return `it is allowed only if ${printRef(pod.ref)} runs on node ${keyOf(node)}`
 }
 
 /** Returns the reference to a policy of another API, without a namespace if its kind is cluster-scoped. */

@@ -27,7 +27,7 @@ export const unknownField: (object: KubeObject) => string | undefined = oncePer(
 
 function unknownPaths(value: unknown, shape: Shape, path: string): readonly string[] {
   if (shape === true || typeof value !== 'object' || value === null) return []
-  if (Array.isArray(value)) return value.flatMap((item, at) => unknownPaths(item, shape, `${path}[${at}]`))
+  if (Array.isArray(value)) return value.flatMap((item, index) => unknownPaths(item, shape, `${path}[${index}]`))
   return Object.entries(value).flatMap(([field, part]) => {
     if (part === undefined) return []
     return Object.hasOwn(shape, field)

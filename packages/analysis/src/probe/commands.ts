@@ -145,8 +145,10 @@ export function printScripts(options: ProbeOptions): string {
 /** Prints a command as a quoted shell line. */
 export function printCommand(options: ProbeOptions, { kubectl: args, node }: ProbeCommand): string {
   const variables = variablesOf(options)
-  const quote = (arg: string): string =>
-    variables.has(arg) ? `"$${variables.get(arg)}"` : arg.split('\n').map(escapeLine).map(shellArg).join("'\n'")
+  const quote = (arg: string): string => {
+    if (variables.has(arg)) return `"$${variables.get(arg)}"`
+    return arg.split('\n').map(escapeLine).map(shellArg).join("'\n'")
+  }
   const programs = [args && ['kubectl', ...args], node && ['node', ...node()]]
   return programs.flatMap((argv) => argv?.map(quote).join(' ') ?? []).join(' & ')
 }
@@ -185,8 +187,8 @@ function kubectl({ kubectlFlags = [] }: ProbeSettings, { namespace }: KnownPod):
 }
 
 function requestArgs({ method, headers }: ProbeSettings): readonly string[] {
-  // Add a User-Agent unless the user gave one.
-  return [method, ['User-Agent: kubewire-probe', ...headers].slice(headers.some(isUserAgent) ? 1 : 0).join('\n')]
+  const allHeaders = headers.some(isUserAgent) ? headers : ['User-Agent: kubewire-probe', ...headers]
+  return [method, allHeaders.join('\n')]
 }
 
 function isUserAgent(line: string): boolean {
@@ -200,8 +202,8 @@ function isUserAgent(line: string): boolean {
 function checkArgs({ kind, address, port, host, path, serverName }: ProbeCheck): readonly string[] {
   const encode = (text: string): string =>
     [...new TextEncoder().encode(text)].map((byte) => `%${byte.toString(16).padStart(2, '0').toUpperCase()}`).join('')
-  const isHost = host === '' || /^(?:\w[\w.-]*|\[[\da-f:.]+\])(?::\d+)?$/i.test(host)
+  const isValidHost = host === '' || /^(?:\w[\w.-]*|\[[\da-f:.]+\])(?::\d+)?$/i.test(host)
   const target = path.replace(/^\/?/, '/').replaceAll(/[^!-~]+|#/g, encode)
-  const header = isHost ? host : 'invalid'
+  const header = isValidHost ? host : 'invalid'
   return [kind, address, String(port), header, target, serverName ?? hostNameOf(header)]
 }

@@ -8,7 +8,7 @@ import { declaredPorts } from '../input/pod-index.ts'
 import { checkSeconds, type ProbeCheck } from './commands.ts'
 import type { BackendObservations } from './observe.ts'
 import { type ClientPath, type ProbeBackend, portField } from './plan-probe.ts'
-import { isConnected, isGood, isLoopback, type ListeningSocket, type ProbeReply, printReply } from './read-output.ts'
+import { isConnected, isLoopback, isSuccess, type ListeningSocket, type ProbeReply, printReply } from './read-output.ts'
 import { diagnoseReadiness } from './readiness.ts'
 
 /** Objects from the offline prediction that may be the cause of an observed failure. */
@@ -42,34 +42,35 @@ export function diagnoseBackend(
   clientPath: ClientPath,
   backend: ProbeBackend,
   direct: ProbeReply | undefined,
-  seen: BackendObservations,
+  observations: BackendObservations,
   candidateCauses: CandidateCauses,
 ): Hop | undefined {
   const { pod, check } = backend
-  const { sockets, forwarded } = seen
+  const { sockets, forwarded } = observations
   const name = pod ? printRef(pod.ref) : `the endpoint ${joinHostPort(check.address, check.port)}`
   const objects = pod ? [pod.ref] : []
   // Trust a real response over the socket list, but not a 5xx: a sidecar accepts connections even for a process that is
   // not listening.
   const isAccepted = direct?.status !== undefined && direct.status < 500
-  const unbound = sockets && !isAccepted ? diagnoseSockets(name, backend, sockets, direct) : undefined
-  if (unbound !== undefined) return unbound
-  if (pod && backend.readiness) return diagnoseReadiness(pod, backend.readiness, sockets, seen.readiness)
+  const socketFailure = sockets && !isAccepted ? diagnoseSockets(name, backend, sockets, direct) : undefined
+  if (socketFailure !== undefined) return socketFailure
+  if (pod && backend.readiness) return diagnoseReadiness(pod, backend.readiness, sockets, observations.readiness)
   if (direct !== undefined && !isConnected(direct))
-    return blocked(name, clientPath, backend, direct, seen, candidateCauses)
-  if (forwarded?.outcome === 'refused' && sockets === undefined && direct === undefined)
+    return notConnectedHop(name, clientPath, backend, direct, observations, candidateCauses)
+  const hasOnlyPortForward = sockets === undefined && direct === undefined
+  if (hasOnlyPortForward && forwarded?.outcome === 'refused')
     return { ...notListening(name, backend, undefined), verdict: 'unknown' }
   const candidates = [direct, forwarded].filter(isConnected)
   // Use the most informative reply: a direct HTTP response, then one that reveals the peer's protocol, then anything
   // beyond a bare connection.
   const reply =
     candidates.find((one) => one?.status !== undefined && one === direct) ??
-    candidates.find((one) => one?.speaks) ??
+    candidates.find((one) => one?.peerProtocol) ??
     candidates.find((one) => one?.outcome !== 'open') ??
     candidates[0]
   if (reply === undefined)
     return sockets && passes('backend', `${name} listens on ${backend.protocol} port ${check.port}`, objects)
-  if (direct !== undefined && !isGood(direct) && isGood(reply))
+  if (direct !== undefined && !isSuccess(direct) && isSuccess(reply))
     return fails('backend', {
       what: `${name} answers ${reply.status} on loopback, but a request from the network ${printReply(direct)}`,
       object: candidateCauses.policy ?? pod?.ref,
@@ -79,12 +80,12 @@ export function diagnoseBackend(
     stage: 'backend',
     name,
     object: (reply.status === 403 && candidateCauses.policy) || pod?.ref,
-    route: clientPath.front && candidateCauses.route,
-    requestedPath: (clientPath.front?.check ?? clientPath.destination)?.path,
+    route: clientPath.controller && candidateCauses.route,
+    requestedPath: (clientPath.controller?.check ?? clientPath.destination)?.path,
     limits: backend.limits,
   } as const
   const what = reply.status ? `answers ${reply.status} for ${check.path}` : `accepts connections on port ${check.port}`
-  return diagnoseReply(responder, check, reply, seen) ?? passes('backend', `${name} ${what}`, objects)
+  return diagnoseReply(responder, check, reply, observations) ?? passes('backend', `${name} ${what}`, objects)
 }
 
 /** Explains a bad reply from a peer that accepted the connection. Returns undefined for a good reply. */
@@ -92,62 +93,50 @@ export function diagnoseReply(
   responder: Responder,
   check: ProbeCheck,
   reply: ProbeReply,
-  seen: BackendObservations = {},
+  observations: BackendObservations = {},
 ): Hop | undefined {
-  if (isGood(reply)) return undefined
+  if (isSuccess(reply)) return undefined
   const { stage, name, object, route, requestedPath = check.path } = responder
   const { status, outcome } = reply
-  const { otherScheme, otherHost } = seen
+  const { otherScheme, otherHost } = observations
   const isPlain = check.kind === 'http'
-  // The probe retries with HTTP and HTTPS swapped, and `otherScheme` is the reply to that retry. The peer speaks the
-  // other scheme if the retry got a status other than 400, or if a retry with HTTPS revealed any protocol but plain
-  // HTTP.
-  const isOtherScheme =
-    (otherScheme?.status && otherScheme.status !== 400) ||
-    (isPlain && otherScheme?.speaks !== 'plain' && otherScheme?.speaks)
-  const speaks = reply.speaks ?? (isOtherScheme ? (isPlain ? 'tls' : 'plain') : undefined)
+  const peerProtocol = reply.peerProtocol ?? protocolFromRetry(isPlain, otherScheme)
   const port = `on port ${check.port}`
-  // Reports a protocol mismatch. The fix depends on who sends the request: the client (`fix`), an Ingress (`annotation`
-  // is the value for `backend-protocol`) or a Gateway API route (`ofRoute`).
-  const mismatch = (what: string, fix: string, annotation: string, ofRoute: string): Hop =>
-    fails(stage, {
-      what: `${name} ${what}`,
-      object: route ?? object,
-      fix:
-        route === undefined
-          ? fix
-          : route.kind === 'Ingress'
-            ? `set the backend protocol to ${annotation}; for ingress-nginx, with the annotation backend-protocol`
-            : ofRoute,
-    })
-  if (speaks === 'tls' && isPlain)
+  // The fix for a protocol mismatch depends on who sends the request.
+  const mismatch = (what: string, clientFix: string, backendProtocol: string, gatewayFix: string): Hop => {
+    let fix = route === undefined ? clientFix : gatewayFix
+    if (route?.kind === 'Ingress')
+      fix = `set the backend protocol to ${backendProtocol}; for ingress-nginx, with the annotation backend-protocol`
+    return fails(stage, { what: `${name} ${what}`, object: route ?? object, fix })
+  }
+  if (peerProtocol === 'tls' && isPlain)
     return mismatch(
       `speaks TLS ${port}, but gets plain HTTP`,
       'use https://, or a port without TLS',
       'HTTPS',
       'add a BackendTLSPolicy for the Service',
     )
-  if (speaks === 'plain')
+  if (peerProtocol === 'plain')
     return mismatch(
       `does not speak TLS ${port}, but gets HTTPS`,
       'use http://, or a port with TLS',
       'HTTP',
       "remove the Service's BackendTLSPolicy",
     )
-  if (speaks === 'h2')
+  if (peerProtocol === 'h2')
     return mismatch(
       `speaks only HTTP/2 ${port}, as gRPC does, but gets HTTP/1.1`,
       'use an HTTP/2 client; to probe for one, ask for HOST:PORT',
       'GRPC',
       'use a GRPCRoute, or set appProtocol: kubernetes.io/h2c on the Service port',
     )
-  if (speaks === 'mutual')
+  if (peerProtocol === 'mutual')
     return unknown(stage, {
       what: `${name} requires a client certificate ${port}`,
       object,
       fix: 'try the request with the certificate',
     })
-  if (outcome === 'silent') return silence(responder, check, otherScheme)
+  if (outcome === 'silent') return noResponseHop(responder, check, otherScheme)
   if (status === undefined)
     return fails(stage, {
       what: `${name} accepts the connection ${port}, but closes it without an HTTP response`,
@@ -155,9 +144,9 @@ export function diagnoseReply(
       fix: 'see its logs; if the port is not for HTTP/1.1, correct the port or ask for HOST:PORT',
     })
   const answers = `${name} answers ${status} for ${check.path}`
-  if (reply.rejectsHost || status === 421 || isGood(otherHost))
+  if (reply.rejectsHost || status === 421 || isSuccess(otherHost))
     return fails(stage, {
-      what: `${answers} with Host ${check.host}${isGood(otherHost) ? `, but ${otherHost?.status} with Host localhost` : ', which it does not allow'}`,
+      what: `${answers} with Host ${check.host}${isSuccess(otherHost) ? `, but ${otherHost?.status} with Host localhost` : ', which it does not allow'}`,
       object,
       fix: "add the name to the application's allowed or virtual hosts, or send the Host that it expects",
     })
@@ -192,17 +181,25 @@ export function diagnoseReply(
   })
 }
 
+/** Infers the peer's protocol from its reply to a retry of the request with HTTP and HTTPS swapped. */
+function protocolFromRetry(wasPlainHttp: boolean, retry: ProbeReply | undefined): ProbeReply['peerProtocol'] {
+  const isAnswered = retry?.status !== undefined && retry.status !== 400
+  if (!wasPlainHttp) return isAnswered ? 'plain' : undefined
+  const showsTls = retry?.peerProtocol !== undefined && retry.peerProtocol !== 'plain'
+  return isAnswered || showsTls ? 'tls' : undefined
+}
+
 /**
  * Returns the hop for a peer that accepts the connection but does not respond. The verdict is `unknown`, because the
  * peer may only be slower than the probe's timeout.
  */
-function silence(
+function noResponseHop(
   { stage, name, object, limits }: Responder,
   check: ProbeCheck,
   otherScheme: ProbeReply | undefined,
 ): Hop {
   // If the retry with the other scheme got any reaction, the port does serve HTTP or TLS.
-  const isWebServer = otherScheme?.speaks !== undefined || otherScheme?.status !== undefined
+  const isWebServer = otherScheme?.peerProtocol !== undefined || otherScheme?.status !== undefined
   const waits = limits ? `; the controller waits ${limits.readSeconds} s for each attempt (proxy-read-timeout)` : ''
   const fixes = [
     'see its logs, or time the request',
@@ -226,17 +223,15 @@ function diagnoseSockets(
   const { ip, check, protocol, pod } = backend
   const portSockets = sockets.filter((one) => one.port === check.port && one.protocol === protocol)
   if (portSockets.length === 0) return notListening(name, backend, sockets)
-  const isAny = (one: ListeningSocket, family: number): boolean => one.ip.value === 0n && one.ip.family === family
-  if (portSockets.some((one) => one.ip.text === ip.text || isAny(one, ip.family))) return undefined
+  const isWildcard = (one: ListeningSocket, family: number): boolean => one.ip.value === 0n && one.ip.family === family
+  if (portSockets.some((one) => one.ip.text === ip.text || isWildcard(one, ip.family))) return undefined
   // A socket on `::` may accept IPv4 too; /proc/net does not show IPV6_V6ONLY.
-  const mayBeDual = portSockets.some((one) => isAny(one, 6))
-  if (mayBeDual && direct?.outcome !== 'refused') return undefined
+  const mayBeDualStack = portSockets.some((one) => isWildcard(one, 6))
+  if (mayBeDualStack && direct?.outcome !== 'refused') return undefined
   const listenAddresses = [...new Set(portSockets.map((one) => joinHostPort(one.ip.text, one.port)))].join(' and ')
-  const hint = mayBeDual
-    ? ', and refuses IPv4'
-    : portSockets.every((one) => isLoopback(one.ip))
-      ? ''
-      : `, not on ${ip.text}`
+  let hint = `, not on ${ip.text}`
+  if (mayBeDualStack) hint = ', and refuses IPv4'
+  else if (portSockets.every((socket) => isLoopback(socket.ip))) hint = ''
   return fails('backend', {
     what: `${name} listens on ${listenAddresses} only${hint}`,
     object: pod?.ref,
@@ -263,23 +258,23 @@ function notListening(name: string, backend: ProbeBackend, sockets: readonly Lis
   const others = (sockets ?? []).filter((one) => one.protocol === protocol).sort((a, b) => a.port - b.port)
   const list = (items: readonly unknown[]): string => [...new Set(items)].slice(0, 8).join(', ')
   const nonLoopbackPorts = list(others.filter(({ ip }) => !isLoopback(ip)).map(({ port }) => port))
-  const all = list(others.map(({ ip, port }) => (isLoopback(ip) ? joinHostPort(ip.text, port) : port)))
+  const allPorts = list(others.map(({ ip, port }) => (isLoopback(ip) ? joinHostPort(ip.text, port) : port)))
   const declared = list((pod ? declaredPorts(pod) : []).map(({ port }) => port).filter((port) => port !== check.port))
   const wanted = nonLoopbackPorts ? `port ${nonLoopbackPorts}` : 'the port of the process'
   if (isLoopback(backend.ip))
     return fails('backend', {
-      what: `the connection stays in ${name}, which does not listen on port ${check.port}${all && `, only on ${all}`}`,
+      what: `the connection stays in ${name}, which does not listen on port ${check.port}${allPorts && `, only on ${allPorts}`}`,
       object: pod?.ref,
       fix: 'to call another Pod, use the name of its Service',
     })
-  if (sockets !== undefined && all === '')
+  if (sockets !== undefined && allPorts === '')
     return fails('backend', {
       what: `${what}, or on any other`,
       object: pod?.ref,
       fix: 'see its command and logs; a readiness probe would keep it out of the endpoints',
     })
   return fails('backend', {
-    what: sockets ? `${what}, only on ${all}` : `${what}${declared && `; it declares ${declared}`}`,
+    what: sockets ? `${what}, only on ${allPorts}` : `${what}${declared && `; it declares ${declared}`}`,
     ...origin,
     fix:
       call?.service.spec?.clusterIP === 'None' && call.port === check.port
@@ -289,38 +284,36 @@ function notListening(name: string, backend: ProbeBackend, sockets: readonly Lis
 }
 
 /** Explains why the calling Pod could not connect to the backend. */
-function blocked(
+function notConnectedHop(
   name: string,
   clientPath: ClientPath,
   backend: ProbeBackend,
   direct: ProbeReply,
-  seen: BackendObservations,
+  observations: BackendObservations,
   { policy }: CandidateCauses,
 ): Hop {
   const { pod, check } = backend
-  const { sockets, forwarded } = seen
+  const { sockets, forwarded } = observations
   const isRefused = direct.outcome === 'refused'
-  // Without a socket list, a refused connection is the only sign that nothing listens. If the Pod refused the direct
-  // connection but not the port-forward, the process listens on loopback only.
-  if (sockets === undefined && (forwarded?.outcome === 'refused' || (isRefused && pod && forwarded === undefined)))
-    return forwarded
-      ? notListening(name, backend, undefined)
-      : fails('backend', {
-          what: `${name} refuses connections to port ${check.port}; its sockets were not seen`,
-          ...portField(backend),
-          fix: 'check the port and the address on which the process listens',
-        })
-  if (sockets === undefined && isRefused && pod)
+  // Without a socket list, a refused connection is the only sign that nothing listens.
+  if (sockets === undefined && forwarded?.outcome === 'refused') return notListening(name, backend, undefined)
+  if (sockets === undefined && isRefused && pod) {
+    if (forwarded === undefined)
+      return fails('backend', {
+        what: `${name} refuses connections to port ${check.port}; its sockets were not seen`,
+        ...portField(backend),
+        fix: 'check the port and the address on which the process listens',
+      })
+    // The Pod refused the direct connection, but not the port-forward.
     return fails('backend', {
       what: `${name} accepts connections to port ${check.port} on loopback only`,
       object: pod.ref,
       fix: 'make it listen on 0.0.0.0; if it does, look for a firewall rule that rejects them',
     })
-  const state = forwarded?.status
-    ? `${name} answers, but `
-    : sockets || isConnected(forwarded)
-      ? `${name} listens, but `
-      : ''
+  }
+  let state = ''
+  if (forwarded?.status) state = `${name} answers, but `
+  else if (sockets || isConnected(forwarded)) state = `${name} listens, but `
   const from = clientPath.caller ? printRef(clientPath.caller.ref) : 'the client'
   const what = `${state}packets from ${from} to ${joinHostPort(check.address, check.port)} are ${direct.outcome === 'dropped' ? 'dropped' : 'rejected'}`
   if (policy !== undefined)

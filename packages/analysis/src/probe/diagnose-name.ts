@@ -4,50 +4,48 @@ import { parseIp, printRef } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
 import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
 import type { PathObservations } from './observe.ts'
-import { isConnected, isGood } from './read-output.ts'
+import { isConnected, isSuccess } from './read-output.ts'
 
 /** Returns the `dns` hop, or undefined if the destination is not a name or nothing about the lookup was observed. */
-export function diagnoseName(context: ExplainContext, seen: PathObservations): Hop | undefined {
-  const { clientPath, lookup, exchanges, clusterIp } = seen
+export function diagnoseName(context: ExplainContext, observations: PathObservations): Hop | undefined {
+  const { clientPath, lookup, exchanges, clusterIp } = observations
   const name = clientPath.lookup?.address
   if (name === undefined) return undefined
   const reply = exchanges[0]?.reply
-  if (lookup?.outcome === 'found') return diagnoseAddresses(name, lookup.addresses, seen)
+  if (lookup?.outcome === 'found') return diagnoseAddresses(name, lookup.addresses, observations)
   // A connection that was accepted or refused proves that the name resolved.
   if (isConnected(reply) || reply?.outcome === 'refused') return passes('dns', `${name} resolves`)
   // Some tools report a lookup timeout like a connection timeout. If the cluster IP accepts connections, the lookup
   // must have timed out.
-  const isSilent = lookup?.outcome === 'silent' || (reply?.outcome === 'dropped' && isConnected(clusterIp))
-  if (!isSilent && lookup?.outcome !== 'missing' && reply?.outcome !== 'unresolved') return undefined
+  const isTimeout = lookup?.outcome === 'silent' || (reply?.outcome === 'dropped' && isConnected(clusterIp))
+  const hasFailed = isTimeout || lookup?.outcome === 'missing' || reply?.outcome === 'unresolved'
+  if (!hasFailed) return undefined
   if (clientPath.client === 'here')
     return fails('dns', {
       what: `${name} does not resolve on this machine`,
-      fix: `add a DNS record${clientPath.front?.addresses[0] ? ` for ${clientPath.front.addresses[0]}` : ''}, or pass --resolve ${name}:${clientPath.lookup?.port}:ADDRESS`,
+      fix: `add a DNS record${clientPath.controller?.addresses[0] ? ` for ${clientPath.controller.addresses[0]}` : ''}, or pass --resolve ${name}:${clientPath.lookup?.port}:ADDRESS`,
     })
   const { nameservers = [], search = [] } = lookup ?? {}
   const object = clientPath.client?.ref
   const servers = `nameserver ${nameservers.join(', ') || 'unknown'}`
-  const what = isSilent
+  const what = isTimeout
     ? `the lookup of ${name} gets no answer from ${servers}`
     : `${name} does not resolve with ${servers}`
   const dnsIp = context.snapshot.services.get('kube-dns', 'kube-system')?.spec?.clusterIP
   // A link-local name server is NodeLocal DNSCache, which counts as the cluster DNS.
-  const isForeign = nameservers.some((one) => one !== dnsIp && !one.startsWith('169.254.'))
-  // `clientPath.addresses` has the predicted addresses, so it is non-empty only for a name that should resolve inside
-  // the cluster.
-  if (dnsIp !== undefined && isForeign && clientPath.addresses.length > 0)
+  const usesOtherServer = nameservers.some((one) => one !== dnsIp && !one.startsWith('169.254.'))
+  // Addresses are predicted only for a name that the cluster DNS should resolve.
+  const isClusterName = clientPath.addresses.length > 0
+  if (isClusterName && dnsIp !== undefined && usesOtherServer)
     return fails('dns', {
       what: `${what}; the cluster's DNS is ${dnsIp}`,
       object,
       field: 'spec.dnsPolicy',
       fix: "correct the Pod's dnsPolicy and dnsConfig, or the kubelet's clusterDNS",
     })
-  if (
-    !isSilent &&
-    clientPath.addresses.length > 0 &&
-    !name.includes('.svc.') &&
-    !search.some((one) => one.startsWith('svc.'))
-  )
+  const needsSearchList = isClusterName && !name.includes('.svc.')
+  const lacksClusterDomains = !search.some((domain) => domain.startsWith('svc.'))
+  if (!isTimeout && needsSearchList && lacksClusterDomains)
     return fails('dns', {
       what: `${what}, since the search list (${search.join(' ') || 'empty'}) lacks the cluster's domains`,
       object,
@@ -58,40 +56,37 @@ export function diagnoseName(context: ExplainContext, seen: PathObservations): H
     what: `${what}${isConnected(clusterIp) ? ", although the Service's address accepts connections" : ''}`,
     object: { kind: 'Service', namespace: 'kube-system', name: 'kube-dns' },
     fix:
-      clientPath.addresses.length > 0 || isSilent
+      isClusterName || isTimeout
         ? `the cause is beyond what was seen: check the logs of the DNS Pods, and that port 53 is open from ${object ? printRef(object) : 'the client'}`
         : "check the name, and the resolvers to which the cluster's DNS forwards",
   })
 }
 
 /** Reports whether a public name resolves to none of the addresses that its controller publishes. */
-export function leadsElsewhere({ clientPath, lookup }: PathObservations): boolean {
-  // `front` is the ingress controller or Gateway on the path.
-  const published = clientPath.front?.addresses ?? []
+export function resolvesElsewhere({ clientPath, lookup }: PathObservations): boolean {
+  const published = clientPath.controller?.addresses ?? []
   const isComparable =
     clientPath.addresses.length === 0 && published.length > 0 && published.every((one) => parseIp(one))
   return isComparable && lookup?.outcome === 'found' && !lookup.addresses.some((one) => published.includes(one))
 }
 
-function diagnoseAddresses(name: string, found: readonly string[], seen: PathObservations): Hop {
-  const { clientPath, exchanges } = seen
-  const what = `${name} resolves to ${found.slice(0, 3).join(', ')}`
+function diagnoseAddresses(name: string, addresses: readonly string[], observations: PathObservations): Hop {
+  const { clientPath, exchanges } = observations
+  const what = `${name} resolves to ${addresses.slice(0, 3).join(', ')}`
   const reply = exchanges.at(-1)?.reply
-  const isAmong = (expected: readonly string[]): boolean => found.some((one) => expected.includes(one))
-  if (
-    clientPath.addresses.length > 0 &&
-    !isAmong([...clientPath.addresses, ...(clientPath.service?.spec?.clusterIPs ?? [])])
-  )
-    return (reply === undefined || isGood(reply) ? unknown : fails)('dns', {
+  const expected = [...clientPath.addresses, ...(clientPath.service?.spec?.clusterIPs ?? [])]
+  const isExpected = addresses.some((address) => expected.includes(address))
+  if (clientPath.addresses.length > 0 && !isExpected)
+    return (reply === undefined || isSuccess(reply) ? unknown : fails)('dns', {
       what: `${what}, not to ${clientPath.addresses[0]}`,
       object: clientPath.client === 'here' ? undefined : clientPath.client?.ref,
       fix: "check the client's /etc/hosts and search list, and the cluster's DNS",
     })
   // A CDN or NAT may be in front of the controller, so a different address is a failure only if the connection to it
   // fails.
-  if (leadsElsewhere(seen) && reply !== undefined && !isConnected(reply))
+  if (resolvesElsewhere(observations) && reply !== undefined && !isConnected(reply))
     return fails('dns', {
-      what: `${what}, where nothing answers; ${clientPath.front?.name} has ${clientPath.front?.addresses.join(', ')}`,
+      what: `${what}, where nothing answers; ${clientPath.controller?.name} has ${clientPath.controller?.addresses.join(', ')}`,
       fix: 'point the name at the controller',
     })
   return passes('dns', what)

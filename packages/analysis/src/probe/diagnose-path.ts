@@ -1,8 +1,6 @@
 // Interprets what `explain --probe` observed for one client: the lookup, the reply from the destination, and whether a
 // backend explains that reply. The results are hops, the steps of the connection's path. Called from diagnose-probe.ts.
-//
-// `clientPath.front` is the ingress controller or Gateway on the path, if any. Among the observations (`seen`), `front`
-// is its reply through a port-forward, and `direct` has the backends' replies to direct connections.
+// Among the observations, `direct` has the backends' replies to direct connections.
 
 import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
@@ -11,11 +9,11 @@ import { stateOf } from '../engine/no-backend.ts'
 import type { ProbeCheck } from './commands.ts'
 import { type CandidateCauses, diagnoseBackend, diagnoseReply } from './diagnose-backend.ts'
 import { type BackendReply, diagnoseLimits } from './diagnose-limits.ts'
-import { diagnoseName, leadsElsewhere } from './diagnose-name.ts'
+import { diagnoseName, resolvesElsewhere } from './diagnose-name.ts'
 import { diagnoseCertificate, diagnoseServerName } from './diagnose-tls.ts'
 import type { Observations, PathObservations, ProbeExchange } from './observe.ts'
 import { isMeshed, type ProbePlan } from './plan-probe.ts'
-import { isConnected, isGood, printReply } from './read-output.ts'
+import { isConnected, isSuccess, type ProbeReply, printReply } from './read-output.ts'
 import { isSameRequest, redirectOf } from './redirects.ts'
 
 /** The observed hops of one client's connection. */
@@ -29,41 +27,36 @@ export interface PathDiagnosis {
 /** Returns the hops in path order: the DNS lookup, the connection to the destination, and the backends. */
 export function diagnosePath(
   plan: ProbePlan,
-  seen: PathObservations,
+  observations: PathObservations,
   backends: Observations['backends'],
   candidateCauses: CandidateCauses,
 ): PathDiagnosis {
-  const { clientPath, exchanges, direct } = seen
+  const { clientPath, exchanges, direct } = observations
   const last = exchanges.at(-1)
-  const works = last !== undefined && isGood(last.reply) && isEndToEnd(seen, last)
+  const works = last !== undefined && isSuccess(last.reply) && isEndToEnd(observations, last)
   const hopPerBackend = clientPath.backends.flatMap((backend) => {
-    const hop = diagnoseBackend(clientPath, backend, direct.get(backend), backends.get(backend) ?? {}, candidateCauses)
+    const observed = backends.get(backend) ?? {}
+    const hop = diagnoseBackend(clientPath, backend, direct.get(backend), observed, candidateCauses)
     if (hop === undefined) return []
-    // If the request to the backend was only guessed and no real request was sent, a failure that blames the route may
-    // be due to a wrong guess.
-    const isUncertain =
-      hop.verdict === 'fails' && backend.isGuess && last === undefined && hop.cause?.object === candidateCauses.route
-    const forwarded = backends.get(backend)?.forwarded?.outcome
-    const isSilent = [direct.get(backend)?.outcome, forwarded].includes('silent')
-    // The real request confirms a suspected backend failure: it failed too where a port-forward was refused, or got 504
-    // where the backend was silent.
+    if (last === undefined) {
+      // No real request was sent. If the request to the backend was guessed, the route may be blamed wrongly.
+      const blamesRoute = hop.verdict === 'fails' && hop.cause?.object === candidateCauses.route
+      return blamesRoute && backend.isGuess ? { ...hop, verdict: 'unknown' as const } : hop
+    }
     const isConfirmed =
-      hop.verdict === 'unknown' &&
-      last !== undefined &&
-      (forwarded === 'refused' ? !isGood(last.reply) : isSilent && last.reply.status === 504)
-    return { ...hop, verdict: isUncertain ? 'unknown' : isConfirmed ? 'fails' : hop.verdict }
+      hop.verdict === 'unknown' && confirmsFailure(last.reply, direct.get(backend), observed.forwarded)
+    return isConfirmed ? { ...hop, verdict: 'fails' as const } : hop
   })
-  const isAllBad =
+  const allBackendsFail =
     hopPerBackend.length === clientPath.backendCount && hopPerBackend.every(({ verdict }) => verdict !== 'reaches')
-  // Backend checks only imitate the real request if a controller (`front`) sends that request, or if they used
+  // Backend checks only imitate the real request if a controller sends that request, or if they used
   // port-forwards. If the real request worked although all such checks failed, ignore the checks.
-  const isImitation = clientPath.front !== undefined || [...direct.values()].every((reply) => reply === undefined)
-  const isOverruled = works && isAllBad && isImitation
+  const isImitation = clientPath.controller !== undefined || [...direct.values()].every((reply) => reply === undefined)
+  const isOverruled = works && allBackendsFail && isImitation
   // If the connection works, count each backend that was not observed as passing (an empty path).
   const unseen: Hop[][] = works ? Array.from({ length: clientPath.backendCount - hopPerBackend.length }, () => []) : []
-  const backendHops = (
-    isOverruled ? [] : combineShares([...hopPerBackend.map((hop) => [hop]), ...unseen], 'endpoints')
-  ).map(
+  const combined = isOverruled ? [] : combineShares([...hopPerBackend.map((hop) => [hop]), ...unseen], 'endpoints')
+  const backendHops = combined.map(
     (hop): Hop =>
       works && hop.verdict === 'fails'
         ? { ...hop, verdict: 'partly', what: `one connection worked, but ${hop.what}` }
@@ -71,21 +64,32 @@ export function diagnosePath(
   )
   // For a destination outside the cluster, direct connections may be blocked on purpose, with an HTTP proxy as the
   // intended route.
-  const proxy = clientPath.service === undefined && clientPath.backendCount === 0 ? diagnoseProxy(seen) : undefined
+  const proxy =
+    clientPath.service === undefined && clientPath.backendCount === 0 ? diagnoseProxy(observations) : undefined
   if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
-  const name = diagnoseName(plan.context, seen)
-  const connection = diagnoseConnection(plan, seen, name, backendHops, backends, candidateCauses)
+  const name = diagnoseName(plan.context, observations)
+  const connection = diagnoseConnection(plan, observations, name, backendHops, backends, candidateCauses)
   // If the cluster IP is unreachable too, list the DNS failure last: a broken kube-proxy or network also breaks the
   // cluster DNS.
-  const isNameSecond = name?.verdict === 'fails' && seen.clusterIp !== undefined && !isConnected(seen.clusterIp)
-  const rest = [...connection, ...backendHops]
+  const isDnsSecondary =
+    name?.verdict === 'fails' && observations.clusterIp !== undefined && !isConnected(observations.clusterIp)
+  const hops = [...connection, ...backendHops]
+  if (isDnsSecondary) hops.push(name)
+  else if (name !== undefined) hops.unshift(name)
   return {
-    hops: name === undefined ? rest : isNameSecond ? [...rest, name] : [name, ...rest],
+    hops,
     works,
     notes: isOverruled
       ? hopPerBackend.slice(0, 1).map(({ what }) => `the connection works, although when asked directly, ${what}`)
       : [],
   }
+}
+
+/** Reports whether the reply to the real request confirms a failure that the checks of a backend only suggest. */
+function confirmsFailure(real: ProbeReply, direct: ProbeReply | undefined, forwarded: ProbeReply | undefined): boolean {
+  if (forwarded?.outcome === 'refused') return !isSuccess(real)
+  const isBackendSilent = direct?.outcome === 'silent' || forwarded?.outcome === 'silent'
+  return isBackendSilent && real.status === 504
 }
 
 /** Describes a check for a message, such as `a connection to 10.0.0.1:80`. */
@@ -100,37 +104,41 @@ export function printCheck({ kind, address, port, host, path }: ProbeCheck): str
  * Reports whether a successful reply came from the final destination. A proxy can accept a connection or send a
  * redirect regardless of its backends.
  */
-function isEndToEnd(seen: PathObservations, { check, reply }: ProbeExchange): boolean {
-  const { client, front, backendCount } = seen.clientPath
-  if (leadsElsewhere(seen)) return false
+function isEndToEnd(observations: PathObservations, { check, reply }: ProbeExchange): boolean {
+  const { client, controller, backendCount } = observations.clientPath
+  if (resolvesElsewhere(observations)) return false
   // A redirect is final only if it comes from the application and leads to another host.
-  if (reply.location !== undefined) return !front && redirectOf(check, reply.location).kind === 'away'
+  if (reply.location !== undefined) return !controller && redirectOf(check, reply.location).kind === 'away'
   // `open` means a bare TCP connection without a request.
   if (reply.outcome !== 'open') return true
-  const isProxied = front !== undefined || (client === 'here' ? backendCount > 0 : client && isMeshed(client))
-  return check.kind === 'tcp' && !isProxied
+  if (check.kind !== 'tcp' || controller !== undefined) return false
+  // From this machine, a load balancer may be in front of the backends. In a Pod, a mesh sidecar may be.
+  if (client === 'here') return backendCount === 0
+  return client === undefined || !isMeshed(client)
 }
 
 /** Returns the hops for the connection to the destination itself, as opposed to its name or its backends. */
 function diagnoseConnection(
   { context, settings }: ProbePlan,
-  seen: PathObservations,
+  observations: PathObservations,
   name: Hop | undefined,
   backendHops: readonly Hop[],
   backends: Observations['backends'],
   candidateCauses: CandidateCauses,
 ): readonly Hop[] {
-  const { clientPath, exchanges } = seen
+  const { clientPath, exchanges } = observations
   const last = exchanges.at(-1)
-  const backendReplies = [...seen.direct].map(([backend, reply]) => ({
+  const backendReplies = [...observations.direct].map(([backend, reply]) => ({
     reply: reply?.status ? reply : backends.get(backend)?.forwarded,
     limits: backend.limits,
   }))
   const answer = (exchange: ProbeExchange): Hop | undefined =>
-    diagnoseAnswer(seen, exchange, backendHops, backendReplies, candidateCauses)
-  if (last !== undefined && isConnected(last.reply) && (last.reply.outcome !== 'open' || !seen.front)) {
+    diagnoseAnswer(observations, exchange, backendHops, backendReplies, candidateCauses)
+  // A reply through a port-forward says more than a bare TCP connection.
+  const prefersPortForward = last?.reply.outcome === 'open' && observations.controllerReply !== undefined
+  if (last !== undefined && isConnected(last.reply) && !prefersPortForward) {
     const certificate = settings.isInsecure ? undefined : diagnoseCertificate(context, exchanges, candidateCauses.route)
-    const hops = [answer(last) ?? diagnoseRedirect(exchanges, candidateCauses), diagnoseProxy(seen)].flatMap(
+    const hops = [answer(last) ?? diagnoseRedirect(exchanges, candidateCauses), diagnoseProxy(observations)].flatMap(
       (hop) => hop ?? [],
     )
     // Report a certificate problem only if nothing else failed, so that it cannot hide a failure that affects every
@@ -138,22 +146,24 @@ function diagnoseConnection(
     return certificate && verdictOf([...hops, ...backendHops]) === 'reaches' ? [certificate] : hops
   }
   // If the name did not resolve, check the connection to the Service's cluster IP instead.
-  const byAddress = clientPath.clusterIp && seen.clusterIp && { check: clientPath.clusterIp, reply: seen.clusterIp }
+  const byAddress = clientPath.clusterIp &&
+    observations.clusterIp && { check: clientPath.clusterIp, reply: observations.clusterIp }
   const attempt = name?.verdict === 'fails' ? byAddress : last
-  const { check, name: controller, pod } = clientPath.front ?? {}
+  const { check, name: controllerName, pod } = clientPath.controller ?? {}
   const unconnected =
     attempt && !isConnected(attempt.reply)
-      ? diagnoseUnconnected(context, seen, attempt, backendHops, candidateCauses)
+      ? diagnoseUnconnected(context, observations, attempt, backendHops, candidateCauses)
       : undefined
-  if (seen.front?.outcome === 'refused')
+  if (observations.controllerReply?.outcome === 'refused')
     return [
       (unconnected ? fails : unknown)('service', {
-        what: `${controller} refuses connections to its port ${check?.port}`,
+        what: `${controllerName} refuses connections to its port ${check?.port}`,
         object: clientPath.service ? refOf(clientPath.service, 'Service') : pod?.ref,
         fix: "connect to a port of the controller, or correct its Service's targetPort",
       }),
     ]
-  return [unconnected, check && seen.front && answer({ check, reply: seen.front })].flatMap((hop) => hop ?? [])
+  const controllerHop = check && observations.controllerReply && answer({ check, reply: observations.controllerReply })
+  return [unconnected, controllerHop].filter((hop) => hop !== undefined)
 }
 
 /**
@@ -162,7 +172,7 @@ function diagnoseConnection(
  */
 function diagnoseUnconnected(
   context: ExplainContext,
-  { clientPath, direct, front, exchanges }: PathObservations,
+  { clientPath, direct, controllerReply, exchanges }: PathObservations,
   { check, reply }: ProbeExchange,
   backendHops: readonly Hop[],
   { policy }: CandidateCauses,
@@ -171,20 +181,17 @@ function diagnoseUnconnected(
   const what = `${printCheck(check)} ${printReply(reply)}`
   const object = service && refOf(service, 'Service')
   // Direct connections to the backends are comparable only without a controller or a redirect in between.
-  const directReplies = clientPath.front || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
+  const directReplies =
+    clientPath.controller || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
   const hasBackendFailure = ['fails', 'partly'].includes(verdictOf(backendHops))
   const isExplained =
-    directReplies.length > 0 ? !directReplies.every(isConnected) : !clientPath.front && reply.outcome === 'refused'
+    directReplies.length > 0 ? !directReplies.every(isConnected) : !clientPath.controller && reply.outcome === 'refused'
   if (hasBackendFailure && isExplained) return undefined
   // The client tried every endpoint directly and no endpoint failure explains the result, so suspect the Service's
   // rules on the client's node.
-  if (
-    directReplies.length > 0 &&
-    directReplies.length === clientPath.backendCount &&
-    client !== 'here' &&
-    client &&
-    service
-  ) {
+  const triedAllEndpoints = directReplies.length > 0 && directReplies.length === clientPath.backendCount
+  const isPodClient = client !== undefined && client !== 'here'
+  if (triedAllEndpoints && isPodClient && service) {
     const proxy = context.pods.all.find(
       ({ name, nodeName, ref }) => ref.kind === 'Pod' && name.startsWith('kube-proxy') && nodeName === client.nodeName,
     )
@@ -201,8 +208,8 @@ function diagnoseUnconnected(
       fix: `check that kube-proxy, or what replaces it, runs on node ${client.nodeName}; then its logs, and the node's firewall`,
     })
   }
-  const controllerNote = front?.status
-    ? `, although ${clientPath.front?.name} answers ${front.status} through a port-forward`
+  const controllerNote = controllerReply?.status
+    ? `, although ${clientPath.controller?.name} answers ${controllerReply.status} through a port-forward`
     : ''
   return fails('service', {
     what: `${what}${controllerNote}${policy ? `; ${printRef(policy)} may apply` : ''}`,
@@ -212,8 +219,8 @@ function diagnoseUnconnected(
 }
 
 /**
- * Returns a hop for a bad reply that the backends' own hops do not explain. `backendReplies` has the backends' replies to direct
- * requests.
+ * Returns a hop for a bad reply that the backends' own hops do not explain. `backendReplies` has the backends' replies
+ * to direct requests.
  */
 function diagnoseAnswer(
   { clientPath }: PathObservations,
@@ -222,30 +229,39 @@ function diagnoseAnswer(
   backendReplies: readonly BackendReply[],
   { route, policy }: CandidateCauses,
 ): Hop | undefined {
-  if (isGood(reply)) return undefined
-  const { front, service } = clientPath
+  if (isSuccess(reply)) return undefined
+  const { controller, service } = clientPath
   const { status } = reply
   // After a redirect the backends were checked with a different path, so their results do not explain this reply.
   const isRedirected = check.path !== (clientPath.destination ?? check).path
-  const mayBeLimit = front && !isRedirected && !['fails', 'partly'].includes(verdictOf(backendHops))
-  const limit = mayBeLimit && backendReplies.map((one) => diagnoseLimits(front.name, route, reply, one)).find(Boolean)
-  const certain = limit || (verdictOf(backendHops) === 'reaches' && diagnoseServerName({ check, reply }))
-  if (certain) return certain
+  const backendVerdict = verdictOf(backendHops)
+  const hasBackendFailure = backendVerdict === 'fails' || backendVerdict === 'partly'
+  if (controller && !isRedirected && !hasBackendFailure) {
+    const limitHop = backendReplies.map((one) => diagnoseLimits(controller.name, route, reply, one)).find(Boolean)
+    if (limitHop) return limitHop
+  }
+  const serverNameHop = backendVerdict === 'reaches' ? diagnoseServerName({ check, reply }) : undefined
+  if (serverNameHop) return serverNameHop
   // The controller probably just relayed the backend's failure if the status is 5xx or equals a backend's own.
   const isPassedOn =
     status !== undefined && (status >= 500 || backendReplies.some((one) => one.reply?.status === status))
-  const isOfFront = front !== undefined && !isPassedOn && (status !== undefined || reply.speaks !== undefined)
-  if (verdictOf(backendHops) !== 'reaches' && !isOfFront && !isRedirected) return undefined
-  const name = front?.name ?? (service ? printRef(refOf(service, 'Service')) : check.address)
-  const object = (status === 403 && policy) || (front ? route : service && refOf(service, 'Service'))
-  const hop = diagnoseReply({ stage: front ? 'route' : 'service', name, object }, check, reply)
-  const good = backendReplies.find((one) => one.reply?.status !== undefined && isGood(one.reply))?.reply
+  const isControllersOwnReply =
+    controller !== undefined && !isPassedOn && (status !== undefined || reply.peerProtocol !== undefined)
+  const isIndependentOfBackends = isControllersOwnReply || isRedirected
+  if (backendVerdict !== 'reaches' && !isIndependentOfBackends) return undefined
+  const name = controller?.name ?? (service ? printRef(refOf(service, 'Service')) : check.address)
+  const responderObject = controller ? route : service && refOf(service, 'Service')
+  const object = status === 403 && policy ? policy : responderObject
+  const hop = diagnoseReply({ stage: controller ? 'route' : 'service', name, object }, check, reply)
+  const goodBackendReply = backendReplies.find((one) => one.reply?.status !== undefined && isSuccess(one.reply))?.reply
   const isFailure = hop?.verdict === 'fails' || reply.outcome === 'silent'
-  if (hop === undefined || !isFailure || good === undefined || isRedirected || reply.speaks !== undefined) return hop
+  if (hop === undefined || !isFailure) return hop
+  const isComparable = !isRedirected && reply.peerProtocol === undefined
+  if (goodBackendReply === undefined || !isComparable) return hop
   return fails(hop.stage, {
-    what: `${hop.what}, although the backend answers ${good.status} when asked directly${policy ? `; ${printRef(policy)} may apply` : ''}`,
+    what: `${hop.what}, although the backend answers ${goodBackendReply.status} when asked directly${policy ? `; ${printRef(policy)} may apply` : ''}`,
     object: policy ?? object,
-    fix: `the cause is beyond what was seen: see the logs of ${front ? 'the controller' : 'any sidecar or proxy on the way'}`,
+    fix: `the cause is beyond what was seen: see the logs of ${controller ? 'the controller' : 'any sidecar or proxy on the way'}`,
   })
 }
 
@@ -277,10 +293,10 @@ function diagnoseRedirect(exchanges: readonly ProbeExchange[], { route }: Candid
  */
 function diagnoseProxy({ clientPath, lookup }: PathObservations): Hop | undefined {
   const { client, destination } = clientPath
-  if (lookup?.unproxied === undefined || client === 'here' || destination === undefined || destination.kind === 'tcp')
-    return undefined
+  if (lookup?.noProxy === undefined || client === 'here') return undefined
+  if (destination === undefined || destination.kind === 'tcp') return undefined
   const name = destination.address
-  const isExempt = lookup.unproxied.some((one) => one === '*' || `.${name}`.endsWith(one.replace(/^\*?\.?/, '.')))
+  const isExempt = lookup.noProxy.some((one) => one === '*' || `.${name}`.endsWith(one.replace(/^\*?\.?/, '.')))
   if (isExempt) return undefined
   return unknown('client', {
     what: `the container has HTTP_PROXY or HTTPS_PROXY, and NO_PROXY lacks ${name}; the probe did not use the proxy`,

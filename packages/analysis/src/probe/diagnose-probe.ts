@@ -17,7 +17,7 @@ import type { CandidateCauses } from './diagnose-backend.ts'
 import { diagnosePath, printCheck } from './diagnose-path.ts'
 import type { Observations } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
-import { isConnected, isGood, printReply } from './read-output.ts'
+import { isConnected, isSuccess, printReply } from './read-output.ts'
 import type { ProbeSession } from './session.ts'
 
 /** One step of the connection, marked as observed or only predicted. */
@@ -47,11 +47,13 @@ export interface Probed extends Diagnosis {
 export function diagnoseProbe(
   plan: ProbePlan,
   predicted: Diagnosis,
-  seen: Observations,
+  observations: Observations,
   session: Pick<ProbeSession, 'gaps' | 'changes'>,
 ): Probed {
   const candidateCauses = candidateCausesOf(predicted)
-  const diagnoses = seen.clientPaths.map((clientPath) => diagnosePath(plan, clientPath, seen.backends, candidateCauses))
+  const diagnoses = observations.clientPaths.map((clientPath) =>
+    diagnosePath(plan, clientPath, observations.backends, candidateCauses),
+  )
   const works = diagnoses.length > 0 && diagnoses.every((one) => one.works)
   const observed = combineShares(
     diagnoses.map(({ hops }) => hops),
@@ -61,22 +63,22 @@ export function diagnoseProbe(
   const isSettled = (note: string): boolean =>
     (predicted.unobserved ?? []).some((one) => one.note === note && observed.some(({ stage }) => stage === one.stage))
   const notes = [...predicted.notes.filter((note) => !isSettled(note)), ...diagnoses.flatMap((one) => one.notes)]
-  const merged = merge(predicted.hops, observed, seen, works, notes)
+  const merged = merge(predicted.hops, observed, observations, works, notes)
   const hops = works || verdictOf(merged) !== 'reaches' ? merged : [...merged, unconfirmed(session.gaps)]
   const verdict = verdictOf(hops)
   const deciding = decidingHop(hops) as ProbedHop | undefined
-  const connections = seen.clientPaths.flatMap(({ clientPath: { client }, exchanges }) =>
+  const connections = observations.clientPaths.flatMap(({ clientPath: { client }, exchanges }) =>
     exchanges.map(({ check, reply }) => {
       const from = client === 'here' || client === undefined ? 'this machine' : printRef(client.ref)
       return `from ${from}, ${printCheck(check)} ${printReply(reply)}${reply.certificate ? ', if the certificate is not verified' : ''}`
     }),
   )
-  const { check, reply } = seen.clientPaths[0]?.exchanges.at(-1) ?? {}
+  const { check, reply } = observations.clientPaths[0]?.exchanges.at(-1) ?? {}
   const arrival = check && reply && `${printCheck(check)} ${printReply(reply)}`
   const { cause, fix } = deciding ?? {}
   return {
     verdict,
-    summary: `${plan.asked}: ${deciding?.what ?? arrival}`,
+    summary: `${plan.description}: ${deciding?.what ?? arrival}`,
     ...(cause && { cause }),
     ...(fix !== undefined && { fix }),
     hops,
@@ -138,22 +140,22 @@ function candidateCausesOf({ hops }: Diagnosis): CandidateCauses {
 function merge(
   predicted: readonly Hop[],
   observed: readonly UntriedHop[],
-  seen: Observations,
+  observations: Observations,
   works: boolean,
   notes: string[],
 ): readonly ProbedHop[] {
-  const has = (stage: Hop['stage']): boolean => observed.some((hop) => hop.stage === stage)
+  const isObserved = (stage: Hop['stage']): boolean => observed.some((hop) => hop.stage === stage)
   const observedCauses = observed.flatMap(({ cause }) => (cause?.object ? printRef(cause.object) : []))
   const isFailureSeen = verdictOf(observed) !== 'reaches'
-  const finalReplies = seen.clientPaths.map(({ exchanges }) => exchanges.at(-1)?.reply)
+  const finalReplies = observations.clientPaths.map(({ exchanges }) => exchanges.at(-1)?.reply)
   const kept = predicted.flatMap((hop): readonly ProbedHop[] => {
     const { stage, verdict, what, objects, cause } = hop
-    const isPassed = works || wasPassed(stage, observed, seen)
+    const isPassed = works || wasPassed(stage, observed, observations)
     // An observed `dns` or `backend` hop replaces the predicted one of that stage.
-    const isReplaced = (stage === 'dns' || stage === 'backend') && has(stage)
+    const isReplaced = (stage === 'dns' || stage === 'backend') && isObserved(stage)
     if (verdict === 'reaches') return isReplaced ? [] : [{ ...hop, basis: isPassed ? 'observed' : 'predicted' }]
-    if (verdict === 'unknown' && (isReplaced || (cause?.object && observedCauses.includes(printRef(cause.object)))))
-      return []
+    const hasObservedCause = cause?.object !== undefined && observedCauses.includes(printRef(cause.object))
+    if (verdict === 'unknown' && (isReplaced || hasObservedCause)) return []
     // One successful connection does not refute a prediction that only some connections fail.
     if (isPassed && verdict !== 'partly' && !hop.failsForSome) {
       const isPolicy = cause?.object?.kind === 'NetworkPolicy'
@@ -167,18 +169,27 @@ function merge(
       notes.push(`not decided: ${what}`)
       return []
     }
-    const isConfirmed = verdict !== 'unknown' && finalReplies.some((reply) => reply !== undefined && !isGood(reply))
+    const isConfirmed = verdict !== 'unknown' && finalReplies.some((reply) => reply !== undefined && !isSuccess(reply))
     return [{ ...hop, basis: isConfirmed ? 'observed' : 'predicted' }]
   })
-  const marked = observed.map(({ edits: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))
+  const observedHops = observed.map(({ edits: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))
   const failure = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
-  const isFirst = (hop: Hop): boolean =>
-    hop.stage === 'dns' && (hop.verdict === 'reaches' || (!failure && hop === marked[0]))
+  const isLeadingDnsHop = (hop: Hop): boolean => {
+    if (hop.stage !== 'dns') return false
+    return hop.verdict === 'reaches' || (failure === undefined && hop === observedHops[0])
+  }
   // A predicted failure names the field to fix, so it comes first. An observed failure follows it only if it may be a
-  // separate problem: one at a backend, or one in DNS when the predicted failure is elsewhere.
-  const isFurther = (hop: Hop): boolean =>
-    hop.verdict !== 'reaches' && (hop.stage === 'backend' || (hop.stage === 'dns' && failure?.stage !== 'dns'))
-  return [...marked.filter(isFirst), ...kept, ...marked.filter((hop) => !isFirst(hop) && (!failure || isFurther(hop)))]
+  // separate problem.
+  const isSeparateProblem = ({ verdict, stage }: Hop): boolean => {
+    if (verdict === 'reaches') return false
+    return stage === 'backend' || (stage === 'dns' && failure?.stage !== 'dns')
+  }
+  const trailing = observedHops.filter((hop) => !isLeadingDnsHop(hop))
+  return [
+    ...observedHops.filter(isLeadingDnsHop),
+    ...kept,
+    ...(failure ? trailing.filter(isSeparateProblem) : trailing),
+  ]
 }
 
 /** Reports whether every client got past a stage, even though the whole connection was not observed to work. */
@@ -189,7 +200,7 @@ function wasPassed(stage: Hop['stage'], observed: readonly Hop[], { clientPaths 
   return (
     clientPaths.length > 0 &&
     clientPaths.every(({ clientPath, direct, exchanges }) => {
-      const replies = [...direct.values(), ...(clientPath.front ? [exchanges[0]?.reply] : [])]
+      const replies = [...direct.values(), ...(clientPath.controller ? [exchanges[0]?.reply] : [])]
       return direct.size > 0 && replies.every(isConnected)
     })
   )

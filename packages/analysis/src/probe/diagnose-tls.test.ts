@@ -8,7 +8,7 @@ it.each([
   ['421', byAddress, { outcome: 'answered', status: 421 }, true],
   ['a closed handshake', byAddress, { outcome: 'closed' }, true],
   ['404', byAddress, { outcome: 'answered', status: 404 }, false],
-  ['a server without TLS', byAddress, { outcome: 'closed', speaks: 'plain' }, false],
+  ['a server without TLS', byAddress, { outcome: 'closed', peerProtocol: 'plain' }, false],
   ['a closed handshake that had the name of the host', byName, { outcome: 'closed' }, false],
 ])('whether the server name is blamed for %s', (_, check, reply, isBlamed) => {
   expect(diagnoseServerName({ check, reply })?.fix).toEqual(isBlamed ? expect.stringContaining('--resolve') : undefined)

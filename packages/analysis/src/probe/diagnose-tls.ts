@@ -34,7 +34,7 @@ export function diagnoseCertificate(
   const ingress = route?.kind === 'Ingress' ? context.snapshot.ingresses.get(route.name, route.namespace) : undefined
   const secretProblem = ingress && missingTlsSecret(context, ingress, host.toLowerCase())
   if (secretProblem !== undefined) return createHop(stage, { ...secretProblem, what: `${what}; ${secretProblem.what}` })
-  const isHidden = ingress !== undefined && !context.knows('Secret', route?.namespace)
+  const isHidden = ingress !== undefined && !context.hasAll('Secret', route?.namespace)
   return createHop(stage, {
     what: `${what}${isHidden ? `; there is no permission to list the Secrets of namespace ${route?.namespace}` : ''}`,
     object: route,
@@ -48,7 +48,7 @@ export function diagnoseCertificate(
  * answered 421.
  */
 export function diagnoseServerName({ check, reply }: ProbeExchange): Hop | undefined {
-  const isRejected = reply.status === 421 || (reply.outcome === 'closed' && (reply.speaks ?? 'tls') === 'tls')
+  const isRejected = reply.status === 421 || (reply.outcome === 'closed' && (reply.peerProtocol ?? 'tls') === 'tls')
   if (check.serverName === undefined || !isRejected) return undefined
   const { what, fix } = otherServerName(check.serverName, hostNameOf(check.host), check.port)
   return fails('client', { what: `the server ${reply.status ? 'answers 421' : 'closes the connection'}; ${what}`, fix })

@@ -15,7 +15,7 @@ import {
 } from './commands.ts'
 import type { ClientPath, ProbeBackend, ProbePlan } from './plan-probe.ts'
 import {
-  isGood,
+  isSuccess,
   type ListeningSocket,
   type ObservedLookup,
   type ProbeReply,
@@ -41,7 +41,7 @@ export interface PathObservations {
   /** The result of connecting to each backend from the Pod that calls it. */
   readonly direct: ReadonlyMap<ProbeBackend, ProbeReply | undefined>
   /** The controller's reply through a port-forward, tried if the client got no HTTP response. */
-  readonly front: ProbeReply | undefined
+  readonly controllerReply: ProbeReply | undefined
 }
 
 /** The observations of one backend Pod. All replies here were obtained through a port-forward. */
@@ -69,13 +69,19 @@ export async function observe({ clientPaths }: ProbePlan, session: ProbeSession)
   const batches = batchesOf(clientPaths)
   // Start all batches at once. `output` later picks one check's result from its batch.
   const running = new Map([...batches].map(([origin, checks]) => [origin, session.check(origin, checks)]))
-  const output = async (origin: ClientPath['client'], check: ProbeCheck | undefined): Promise<string> =>
-    (origin && check && (await running.get(origin))?.[batches.get(origin)?.indexOf(check) ?? -1]) ?? ''
+  const output = async (origin: ClientPath['client'], check: ProbeCheck | undefined): Promise<string> => {
+    if (origin === undefined || check === undefined) return ''
+    const outputs = await running.get(origin)
+    const index = batches.get(origin)?.indexOf(check)
+    return index === undefined ? '' : (outputs?.[index] ?? '')
+  }
   const reply = async (origin: ClientPath['client'], check: ProbeCheck | undefined): Promise<ProbeReply | undefined> =>
     parseReply(await output(origin, check), check?.kind ?? '')
 
+  const forwardToController = (controller: ClientPath['controller']): Promise<ProbeReply | undefined> | undefined =>
+    controller?.pod && controller.check && session.forward(controller.pod, controller.check)
   const observePath = async (clientPath: ClientPath): Promise<PathObservations> => {
-    const { client, caller, front } = clientPath
+    const { client, caller, controller } = clientPath
     const first = await reply(client, clientPath.destination)
     const lookup = await output(client, clientPath.lookup)
     const direct = new Map<ProbeBackend, ProbeReply | undefined>()
@@ -86,19 +92,19 @@ export async function observe({ clientPaths }: ProbePlan, session: ProbeSession)
       exchanges: await followRedirects(session, clientPath, first),
       clusterIp: await reply(client, clientPath.clusterIp),
       direct,
-      front: !first?.status && front?.pod && front.check ? await session.forward(front.pod, front.check) : undefined,
+      controllerReply: first?.status ? undefined : await forwardToController(controller),
     }
   }
-  const observeOne = async (backend: ProbeBackend): Promise<readonly [ProbeBackend, BackendObservations]> => {
+  const observeBackendEntry = async (backend: ProbeBackend): Promise<readonly [ProbeBackend, BackendObservations]> => {
     const callers = clientPaths.filter(({ backends }) => backends.includes(backend)).map(({ caller }) => caller)
     const direct = Promise.all(callers.map((caller) => reply(caller, backend.check)))
     return [backend, await observeBackend(session, backend, direct)]
   }
-  const [seen, backends] = await Promise.all([
+  const [observations, backends] = await Promise.all([
     Promise.all(clientPaths.map(observePath)),
-    Promise.all(backendsOf(clientPaths).map(observeOne)),
+    Promise.all(backendsOf(clientPaths).map(observeBackendEntry)),
   ])
-  return { clientPaths: seen, backends: new Map(backends) }
+  return { clientPaths: observations, backends: new Map(backends) }
 }
 
 /** Prints the commands of a plan as a shell script, for `--dry-run`. */
@@ -132,8 +138,8 @@ export function printProbe(plan: ProbePlan): string {
       backends.map(({ pod }) => socketsCommand(settings, pod)),
     ),
     conditional('Only where a connection fails or cannot be tried. kubectl chooses LOCAL_PORT.', [
-      ...clientPaths.flatMap(({ front }) =>
-        front?.pod && front.check ? forwardCommand(settings, front.pod, front.check) : [],
+      ...clientPaths.flatMap(({ controller }) =>
+        controller?.pod && controller.check ? forwardCommand(settings, controller.pod, controller.check) : [],
       ),
       ...backends.flatMap(({ pod, readiness }) =>
         readiness?.check ? forwardCommand(settings, pod, readiness.check) : [],
@@ -163,8 +169,9 @@ export function printProbe(plan: ProbePlan): string {
 function batchesOf(clientPaths: readonly ClientPath[]): ReadonlyMap<KnownPod | 'here', readonly ProbeCheck[]> {
   const batches = new Map<KnownPod | 'here', readonly ProbeCheck[]>()
   const add = (origin: ClientPath['client'], checks: readonly (ProbeCheck | undefined)[]): void => {
-    const all = new Set([...((origin && batches.get(origin)) ?? []), ...checks.flatMap((check) => check ?? [])])
-    if (origin !== undefined && all.size > 0) batches.set(origin, [...all])
+    if (origin === undefined) return
+    const all = new Set([...(batches.get(origin) ?? []), ...checks.filter((check) => check !== undefined)])
+    if (all.size > 0) batches.set(origin, [...all])
   }
   for (const { client, destination, lookup, clusterIp, caller, backends } of clientPaths) {
     add(client, [destination, lookup, clusterIp])
@@ -212,30 +219,30 @@ async function observeBackend(
 ): Promise<BackendObservations> {
   if (pod === undefined) return {}
   // List the sockets without adding an ephemeral container. One is added below only if the list is needed.
-  const [listed, direct] = await Promise.all([session.sockets(pod, false), pending])
+  const [knownSockets, direct] = await Promise.all([session.sockets(pod, false), pending])
   const isHttp = check.kind !== 'tcp'
-  const isSettled = direct.every((reply) => isGood(reply) && (!isHttp || reply?.status))
-  const isListening = listed?.some((one) => one.port === check.port && one.protocol === 'TCP')
+  const allDirectSucceeded = direct.every((reply) => isSuccess(reply) && (!isHttp || reply?.status))
+  const isListening = knownSockets?.some((one) => one.port === check.port && one.protocol === 'TCP')
   if (skipsRequest) {
-    const sockets = listed ?? (await session.sockets(pod, true))
+    const sockets = knownSockets ?? (await session.sockets(pod, true))
     const isOpen = sockets?.some(({ port }) => port === readiness?.port) ?? true
     return { sockets, readiness: isOpen && readiness?.check ? await session.forward(pod, readiness.check) : undefined }
   }
-  // A port-forward adds nothing in three cases: all direct checks succeeded, nothing listens on the port, or the check
-  // is plain TCP and the port is listening.
-  if (isSettled || isListening === false || (isListening && !isHttp)) return { sockets: listed }
-  const answered = direct.find((reply) => reply?.status !== undefined && !isGood(reply))
+  // The socket list decides a plain TCP check, and any check of a port on which nothing listens.
+  const isDecidedBySockets = isHttp ? isListening === false : isListening !== undefined
+  if (allDirectSucceeded || isDecidedBySockets) return { sockets: knownSockets }
+  const answered = direct.find((reply) => reply?.status !== undefined && !isSuccess(reply))
   const forwarded = answered ? undefined : await session.forward(pod, check)
-  const { outcome, status = 0, speaks, rejectsHost } = answered ?? forwarded ?? {}
+  const { outcome, status = 0, peerProtocol, rejectsHost } = answered ?? forwarded ?? {}
   // Retry with the other scheme, or with `Host: localhost`, if the reply suggests that as the cause. No retry is needed
-  // if the reply already shows the server's protocol (`speaks`), or that it rejects the host.
-  const mayBeScheme = (outcome === 'closed' || outcome === 'silent' || status === 400) && speaks === undefined
-  const mayBeHost = [400, 403, 404, 421].includes(status) && speaks === undefined && !rejectsHost
-  const isUnbound = [...direct, forwarded].some((reply) => reply?.outcome === 'refused')
+  // if the reply already shows the server's protocol, or that it rejects the host.
+  const mayBeScheme = (outcome === 'closed' || outcome === 'silent' || status === 400) && peerProtocol === undefined
+  const mayBeHost = [400, 403, 404, 421].includes(status) && peerProtocol === undefined && !rejectsHost
+  const isRefused = [...direct, forwarded].some((reply) => reply?.outcome === 'refused')
   const [otherScheme, otherHost, sockets] = await Promise.all([
     mayBeScheme ? session.forward(pod, withOtherScheme(check)) : undefined,
     mayBeHost ? session.forward(pod, withOtherHost(check)) : undefined,
-    listed ?? (isUnbound ? session.sockets(pod, true) : undefined),
+    knownSockets ?? (isRefused ? session.sockets(pod, true) : undefined),
   ])
   return { sockets, forwarded, otherScheme, otherHost }
 }

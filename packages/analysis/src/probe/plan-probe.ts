@@ -67,7 +67,7 @@ export interface ClientPath {
   readonly service: Service | undefined
   /** A connection to that Service's cluster IP, which distinguishes a DNS failure from a kube-proxy failure. */
   readonly clusterIp: ProbeCheck | undefined
-  readonly front: FrontController | undefined
+  readonly controller: FrontController | undefined
   /**
    * The Pod that connects to the backends: the controller, or else the client. Undefined if it has a mesh sidecar,
    * which connects on its behalf.
@@ -82,7 +82,7 @@ export interface ClientPath {
 export interface ProbePlan {
   readonly context: ExplainContext
   /** A description of the connection, as `FROM → TO`. */
-  readonly asked: string
+  readonly description: string
   readonly settings: ProbeSettings
   readonly clientPaths: readonly ClientPath[]
   /** What cannot be observed, regardless of the user's permissions. */
@@ -100,11 +100,13 @@ const maxBackends = 8
 export function checkProbe(question: Question): void {
   const { method = 'GET', headers = [] } = question
   if (!/^(?:GET|HEAD)$/i.test(method)) throw new ArgumentError(`a probe sends only GET or HEAD, found ${method}`)
-  const bad = headers.find(
+  const unsafeHeader = headers.find(
     (line) => !/^\w[\w-]*:[\t -~]*$/.test(line) || /^(?:content-length|transfer-encoding):/i.test(line),
   )
-  if (bad !== undefined)
-    throw new ArgumentError(`a probe sends no body, and only headers of printable ASCII, found ${quoteFound(bad)}`)
+  if (unsafeHeader !== undefined)
+    throw new ArgumentError(
+      `a probe sends no body, and only headers of printable ASCII, found ${quoteFound(unsafeHeader)}`,
+    )
   const { host } = readTarget(question)
   if (host.startsWith('-')) throw new ArgumentError(`expected a host name, found ${quoteFound(host)}`)
 }
@@ -128,8 +130,8 @@ export async function planProbe(
   const clients = byClient(steps)
   const gaps = new Set<string>()
   const backendsByCheck = new Map<string, ProbeBackend>()
-  const clientPaths = [...clients].slice(0, maxClients).map(([from, own]) => {
-    const clientPath = clientPathOf(context, target, from, own)
+  const clientPaths = [...clients].slice(0, maxClients).map(([from, clientSteps]) => {
+    const clientPath = clientPathOf(context, target, from, clientSteps)
     // Clients share backend objects, so that each backend is examined once and the limit applies to the whole probe.
     const backends = clientPath.backends.flatMap((backend) => {
       const key = JSON.stringify(backend.check)
@@ -147,7 +149,7 @@ export async function planProbe(
   const headers = (question.headers ?? []).filter((line) => !/^host:/i.test(line))
   return {
     context,
-    asked: `${question.from || 'this machine'} → ${question.to}`,
+    description: `${question.from || 'this machine'} → ${question.to}`,
     settings: { ...options, method: (question.method ?? 'GET').toUpperCase(), headers },
     clientPaths,
     gaps: [...gaps],
@@ -165,13 +167,10 @@ export function portField({ call, pod }: ProbeBackend): {
   readonly object: ObjectRef | undefined
   readonly field: string
 } {
-  const at =
-    call?.service.spec?.ports?.findIndex(
-      (one) => one.port === call.port && (one.protocol ?? 'TCP') === call.protocol,
-    ) ?? -1
-  return call && at >= 0
-    ? { object: refOf(call.service, 'Service'), field: `spec.ports[${at}].targetPort` }
-    : { object: pod?.ref, field: '' }
+  const ports = call?.service.spec?.ports ?? []
+  const index = ports.findIndex(({ port, protocol }) => port === call?.port && (protocol ?? 'TCP') === call?.protocol)
+  if (call === undefined || index < 0) return { object: pod?.ref, field: '' }
+  return { object: refOf(call.service, 'Service'), field: `spec.ports[${index}].targetPort` }
 }
 
 type AnyStep = { [Name in keyof StepInputs]: PendingStep<Name> }[keyof StepInputs]
@@ -179,20 +178,22 @@ type AnyStep = { [Name in keyof StepInputs]: PendingStep<Name> }[keyof StepInput
 /** Groups the steps of the offline prediction by client, omitting the steps of its DNS query. */
 function byClient(steps: readonly AnyStep[]): ReadonlyMap<Peer, readonly AnyStep[]> {
   const clients = new Map<Peer, AnyStep[]>()
-  let own: AnyStep[] = []
+  let clientSteps: AnyStep[] = []
   for (const step of steps) {
-    // The first step of each client is one of these three, and all steps up to the next client's belong to it.
-    if (
-      (step.hop === 'name' || step.hop === 'address' || step.hop === 'namedService') &&
-      !clients.has(step.given.from)
-    ) {
-      own = []
-      clients.set(step.given.from, own)
+    // All steps up to the first step of the next client belong to this one.
+    const isDestinationStep = step.hop === 'name' || step.hop === 'address' || step.hop === 'namedService'
+    if (isDestinationStep && !clients.has(step.stepInput.from)) {
+      clientSteps = []
+      clients.set(step.stepInput.from, clientSteps)
     }
-    const call = step.hop === 'service' ? step.given : 'call' in step.given ? step.given.call : undefined
-    if (call?.purpose?.kind !== 'dns') own.push(step)
+    if (serviceCallOf(step)?.purpose?.kind !== 'dns') clientSteps.push(step)
   }
   return clients
+}
+
+function serviceCallOf(step: AnyStep): ServiceCall | undefined {
+  if (step.hop === 'service') return step.stepInput
+  return 'call' in step.stepInput ? step.stepInput.call : undefined
 }
 
 function clientPathOf(
@@ -202,10 +203,10 @@ function clientPathOf(
   steps: readonly AnyStep[],
 ): ClientPath {
   const client = from.kind === 'address' && from.ip === undefined ? 'here' : runningPod(from)
-  const routeAt = steps.findIndex(({ hop }) => hop === 'route')
-  const before = routeAt < 0 ? steps : steps.slice(0, routeAt)
-  const call = before.find((step) => step.hop === 'service')?.given
-  const route = steps.find((step) => step.hop === 'route')?.given
+  const routeIndex = steps.findIndex(({ hop }) => hop === 'route')
+  const stepsBeforeRoute = routeIndex < 0 ? steps : steps.slice(0, routeIndex)
+  const call = stepsBeforeRoute.find((step) => step.hop === 'service')?.stepInput
+  const route = steps.find((step) => step.hop === 'route')?.stepInput
   const port = target.isService ? (call?.port ?? 0) : Number(target.port)
   const request: ProbeCheck = {
     kind: target.request?.scheme ?? 'tcp',
@@ -219,10 +220,11 @@ function clientPathOf(
   const isName = !target.isService && target.ip === undefined
   // For a `svc/…` destination, a Pod uses the cluster IP, and this machine the load balancer or node port.
   const clusterAddress = call?.via === 'clusterIP' && client !== 'here' ? serviceAddress(call) : undefined
-  const hostPort = !target.isService ? {} : client === 'here' && call ? outerAddress(context, call) : clusterAddress
+  const serviceHostPort = client === 'here' && call ? externalHostPort(context, call) : clusterAddress
+  const hostPort = target.isService ? serviceHostPort : {}
   const backends = backendsOf(context, request, steps)
   const caller = backends.length === 0 ? undefined : runningPod(route ? route.controller : from)
-  const resolved = before.flatMap((step) => (step.hop === 'address' ? step.given.ip.text : []))
+  const resolved = stepsBeforeRoute.flatMap((step) => (step.hop === 'address' ? step.stepInput.ip.text : []))
   return {
     client,
     lookup: isName ? { ...request, kind: 'resolve' } : undefined,
@@ -230,7 +232,7 @@ function clientPathOf(
     destination: isTcp && hostPort ? { ...request, ...hostPort } : undefined,
     service: call?.service,
     clusterIp: isTcp && isName && clusterAddress ? { ...request, ...clusterAddress, kind: 'tcp' } : undefined,
-    front: route && frontOf(context, route, request, before),
+    controller: route && controllerOf(context, route, request, stepsBeforeRoute),
     caller: caller && !isMeshed(caller) ? caller : undefined,
     backends,
     backendCount: backends.length,
@@ -249,7 +251,7 @@ function serviceAddress({ service, port }: ServiceCall): HostPort | undefined {
 }
 
 /** Returns the load balancer address or node port through which an external client reaches a Service. */
-function outerAddress({ snapshot }: ExplainContext, { service, port, via }: ServiceCall): HostPort | undefined {
+function externalHostPort({ snapshot }: ExplainContext, { service, port, via }: ServiceCall): HostPort | undefined {
   const nodePort = service.spec?.ports?.find((one) => one.port === port)?.nodePort
   const nodes = [...snapshot.nodes].flatMap(({ status }) => status?.addresses ?? [])
   const ofType = (wanted: string): string | undefined => nodes.find(({ type }) => type === wanted)?.address
@@ -259,19 +261,19 @@ function outerAddress({ snapshot }: ExplainContext, { service, port, via }: Serv
   return { address, port: via === 'nodePort' ? (nodePort ?? port) : port }
 }
 
-function frontOf(
+function controllerOf(
   context: ExplainContext,
   route: StepInputs['route'],
   request: ProbeCheck,
-  before: readonly AnyStep[],
+  stepsBeforeRoute: readonly AnyStep[],
 ): FrontController {
-  const { entrance: entryPoint, controller } = route
+  const { entryPoint, controller } = route
   const pod = runningPod(controller)
   const service = pod && frontService(context, [pod], request.port)
   const servicePort = service?.spec?.ports?.find(({ port }) => port === request.port)
   // The controller Pod's port: from the predicted path, else from its Service's endpoints, else the client's port.
   const port =
-    before.findLast((step) => step.hop === 'endpoint')?.given.flow.port ??
+    stepsBeforeRoute.findLast((step) => step.hop === 'endpoint')?.stepInput.flow.port ??
     (service && servicePort && endpointsOf(context, slicesFor(context, service), servicePort)[0]?.port) ??
     request.port
   return {
@@ -291,40 +293,46 @@ function backendsOf(context: ExplainContext, request: ProbeCheck, steps: readonl
   let route: StepInputs['route'] | undefined
   let loopback: Ip | undefined
   for (const step of steps) {
-    if (step.hop === 'route') route = step.given
+    if (step.hop === 'route') route = step.stepInput
     if (step.hop === 'address')
-      loopback = isLoopback(step.given.ip) && step.given.from.kind === 'pod' ? step.given.ip : undefined
+      loopback = isLoopback(step.stepInput.ip) && step.stepInput.from.kind === 'pod' ? step.stepInput.ip : undefined
     // An egress-only policy step is not the final one: it concerns a DNS Pod or a controller.
-    if (step.hop !== 'policy' || step.given.directions.join() === 'egress') continue
-    const { flow, call } = step.given
+    if (step.hop !== 'policy' || step.stepInput.directions.join() === 'egress') continue
+    const { flow, call } = step.stepInput
     const { to, port, protocol } = flow
     const pod = runningPod(to)
-    // Skip destinations that are neither a Pod nor a Service endpoint, and controllers, beyond which the path
-    // continues.
-    if (to.ip === undefined || (pod ?? call) === undefined || beyondEndpoint(context, pod, call?.purpose)) continue
+    const isPodOrEndpoint = pod !== undefined || call !== undefined
+    if (to.ip === undefined || !isPodOrEndpoint) continue
+    // Skip controllers, beyond which the path continues.
+    if (beyondEndpoint(context, pod, call?.purpose)) continue
     const key = joinHostPort(pod ? `${pod.namespace}/${pod.name}` : to.ip.text, port)
     if (backends.has(key)) continue
-    // `isRouted`: the check is an HTTP(S) request that passes through an ingress controller or Gateway.
-    const isRouted = route !== undefined && request.kind !== 'tcp'
-    const routed = isRouted ? route?.entrance.route(route.controller, route.request) : undefined
+    const passesController = route !== undefined && request.kind !== 'tcp'
+    const routeResult = passesController ? route?.entryPoint.route(route.controller, route.request) : undefined
+    const terminatesHttp = route?.entryPoint.trafficKind === 'requests'
     // The request as the controller forwards it, after rewrites. If that is not known, guess plain HTTP.
-    const sent = call && routed?.sends?.(call.service)
-    const guess = isRouted && route?.entrance.carries === 'requests' ? { kind: 'http' as const } : {}
+    const sent = call && routeResult?.sends?.(call.service)
+    const guess = passesController && terminatesHttp ? { kind: 'http' as const } : {}
     // A controller that terminates HTTP does not pass the client's TLS server name on.
-    const own = route?.entrance.carries === 'requests' ? { serverName: undefined } : {}
-    const check = { ...request, ...(sent ?? guess), ...own, address: to.ip.text, port }
+    const check = {
+      ...request,
+      ...(sent ?? guess),
+      ...(terminatesHttp && { serverName: undefined }),
+      address: to.ip.text,
+      port,
+    }
     backends.set(key, {
       pod,
       ip: loopback ?? to.ip,
       protocol,
       check,
       call,
-      isGuess: isRouted && (sent === undefined || route?.entrance.isOther === true),
+      isGuess: passesController && (sent === undefined || route?.entryPoint.hasOtherController === true),
       skipsRequest: protocol !== 'TCP' || loopback !== undefined,
-      limits: routed?.limits,
+      limits: routeResult?.limits,
     })
   }
-  const call = steps.findLast((step) => step.hop === 'service')?.given
+  const call = steps.findLast((step) => step.hop === 'service')?.stepInput
   return backends.size === 0 && call ? unreadyBackend(context, request, call) : [...backends.values()]
 }
 

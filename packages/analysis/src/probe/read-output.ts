@@ -15,7 +15,7 @@ export interface ProbeReply {
   /** The size of the status line and headers, as far as they were read. */
   readonly headerBytes?: number
   /** The protocol that the peer turned out to speak. `mutual` is TLS that requires a client certificate. */
-  readonly speaks?: 'tls' | 'plain' | 'h2' | 'mutual'
+  readonly peerProtocol?: 'tls' | 'plain' | 'h2' | 'mutual'
   /** Why the default trust store rejects the certificate. */
   readonly certificate?: string
   /** True if the response says that the Host header is not allowed. */
@@ -30,7 +30,7 @@ export interface ObservedLookup {
   readonly nameservers: readonly string[]
   readonly search: readonly string[]
   /** The entries of NO_PROXY. Present only if the container has an HTTP proxy configured. */
-  readonly unproxied?: readonly string[]
+  readonly noProxy?: readonly string[]
 }
 
 /** A listening socket. */
@@ -59,9 +59,11 @@ const failures = [
   ['dropped', timedOut],
   ['unreachable', /^curl: \(7\)|^nc: can't connect|: connect: /m],
 ] as const
-/** The messages that reveal which protocol the peer speaks; see `ProbeReply.speaks`. The first match wins. */
+const needsClientCertificate = /alert certificate required|alert bad certificate|No required SSL certificate/
+
+/** The messages that reveal which protocol the peer speaks; see `ProbeReply.peerProtocol`. The first match wins. */
 const protocols = [
-  ['mutual', /alert certificate required|alert bad certificate|No required SSL certificate/],
+  ['mutual', needsClientCertificate],
   ['plain', /wrong version number|packet length too long|unknown protocol/],
   ['h2', /^HTTP\/2 frame$/m],
   [
@@ -86,30 +88,34 @@ export function parseReply(output: string, kind: string): ProbeReply | undefined
     const rest = text.slice(response.index)
     const [head = ''] = rest.split(/\n<? ?\n/)
     const location = /^(?:< )?location: *(\S+)/im.exec(head)?.[1]
-    // A 400 response may say that the port needs TLS or a client certificate. `protocols[0]` is the pattern for the
-    // latter.
-    const speaks = status !== 400 ? undefined : plainToTls.test(rest) ? 'tls' : protocols[0][1].test(rest) && 'mutual'
+    const peerProtocol = status === 400 ? protocolOfBadRequest(rest) : undefined
     return {
       outcome: 'answered',
       status,
       headerBytes: bytesOfHead(head),
       ...(location && status >= 300 && status < 400 && { location }),
-      ...(speaks && { speaks }),
+      ...(peerProtocol && { peerProtocol }),
       ...(certificate && { certificate }),
       ...(status >= 400 && badHost.test(rest) && { rejectsHost: true }),
     }
   }
   // BusyBox's minimal `nc` prints nothing on success, and prefixes each error with `nc:`. The script prints `errors
   // only` when it uses that `nc`.
-  const isQuiet = /^errors only$/m.test(text) && /^(?:exit \d+|timed out)$/m.test(text) && !/^nc: /m.test(text)
-  if (!isQuiet && !connected.test(text)) {
+  const isSilentSuccess = /^errors only$/m.test(text) && /^(?:exit \d+|timed out)$/m.test(text) && !/^nc: /m.test(text)
+  if (!isSilentSuccess && !connected.test(text)) {
     const [outcome] = failures.find(([, pattern]) => pattern.test(text)) ?? []
     return outcome && { outcome }
   }
   // Without a tool for the request, the script only opens a TCP connection.
   if (kind === 'tcp' || lacksTool(text)) return { outcome: 'open' }
-  const [speaks] = protocols.find(([, pattern]) => pattern.test(text)) ?? []
-  return { outcome: timedOut.test(text) ? 'silent' : 'closed', ...(speaks && { speaks }) }
+  const [peerProtocol] = protocols.find(([, pattern]) => pattern.test(text)) ?? []
+  return { outcome: timedOut.test(text) ? 'silent' : 'closed', ...(peerProtocol && { peerProtocol }) }
+}
+
+/** A 400 response may say that the port needs TLS or a client certificate. */
+function protocolOfBadRequest(response: string): ProbeReply['peerProtocol'] {
+  if (plainToTls.test(response)) return 'tls'
+  return needsClientCertificate.test(response) ? 'mutual' : undefined
 }
 
 /** Reports whether the script found no program in the container to run a check. */
@@ -122,13 +128,16 @@ export function lacksTool(output: string): boolean {
  * CRLF. curl prefixes these lines with `< `, and mixes them with its own.
  */
 function bytesOfHead(head: string): number {
-  const mark = head.startsWith('< ') ? '< ' : ''
+  const crlfBytes = 2
+  const prefix = head.startsWith('< ') ? '< ' : ''
   const sizes = head.split(/\n(?!cut \d+$)/m).map((entry) => {
     const [line = '', cut] = entry.split('\ncut ')
-    // `cut N` counts the bytes that were truncated from a long line, including its CR.
-    return line.startsWith(mark) ? line.length - mark.length + (cut ? Number(cut) + 1 : 2) : 0
+    if (!line.startsWith(prefix)) return 0
+    // `cut N` counts the bytes that were truncated from a long line, including its CR but not its LF.
+    const unseenBytes = cut ? Number(cut) + 1 : crlfBytes
+    return line.length - prefix.length + unseenBytes
   })
-  return sizes.reduce((sum, size) => sum + size, 2)
+  return sizes.reduce((sum, size) => sum + size, crlfBytes)
 }
 
 function certificateError(text: string): string | undefined {
@@ -140,21 +149,23 @@ function certificateError(text: string): string | undefined {
 
 /** Parses the output of a lookup check: resolv.conf, followed by the output of `getent ahosts`. */
 export function parseLookup(text: string): ObservedLookup {
-  const all = (pattern: RegExp): readonly string[] => [...text.matchAll(pattern)].map(([, token = '']) => token)
-  const addresses = [...new Set(all(/^(\S+)\s+STREAM/gm).flatMap((token) => parseIp(token)?.text ?? []))]
+  const captures = (pattern: RegExp): readonly string[] => [...text.matchAll(pattern)].map(([, token = '']) => token)
+  const addresses = [...new Set(captures(/^(\S+)\s+STREAM/gm).flatMap((token) => parseIp(token)?.text ?? []))]
+  let outcome: ObservedLookup['outcome']
+  if (addresses.length > 0) outcome = 'found'
   // `getent` exits with 2 if the name is not found.
-  const outcome =
-    addresses.length > 0 ? 'found' : /^exit 2$/m.test(text) ? 'missing' : /^timed out$/m.test(text) && 'silent'
-  const [unproxied] = all(/^proxy except (.*)/gm)
+  else if (/^exit 2$/m.test(text)) outcome = 'missing'
+  else if (/^timed out$/m.test(text)) outcome = 'silent'
+  const [noProxy] = captures(/^proxy except (.*)/gm)
   return {
     ...(outcome && { outcome }),
     addresses,
-    nameservers: all(/^nameserver\s+(\S+)/gm),
+    nameservers: captures(/^nameserver\s+(\S+)/gm),
     search:
-      all(/^search\s+(.*\S)/gm)
+      captures(/^search\s+(.*\S)/gm)
         .at(-1)
         ?.split(/\s+/) ?? [],
-    ...(unproxied !== undefined && { unproxied: unproxied.split(/[\s,]+/).filter(Boolean) }),
+    ...(noProxy !== undefined && { noProxy: noProxy.split(/[\s,]+/).filter(Boolean) }),
   }
 }
 
@@ -188,7 +199,7 @@ export function isConnected(reply: ProbeReply | undefined): boolean {
 }
 
 /** Reports whether a check succeeded: the connection opened, or the HTTP status is below 400. */
-export function isGood(reply: ProbeReply | undefined): boolean {
+export function isSuccess(reply: ProbeReply | undefined): boolean {
   return reply?.outcome === 'open' || (reply?.status !== undefined && reply.status < 400)
 }
 

@@ -5,7 +5,7 @@ import { type Ip, joinHostPort, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, unknown } from '../engine/hop.ts'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 import { checkSeconds, type ProbeCheck } from './commands.ts'
-import { isGood, type ListeningSocket, type ProbeReply, printReply } from './read-output.ts'
+import { isSuccess, type ListeningSocket, type ProbeReply, printReply } from './read-output.ts'
 
 /** The readiness probe of a container that is running but not ready. */
 export interface Readiness {
@@ -55,18 +55,19 @@ export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
   // Skip containers that have not started, because their startup probe applies instead.
   const unready = containerStatuses.find(({ ready, started, state }) => !ready && started !== false && state?.running)
   const containers = (pod.spec.containers ?? []) as readonly Container[]
-  const at = containers.findIndex(({ name }) => name === unready?.name)
-  const { readinessProbe = {}, resources } = containers[at] ?? {}
+  const index = containers.findIndex(({ name }) => name === unready?.name)
+  const { readinessProbe = {}, resources } = containers[index] ?? {}
   const { httpGet, tcpSocket, grpc, timeoutSeconds = 1 } = readinessProbe
-  const { port: named, host, scheme, path = '/', httpHeaders = [] } = httpGet ?? tcpSocket ?? grpc ?? {}
-  const port = typeof named === 'string' ? declaredPorts(pod).find(({ name }) => name === named)?.port : named
+  const { port: probePort, host, scheme, path = '/', httpHeaders = [] } = httpGet ?? tcpSocket ?? grpc ?? {}
+  const port =
+    typeof probePort === 'string' ? declaredPorts(pod).find(({ name }) => name === probePort)?.port : probePort
   // A probe with a `host` does not connect to the Pod's own address.
   if (port === undefined || host) return undefined
   const isPlainGet = httpGet !== undefined && httpHeaders.every(({ name }) => /^host$/i.test(name))
   const kind = scheme === 'HTTPS' ? 'https' : 'http'
   const header = httpHeaders[0]?.value ?? joinHostPort(ip.text, port)
   return {
-    field: `spec.containers[${at}].readinessProbe`,
+    field: `spec.containers[${index}].readinessProbe`,
     port,
     check: isPlainGet ? { kind, address: ip.text, port, host: header, path } : undefined,
     timeoutSeconds,
@@ -98,7 +99,7 @@ export function diagnoseReadiness(
       ...origin,
       fix: ifSlow,
     })
-  if (isGood(reply))
+  if (isSuccess(reply))
     return unknown('backend', {
       what: `${name} answers ${reply.status} to ${request}, on loopback; the kubelet uses ${check.address} and waits ${timeoutSeconds} s`,
       ...origin,

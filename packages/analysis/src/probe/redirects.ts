@@ -27,8 +27,6 @@ export function redirectOf(check: ProbeCheck, location: string): ProbeRedirect {
 }
 
 /** Reports whether two checks of the same host send the same request, which indicates a redirect loop. */
-export function isSameRequest(one: ProbeCheck, other: ProbeCheck): boolean {
-  return (
-    one.kind === other.kind && one.port === other.port && one.path === other.path && one.serverName === other.serverName
-  )
+export function isSameRequest(a: ProbeCheck, b: ProbeCheck): boolean {
+  return a.kind === b.kind && a.port === b.port && a.path === b.path && a.serverName === b.serverName
 }

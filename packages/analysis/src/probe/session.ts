@@ -37,7 +37,7 @@ export interface ProbeSession {
 
 /** The maximum number of Pods that get an ephemeral container. */
 const maxContainers = 2
-const noProgram = /executable file .*not found|exec: .*no such file or directory/i
+const missingProgramError = /executable file .*not found|exec: .*no such file or directory/i
 
 /** Reports whether the Pod's namespace enforces the Pod Security level `restricted`. */
 export function isRestricted({ context }: ProbePlan, { namespace }: KnownPod): boolean {
@@ -65,7 +65,7 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
     if (result.failure === undefined) return container
     gaps.add(
       added.failure
-        ? whyNot(result, pod, 'patch pods/ephemeralcontainers')
+        ? describeFailure(result, pod, 'patch pods/ephemeralcontainers')
         : `the ephemeral container of ${printRef(pod.ref)} did not start in time; see the Pod's events`,
     )
     return undefined
@@ -83,8 +83,9 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
     const existing = await containers.get(pod)
     const result = await run(command(existing))
     const lacksProgram =
-      noProgram.test(result.stderr + result.stdout.slice(0, 300)) || lacksTool(outputOf(result.stdout, 0))
-    if (!lacksProgram || !mayAdd || !settings.image || existing) return result
+      missingProgramError.test(result.stderr + result.stdout.slice(0, 300)) || lacksTool(outputOf(result.stdout, 0))
+    const canAddContainer = mayAdd && settings.image && !existing
+    if (!lacksProgram || !canAddContainer) return result
     if (!containers.has(pod) && containers.size < maxContainers) containers.set(pod, addContainer(pod))
     const container = await containers.get(pod)
     return container === undefined ? result : run(command(container))
@@ -102,8 +103,8 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
       }
       const result = await exec(origin, (container) => execCommand(settings, origin, checks, container), true)
       if (result.failure) {
-        const hasNoShell = noProgram.test(result.stderr + result.stdout)
-        gaps.add(hasNoShell ? missingToolMessage(origin, 'shell') : whyNot(result, origin, 'create pods/exec'))
+        const hasNoShell = missingProgramError.test(result.stderr + result.stdout)
+        gaps.add(hasNoShell ? missingToolMessage(origin, 'shell') : describeFailure(result, origin, 'create pods/exec'))
         return []
       }
       const outputs = checks.map((_, index) => outputOf(result.stdout, index))
@@ -116,12 +117,17 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
     async sockets(pod, mayAddContainer) {
       const result = await exec(pod, (container) => socketsCommand(settings, pod, container), mayAddContainer)
       // grep exits with 2 if the IPv6 tables are missing, as on a kernel without IPv6.
-      const isWhole = result.failure === undefined || /exit code 2\b/.test(result.stderr)
-      const sockets = isWhole ? parseSockets(result.stdout) : undefined
+      const isComplete = result.failure === undefined || /exit code 2\b/.test(result.stderr)
+      const sockets = isComplete ? parseSockets(result.stdout) : undefined
       const noGrep = missingToolMessage(pod, 'grep to list its sockets')
       // An earlier attempt without an ephemeral container may have added `noGrep` to `gaps`.
       if (sockets !== undefined) gaps.delete(noGrep)
-      else gaps.add(noProgram.test(result.stderr + result.stdout) ? noGrep : whyNot(result, pod, 'create pods/exec'))
+      else
+        gaps.add(
+          missingProgramError.test(result.stderr + result.stdout)
+            ? noGrep
+            : describeFailure(result, pod, 'create pods/exec'),
+        )
       return sockets
     },
     async forward(pod, check) {
@@ -135,7 +141,7 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
       // A refusal on the local port means that kubectl was not listening.
       const isBroken = reply?.outcome === 'refused' || (isError && reply?.status === undefined)
       if (reply !== undefined && !isBroken) return reply
-      gaps.add(whyNot(result, pod, 'create pods/portforward'))
+      gaps.add(describeFailure(result, pod, 'create pods/portforward'))
       return undefined
     },
   }
@@ -144,7 +150,7 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
 const deadlineMessage = 'time ran out before every check had ended'
 
 /** Describes why a kubectl command failed. `permission` is the RBAC permission that it needs. */
-function whyNot({ failure, stderr }: ProbeCommandResult, pod: KnownPod, permission: string): string {
+function describeFailure({ failure, stderr }: ProbeCommandResult, pod: KnownPod, permission: string): string {
   if (failure === 'no-kubectl') return 'kubectl is not on PATH'
   if (failure === 'deadline') return deadlineMessage
   if (/forbidden.*cannot \w+ resource/is.test(stderr))

@@ -8,9 +8,9 @@ import { escapeLine } from '@kubewire/kube-model'
  * `##[` of CI log commands are escaped.
  */
 export function printJson(value: unknown): string {
-  return `${JSON.stringify(value, jsonValue, 2)
-    .replaceAll(/[\u007f-\u009f\u2028-\u202e]/g, escapeLine)
-    .replaceAll('##[', '##\\u005b')}\n`
+  const json = JSON.stringify(value, jsonValue, 2)
+  const escaped = json.replaceAll(/[\u007f-\u009f\u2028-\u202e]/g, escapeLine).replaceAll('##[', '##\\u005b')
+  return `${escaped}\n`
 }
 
 /** A replacer for `JSON.stringify` that converts a Map or Set to an array, and a bigint to a string. */
@@ -42,7 +42,8 @@ function escapePunctuation(text: string): string {
 
 /** Wraps text in a code span whose delimiter is longer than any run of backticks in the text. */
 export function markdownCode(text: string): string {
-  const fence = '`'.repeat(1 + Math.max(0, ...(text.match(/`+/g) ?? []).map(({ length }) => length)))
+  const runLengths = (text.match(/`+/g) ?? []).map((run) => run.length)
+  const fence = '`'.repeat(1 + Math.max(0, ...runLengths))
   return [fence, escapeLine(text), fence].join(text.includes('`') ? ' ' : '')
 }
 

@@ -41,13 +41,13 @@ function caseLine({ classname, name, outcome, detail }: JunitCase): string {
   return text === '' ? `${open}/>` : `${open}><system-out>${text}</system-out></testcase>`
 }
 
-const entities: { readonly [letter: string]: string } = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
+const entities: { readonly [character: string]: string } = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
 
 // Escapes markup, and substitutes U+FFFD for what XML 1.0 cannot represent: most control characters, lone surrogates,
 // U+FFFE and U+FFFF.
 function escapeXml(text: string): string {
   return text.replaceAll(
     /[&<>"]|[^\t\n\x20-\x7e\xa0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu,
-    (letter) => entities[letter] ?? '\ufffd',
+    (character) => entities[character] ?? '\ufffd',
   )
 }

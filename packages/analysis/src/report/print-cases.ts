@@ -63,7 +63,8 @@ function printTap(results: readonly CaseResult[]): string {
     }
   }
   const { passed, failed, skipped } = countProbes(results)
-  return `${['TAP version 14', `1..${count}`, ...lines.map(escapeLine), `# ${passed} passed, ${failed} failed, ${skipped} skipped`].join('\n')}\n`
+  const summary = `# ${passed} passed, ${failed} failed, ${skipped} skipped`
+  return ['TAP version 14', `1..${count}`, ...lines.map(escapeLine), summary, ''].join('\n')
 }
 
 function oneLine(text: string): string {

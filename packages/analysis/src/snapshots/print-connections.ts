@@ -12,11 +12,11 @@ export function printConnections(input: Input, options: ExplainOptions = {}): st
   const workloads = [...clientsOf(context)]
     .sort(([a], [b]) => compareText(a, b))
     .map(([name, pod]) => [name, peerOf(pod)] as const)
-  const others = 'Pods of other namespaces'
+  const otherPods = 'Pods of other namespaces'
   const lines = [...calleesOf(context).values()].flatMap((callee) => {
     // Clients that are not in the input. A peer of kind `unseen` represents any Pod of another namespace.
     const unknownClients: readonly (readonly [string, Peer])[] = [
-      ...(callee.service ? [[others, { kind: 'unseen', name: others }] as const] : []),
+      ...(callee.service ? [[otherPods, { kind: 'unseen', name: otherPods }] as const] : []),
       ...(callee.isExposed ? [['clients outside the cluster', { kind: 'address' }] as const] : []),
     ]
     const clients = [...workloads, ...unknownClients].map(([name, peer]) => ({

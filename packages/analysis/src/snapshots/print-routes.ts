@@ -1,6 +1,7 @@
 // Prints everything that lets traffic into a cluster, for any controller, as stable text for snapshot tests. Fields
 // that may route or protect traffic are printed as declared, so that any change to them changes the text. Which paths
 // are served comes from the controller's model.
+
 import {
   compareText,
   groupBy,
@@ -27,6 +28,7 @@ import { routesOf } from '../input/gateway-input.ts'
 import { hostPortsOf } from '../input/host-ports.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
+import { mayHideObjects } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
 import { placeholder } from '../input/repository-files.ts'
 import { resolveOtherGateways, specErrors } from '../input/spec-gateways.ts'
@@ -63,60 +65,64 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
     const { spec, data } = object as { spec?: object; data?: object }
     return [nameOfObject(object), [...fields(spec ?? data ?? {}), ...annotations(object), ...errorsOf(object)]]
   }
-  // The ConfigMaps that Gateways and GatewayClasses name in `parametersRef`.
-  const parameters = [...(snapshot.gateways ?? []), ...(snapshot.gatewayClasses ?? [])].flatMap(
-    ({ metadata, spec = {} }) => {
-      type Reference = { readonly parametersRef?: { readonly name: string; readonly namespace?: string } }
-      const { infrastructure, parametersRef = infrastructure?.parametersRef } = spec as Reference & {
-        infrastructure?: Reference
-      }
-      return (
-        (parametersRef &&
-          snapshot.configMaps.get(parametersRef.name, parametersRef.namespace ?? metadata?.namespace)) ??
-        []
-      )
-    },
-  )
-  // The ConfigMaps that routes name in ExtensionRef filters.
-  const extensions = routesOf(snapshot).flatMap(({ metadata, spec }) =>
-    (spec?.rules ?? [])
-      .flatMap((rule) => [rule, ...(rule.backendRefs ?? [])])
-      .flatMap(({ filters = [] }) => filters)
-      .flatMap(
-        ({ extensionRef }) =>
-          (extensionRef?.kind === 'ConfigMap' && snapshot.configMaps.get(extensionRef.name, metadata?.namespace)) || [],
-      ),
-  )
+  const refusalOf = (ingress: Ingress): 'rejected' | 'denied' | undefined => {
+    if (rejected.has(nameOfObject(ingress))) return 'rejected'
+    return controllers.some((controller) => isDenied(controller, pathsOf(ingress))) ? 'denied' : undefined
+  }
+  const configMaps = new Set([
+    ...controllerConfigMaps(snapshot),
+    ...parameterConfigMaps(snapshot),
+    ...extensionConfigMaps(snapshot),
+  ])
   const services = new Map(objects.filter(({ kind }) => kind === 'Service').map((one) => [nameOfObject(one), one]))
   const sections: readonly Section[] = [
-    ...sortedObjects(snapshot.ingresses).map((one) =>
-      ingressSection(
-        one,
-        pathsOf(one),
-        rejected.has(nameOfObject(one))
-          ? 'rejected'
-          : controllers.some((controller) => isDenied(controller, pathsOf(one)))
-            ? 'denied'
-            : undefined,
-      ),
+    ...sortedObjects(snapshot.ingresses).map((ingress) =>
+      ingressSection(ingress, pathsOf(ingress), refusalOf(ingress)),
     ),
     ...routesOf(snapshot).map(
       (route): Section => [nameOfObject(route), [...routeLines(route), ...annotations(route), ...errorsOf(route)]],
     ),
     ...[...(snapshot.gateways ?? []), ...(snapshot.listenerSets ?? [])].map(declaredSection),
-    ...[...new Set([...controllerConfigMaps(snapshot), ...parameters, ...extensions])].map(declaredSection),
+    ...[...configMaps].map(declaredSection),
     ...objects.filter((one) => isVendorNetworking(one) && !one.kind?.endsWith('NetworkPolicy')).map(declaredSection),
     ...[...services.values()].flatMap(serviceSections),
     ...hostSections(objects),
     // Input that was not rendered appears as a digest of its content, so that a change to it changes the snapshot.
     ...skipped
-      .filter(({ digest, reason }) => digest !== undefined && reason !== 'not-manifest' && reason !== 'encrypted')
+      .filter(mayHideObjects)
       .map(({ name, id = name, digest }): Section => [`not rendered: ${id}`, [`content ${digest}`]]),
   ]
   return sections
     .toSorted(([a], [b]) => compareText(a, b))
     .map(([title, lines]) => [`${title}\n`, ...lines.map((line) => `  ${line}\n`)].join(''))
     .join('')
+}
+
+interface WithParameters {
+  readonly parametersRef?: { readonly name: string; readonly namespace?: string }
+  readonly infrastructure?: WithParameters
+}
+
+/** Returns the ConfigMaps that Gateways and GatewayClasses name in `parametersRef`. */
+function parameterConfigMaps({ gateways, gatewayClasses, configMaps }: GatewaySnapshot): readonly KubeObject[] {
+  return [...(gateways ?? []), ...(gatewayClasses ?? [])].flatMap(({ metadata, spec = {} }) => {
+    const { infrastructure, parametersRef = infrastructure?.parametersRef } = spec as WithParameters
+    if (!parametersRef) return []
+    return configMaps.get(parametersRef.name, parametersRef.namespace ?? metadata?.namespace) ?? []
+  })
+}
+
+/** Returns the ConfigMaps that routes name in ExtensionRef filters. */
+function extensionConfigMaps(snapshot: GatewaySnapshot): readonly KubeObject[] {
+  return routesOf(snapshot).flatMap(({ metadata, spec }) => {
+    const rulesAndBackends = (spec?.rules ?? []).flatMap((rule) => [rule, ...(rule.backendRefs ?? [])])
+    return rulesAndBackends
+      .flatMap(({ filters = [] }) => filters)
+      .flatMap(({ extensionRef }) => {
+        if (extensionRef?.kind !== 'ConfigMap') return []
+        return snapshot.configMaps.get(extensionRef.name, metadata?.namespace) ?? []
+      })
+  })
 }
 
 /**
@@ -141,7 +147,8 @@ function isDenied(
 /** Prints one line for each field that is set. A list of objects gets one line for each item. */
 function fields(value: object): readonly string[] {
   return Object.entries(withSortedKeys(value)).flatMap(([key, part]: [string, unknown]) => {
-    const items = Array.isArray(part) && typeof part[0] === 'object' ? part : part === undefined ? [] : [part]
+    if (part === undefined) return []
+    const items = Array.isArray(part) && typeof part[0] === 'object' ? part : [part]
     return items.map((item) => `${key}: ${printFlowYaml(item)}`)
   })
 }
@@ -160,7 +167,8 @@ function ingressSection(
   const paths = rulesIn([ingress]).map((rule) => {
     const { host, path, pathType, backend, field } = rule
     const hostPaths = (byField.get(field) ?? []).map(hostPathOf).sort().join(', ')
-    const note = hostPaths === hostPathOf(rule) ? '' : hostPaths === '' ? ', not served' : `, served at ${hostPaths}`
+    const servedAt = hostPaths === '' ? ', not served' : `, served at ${hostPaths}`
+    const note = hostPaths === hostPathOf(rule) ? '' : servedAt
     const { name, port } = backend?.service ?? {}
     const to = name === undefined ? printFlowYaml(backend ?? {}) : `Service ${name}:${port?.name || port?.number}`
     return `${host || '*'}${path} (${pathType}) → ${to}${note}`
@@ -205,14 +213,15 @@ function routeLines(route: GatewayRoute): readonly string[] {
  */
 function serviceSections(service: Service): readonly Section[] {
   const { type = 'ClusterIP', ports = [], clusterIP: _ip, clusterIPs: _ips, ...spec } = service.spec ?? {}
-  const notes = annotations(service)
-  if (type === 'ClusterIP' && !spec.externalIPs?.length && spec.sessionAffinity !== 'ClientIP' && notes.length === 0)
-    return []
+  const annotationLines = annotations(service)
+  const isExposed = type !== 'ClusterIP' || spec.externalIPs?.length
+  const hasTrafficSettings = spec.sessionAffinity === 'ClientIP' || annotationLines.length > 0
+  if (!isExposed && !hasTrafficSettings) return []
   const lines = ports.map(
     ({ port, protocol = 'TCP', targetPort = port, nodePort }) =>
       `${protocol} ${port}${nodePort ? `, node port ${nodePort}` : ''} → ${targetPort}`,
   )
-  return [[`${nameOfObject(service)}, ${type}`, [...lines, ...fields(spec), ...notes]]]
+  return [[`${nameOfObject(service)}, ${type}`, [...lines, ...fields(spec), ...annotationLines]]]
 }
 
 /** Returns a section for each workload that uses the host network or host ports. */

@@ -34,14 +34,14 @@ interface Details {
 }
 
 /**
- * One row of a table. `asked` is the destination, or overrides of the table's settings. `outcome` is `reaches` followed
- * by the backends' Services, or a failure such as `fails at dns: Service web spec.ports`. Of two objects with the same
- * name, the later one wins.
+ * One row of a table. `overrides` is the destination, or overrides of the table's settings. `outcome` is `reaches`
+ * followed by the backends' Services, or a failure such as `fails at dns: Service web spec.ports`. Of two objects with
+ * the same name, the later one wins.
  */
 type Case = readonly [
   title: string,
   objects: readonly KubeObject[],
-  asked: string | CaseSettings,
+  overrides: string | CaseSettings,
   outcome: string,
   details?: Details,
 ]
@@ -92,7 +92,7 @@ function answerOf(diagnosis: Diagnosis): object {
     path: hops.map(({ stage, objects }) => [stage, ...objects.map(brief)].join(' ')).join(' > '),
     notes: notes.join('\n'),
     backends: backends.map(({ workload, port }) => `${workload ? brief(workload) : ''}:${port}`).sort(),
-    flaws: flawsOf(diagnosis),
+    flaws: malformedTexts(diagnosis),
   }
 }
 
@@ -100,7 +100,7 @@ function answerOf(diagnosis: Diagnosis): object {
  * Returns the texts of a diagnosis that are empty, badly spaced, or contain `undefined` or `NaN`. Every hop must have a
  * description, and a hop that does not pass also needs a cause and a fix.
  */
-function flawsOf({ hops, notes }: Diagnosis): readonly string[] {
+function malformedTexts({ hops, notes }: Diagnosis): readonly string[] {
   const texts = hops.flatMap(({ stage, verdict, what, objects, cause, fix }) => [
     stage,
     what,

@@ -5,9 +5,8 @@ import type { KubeObject } from '@kubewire/kube-model'
 export function object(type: string, key: string, spec?: object, metadata: object = {}, rest: object = {}): KubeObject {
   const [apiVersion = '', kind = ''] = type.split(' ')
   // Cluster-scoped kinds get no namespace.
-  const [name = '', namespace = /^(?:Namespace|Node|\w+Class)$/.test(kind) ? undefined : 'default'] = key
-    .split('/')
-    .reverse()
+  const defaultNamespace = /^(?:Namespace|Node|\w+Class)$/.test(kind) ? undefined : 'default'
+  const [name = '', namespace = defaultNamespace] = key.split('/').reverse()
   return {
     apiVersion,
     kind,
@@ -68,7 +67,7 @@ export function ingress(
   more: { host?: string; [field: string]: unknown } = {},
 ): KubeObject {
   const { host = 'shop.test', ...spec } = more
-  const written = paths.map((line) => {
+  const httpPaths = paths.map((line) => {
     const [path, pathType, name, port = '80'] = line.split(' ')
     return {
       path,
@@ -80,7 +79,7 @@ export function ingress(
     name.includes('/') ? name : `nginx.ingress.kubernetes.io/${name}`,
     value,
   ])
-  const rules = [{ ...(host && { host }), http: { paths: written } }]
+  const rules = [{ ...(host && { host }), http: { paths: httpPaths } }]
   return object(
     'networking.k8s.io/v1 Ingress',
     key,
@@ -172,8 +171,8 @@ export const gatewayClass = (name: string, controllerName = 'x.test/x'): KubeObj
  * name.
  */
 export function stream(kind: string, name: string, spec: object = {}, metadata: object = {}): KubeObject {
-  const whole = { parentRefs: [{ name: 'edge' }], rules: [to(name)], ...spec }
-  return object(`gateway.networking.k8s.io/v1alpha2 ${kind}`, name, whole, metadata)
+  const fullSpec = { parentRefs: [{ name: 'edge' }], rules: [to(name)], ...spec }
+  return object(`gateway.networking.k8s.io/v1alpha2 ${kind}`, name, fullSpec, metadata)
 }
 
 /** Builds a controller's Deployment `edge/NAME`, with the label that its chart sets and no declared port. */

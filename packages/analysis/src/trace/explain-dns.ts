@@ -1,6 +1,7 @@
 // The public `explainDns` function, behind `kubewire dns explain`. It simulates one lookup against manifests, and adds
 // hints on why a name does not resolve.
 
+import { type ClusterSnapshot } from '@kubewire/kube-model'
 import { createExplainContext } from '../engine/explain-context.ts'
 import { type Corefile, corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
 import { type Source, toInput } from '../input/to-input.ts'
@@ -55,15 +56,8 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
               last.explanation,
             )),
           ]
-    // The `NAME/NAMESPACE` of each Service that the search list could have produced.
-    const serviceKeys = answer.tried.flatMap(
-      (one) => /^([^.]+)\.([^.]+)\.svc\.cluster\.local\.$/.exec(one.name)?.slice(1, 3).join('/') ?? [],
-    )
-    const isServiceMissing =
-      !input.isCluster &&
-      last?.explanation.outcome === 'failure' &&
-      serviceKeys.length > 0 &&
-      serviceKeys.every((key) => !snapshot.services.get(...(key.split('/') as [string, string])))
+    const isNotFound = last?.explanation.outcome === 'failure'
+    const isServiceMissing = !input.isCluster && isNotFound && namesOnlyMissingServices(answer.tried, snapshot)
     const caveat = isServiceMissing ? ', unless the Service is defined outside these files' : ''
     return {
       explanation: { ...explanation, what: explanation.what + caveat, steps: [...(explanation.steps ?? []), ...hints] },
@@ -73,4 +67,15 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
   } finally {
     server.close()
   }
+}
+
+/** Reports whether some of the queries are for a Service, and the snapshot has none of those Services. */
+function namesOnlyMissingServices(
+  queries: readonly { readonly name: string }[],
+  { services }: ClusterSnapshot,
+): boolean {
+  const matches = queries
+    .map(({ name }) => /^([^.]+)\.([^.]+)\.svc\.cluster\.local\.$/.exec(name))
+    .filter((match) => match !== null)
+  return matches.length > 0 && matches.every(([, name = '', namespace]) => services.get(name, namespace) === undefined)
 }

@@ -70,8 +70,8 @@ export function explainGateway(
       ...notes.filter((note) => note !== false),
       ...(rules.length === 0 ? [{ where: 'rule', what: "no rule of this listener's routes matches" }] : []),
       // Show the winning rule and up to three that it takes precedence over.
-      ...rules.slice(0, 4).map(({ route, rule, match }, at) => ({
-        where: at === 0 ? 'rule' : 'lower precedence',
+      ...rules.slice(0, 4).map(({ route, rule, match }, index) => ({
+        where: index === 0 ? 'rule' : 'lower precedence',
         what: `spec.rules[${rule.index}]: ${printMatch(match)}`,
         origin: [route],
       })),
@@ -93,12 +93,9 @@ export function explainGateway(
 export function printMatch({ exact, prefix, pattern, suffix, method, headers = [], query = [] }: MatchEntry): string {
   const values = (label: string, list: typeof headers): readonly string[] =>
     list.map((one) => `${label} ${one.name} ${one.pattern === undefined ? `= ${one.value}` : `~ ${one.pattern}`}`)
-  const path =
-    exact !== undefined
-      ? `Exact ${exact}`
-      : pattern !== undefined
-        ? `RegularExpression ${pattern}`
-        : `PathPrefix ${prefix || '/'}`
+  let path = `PathPrefix ${prefix || '/'}`
+  if (exact !== undefined) path = `Exact ${exact}`
+  else if (pattern !== undefined) path = `RegularExpression ${pattern}`
   // `suffix` is `/Method` for a gRPC match on a method of any service.
   const verb = method ?? suffix?.slice(1)
   return [
@@ -129,10 +126,10 @@ function branchSteps(
   if (failure !== undefined) return [{ where: 'why', what: failure }]
   // Skip the steps in which nginx selects the server and the settings class (a named location shared by routes with
   // equal settings). The rule shown above summarizes them.
-  const inClass = trace.steps.slice(trace.steps.findIndex(({ fact }) => fact === 'enters-class') + 1)
+  const laterSteps = trace.steps.slice(trace.steps.findIndex(({ fact }) => fact === 'enters-class') + 1)
   const { steps = [] } = explainAnswer(
     { ...request, scheme: 'http' },
-    { ...trace, steps: inClass.filter(({ phase }) => phase !== 'content') },
+    { ...trace, steps: laterSteps.filter(({ phase }) => phase !== 'content') },
     model,
   )
   const { externalAuth } = target.filters
@@ -187,19 +184,20 @@ export function routeHints(
   snapshot: ClusterSnapshot,
   model: Model,
   request: SimulatedRequest,
-  traced: GatewayTrace | undefined,
+  gatewayTrace: GatewayTrace | undefined,
 ): readonly Explanation[] {
   const { scheme = 'http', port = scheme === 'https' ? 443 : 80 } = request
   const host = request.host.replace(/:\d+$/, '').toLowerCase()
   const { routes = [], gateways = [] } = model.gateway?.resolution ?? {}
-  const isServed = traced === undefined ? hasIngressHost(model, host) : traced.rules.length > 0
+  const isServed = gatewayTrace === undefined ? hasIngressHost(model, host) : gatewayTrace.rules.length > 0
   const covering = gateways
     .flatMap(({ listeners }) => listeners)
     .filter(({ hostname }) => coversHostname(hostname, host))
   const whyUnused = ({ ref, object, fault: failure }: ResolvedListener): string => {
     const listener = `listener ${object.name} of ${printRef(ref)}`
     if (failure !== undefined) return `is attached to ${listener}, which is invalid: ${failure.message}`
-    if (traced !== undefined || object.port !== port || object.protocol.toLowerCase() !== scheme)
+    const fitsRequest = object.port === port && object.protocol.toLowerCase() === scheme
+    if (gatewayTrace !== undefined || !fitsRequest)
       return `is attached to ${listener} (${object.protocol}, port ${object.port}), which does not get this request`
     if (model.gateway?.ports.some((one) => one.port === port && isPassedThrough(model, one, host)))
       return `is attached to ${listener}, but a TLS listener on that port passes ${host} through`
@@ -211,26 +209,23 @@ export function routeHints(
   return routes
     .filter(({ hostnames }) =>
       // If the request is served, skip routes without hostnames, which match every host.
-      hostnames.some((name) => coversHostname(name, host) && !(isServed && name === anyHostname)),
+      hostnames.some((name) => (name === anyHostname ? !isServed : coversHostname(name, host))),
     )
     .flatMap((route) => {
       const attached = covering.filter((listener) => listener.routes.some(({ ref }) => ref === route.ref))
       // The listener needs no explanation if the request is served, or if the route is attached to the listener that
       // got it.
-      const isBeside = traced !== undefined && (isServed || attached.includes(traced.listener))
+      const omitsListeners = gatewayTrace !== undefined && (isServed || attached.includes(gatewayTrace.listener))
       const reasons = [
         ...(route.object.spec?.parentRefs?.length ? [] : ['does not attach: it has no parentRefs']),
         ...unhandledParents(snapshot, route).map(({ message }) => `does not attach: ${message}`),
         ...route.parents
           .flatMap(({ conditions }) => conditions)
-          .flatMap(({ type, status, reason, message }) =>
-            type === 'Accepted' && status === 'False'
-              ? `does not attach (${reason}): ${message}`
-              : type === 'PartiallyInvalid'
-                ? `is partially invalid. ${message}`
-                : [],
-          ),
-        ...(isBeside ? [] : attached.map(whyUnused)),
+          .flatMap(({ type, status, reason, message }) => {
+            if (type === 'Accepted' && status === 'False') return `does not attach (${reason}): ${message}`
+            return type === 'PartiallyInvalid' ? `is partially invalid. ${message}` : []
+          }),
+        ...(omitsListeners ? [] : attached.map(whyUnused)),
       ]
       return [...new Set(reasons)].map((reason) => ({
         where: 'why',

@@ -58,16 +58,16 @@ export function explainIngress(
   )
   const { snapshot, translation } = findController(input, options)
   const { value: model, problems } = translation
-  const { gateway: traced, branches } = simulateController(model, request, httpRequest.gateway || undefined)
-  if (httpRequest.gateway && traced === undefined)
+  const { gateway: gatewayTrace, branches } = simulateController(model, request, httpRequest.gateway || undefined)
+  if (httpRequest.gateway && gatewayTrace === undefined)
     throw new ArgumentError(
       `no handled Gateway ${httpRequest.gateway} (namespace/name) has a valid listener for ${httpRequest.url}`,
     )
   const [{ trace, decision }] = branches
   const explanation =
-    traced === undefined ? explainAnswer(request, trace, model) : explainGateway(model, request, traced)
+    gatewayTrace === undefined ? explainAnswer(request, trace, model) : explainGateway(model, request, gatewayTrace)
   // If the simulated controller does not serve the host, another Ingress class or Gateway may.
-  const otherDiagnosis = traced === undefined ? explainOtherController(input, model, request, options) : undefined
+  const otherDiagnosis = gatewayTrace === undefined ? explainOtherController(input, model, request, options) : undefined
   if (otherDiagnosis !== undefined) {
     const steps = otherDiagnosis.hops.map(({ stage, what, objects }) => ({ where: stage, what, origin: objects }))
     const what = `${otherDiagnosis.verdict} ${otherDiagnosis.summary}`
@@ -79,15 +79,15 @@ export function explainIngress(
     }
   }
   const [target] = decision.targets
-  const isServiceMissing =
-    !input.isCluster && decision.kind === 'no-endpoints' && target && target.backend.service === undefined
+  const lacksService = target !== undefined && target.backend.service === undefined
+  const isServiceMissing = !input.isCluster && decision.kind === 'no-endpoints' && lacksService
   const caveat = isServiceMissing ? ', unless its Service, which is not in the files, is defined elsewhere' : ''
   const steps = [
     ...(explanation.steps ?? []),
     ...noEndpointReason(createExplainContext({ ...input, snapshot }, {}), decision),
-    ...runtimeWarnings(snapshot, model, trace, traced),
+    ...runtimeWarnings(snapshot, model, trace, gatewayTrace),
     ...unservedHost(snapshot, translation, request.host),
-    ...routeHints(snapshot, model, request, traced),
+    ...routeHints(snapshot, model, request, gatewayTrace),
   ]
   return {
     trace,

@@ -40,12 +40,12 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   const { snapshot } = to
   const ends = { from: from.text, to: to.text, protocol }
   checkNode([snapshot], connection)
-  const given = { ...connection, node: connection.node || nodeForPacket(ends, snapshot) }
-  const node = nodeOf(snapshot, given)
+  const onNode = { ...connection, node: connection.node || nodeForPacket(ends, snapshot) }
+  const node = nodeOf(snapshot, onNode)
   const packet = packetOf(ends, snapshot, node)
   // If the source Pod's address was assumed, make kube-proxy treat that address as part of the Pod network.
   const isSourceAssumed = from.notes.length > 0 || assumedAddressNote(from.text, snapshot).length > 0
-  const settings = isSourceAssumed ? withAssumedPod(given, node, packet.source) : given
+  const settings = isSourceAssumed ? withAssumedPod(onNode, node, packet.source) : onNode
   const { trace, explanation, problems } = traceRules({ ...input, snapshot }, { ...connection, ...settings }, packet)
   const accepted = trace.outcomes.filter(({ verdict }) => verdict === 'accept')
   const isTranslated = accepted.some((outcome) => outcome.packet.isDnat)
@@ -59,7 +59,8 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   )
   const [policy] = policies
   // Mention the node if it was picked for the user: from the packet's ends, or from several Nodes.
-  const isNodeChosen = !connection.node && snapshot.nodes.size > (settings.node === '' ? 1 : 0)
+  const hadChoice = settings.node === '' ? snapshot.nodes.size > 1 : snapshot.nodes.size > 0
+  const isNodeChosen = !connection.node && hadChoice
   return {
     trace,
     explanation: {

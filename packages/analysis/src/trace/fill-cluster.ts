@@ -16,12 +16,12 @@ import { parseConnectionEnd } from '../layers/connection-end.ts'
 export function fillCluster(data: CaseFile['data'], manifests: readonly KubeObject[]): CaseFile['data'] {
   const scenarioObjects = (data['cluster'] ?? []) as readonly KubeObject[]
   const replaced = new Set(scenarioObjects.map((object) => printRef(refOf(object))))
-  const given = [...manifests.filter((object) => !replaced.has(printRef(refOf(object)))), ...scenarioObjects]
+  const combined = [...manifests.filter((object) => !replaced.has(printRef(refOf(object)))), ...scenarioObjects]
   // Without manifests, the scenario's objects are used as they are, and nothing is inferred.
   const cluster =
     manifests.length === 0
       ? scenarioObjects
-      : manifestObjects(given, controllerOptionsOfArgs((data['flags'] ?? []) as readonly string[]))
+      : manifestObjects(combined, controllerOptionsOfArgs((data['flags'] ?? []) as readonly string[]))
   const snapshot = snapshotOf(cluster)
   const { cluster: _, ...rest } = data
   return { ...(fillPlaceholders(rest, snapshot) as CaseFile['data']), cluster }
@@ -44,7 +44,7 @@ function fillElement(item: unknown, snapshot: ClusterSnapshot): readonly unknown
   return namespace === undefined ? [fillPlaceholders(item, snapshot)] : endpointsOf(snapshot, namespace, name, port)
 }
 
-function endpointsOf(snapshot: ClusterSnapshot, namespace: string, service: string, wanted?: string): string[] {
+function endpointsOf(snapshot: ClusterSnapshot, namespace: string, service: string, wantedPort?: string): string[] {
   return [...snapshot.endpointSlices]
     .filter(
       ({ metadata }) =>
@@ -52,7 +52,7 @@ function endpointsOf(snapshot: ClusterSnapshot, namespace: string, service: stri
     )
     .flatMap(({ endpoints = [], ports = [] }) =>
       ports
-        .filter((port) => wanted === undefined || port.name === wanted || String(port.port) === wanted)
+        .filter((port) => wantedPort === undefined || port.name === wantedPort || String(port.port) === wantedPort)
         .flatMap((port) =>
           endpoints
             .filter(({ conditions }) => conditions?.ready !== false)

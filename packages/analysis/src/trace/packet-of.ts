@@ -7,7 +7,7 @@ import { ArgumentError } from '../errors.ts'
 import { localAddresses, nodeNetworks } from '../input/proxy-input.ts'
 import { parseConnectionEnd } from '../layers/connection-end.ts'
 
-/** The source and destination of a packet, in the syntax of `parseConnectionEnd`, such as `pod/shop/tea` or `10.0.0.1:80`. */
+/** The source and destination of a packet, each an address or a reference such as `pod/shop/tea`. */
 export interface PacketEnds {
   readonly from: string
   readonly to: string

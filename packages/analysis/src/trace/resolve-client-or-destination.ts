@@ -7,14 +7,14 @@ import type { Input } from '../input/input.ts'
 import { asArgument } from '../layers/connection-end.ts'
 
 /**
- * Resolves the source or destination of a connection. `preferred` is the namespace for a name that has none.
+ * Resolves the source or destination of a connection. `defaultNamespace` is the namespace for a name that has none.
  *
  * @throws ArgumentError if the name is ambiguous, or the workload is not in the input
  */
 export function resolveClientOrDestination(
   text: string,
   { objects, snapshot }: Pick<Input, 'objects' | 'snapshot'>,
-  preferred?: string,
+  defaultNamespace?: string,
 ): ResolvedConnectionEnd {
-  return asArgument(() => resolve(text, { objects: objects.filter(isReadKind), snapshot }, preferred))
+  return asArgument(() => resolve(text, { objects: objects.filter(isReadKind), snapshot }, defaultNamespace))
 }

@@ -72,15 +72,15 @@ export async function simulateLookup(
 export function explainNameAnswer({ isWalk, tried, notes }: NameLookupResult): Explanation {
   const steps = tried.map(({ explanation }) => explanation)
   const resolverSteps = notes.map((what): Explanation => ({ where: 'resolver', what }))
-  const [only] = steps
-  if (only === undefined)
+  const [first] = steps
+  if (first === undefined)
     return {
       where: 'resolver',
       what: 'the answer is not known: this Pod does not use the cluster DNS',
       steps: resolverSteps,
     }
   if (!isWalk) {
-    return resolverSteps.length === 0 ? only : { ...only, steps: [...resolverSteps, ...(only.steps ?? [])] }
+    return resolverSteps.length === 0 ? first : { ...first, steps: [...resolverSteps, ...(first.steps ?? [])] }
   }
   const last = steps.at(-1)?.what ?? ''
   const what = `${steps.length} ${steps.length === 1 ? 'query' : 'queries'}, the last: ${last}`

@@ -55,19 +55,13 @@ export function traceOnNode(
     )
     if (what !== explanation.what) parts.push(`or, if ${text} is an address of this node (--node-address), ${what}`)
   }
-  // Mention an assumption only if the result changes without it. `without()` drops all of them.
-  const without = (name?: string): string =>
-    explainPacket(
-      simulatePacket(ruleset, packet, {
-        ...machine,
-        presumes: presumes.filter((one) => name !== undefined && one !== name),
-      }),
-    ).what
-  if (without() !== explanation.what) {
-    const needed = presumes.filter((name) => without(name) !== explanation.what)
-    parts.push(
-      `assuming ${(needed.length > 0 ? needed : presumes).map((name) => presumptions.get(name)).join(' and ')}`,
-    )
+  // Mention an assumption only if the result changes without it.
+  const differsWith = (names: typeof presumes): boolean =>
+    explainPacket(simulatePacket(ruleset, packet, { ...machine, presumes: names })).what !== explanation.what
+  if (differsWith([])) {
+    const needed = presumes.filter((name) => differsWith(presumes.filter((other) => other !== name)))
+    const mentioned = needed.length > 0 ? needed : presumes
+    parts.push(`assuming ${mentioned.map((name) => presumptions.get(name)).join(' and ')}`)
   }
   if (/^# Warning: ip6?tables-legacy tables present/m.test(rules.text))
     parts.push('assuming that the iptables-legacy rules of this node do not apply')

@@ -25,20 +25,21 @@ export function ingressChanges(
   const ingresses = new Map(
     classIngresses.map((ref) => [printRef(ref), snapshot.ingresses.get(ref.name, ref.namespace) ?? {}]),
   )
-  // The ConfigMap and all annotations as `name: value` lines, against which each change's `uses` pattern is tested.
+  // The ConfigMap and all annotations as `name: value` lines, against which each change's `appliesIf` pattern is
+  // tested.
   const lines = [data, ...[...ingresses.values()].map(({ metadata }) => metadata?.annotations ?? {})]
     .flatMap(Object.entries)
     .map(([name, value]) => `${name.replace(`${translation.value.options.annotationsPrefix}/`, '')}: ${value}`)
   const isSet = (change: VersionChange): boolean =>
     Object.hasOwn(data, change.setting?.[0] ?? '') || Object.keys(flagsOf([change])).some((name) => name in options)
   const unset = changesSince('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
-  // A change with a `setting` and no `shows` is one whose setting makes the controller accept more, so a translation
+  // A change with a `setting` and no `symptoms` is one whose setting makes the controller accept more, so a translation
   // reveals which Ingresses need it. The other changes are always returned, without Ingresses.
-  const testable = unset.filter(({ setting, shows }) => setting && !shows)
+  const testable = unset.filter(({ setting, symptoms }) => setting && !symptoms)
   // A problem has an `effect` if it rejects an Ingress or denies requests. Without any, skip the extra translations.
   const hasErrors = translation.problems.some(({ effect }) => effect !== undefined)
-  const problemsWith = (some: readonly VersionChange[]): readonly Problem[] =>
-    hasErrors ? withSettings(input, controller, some).translation.problems : []
+  const problemsWith = (applied: readonly VersionChange[]): readonly Problem[] =>
+    hasErrors ? withSettings(input, controller, applied).translation.problems : []
   const keyOf = ({ object, path, code, effect, needsSetting }: Problem): string =>
     [printRef(object), path, code, effect, needsSetting].join()
   // The problems that remain with all `testable` settings applied. An Ingress needs a setting if omitting only that
@@ -53,8 +54,13 @@ export function ingressChanges(
     )
     return [...new Set(added.map(({ object }) => printRef(object)))]
   }
-  const found = unset.map((change) => [change, testable.includes(change) ? ingressesNeeding(change) : []] as const)
-  return new Map(found.filter(([change, objects]) => !testable.includes(change) || objects.length > 0))
+  const relevant = new Map<VersionChange, readonly string[]>()
+  for (const change of unset) {
+    const isTestable = testable.includes(change)
+    const affected = isTestable ? ingressesNeeding(change) : []
+    if (!isTestable || affected.length > 0) relevant.set(change, affected)
+  }
+  return relevant
 }
 
 /**

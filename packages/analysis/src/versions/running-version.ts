@@ -31,19 +31,19 @@ const images: { readonly [P in Program]: RegExp } = {
 }
 
 /**
- * Returns the `given` version, or else the versions in the program's image tags, oldest first.
+ * Returns the version in `flagValue`, or else the versions in the program's image tags, oldest first.
  *
- * @throws ArgumentError if `given` is neither empty nor a version
+ * @throws ArgumentError if `flagValue` is neither empty nor a version
  */
 export function runningVersions(
   program: Program,
   objects: readonly KubeObject[],
-  given = '',
+  flagValue = '',
 ): readonly RunningVersion[] {
-  const number = /^v?([01]\.\d+(?:\.\d+)?)(?:[-+].*)?$/.exec(given)?.[1]
+  const number = /^v?([01]\.\d+(?:\.\d+)?)(?:[-+].*)?$/.exec(flagValue)?.[1]
   if (number !== undefined) return [{ number, source: { kind: 'Flag', name: '--running-version' } }]
-  if (given !== '')
-    throw new ArgumentError(`expected --running-version as in the image of ${program}, found ${quoteFound(given)}`)
+  if (flagValue !== '')
+    throw new ArgumentError(`expected --running-version as in the image of ${program}, found ${quoteFound(flagValue)}`)
   const found = objects.flatMap((object) => {
     const tag = images[program].exec(JSON.stringify(podTemplateOf(object)?.spec?.containers ?? []))?.[1]
     return tag === undefined ? [] : { number: tag, source: refOf(object, object.kind ?? '') }
@@ -64,8 +64,8 @@ export function isWithin(
 }
 
 /**
- * Returns the changes that apply to a version and whose `uses` pattern, if they have one, matches the configuration. If
- * the version is unknown, only the configuration is checked.
+ * Returns the changes that apply to a version and whose `appliesIf` pattern, if they have one, matches the
+ * configuration. If the version is unknown, only the configuration is checked.
  */
 export function changesSince(
   program: Program,
@@ -73,7 +73,7 @@ export function changesSince(
   configuration: string,
 ): readonly VersionChange[] {
   return versionChanges[program].filter(
-    (change) => (!version || isWithin(version, change)) && (change.uses?.test(configuration) ?? true),
+    (change) => (!version || isWithin(version, change)) && (change.appliesIf?.test(configuration) ?? true),
   )
 }
 

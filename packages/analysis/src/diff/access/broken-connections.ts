@@ -27,15 +27,17 @@ type ConnectionSample = SampleDescription & Pick<EffectChange, 'subject' | 'ques
 export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 300): AccessComparison {
   const [before, after] = [createExplainContext(inputs[0], options), createExplainContext(inputs[1], options)]
   const { checks, omittedUrls } = connectionChecks(inputs, urlBudget)
-  const followedEntries = checks.flatMap((one) => {
+  const followedEntries = checks.flatMap((check) => {
     // The client is put on the private network, so that it reaches internal load balancers too.
     const answerIn = (context: ExplainContext): AccessAnswer =>
-      hopsAnswer(one.follow({ ...context, isOnPrivateNetwork: true }))
-    const [old, now] = [answerIn(before), answerIn(after)]
+      hopsAnswer(check.follow({ ...context, isOnPrivateNetwork: true }))
+    const oldAnswer = answerIn(before)
+    const newAnswer = answerIn(after)
     // The suggested `explain` command uses a client on the internet, so it is omitted if only a client on the private
     // network sees the change.
-    const isSeenOnlyPrivately = old.outcome !== now.outcome && hopsAnswer(one.follow(before)).outcome !== old.outcome
-    return entriesOf(inputs, isSeenOnlyPrivately ? { ...one, explain: undefined } : one, old, now)
+    const isSeenOnlyPrivately =
+      oldAnswer.outcome !== newAnswer.outcome && hopsAnswer(check.follow(before)).outcome !== oldAnswer.outcome
+    return entriesOf(inputs, isSeenOnlyPrivately ? { ...check, explain: undefined } : check, oldAnswer, newAnswer)
   })
   return {
     entries: [...lostEndpoints(inputs), ...followedEntries, ...uncheckedPorts(inputs)],
@@ -46,12 +48,12 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
 function entriesOf(
   inputs: Inputs,
   sample: ConnectionSample,
-  old: AccessAnswer,
-  now: AccessAnswer,
+  oldAnswer: AccessAnswer,
+  newAnswer: AccessAnswer,
   otherObjects?: () => readonly ObjectRef[],
 ): readonly AccessEntry[] {
   const { subject, question, url } = sample
-  return classify(old, now, { kind: 'function' }).map(({ section, before, after }) => ({
+  return classify(oldAnswer, newAnswer, { kind: 'function' }).map(({ section, before, after }) => ({
     section,
     change: {
       subject,
@@ -59,7 +61,7 @@ function entriesOf(
       before,
       after,
       ...(url && { url }),
-      witness: witnessOf(inputs, sample, old, now, otherObjects),
+      witness: witnessOf(inputs, sample, oldAnswer, newAnswer, otherObjects),
     },
   }))
 }
@@ -69,18 +71,16 @@ export function lostEndpoints(inputs: Inputs): readonly AccessEntry[] {
   const [before, after] = inputs
   return [...before.snapshot.services].flatMap((service) =>
     (service.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
-      const [old, now] = [
-        endpointsAnswer(before, service, port, protocol),
-        endpointsAnswer(after, service, port, protocol),
-      ]
-      // `in` means that the port has usable endpoints, and `out` that it has none.
-      if (old.outcome !== 'in' || now.outcome !== 'out') return []
-      const [subject, question] = [printRef(refOf(service, 'Service')), `${protocol} ${port}`]
-      const { ends = [] } = workloadsOf(before).callees.get(`${subject} ${question}`) ?? {}
+      const oldAnswer = endpointsAnswer(before, service, port, protocol)
+      const newAnswer = endpointsAnswer(after, service, port, protocol)
+      if (oldAnswer.outcome !== 'admitted' || newAnswer.outcome !== 'not-admitted') return []
+      const subject = printRef(refOf(service, 'Service'))
+      const question = `${protocol} ${port}`
+      const { endpoints = [] } = workloadsOf(before).callees.get(`${subject} ${question}`) ?? {}
       const workloads = (): readonly ObjectRef[] =>
-        ends.flatMap(({ peer }) => (peer.kind === 'pod' ? peer.pod.ref : []))
+        endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? peer.pod.ref : []))
       const sample = { subject, question, client: 'a Pod', request: `${question} of Service ${keyOf(service)}` }
-      return entriesOf(inputs, sample, old, now, workloads)
+      return entriesOf(inputs, sample, oldAnswer, newAnswer, workloads)
     }),
   )
 }
@@ -94,19 +94,19 @@ function uncheckedPorts(inputs: Inputs): readonly AccessEntry[] {
   const ruleKeyOf = ({ question, service }: Publication): string => `${question.to} ${printRef(service)}`
   // A publication is one backend of an Ingress or route rule. Its `question` is a sample request for that rule.
   const oldByRule = groupBy(publicationsOf(before), ruleKeyOf)
-  return publicationsOf(after).flatMap((one) => {
-    const { owner, service, port, question, isOtherScheme } = one
+  return publicationsOf(after).flatMap((publication) => {
+    const { owner, service, port, question, isOtherScheme } = publication
     // An Ingress rule is listed for both HTTP and HTTPS, so the copy for the secondary scheme is skipped.
     if (isOtherScheme || after.snapshot.services.get(service.name, service.namespace) !== undefined) return []
-    const ports = oldByRule.get(ruleKeyOf(one))?.map((was) => was.port)
-    if (ports === undefined || ports.includes(port)) return []
+    const oldPorts = oldByRule.get(ruleKeyOf(publication))?.map(({ port }) => port)
+    if (oldPorts === undefined || oldPorts.includes(port)) return []
     const { to } = question
     const subject = `host ${readTarget(question).host}`
     const text = `unknown: ${printRef(service)} is not in the input, and may have no port ${port}`
     return entriesOf(
       inputs,
       { subject, question: `${to} from outside`, client: 'a client outside', request: to, explain: [to] },
-      { outcome: 'unknown', text: `port ${ports.join(' or ')} of ${printRef(service)}` },
+      { outcome: 'unknown', text: `port ${oldPorts.join(' or ')} of ${printRef(service)}` },
       { outcome: 'unknown', text, uncertainties: [text], objects: [owner] },
     )
   })

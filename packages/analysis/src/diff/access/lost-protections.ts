@@ -15,12 +15,12 @@ import type { EffectChange, Witness } from '../report/effect.ts'
  * Returns an entry in the format `PROTECTION on REQUEST`. It is used for a simulated request that matches a Gateway API
  * route on either side.
  */
-export function lostOnRequest(compared: RequestFinding, witness: Witness): EffectChange {
+export function lostOnRequest(requestFinding: RequestFinding, witness: Witness): EffectChange {
   return {
     subject: 'lost protections',
     verdict: 'lost-protection',
-    question: `${compared.finding.protection} on ${witness.request}`,
-    ...evidenceOf(compared),
+    question: `${requestFinding.finding.protection} on ${witness.request}`,
+    ...evidenceOf(requestFinding),
     witness,
   }
 }
@@ -31,33 +31,33 @@ export function lostOnRequest(compared: RequestFinding, witness: Witness): Effec
  */
 export function lostOnRule(
   [before, after]: readonly [Input, Input],
-  compared: RequestFinding,
+  requestFinding: RequestFinding,
   witness: Witness,
 ): readonly EffectChange[] {
-  const { hostname, old, now, finding } = compared
-  const { protection = '', isGone } = finding
+  const { hostname, oldAnswer, newAnswer, finding } = requestFinding
+  const { protection = '', isGuardRemoved } = finding
   const entryNamed = (name: string): EffectChange => ({
     subject: `host ${hostname}`,
-    question: `${pathOf(old.rule ?? now.rule)}: ${name}`,
-    ...evidenceOf(compared),
-    ...(isGone && { after: 'none' }),
+    question: `${pathOf(oldAnswer.rule ?? newAnswer.rule)}: ${name}`,
+    ...evidenceOf(requestFinding),
+    ...(isGuardRemoved && { after: 'none' }),
     witness,
   })
-  const keptGuardNames = new Set(declaredGuards(after, now).map(({ name }) => name))
-  const removedGuardEntries = declaredGuards(before, old)
+  const keptGuardNames = new Set(declaredGuards(after, newAnswer).map(({ name }) => name))
+  const removedGuardEntries = declaredGuards(before, oldAnswer)
     .filter(({ name }) => !keptGuardNames.has(name) && mayProvide(name, protection))
     .map(({ name, text = 'applies' }) => ({ ...entryNamed(name), before: text, after: 'none' }))
   // The protection gets no entry of its own if a removed annotation or filter, or `lostOnRequest`, already reports the
   // loss.
-  const isNamedElsewhere = removedGuardEntries.length > 0 || isOfSimulatedRoute(compared)
-  return isNamedElsewhere && !alwaysNamed.includes(protection)
+  const isReportedElsewhere = removedGuardEntries.length > 0 || isOfSimulatedRoute(requestFinding)
+  return isReportedElsewhere && !alwaysReported.includes(protection)
     ? removedGuardEntries
     : [entryNamed(protection), ...removedGuardEntries]
 }
 
 /** Reports whether the request is simulated on both sides and matches a Gateway API route on at least one. */
-export function isOfSimulatedRoute({ old, now }: RequestFinding): boolean {
-  const rules = [old.rule, now.rule]
+export function isOfSimulatedRoute({ oldAnswer, newAnswer }: RequestFinding): boolean {
+  const rules = [oldAnswer.rule, newAnswer.rule]
   return rules.some((rule) => rule?.isRoute) && !rules.some((rule) => rule?.isBySpecification)
 }
 
@@ -67,23 +67,25 @@ export function pathOf(rule: MatchedRule | undefined): string {
 }
 
 /** Returns the distinct `source` of the rules that match the request on the old and the new side. */
-export function sourcesOf({ old, now }: RequestFinding): readonly string[] {
-  return [...new Set([old, now].flatMap(({ rule }) => rule?.source ?? []))]
+export function sourcesOf({ oldAnswer, newAnswer }: RequestFinding): readonly string[] {
+  return [...new Set([oldAnswer, newAnswer].flatMap(({ rule }) => rule?.source ?? []))]
 }
 
 /**
  * Returns the fields that both formats share: the old and new result, the rules involved, and how to reproduce the
  * loss.
  */
-function evidenceOf(compared: RequestFinding): Pick<EffectChange, 'before' | 'after' | 'curl' | 'because' | 'url'> {
-  const { protection, before, after, show } = compared.finding
-  const { url, curl } = printRequest(compared.request)
-  const fromAddress = protection === 'source ranges' ? `${curl}  # from ${compared.client.address}` : curl
-  return { before, after, curl: show?.(curl) ?? fromAddress, because: sourcesOf(compared), url }
+function evidenceOf(
+  requestFinding: RequestFinding,
+): Pick<EffectChange, 'before' | 'after' | 'curl' | 'because' | 'url'> {
+  const { protection, before, after, toLossCommand } = requestFinding.finding
+  const { url, curl } = printRequest(requestFinding.request)
+  const fromAddress = protection === 'source ranges' ? `${curl}  # from ${requestFinding.client.address}` : curl
+  return { before, after, curl: toLossCommand?.(curl) ?? fromAddress, because: sourcesOf(requestFinding), url }
 }
 
 // These protections get an entry under their own name even if another entry already describes the loss.
-const alwaysNamed = ['source ranges', 'TLS']
+const alwaysReported = ['source ranges', 'TLS']
 
 // For each protection, a pattern for the names of the annotations and filters that can provide it.
 const providers = new Map([

@@ -15,13 +15,13 @@ import { firstOfEach } from '../samples/clients.ts'
 import { onlyUnrendered } from '../samples/workloads.ts'
 import type { AccessEntry } from './entry.ts'
 
-const closed: AccessAnswer = { outcome: 'out', text: 'is not open' }
+const closed: AccessAnswer = { outcome: 'not-admitted', text: 'is not open' }
 
 /** Returns one entry for each port that is newly exposed or cut, and one for each protection that a port loses. */
 export function portEntries([before, after]: readonly [DiffSide, DiffSide]): readonly AccessEntry[] {
   const inputs = [before.input, after.input] as const
   const byPort = (side: DiffSide): ReadonlyMap<string, readonly PortPath[]> =>
-    groupBy(portPaths(side), ({ subject, what }) => `${subject} ${what}`)
+    groupBy(portPaths(side), ({ subject, portLabel }) => `${subject} ${portLabel}`)
   const [oldPorts, newPorts] = [byPort(before), byPort(after)]
   // The kind `entry` tells `classify` to compare whether an external client is admitted.
   const context = {
@@ -32,43 +32,49 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
   // Reports whether `explain` could reach a `svc/…` target by a path other than this port, such as the cluster IP if
   // the client has a private address. The `explain` command would then not demonstrate this change, so none is
   // suggested.
-  const hasOtherPath = (subject: string, what: string, target: string, address: string): boolean =>
-    target.startsWith('svc/') &&
-    (isPrivateAddress(address) ||
-      inputs.flatMap(publicationsOf).some(({ service }) => printRef(service) === subject) ||
-      [...oldPorts.values(), ...newPorts.values()].flat().some((path) => path.target === target && path.what !== what))
+  const hasOtherPath = (subject: string, portLabel: string, target: string, address: string): boolean => {
+    if (!target.startsWith('svc/')) return false
+    if (isPrivateAddress(address)) return true
+    const isRouteBackend = inputs.flatMap(publicationsOf).some(({ service }) => printRef(service) === subject)
+    if (isRouteBackend) return true
+    const allPaths = [...oldPorts.values(), ...newPorts.values()].flat()
+    return allPaths.some((path) => path.target === target && path.portLabel !== portLabel)
+  }
   return [...new Set([...newPorts.keys(), ...oldPorts.keys()])].flatMap((key) => {
     const [oldPaths = [], newPaths = []] = [oldPorts.get(key), newPorts.get(key)]
     const paths = [...newPaths, ...oldPaths]
-    const { subject = '', what = '', target } = paths[0] ?? {}
+    const { subject = '', portLabel = '', target } = paths[0] ?? {}
     const findings = addressesFor(paths)
       .flatMap((address) => clientsAt(address, paths))
       .flatMap((client) => {
-        const [old, now] = [answerFor(oldPaths, client, closed), answerFor(newPaths, client, closed)]
-        return classify(old, now, context).map((finding) => ({ client, old, now, finding }))
+        const [oldAnswer, newAnswer] = [answerFor(oldPaths, client, closed), answerFor(newPaths, client, closed)]
+        return classify(oldAnswer, newAnswer, context).map((finding) => ({ client, oldAnswer, newAnswer, finding }))
       })
       // Report only changes of access. `classify` puts all other differences in the section `changes`.
       .filter(({ finding }) => finding.section !== 'changes')
     return firstOfEach(findings, ({ finding }) => [finding.section, finding.protection]).map(
-      ({ client, old, now, finding }) => {
+      ({ client, oldAnswer, newAnswer, finding }) => {
         const { section, protection } = finding
-        // `how` describes what serves the port, such as `a public load balancer`. If that changed, the entry shows the
-        // old and new `how` instead of the old and new result.
-        const isOtherFrontEnd = protection === undefined && old.rule?.how !== now.rule?.how
-        const [from, to] = isOtherFrontEnd ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
+        // If the kind of front end changed, for example to a public load balancer, show that instead of the results.
+        const isOtherFrontEnd = protection === undefined && oldAnswer.rule?.servedBy !== newAnswer.rule?.servedBy
+        const [from, to] = isOtherFrontEnd
+          ? [oldAnswer.rule?.servedBy, newAnswer.rule?.servedBy]
+          : [finding.before, finding.after]
         const address = addressToExplain(client, paths)
-        const canExplain =
-          target &&
-          address &&
-          !(section === 'cut' && mayBeAdmitted(now)) &&
-          !hasOtherPath(subject, what, target, address)
+        const isPartialCut = section === 'cut' && mayBeAdmitted(newAnswer)
+        const canExplain = target && address && !isPartialCut && !hasOtherPath(subject, portLabel, target, address)
         const explain = canExplain ? [target, '--from', address] : undefined
         const change = {
           subject,
-          question: protection === undefined ? what : `${what}: ${protection}`,
+          question: protection === undefined ? portLabel : `${portLabel}: ${protection}`,
           ...(from !== undefined && { before: from }),
-          ...(to !== undefined && { after: finding.isGone ? 'none' : to }),
-          witness: witnessOf(inputs, { client: printClient(client), request: what, explain }, old, now),
+          ...(to !== undefined && { after: finding.isGuardRemoved ? 'none' : to }),
+          witness: witnessOf(
+            inputs,
+            { client: printClient(client), request: portLabel, explain },
+            oldAnswer,
+            newAnswer,
+          ),
         }
         return { section, change }
       },

@@ -42,7 +42,7 @@ import { differingObjects, onlyUnrendered, workloadsOf } from '../samples/worklo
 import type { AccessEntry } from './entry.ts'
 import { isOfSimulatedRoute, lostOnRequest, lostOnRule, pathOf, sourcesOf } from './lost-protections.ts'
 
-type Sides = readonly [old: DiffSide, now: DiffSide]
+type Sides = readonly [before: DiffSide, after: DiffSide]
 
 /** The result of sending the sample requests to both sides. */
 export interface RequestComparison {
@@ -60,11 +60,11 @@ export function compareRequests(
   sides: Sides,
   { hasAllControllers }: Pick<EvaluationScope, 'hasAllControllers'>,
 ): RequestComparison {
-  const [old, now] = sides
-  const fromRoutes = sides.flatMap((side) => sampledRoutes(side, hasAllControllers))
+  const [before, after] = sides
+  const samplesOfRoutes = sides.flatMap((side) => sampledRoutes(side, hasAllControllers))
   const changedNames = new Set([
-    ...changedHostnames(hostsOf(old), hostsOf(now)),
-    ...fromRoutes.map(({ hostname }) => hostname),
+    ...changedHostnames(modelsOf(before), modelsOf(after)),
+    ...samplesOfRoutes.map(({ hostname }) => hostname),
   ])
   // A host is affected if it changed, or if a wildcard that covers it changed.
   const isAffected = (hostname: string): boolean => coveringHostnames(hostname).some((name) => changedNames.has(name))
@@ -78,8 +78,8 @@ export function compareRequests(
   if (changedNames.size === 0) return { findings: [], reachedRules }
 
   const samples = [
-    ...sides.flatMap((side) => hostsOf(side).models.flatMap((model) => serverSamples(model, isWanted))),
-    ...fromRoutes,
+    ...sides.flatMap((side) => modelsOf(side).models.flatMap((model) => serverSamples(model, isWanted))),
+    ...samplesOfRoutes,
     ...(hasAllControllers ? sides.flatMap(sampledIngresses) : []),
   ]
   const scope = { isWanted, hasAllControllers }
@@ -92,29 +92,29 @@ export function compareRequests(
       return entryPoints
     }
   const evaluators = [
-    withRuleRecording(createEvaluator(old, now, scope)),
-    withRuleRecording(createEvaluator(now, old, scope)),
+    withRuleRecording(createEvaluator(before, after, scope)),
+    withRuleRecording(createEvaluator(after, before, scope)),
   ] as const
-  const proxies = trustedProxies([old.model, now.model])
-  const routedHostnames = new Set(fromRoutes.map(({ hostname }) => hostname))
+  const proxies = trustedProxies([before.model, after.model])
+  const routeHostnames = new Set(samplesOfRoutes.map(({ hostname }) => hostname))
   const findings = sampleRequests(samples, isAffected).flatMap((directRequests) => {
     // Requests from a TLS-terminating proxy are added only for hosts with routes, because all Ingresses handle the
     // forwarded scheme in the same way.
-    const hasRoute = coveringHostnames(directRequests.hostname).some((name) => routedHostnames.has(name))
+    const hasRoute = coveringHostnames(directRequests.hostname).some((name) => routeHostnames.has(name))
     const hostRequests = hasRoute ? withOffloadedRequests(directRequests, proxies) : directRequests
     const host = hostRequests.requests[0]?.host ?? ''
     let isServedElsewhere: boolean | undefined
     // A request that matches no rule may still be served by an unrendered chart, or by another product's object that
     // names the host. `classify` then reports that the client may lose access, instead of that it does.
     const mayBeServedUnseen = (): boolean => {
-      const { context } = workloadsOf(now.input)
+      const { context } = workloadsOf(after.input)
       isServedElsewhere ??=
-        onlyUnrendered(now.input, old.input).length > 0 ||
+        onlyUnrendered(after.input, before.input).length > 0 ||
         (vendorHop(context, host) ?? closerClaimHop(context, host)) !== undefined
       return isServedElsewhere
     }
     return firstOfEach(
-      classifyHost(hostRequests, evaluators, { oldWorkloads: () => portsOfWorkloads(old.input), mayBeServedUnseen }),
+      classifyHost(hostRequests, evaluators, { oldWorkloads: () => portsOfWorkloads(before.input), mayBeServedUnseen }),
       dedupKeyOf,
     )
   })
@@ -124,17 +124,18 @@ export function compareRequests(
 /**
  * Returns a key for removing duplicates: findings with equal keys differ only in the request that demonstrates them.
  */
-function dedupKeyOf(compared: RequestFinding): unknown {
-  const { section, protection, about } = compared.finding
-  // A finding with `about` concerns one protection or setting of a rule, so the rule identifies it. Other findings are
-  // told apart by the responses.
-  const answers = [compared.old, compared.now].map(({ rule, barrier, status, redirect, backends }) =>
-    about ? rule?.source : [rule?.source, barrier, status, redirect, backends?.map(printBackend)],
+function dedupKeyOf(requestFinding: RequestFinding): unknown {
+  const { section, protection, dedupKey } = requestFinding.finding
+  // A finding with `dedupKey` concerns one protection or setting of a rule, so the rule identifies it. Other findings
+  // are told apart by the responses.
+  const answers = [requestFinding.oldAnswer, requestFinding.newAnswer].map(
+    ({ rule, deniedBy, status, redirect, backends }) =>
+      dedupKey ? rule?.source : [rule?.source, deniedBy, status, redirect, backends?.map(printBackend)],
   )
-  return [section, protection, about, answers, isPreflight(compared)]
+  return [section, protection, dedupKey, answers, isPreflight(requestFinding)]
 }
 
-function hostsOf({ input, model, otherControllers }: DiffSide): ControllerModels {
+function modelsOf({ input, model, otherControllers }: DiffSide): ControllerModels {
   return { input, models: [model, ...otherControllers.map(({ translation }) => translation.value)] }
 }
 
@@ -179,31 +180,32 @@ export function requestEntries(
   allFindings: readonly RequestFinding[],
 ): readonly AccessEntry[] {
   const isMigration = isConversion(inputs)
-  const lostProtections = (compared: RequestFinding): readonly EffectChange[] => {
-    const witness = requestWitness(inputs, compared)
-    if (!isOfSimulatedRoute(compared)) return lostOnRule(inputs, compared, witness)
+  const lostProtections = (requestFinding: RequestFinding): readonly EffectChange[] => {
+    const witness = requestWitness(inputs, requestFinding)
+    if (!isOfSimulatedRoute(requestFinding)) return lostOnRule(inputs, requestFinding, witness)
     // A conversion from Ingress to Gateway API removes every annotation, so listing the removed ones would not show
     // what is lost.
-    return [lostOnRequest(compared, witness), ...(isMigration ? [] : lostOnRule(inputs, compared, witness))]
+    return [lostOnRequest(requestFinding, witness), ...(isMigration ? [] : lostOnRule(inputs, requestFinding, witness))]
   }
-  const entries = allFindings.flatMap((compared): readonly AccessEntry[] => {
-    const { hostname, request, old, now, finding } = compared
+  const entries = allFindings.flatMap((requestFinding): readonly AccessEntry[] => {
+    const { hostname, request, oldAnswer, newAnswer, finding } = requestFinding
     const { section, protection } = finding
-    if (section === 'changes' || isPreflight(compared)) return []
+    if (section === 'changes' || isPreflight(requestFinding)) return []
     const subject = `host ${hostname}`
-    if (section === 'lostProtections') return lostProtections(compared).map((change) => ({ section, change }))
-    const path = pathOf(section === 'exposed' ? now.rule : old.rule)
-    // `how` names the Ingress or route that serves the request. If that changed, the entry shows it instead of the
-    // responses.
-    const isOtherObject = protection === undefined && old.rule?.how !== now.rule?.how
-    const [before, after] = isOtherObject ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
+    if (section === 'lostProtections') return lostProtections(requestFinding).map((change) => ({ section, change }))
+    const path = pathOf(section === 'exposed' ? newAnswer.rule : oldAnswer.rule)
+    // If another Ingress or route now serves the request, show that instead of the responses.
+    const isOtherObject = protection === undefined && oldAnswer.rule?.servedBy !== newAnswer.rule?.servedBy
+    const [before, after] = isOtherObject
+      ? [oldAnswer.rule?.servedBy, newAnswer.rule?.servedBy]
+      : [finding.before, finding.after]
     const change = {
       subject,
       question: protection === undefined ? path : `${path}: ${protection}`,
       ...(before !== undefined && { before }),
       ...(after !== undefined && { after }),
       url: printRequest(request).url,
-      witness: requestWitness(inputs, compared),
+      witness: requestWitness(inputs, requestFinding),
     }
     return [{ section, change }]
   })
@@ -221,33 +223,38 @@ export function requestChanges(
   inputs: readonly [Input, Input],
   allFindings: readonly RequestFinding[],
 ): { readonly [part in 'lost' | 'ofRoutes' | 'ofIngresses']: readonly EffectChange[] } {
-  const simulated = allFindings.filter(({ old, now }) => !old.rule?.isBySpecification && !now.rule?.isBySpecification)
-  const routedHosts = new Set(
-    simulated.filter(({ old, now }) => old.rule?.isRoute || now.rule?.isRoute).map(({ hostname }) => hostname),
+  const simulated = allFindings.filter(
+    ({ oldAnswer, newAnswer }) => !oldAnswer.rule?.isBySpecification && !newAnswer.rule?.isBySpecification,
+  )
+  const hostsWithRoutes = new Set(
+    simulated
+      .filter(({ oldAnswer, newAnswer }) => oldAnswer.rule?.isRoute || newAnswer.rule?.isRoute)
+      .map(({ hostname }) => hostname),
   )
   const lost: EffectChange[] = []
-  const fromRoutes: EffectChange[] = []
+  const ofRoutes: EffectChange[] = []
   const ofIngresses: EffectChange[] = []
-  for (const compared of simulated) {
-    const { hostname, old, now, finding } = compared
-    const { request: question, curl } = printRequest(compared.request)
+  for (const requestFinding of simulated) {
+    const { hostname, oldAnswer, newAnswer, finding } = requestFinding
+    const { request: question, curl } = printRequest(requestFinding.request)
     const subject = `host ${hostname}`
-    if (!routedHosts.has(hostname)) {
+    if (!hostsWithRoutes.has(hostname)) {
       // Only a different response is reported here, because the settings of two Ingresses are compared field by field
       // elsewhere.
-      if (old.text !== now.text) ofIngresses.push({ subject, question, before: old.text, after: now.text })
+      if (oldAnswer.text !== newAnswer.text)
+        ofIngresses.push({ subject, question, before: oldAnswer.text, after: newAnswer.text })
     } else if (finding.section === 'lostProtections')
-      lost.push(lostOnRequest(compared, requestWitness(inputs, compared)))
+      lost.push(lostOnRequest(requestFinding, requestWitness(inputs, requestFinding)))
     else {
-      const isImplementationSpecific = old.rule?.isUncertain || now.rule?.isUncertain
-      fromRoutes.push({
+      const isImplementationSpecific = oldAnswer.rule?.isUncertain || newAnswer.rule?.isUncertain
+      ofRoutes.push({
         subject,
         verdict: isImplementationSpecific ? 'implementation-specific' : 'different',
         question: isImplementationSpecific ? `${question} (depends on the implementation)` : question,
         before: finding.before,
         after: finding.after,
         curl,
-        because: sourcesOf(compared),
+        because: sourcesOf(requestFinding),
       })
     }
   }
@@ -255,7 +262,7 @@ export function requestChanges(
     firstOfEach(changes, ({ subject, question, before, after }) => [subject, question, before, after])
   return {
     lost: withoutDuplicates(lost),
-    ofRoutes: withoutDuplicates(fromRoutes),
+    ofRoutes: withoutDuplicates(ofRoutes),
     ofIngresses: withoutDuplicates(ofIngresses),
   }
 }
@@ -270,27 +277,29 @@ const ingressesByHostname = oncePer(({ snapshot }: Input) =>
  */
 function requestWitness(
   inputs: readonly [Input, Input],
-  { hostname, request, client, old, now, finding, paths, isAtOneAddress }: RequestFinding,
+  { hostname, request, client, oldAnswer, newAnswer, finding, paths, isAtOneAddress }: RequestFinding,
 ): Witness {
   const printed = printRequest(request)
   const from = addressToExplain(client, paths)
   // `explain` treats a password as valid for every realm, so it cannot reproduce a rejected password.
   const hasWrongPassword = client.credentials.some(
-    ({ kind }) => kind === 'basic authentication' && [old.barrier, now.barrier].includes(kind),
+    ({ kind }) => kind === 'basic authentication' && [oldAnswer.deniedBy, newAnswer.deniedBy].includes(kind),
   )
   const credentials = printCredentials(client.credentials).flatMap((value) => ['--credentials', value])
   const isDirect = from !== undefined && request.proxyAddress === undefined
-  const canExplain = isDirect && !isAtOneAddress && !hasWrongPassword && !needsAssumptions(inputs[1], now)
+  const canExplain = isDirect && !isAtOneAddress && !hasWrongPassword && !needsAssumptions(inputs[1], newAnswer)
   const explain = canExplain ? [...printed.explain, '--from', from, ...credentials] : undefined
   const description = { client: printClient(client), request: printed.request, explain }
   // The cause may be another Ingress for the same host, or a changed Secret or workload in the rule's namespace.
   const otherObjects = (): readonly ObjectRef[] => {
     const rules = inputs.flatMap((input) => ingressesByHostname(input).get(hostname) ?? [])
-    const namespaces = new Set([...(old.objects ?? []), ...(now.objects ?? [])].map(({ namespace }) => namespace))
+    const namespaces = new Set(
+      [...(oldAnswer.objects ?? []), ...(newAnswer.objects ?? [])].map(({ namespace }) => namespace),
+    )
     const nearby = [...differingObjects(inputs).values()].filter(({ metadata }) => namespaces.has(metadata?.namespace))
     return [...rules.map(({ ingress }) => refOf(ingress, 'Ingress')), ...nearby.map((one) => refOf(one))]
   }
-  const witness = witnessOf(inputs, description, old, now, otherObjects)
+  const witness = witnessOf(inputs, description, oldAnswer, newAnswer, otherObjects)
   return finding.section === 'exposed' ? { ...witness, before: finding.before, after: finding.after } : witness
 }
 

@@ -15,8 +15,8 @@ export interface RequestFinding {
   readonly hostname: string
   readonly request: SimulatedRequest
   readonly client: Client
-  readonly old: AccessAnswer
-  readonly now: AccessAnswer
+  readonly oldAnswer: AccessAnswer
+  readonly newAnswer: AccessAnswer
   readonly finding: DiffFinding
   /**
    * Another Ingress class or Gateway also serves the URL with its own rule, so the answers apply at only one of the
@@ -30,8 +30,8 @@ export interface RequestFinding {
 /** One request to one scheme and port, with the entry points that receive it on each side. */
 interface SentRequest {
   readonly request: SimulatedRequest
-  readonly old: PathsByEntryPoint
-  readonly now: PathsByEntryPoint
+  readonly before: PathsByEntryPoint
+  readonly after: PathsByEntryPoint
 }
 
 /**
@@ -43,14 +43,14 @@ export function classifyHost(
   [evaluateOld, evaluateNew]: readonly [RequestEvaluator, RequestEvaluator],
   baseContext: Pick<ClassifyContext, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
 ): readonly RequestFinding[] {
-  const rounds = requests.flatMap((shape) => {
+  const requestsByAddress = requests.flatMap((sample) => {
     const send = (clientAddress: string): readonly SentRequest[] =>
       sockets.map((socket) => {
-        const request = { ...socket, ...shape }
+        const request = { ...socket, ...sample }
         return {
           request,
-          old: evaluateOld({ ...request, clientAddress }),
-          now: evaluateNew({ ...request, clientAddress }),
+          before: evaluateOld({ ...request, clientAddress }),
+          after: evaluateNew({ ...request, clientAddress }),
         }
       })
     // A first request from the internet reveals the source ranges, which determine the other client addresses to test.
@@ -61,7 +61,7 @@ export function classifyHost(
     }))
   })
   const context: ClassifyContext = { kind: 'entry', ...baseContext }
-  return rounds.flatMap(({ address, sent }) =>
+  return requestsByAddress.flatMap(({ address, sent }) =>
     clientsAt(address, sent.flatMap(pathsOfBoth)).flatMap((client) =>
       sent.flatMap((one) =>
         compareRequest(one, sent, client, context).map((compared) => ({ hostname, client, ...compared })),
@@ -88,51 +88,56 @@ export function clientsAt(address: string, paths: readonly AccessPath[]): readon
 }
 
 const pathsOf = (entryPoints: PathsByEntryPoint): readonly AccessPath[] => [...new Set(entryPoints.values())].flat()
-const pathsOfBoth = ({ old, now }: SentRequest): readonly AccessPath[] => [...pathsOf(old), ...pathsOf(now)]
+const pathsOfBoth = ({ before, after }: SentRequest): readonly AccessPath[] => [...pathsOf(before), ...pathsOf(after)]
 
 function compareRequest(
-  { request, old, now }: SentRequest,
+  { request, before, after }: SentRequest,
   onAllSockets: readonly SentRequest[],
   client: Client,
   context: ClassifyContext,
 ): readonly Omit<RequestFinding, 'hostname' | 'client'>[] {
   const ofOtherScheme = onAllSockets.filter((one) => one.request.scheme !== request.scheme)
-  const otherAnswer = (side: 'old' | 'now'): AccessAnswer =>
+  const otherAnswer = (side: 'before' | 'after'): AccessAnswer =>
     answerFor(
       ofOtherScheme.flatMap((one) => pathsOf(one[side])),
       client,
     )
-  const schemes = { isSecure: request.scheme === 'https', oldOther: otherAnswer('old'), newOther: otherAnswer('now') }
+  const schemes = {
+    isSecure: request.scheme === 'https',
+    oldOtherScheme: otherAnswer('before'),
+    newOtherScheme: otherAnswer('after'),
+  }
   // A client can choose its entry point, so each is compared separately. Otherwise an open one would hide a change at
   // another.
-  const keptEntryPoints = [...old.keys()].filter((name) => now.has(name))
-  const pairs = keptEntryPoints.map((name) => [old.get(name) ?? [], now.get(name) ?? []])
-  // If an entry point was added or removed, all paths of the old side are also compared with all paths of the new side.
-  if (keptEntryPoints.length < old.size || keptEntryPoints.length < now.size) pairs.push([pathsOf(old), pathsOf(now)])
-  const compared = (
+  const keptEntryPoints = [...before.keys()].filter((name) => after.has(name))
+  const hasRemoved = keptEntryPoints.length < before.size
+  const hasAdded = keptEntryPoints.length < after.size
+  const pairs = keptEntryPoints.map((name) => [before.get(name) ?? [], after.get(name) ?? []])
+  if (hasRemoved || hasAdded) pairs.push([pathsOf(before), pathsOf(after)])
+  const comparePaths = (
     oldPaths: readonly AccessPath[],
     newPaths: readonly AccessPath[],
     isEntryPointGone = false,
   ): ReturnType<typeof compareRequest> => {
-    const answers = { old: answerFor(oldPaths, client), now: answerFor(newPaths, client) }
-    const findings = classify(answers.old, answers.now, { ...context, schemes, isEntryPointGone })
+    const answers = { oldAnswer: answerFor(oldPaths, client), newAnswer: answerFor(newPaths, client) }
+    const findings = classify(answers.oldAnswer, answers.newAnswer, { ...context, schemes, isEntryPointGone })
     if (findings.length === 0) return []
     const paths = [...oldPaths, ...newPaths]
     const sources = new Set(paths.map(({ answer }) => answer.rule?.source))
-    const isAtOneAddress = pathsOfBoth({ request, old, now }).some(
+    const isAtOneAddress = pathsOfBoth({ request, before, after }).some(
       ({ answer: { rule } }) => rule && !sources.has(rule.source),
     )
     return findings.map((finding) => ({ request, ...answers, finding, paths, isAtOneAddress }))
   }
   // If entry points were removed and none was added, check whether the client loses access through each removed one
   // that no other entry point replaces.
-  const removedEntryPoints = [...old].filter(
-    ([name, paths]) =>
-      keptEntryPoints.length === now.size && !now.has(name) && !pathsOf(now).some((path) => takesOver(path, paths)),
-  )
+  const isReplaced = (paths: readonly AccessPath[]): boolean => pathsOf(after).some((path) => takesOver(path, paths))
+  const removedEntryPoints = hasAdded
+    ? []
+    : [...before].filter(([name, paths]) => !after.has(name) && !isReplaced(paths))
   return [
-    ...pairs.flatMap(([oldPaths = [], newPaths = []]) => compared(oldPaths, newPaths)),
-    ...removedEntryPoints.flatMap(([, oldPaths]) => compared(oldPaths, pathsOf(now), true)),
+    ...pairs.flatMap(([oldPaths = [], newPaths = []]) => comparePaths(oldPaths, newPaths)),
+    ...removedEntryPoints.flatMap(([, oldPaths]) => comparePaths(oldPaths, pathsOf(after), true)),
   ]
 }
 
@@ -143,7 +148,10 @@ function compareRequest(
  */
 function takesOver({ answer }: AccessPath, deleted: readonly AccessPath[]): boolean {
   return deleted.some(({ answer: { rule, backends } }) => {
-    const hasService = backends?.some(({ service }) => answer.backends?.some((one) => one.service === service) ?? true)
-    return (answer.rule?.isRoute || answer.rule?.path === rule?.path) && hasService !== false
+    // Unknown backends are assumed to match.
+    const isStillReached = ({ service }: { readonly service: string }): boolean =>
+      answer.backends === undefined || answer.backends.some((backend) => backend.service === service)
+    const sharesService = backends === undefined || backends.some(isStillReached)
+    return sharesService && (answer.rule?.isRoute || answer.rule?.path === rule?.path)
   })
 }

@@ -32,17 +32,17 @@ const maxFields = 5
 export function witnessOf(
   inputs: readonly [Input, Input],
   { client, request, explain }: SampleDescription,
-  old: AccessAnswer,
-  now: AccessAnswer,
+  oldAnswer: AccessAnswer,
+  newAnswer: AccessAnswer,
   otherObjects: () => readonly ObjectRef[] = () => [],
 ): Witness {
-  const directFields = changedFields(inputs, [...(now.objects ?? []), ...(old.objects ?? [])])
+  const directFields = changedFields(inputs, [...(newAnswer.objects ?? []), ...(oldAnswer.objects ?? [])])
   const fields = directFields.length > 0 ? directFields : changedFields(inputs, otherObjects())
   return {
     client,
     request,
-    before: old.text,
-    after: now.text,
+    before: oldAnswer.text,
+    after: newAnswer.text,
     fields: fields.slice(0, maxFields),
     ...(explain && { command: ['kubewire explain', ...explain.map(shellArg)].join(' ') }),
   }
@@ -57,15 +57,17 @@ export function printRequest(request: SimulatedRequest): {
 } {
   const { scheme, host, port, path, method = 'GET', headers = {}, proxyAddress } = request
   const via = proxyAddress === undefined ? '' : ` via the proxy ${proxyAddress}`
-  const url = `${scheme}://${host}${port === (scheme === 'https' ? 443 : 80) ? '' : `:${port}`}${path}`
-  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}`)
+  const defaultPort = scheme === 'https' ? 443 : 80
+  const authority = port === defaultPort ? host : `${host}:${port}`
+  const url = `${scheme}://${authority}${path}`
+  const headerLines = Object.entries(headers).map(([name, value]) => `${name}: ${value}`)
   const otherMethod = method === 'GET' ? [] : [method]
-  const flags = [...otherMethod.map((one) => `-X ${one}`), ...lines.map((line) => `-H ${quoted(line)}`)]
+  const flags = [...otherMethod.map((one) => `-X ${one}`), ...headerLines.map((line) => `-H ${quoted(line)}`)]
   return {
-    request: `${method} ${url}${via}${lines.length === 0 ? '' : ` with ${lines.join(', ')}`}`,
+    request: `${method} ${url}${via}${headerLines.length === 0 ? '' : ` with ${headerLines.join(', ')}`}`,
     url,
     curl: ['curl -i', ...flags, quoted(url)].join(' '),
-    explain: [...otherMethod, url, ...lines.flatMap((line) => ['-H', line])],
+    explain: [...otherMethod, url, ...headerLines.flatMap((line) => ['-H', line])],
   }
 }
 
@@ -106,8 +108,8 @@ function changedFields(inputs: readonly [Input, Input], refs: readonly ObjectRef
     .flatMap((name) => {
       const [oldObject, newObject] = inputs.map((input) => objectsByName(input).get(name))
       if (oldObject === undefined || newObject === undefined) return `${name} (${oldObject ? 'removed' : 'added'})`
-      const [old, now] = [leafDigests(relevantPart(oldObject)), leafDigests(relevantPart(newObject))]
-      return differingPaths(old, now).map((path) => `${name} ${path}`)
+      const paths = differingPaths(leafDigests(relevantPart(oldObject)), leafDigests(relevantPart(newObject)))
+      return paths.map((path) => `${name} ${path}`)
     })
 }
 

@@ -7,18 +7,15 @@ import { type AuthPolicy, type Client, isListed, printRequirement, unmetRequirem
 
 /** Whether one client is admitted, and which backends it reaches. */
 export interface AccessAnswer {
-  /**
-   * `in` means admitted and `out` not admitted. `partly` means that only some connections succeed, and `unknown` that
-   * the input does not determine the result.
-   */
-  readonly outcome: 'in' | 'partly' | 'unknown' | 'out'
+  /** `partly` means that only some connections succeed, and `unknown` that the input does not determine the result. */
+  readonly outcome: 'admitted' | 'partly' | 'unknown' | 'not-admitted'
   /** The result as text, such as `answers 403`. */
   readonly text: string
-  /** For `out`: the protection that denies the client. Absent if the client simply finds nothing to connect to. */
-  readonly barrier?: string | undefined
-  /** For `out`: the HTTP status, if the controller responds without a backend. */
+  /** For `not-admitted`: the protection that denies the client. Absent if there is nothing to connect to. */
+  readonly deniedBy?: string | undefined
+  /** For `not-admitted`: the HTTP status, if the controller responds without a backend. */
   readonly status?: number
-  /** For `out`: the target of a redirect. `https` means the same host and path over TLS. */
+  /** For `not-admitted`: the target of a redirect. `https` means the same host and path over TLS. */
   readonly redirect?: 'https' | 'elsewhere'
   /** The node port, if the Service sets it explicitly. */
   readonly nodePort?: number | undefined
@@ -44,7 +41,7 @@ export interface MatchedRule {
   /** The rule's path as written in the manifest. Empty for a port. */
   readonly path: string
   /** Describes what serves the client, such as `Ingress shop/web, class nginx` or `a public load balancer`. */
-  readonly how: string
+  readonly servedBy: string
   /** Identifies the rule, such as `HTTPRoute shop/web spec.rules[0]`. */
   readonly source?: string
   /** The number of match conditions besides a path prefix: an exact path, a method, headers and query parameters. */
@@ -75,7 +72,7 @@ export interface ReachedBackend {
   /** The request path that the backend receives, if known. */
   readonly path?: string | undefined
   /** The workloads behind the Service port, each with its target port. */
-  readonly ends: readonly { readonly workload: string; readonly port: number }[]
+  readonly endpoints: readonly { readonly workload: string; readonly port: number }[]
 }
 
 /**
@@ -102,7 +99,7 @@ export interface Guard {
   /** The name of a broader protection. If that one is lost too, this guard's loss is not reported separately. */
   readonly partOf?: string
   /** Turns the request's `curl` command into one that demonstrates the loss of this guard. */
-  readonly show?: (curl: string) => string
+  readonly toLossCommand?: (curl: string) => string
 }
 
 /** One network path that a request or connection may take, with the conditions that a client must meet to use it. */
@@ -138,11 +135,11 @@ function printRanges(accessPath: AccessPath): string {
 }
 
 /** The answer to a request that matches no rule. */
-export const notServed: AccessAnswer = { outcome: 'out', text: 'answers 404' }
+export const notServed: AccessAnswer = { outcome: 'not-admitted', text: 'answers 404' }
 
 /** Reports whether the client is admitted or might be. */
 export function mayBeAdmitted({ outcome }: AccessAnswer): boolean {
-  return outcome !== 'out'
+  return outcome !== 'not-admitted'
 }
 
 /**
@@ -164,7 +161,7 @@ export function answerFor(
   const admitting = answers.filter(mayBeAdmitted)
   // The result is based on a path that admits the client, otherwise on one where a protection denies it, otherwise on
   // any path.
-  const [first = otherwise] = [...admitting, ...answers.filter(({ barrier }) => barrier !== undefined), ...answers]
+  const first = admitting[0] ?? answers.find(({ deniedBy }) => deniedBy !== undefined) ?? answers[0] ?? otherwise
   if (answers.length < 2) return first
   const objects = answers.flatMap((one) => one.objects ?? [])
   if (admitting.length === 0) return { ...first, objects }
@@ -198,10 +195,10 @@ function answerOn(
   { answer, isInternal, filters = [], requirements = [], satisfiesAny }: AccessPath,
   client: Client,
 ): AccessAnswer {
-  const rejected = (text: string, barrier?: string): AccessAnswer => ({
-    outcome: 'out',
+  const rejected = (text: string, deniedBy?: string): AccessAnswer => ({
+    outcome: 'not-admitted',
     text,
-    barrier,
+    deniedBy,
     rule: answer.rule,
     objects: answer.objects ?? [],
   })

@@ -5,7 +5,7 @@ import { keyOf, type ObjectRef } from '@kubewire/kube-model'
 import { oncePer } from '../../input/completeness.ts'
 import type { Input } from '../../input/input.ts'
 import { declaredPorts } from '../../input/pod-index.ts'
-import { endsOf, workloadsOf } from '../samples/workloads.ts'
+import { workloadPortsOf, workloadsOf } from '../samples/workloads.ts'
 import type { ReachedBackend } from './answer.ts'
 
 /**
@@ -26,12 +26,13 @@ export function backendAt(
     ports.find((one) => String(one.targetPort) === text)
   // `callees` has the endpoints of each Service port.
   const callee = workloadsOf(input).callees.get(`Service ${key} ${protocol} ${servicePort?.port}`)
-  const number = servicePort?.port ?? Number(portRef)
+  const portNumber = servicePort?.port ?? Number(portRef)
+  const hasKnownPorts = ports.length > 0 && externalName === undefined
   return {
     service: externalName === undefined ? key : `${key} (${externalName})`,
-    port: Number.isInteger(number) ? String(number) : undefined,
-    isAbsent: portRef !== undefined && servicePort === undefined && ports.length > 0 && externalName === undefined,
-    ends: callee === undefined ? [] : endsOf(callee),
+    port: Number.isInteger(portNumber) ? String(portNumber) : undefined,
+    isAbsent: hasKnownPorts && portRef !== undefined && servicePort === undefined,
+    endpoints: callee === undefined ? [] : workloadPortsOf(callee),
   }
 }
 
@@ -39,7 +40,7 @@ export function backendAt(
 export const portsOfWorkloads: (input: Input) => ReadonlyMap<string, ReadonlySet<number>> = oncePer((input: Input) => {
   const { clients, callees } = workloadsOf(input)
   const ports = new Map([...clients].map(([name, pod]) => [name, new Set(declaredPorts(pod).map(({ port }) => port))]))
-  for (const { workload, port } of [...callees.values()].flatMap(endsOf))
+  for (const { workload, port } of [...callees.values()].flatMap(workloadPortsOf))
     ports.set(workload, (ports.get(workload) ?? new Set<number>()).add(port))
   return ports
 })

@@ -7,7 +7,7 @@ import type { Input } from '../../input/input.ts'
 import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'
 import type { AccessAnswer } from './answer.ts'
 
-const outcomes = { reaches: 'in', partly: 'partly', unknown: 'unknown', fails: 'out' } as const
+const outcomes = { reaches: 'admitted', partly: 'partly', unknown: 'unknown', fails: 'not-admitted' } as const
 
 /**
  * Converts the hops of a connection (the steps that `explain` followed) into the answer that `diff` compares. `diff`
@@ -30,8 +30,8 @@ export function hopsAnswer(hops: readonly Hop[]): AccessAnswer {
 }
 
 /**
- * Looks up the Service in the input by name. The outcome is `in` if the port has usable endpoints, `out` if it has none
- * or does not exist, and `unknown` for an ExternalName Service.
+ * Looks up the Service in the input by name. The client is admitted if the port has usable endpoints. The outcome is
+ * `unknown` for an ExternalName Service.
  */
 export function endpointsAnswer(
   { snapshot }: Input,
@@ -41,14 +41,14 @@ export function endpointsAnswer(
 ): AccessAnswer {
   const objects = [refOf({ metadata: metadata ?? {} }, 'Service')]
   const service = snapshot.services.get(metadata?.name ?? '', metadata?.namespace)
-  if (service === undefined) return { outcome: 'out', text: 'the Service is gone', objects }
+  if (service === undefined) return { outcome: 'not-admitted', text: 'the Service is gone', objects }
   if (service.spec?.type === 'ExternalName') return { outcome: 'unknown', text: 'is an ExternalName', objects }
-  const entry = service.spec?.ports?.find((one) => one.port === port && (one.protocol ?? 'TCP') === protocol)
+  const servicePort = service.spec?.ports?.find((one) => one.port === port && (one.protocol ?? 'TCP') === protocol)
+  const hasPort = ({ name = '' }): boolean => servicePort !== undefined && name === (servicePort.name ?? '')
   const isServed = slicesOf(snapshot, service).some(
-    (slice) =>
-      usableEndpoints([slice]).length > 0 && entry && slice.ports?.some(({ name = '' }) => name === (entry.name ?? '')),
+    (slice) => usableEndpoints([slice]).length > 0 && slice.ports?.some(hasPort),
   )
   return isServed
-    ? { outcome: 'in', text: 'has ready endpoints', objects }
-    : { outcome: 'out', text: 'has no such port, or no endpoint in the input', objects }
+    ? { outcome: 'admitted', text: 'has ready endpoints', objects }
+    : { outcome: 'not-admitted', text: 'has no such port, or no endpoint in the input', objects }
 }

@@ -5,6 +5,7 @@ import type { SimulatedRequest, Trace } from '@kubewire/nginx-gen'
 import { unknownOrigin } from '../samples/sample-requests.ts'
 import type { AccessAnswer, Guard } from './answer.ts'
 
+const corsLevel = { denied: 0, allowed: 1, allowedWithCredentials: 2 }
 const levelTexts = ['origin not allowed', 'origin allowed', 'origin allowed with credentials']
 
 /**
@@ -12,21 +13,20 @@ const levelTexts = ['origin not allowed', 'origin allowed', 'origin allowed with
  * page from `origin` may read the response. A literal `*` never allows a request with credentials.
  */
 export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
-  const allowed = responseHeaders['access-control-allow-origin']
+  const allowedOrigin = responseHeaders['access-control-allow-origin']
   const offersCredentials = responseHeaders['access-control-allow-credentials'] === 'true'
-  let level = 0
-  if (allowed === origin) level = offersCredentials ? 2 : 1
-  else if (allowed === '*') level = 1
-  // `*` with credentials has level 1, because browsers refuse the credentials. The safe fix is to list the origins,
-  // which gives level 2, so `acceptedLevel` keeps `diff` from reporting that as a lost protection. `unknownOrigin` is a
-  // sample origin that no rule lists, so allowing credentials for it is always a loss.
-  const mayBecomeListed = allowed === '*' && offersCredentials && origin !== unknownOrigin
+  let level = corsLevel.denied
+  if (allowedOrigin === origin) level = offersCredentials ? corsLevel.allowedWithCredentials : corsLevel.allowed
+  else if (allowedOrigin === '*') level = corsLevel.allowed
+  // Browsers refuse credentials with `*`. The safe fix is to list the origins, which raises the level but must not be
+  // reported as a lost protection. No rule lists the sample origin `unknownOrigin`, so it gets no such exemption.
+  const mayBecomeListed = allowedOrigin === '*' && offersCredentials && origin !== unknownOrigin
   return {
     name: 'CORS',
     level,
     text: levelTexts[level] ?? '',
     isImplicit: true,
-    ...(mayBecomeListed && { acceptedLevel: 2 }),
+    ...(mayBecomeListed && { acceptedLevel: corsLevel.allowedWithCredentials }),
   }
 }
 

@@ -1,7 +1,7 @@
 // Determines which entry points (Ingress classes and Gateways) may receive a request on one side of a diff (the old or
 // the new input), and the network paths through each. ingress-nginx and ingress-ts are simulated. A Gateway of another
-// implementation (`foreign`) is simulated with ingress-ts where possible. Everything else is evaluated from the API
-// specification. Called by access/requests.ts.
+// implementation (a foreign Gateway) is simulated with ingress-ts where possible. Everything else is evaluated from the
+// API specification. Called by access/requests.ts.
 
 import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames } from '@kubewire/kube-model/gateway'
@@ -36,12 +36,12 @@ export interface EvaluationScope {
   readonly hasAllControllers: boolean
 }
 
+/** How specifically an entry point matches a host. The values agree with those of `hostRank`. */
+const hostRanks = { exact: 0, wildcard: 1, anyHost: 2, unmatched: 3 }
+
 interface RankedEntryPoint {
   readonly name: string
-  /**
-   * How specifically the entry point matches the host: 0 for an exact host, 1 for a wildcard, 2 for a rule without a
-   * host. Public DNS is assumed to point at the most specific one.
-   */
+  /** One of `hostRanks`. Public DNS is assumed to point at the entry point with the lowest rank. */
   readonly rank: number
   readonly paths: readonly AccessPath[]
 }
@@ -58,18 +58,18 @@ export function createEvaluator(
   const simulated = oncePer((model: Model) => forSimulation(model, isWanted))
   const simulate = (model: Model, request: SimulatedRequest, gateway?: string): ControllerResult =>
     simulateController(simulated(model), request, gateway)
-  const entryPointOf = (model: Model, request: SimulatedRequest, answer: ControllerResult): RankedEntryPoint => {
-    const name = answer.gateway ? printRef(answer.gateway.port.gateway) : classEntryPointName(model)
-    const simulation = { ...side, model: simulated(model), request, isForeign: side.foreign.has(name) }
-    return { name, rank: simulatedRank(answer, request.host), paths: simulatedPaths(simulation, answer) }
+  const entryPointOf = (model: Model, request: SimulatedRequest, result: ControllerResult): RankedEntryPoint => {
+    const name = result.gateway ? printRef(result.gateway.port.gateway) : classEntryPointName(model)
+    const simulation = { ...side, model: simulated(model), request, isForeign: side.foreignGateways.has(name) }
+    return { name, rank: simulatedRank(result, request.host), paths: simulatedPaths(simulation, result) }
   }
   // The entry point at the address that the main controller shares with its Gateways. `foreignModel` is the model for
   // foreign Gateways. It is built without the controller's ConfigMap, so its result counts only if such a Gateway
   // serves the request.
   const defaultEntryPoint = (request: SimulatedRequest): RankedEntryPoint => {
-    const answer = simulate(side.foreignModel, request)
-    const isForeign = answer.gateway !== undefined && side.foreign.has(printRef(answer.gateway.port.gateway))
-    if (isForeign || side.foreignModel === side.model) return entryPointOf(side.foreignModel, request, answer)
+    const result = simulate(side.foreignModel, request)
+    const isForeign = result.gateway !== undefined && side.foreignGateways.has(printRef(result.gateway.port.gateway))
+    if (isForeign || side.foreignModel === side.model) return entryPointOf(side.foreignModel, request, result)
     return entryPointOf(side.model, request, simulate(side.model, request))
   }
   if (!hasAllControllers) return (request) => new Map([['', defaultEntryPoint(withPassword(request)).paths]])
@@ -83,7 +83,7 @@ export function createEvaluator(
   const gateways = specifiedGateways(side)
   const managedGateways = (side.model.gateway?.ports ?? [])
     .map(({ gateway }) => printRef(gateway))
-    .filter((name) => !side.foreign.has(name))
+    .filter((name) => !side.foreignGateways.has(name))
   const hasCatchAll = rulesIn([...side.snapshot.ingresses, ...otherSide.snapshot.ingresses]).some(
     ({ host }) => host === '',
   )
@@ -94,30 +94,32 @@ export function createEvaluator(
    */
   const gatewayEntryPoints = (gateway: SpecifiedGateway, request: SimulatedRequest): readonly RankedEntryPoint[] => {
     const name = printRef(gateway.ref)
-    const isManaged = !side.foreign.has(name) && !gateway.isAssumed
+    const isManaged = !side.foreignGateways.has(name) && !gateway.isAssumed
     const model = isManaged ? side.model : side.foreignModel
-    const answer = gateway.isAssumed ? undefined : simulate(model, request, keyOf(gateway.object))
-    const own = answer?.gateway && entryPointOf(model, request, answer)
+    const result = gateway.isAssumed ? undefined : simulate(model, request, keyOf(gateway.object))
+    const simulatedEntryPoint = result?.gateway && entryPointOf(model, request, result)
     const paths = listenersFor(gateway, request).flatMap((one) => routePath(side.input, gateway, one, request) ?? [])
     const rank = routeRank(gateway, request.host)
     const isAmong = (names: ReadonlySet<string>): boolean =>
       names.has(name) || paths.some(({ route }) => names.has(printRef(route)))
-    if (isManaged)
-      return [own ?? [], isAmong(meantToBeServed) ? { name: `${name} as written`, rank, paths } : []].flat()
-    const hasFailed = answer?.branches.some(({ target }) => target?.failure !== undefined)
-    return own && !hasFailed && !isAmong(unserved) ? [own] : [{ name, rank, paths }]
+    if (isManaged) {
+      const asWritten = isAmong(meantToBeServed) ? [{ name: `${name} as written`, rank, paths }] : []
+      return simulatedEntryPoint ? [simulatedEntryPoint, ...asWritten] : asWritten
+    }
+    const hasFailed = result?.branches.some(({ target }) => target?.failure !== undefined)
+    if (!simulatedEntryPoint || hasFailed || isAmong(unserved)) return [{ name, rank, paths }]
+    return [simulatedEntryPoint]
   }
 
   return (sampleRequest) => {
     const request = withPassword(sampleRequest)
-    const ofClasses = side.otherControllers.map(({ translation: { value: model } }) =>
+    const classEntryPoints = side.otherControllers.map(({ translation: { value: model } }) =>
       entryPointOf(model, request, { gateway: undefined, branches: [simulateIngresses(simulated(model), request)] }),
     )
-    const ofGateways = [
-      ...new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? [])),
-    ].flatMap((gateway) => gatewayEntryPoints(gateway, request))
+    const gatewaysOfHost = new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? []))
+    const ofGateways = [...gatewaysOfHost].flatMap((gateway) => gatewayEntryPoints(gateway, request))
     const mainEntryPoint = defaultEntryPoint(request)
-    const all = [mainEntryPoint, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(
+    const all = [mainEntryPoint, ...classEntryPoints, ...specifiedClasses(request), ...ofGateways].filter(
       ({ paths }) => paths.length > 0,
     )
     // Only the entry points that match the host most specifically receive the request.
@@ -126,9 +128,10 @@ export function createEvaluator(
     // A Gateway of ingress-ts may share its address with the Ingresses. At that address an Ingress keeps a host even if
     // a route matches it more specifically. So if an Ingress of either side can serve the host, evaluate the shared
     // address too.
-    const mayShare = managedGateways.some((name) => entryPoints.has(name)) && !side.foreign.has(mainEntryPoint.name)
-    const isOfIngresses = hasCatchAll || [side, otherSide].some(({ model }) => hasIngressHost(model, request.host))
-    if (mayShare && isOfIngresses) entryPoints.set(classEntryPointName(side.model), mainEntryPoint.paths)
+    const mayShareAddress =
+      managedGateways.some((name) => entryPoints.has(name)) && !side.foreignGateways.has(mainEntryPoint.name)
+    const isIngressHost = hasCatchAll || [side, otherSide].some(({ model }) => hasIngressHost(model, request.host))
+    if (mayShareAddress && isIngressHost) entryPoints.set(classEntryPointName(side.model), mainEntryPoint.paths)
     return entryPoints
   }
 }
@@ -137,27 +140,25 @@ function classEntryPointName({ options }: Model): string {
   return `class ${options.ingressClass}`
 }
 
-// The rank of an entry point that has no rule for the host.
-const unmatchedRank = 3
-
 function simulatedRank({ gateway, branches: [{ decision }] }: ControllerResult, host: string): number {
   if (gateway !== undefined) return routeRank({ listeners: [gateway.listener] }, host)
   const { server, location } = decision
-  if (server === undefined) return decision.kind === 'redirected' ? 0 : unmatchedRank
+  if (server === undefined) return decision.kind === 'redirected' ? hostRanks.exact : hostRanks.unmatched
   // `_` is nginx's catch-all server.
-  if (server.host === '_') return location === undefined ? unmatchedRank : 2
-  return server.host === host || server.aliases.includes(host) ? 0 : 1
+  if (server.host === '_') return location === undefined ? hostRanks.unmatched : hostRanks.anyHost
+  return server.host === host || server.aliases.includes(host) ? hostRanks.exact : hostRanks.wildcard
 }
 
-const routedHostnames = oncePer(
+const routeHostnames = oncePer(
   ({ routes, hostname }: ResolvedGateway['listeners'][number]): ReadonlySet<string> =>
     new Set(routes.flatMap(({ hostnames }) => servedHostnames(hostnames, hostname))),
 )
 
 function routeRank({ listeners }: Pick<ResolvedGateway, 'listeners'>, host: string): number {
-  const name = coveringHostnames(host).find((one) => listeners.some((listener) => routedHostnames(listener).has(one)))
-  if (name === undefined) return unmatchedRank
-  return name === host ? 0 : name === anyHostname ? 2 : 1
+  const name = coveringHostnames(host).find((one) => listeners.some((listener) => routeHostnames(listener).has(one)))
+  if (name === undefined) return hostRanks.unmatched
+  if (name === host) return hostRanks.exact
+  return name === anyHostname ? hostRanks.anyHost : hostRanks.wildcard
 }
 
 /**
@@ -190,8 +191,8 @@ function isServed(side: DiffSide, name: string): boolean {
 
 /** Returns the Ingresses that no simulated controller selects. */
 export const foreignIngresses: (side: DiffSide) => readonly Ingress[] = oncePer((side: DiffSide) => {
-  const ignoredByEach = side.otherControllers.map(({ others }) => new Set(others.map(keyOf)))
-  return side.others.filter((ingress) => ignoredByEach.every((ignored) => ignored.has(keyOf(ingress))))
+  const ignoredByEach = side.otherControllers.map(({ ignoredIngresses }) => new Set(ignoredIngresses.map(keyOf)))
+  return side.ignoredIngresses.filter((ingress) => ignoredByEach.every((ignored) => ignored.has(keyOf(ingress))))
 })
 
 /**
@@ -207,16 +208,16 @@ function createClassEvaluator(
     ({ metadata }) => metadata?.annotations?.[`${nginxPrefix}canary`] !== 'true',
   )
   const byHost = groupBy(rulesIn(ingresses), ({ host }) => host)
-  const entryPointName = ({ ingress }: IngressPathRule): string =>
-    [`class ${classOf(ingress) ?? ''} as written`, ingressExposure(ingress).isInternal ? 'internal' : 'public'].join(
-      ', ',
-    )
+  const entryPointName = ({ ingress }: IngressPathRule): string => {
+    const exposure = ingressExposure(ingress).isInternal ? 'internal' : 'public'
+    return `class ${classOf(ingress) ?? ''} as written, ${exposure}`
+  }
   return (request) => {
     const rules = [request.host, request.host.replace(/^[^.]+/, '*'), ''].flatMap((host) => byHost.get(host) ?? [])
-    return [...groupBy(rules, entryPointName)].map(([name, own]) => ({
+    return [...groupBy(rules, entryPointName)].map(([name, classRules]) => ({
       name,
-      rank: hostRank(own[0]?.host ?? '', request.host) ?? unmatchedRank,
-      paths: ingressPaths(side.input, own, request),
+      rank: hostRank(classRules[0]?.host ?? '', request.host) ?? hostRanks.unmatched,
+      paths: ingressPaths(side.input, classRules, request),
     }))
   }
 }
@@ -236,7 +237,7 @@ export const specifiedGateways: (side: DiffSide) => ReadonlyMap<string, readonly
     for (const resolved of resolution.gateways) {
       const listeners = resolved.listeners.filter(({ object }) => /^HTTPS?$/.test(object.protocol))
       const gateway = { ...resolved, listeners, isAssumed: assumed.has(keyOf(resolved.object)) }
-      for (const name of new Set(listeners.flatMap((listener) => [...routedHostnames(listener)])))
+      for (const name of new Set(listeners.flatMap((listener) => [...routeHostnames(listener)])))
         byHostname.set(name, [...(byHostname.get(name) ?? []), gateway])
     }
     return byHostname

@@ -10,10 +10,10 @@ import type { Workloads } from '../samples/workloads.ts'
 import type { AccessAnswer } from './answer.ts'
 
 const answers = {
-  allowed: { outcome: 'in', text: 'allowed' },
+  allowed: { outcome: 'admitted', text: 'allowed' },
   'partly allowed': { outcome: 'partly', text: 'partly allowed' },
   'not known': { outcome: 'unknown', text: 'not known', uncertainties: ['a policy may deny it'] },
-  denied: { outcome: 'out', text: 'denied' },
+  denied: { outcome: 'not-admitted', text: 'denied' },
 } as const satisfies Record<string, AccessAnswer>
 
 /** Evaluates whether the policies at both ends allow a client to connect to a Service port. */
@@ -41,16 +41,20 @@ export interface PodPolicies {
 /**
  * Collects the policies that isolate `subject` on one side, with a function that evaluates a connection against them.
  *
- * @param at - 0 for the old side, 1 for the new one
+ * @param sideIndex - 0 for the old side, 1 for the new one
  */
-export function podPolicies({ context }: Workloads, at: 0 | 1, { subject, direction }: PolicyChecks): PodPolicies {
-  const subjectPeer = subject.peers[at]
+export function podPolicies(
+  { context }: Workloads,
+  sideIndex: 0 | 1,
+  { subject, direction }: PolicyChecks,
+): PodPolicies {
+  const subjectPeer = subject.peers[sideIndex]
   const namespace = subjectPeer.kind === 'pod' ? subjectPeer.pod.namespace : ''
   const policies = subjectPeer.kind === 'pod' ? context.policies.isolating(subjectPeer.pod, direction) : []
   const rules = policies.flatMap((policy) => rulesOf(policy, direction) ?? [])
   const answer = ({ other, protocol, ports }: PolicyConnection): AccessAnswer => {
     if (policies.length === 0) return answers.allowed
-    const peer = other.peers[at]
+    const peer = other.peers[sideIndex]
     const { namespaceLabels } = other
     // The other end may be a made-up client or server. Its namespace is then not in the input, so it brings the labels
     // itself.
@@ -58,8 +62,8 @@ export function podPolicies({ context }: Workloads, at: 0 | 1, { subject, direct
       ...context.policies.environment,
       ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }),
     }
-    const ends = direction === 'ingress' ? { from: peer, to: subjectPeer } : { from: subjectPeer, to: peer }
-    const flow = { ...ends, protocol, port: ports[at] }
+    const peers = direction === 'ingress' ? { from: peer, to: subjectPeer } : { from: subjectPeer, to: peer }
+    const flow = { ...peers, protocol, port: ports[sideIndex] }
     const matches = rules.map((rule) =>
       allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, environment)]),
     )

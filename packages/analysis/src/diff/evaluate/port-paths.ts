@@ -16,11 +16,11 @@ import { backendAt, printBackend } from './backends.ts'
 import type { DiffSide } from './sides.ts'
 import { annotatedProtections, gatewayExposure } from './specified-paths.ts'
 
-/** A network path to an exposed port. `subject` and `what` together identify the port on both sides. */
+/** A network path to an exposed port. `subject` and `portLabel` together identify the port on both sides. */
 export interface PortPath extends AccessPath {
   readonly subject: string
   /** Describes the port, such as `port 80/TCP on a node port`. */
-  readonly what: string
+  readonly portLabel: string
   /** The destination argument for `kubewire explain`, if that command can follow a connection to the port. */
   readonly target?: string | undefined
 }
@@ -39,13 +39,13 @@ export function portPaths(side: DiffSide): readonly PortPath[] {
   ]
 }
 
-/** Returns the result for a client that can connect. `how` describes what serves the port, such as `every node`. */
+/** Returns the result for a client that can connect. */
 function openAnswer(
-  how: string,
+  servedBy: string,
   fields: Pick<AccessAnswer, 'backends' | 'guards' | 'objects' | 'nodePort'>,
 ): AccessAnswer {
   const text = fields.backends?.length ? `goes to ${fields.backends.map(printBackend).join(' or ')}` : 'connects'
-  return { outcome: 'in', text, rule: { path: '', how }, ...fields }
+  return { outcome: 'admitted', text, rule: { path: '', servedBy }, ...fields }
 }
 
 function servicePaths(input: Input, service: Service): readonly PortPath[] {
@@ -62,33 +62,37 @@ function servicePaths(input: Input, service: Service): readonly PortPath[] {
     const name = `port ${port}/${protocol}`
     const suffix = protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`
     const target = `svc/${keyOf(service)}:${port}${suffix}`
-    const behind = { backends: [backendAt(input, ref, port, protocol)], objects: [ref] }
+    const backendFields = { backends: [backendAt(input, ref, port, protocol)], objects: [ref] }
     if (type === 'LoadBalancer')
       paths.push({
         subject,
-        what: `${name} on a load balancer`,
+        portLabel: `${name} on a load balancer`,
         target,
         isInternal,
         filters: [{ allowed: balancerRanges(service) }],
-        answer: openAnswer(isInternal ? 'an internal load balancer' : 'a public load balancer', { ...behind, guards }),
+        answer: openAnswer(isInternal ? 'an internal load balancer' : 'a public load balancer', {
+          ...backendFields,
+          guards,
+        }),
       })
     // A LoadBalancer Service has node ports too, unless it turns their allocation off and sets none explicitly.
-    if (type === 'NodePort' || (type === 'LoadBalancer' && (allocateLoadBalancerNodePorts !== false || nodePort)))
+    const hasBalancerNodePort = type === 'LoadBalancer' && (allocateLoadBalancerNodePorts !== false || nodePort)
+    if (type === 'NodePort' || hasBalancerNodePort)
       paths.push({
         subject,
-        what: `${name} on a node port`,
+        portLabel: `${name} on a node port`,
         target: type === 'NodePort' ? target : undefined,
         answer: openAnswer('every node', {
-          ...behind,
+          ...backendFields,
           nodePort: portOf(written, port, protocol)?.nodePort || undefined,
         }),
       })
     for (const ip of externalIPs)
       paths.push({
         subject,
-        what: `${name} on ${ip}`,
+        portLabel: `${name} on ${ip}`,
         target: `${ip.includes(':') ? `[${ip}]` : ip}:${port}${suffix}`,
-        answer: openAnswer('an external IP', behind),
+        answer: openAnswer('an external IP', backendFields),
       })
   }
   return paths
@@ -110,7 +114,8 @@ function balancerRanges(service: Service): readonly string[] {
       ? loadBalancerSourceRanges.map((text) => text.trim())
       : annotatedProtections(service).ranges
   const isIPv6 = (range: string): boolean => range.includes(':')
-  if (!written.some(isIPv6) && (written.length === 0 || written.includes(allOfIPv4))) return []
+  const isOnlyAllOfIPv4 = written.includes(allOfIPv4) && !written.some(isIPv6)
+  if (written.length === 0 || isOnlyAllOfIPv4) return []
   const isDualStack = ipFamilies?.length === 2 || ipFamilyPolicy?.endsWith('DualStack')
   const unlisted = [allOfIPv4, allOfIPv6].filter((all) => !written.some((one) => isIPv6(one) === isIPv6(all)))
   return isDualStack ? [...written, ...unlisted] : written
@@ -118,9 +123,9 @@ function balancerRanges(service: Service): readonly string[] {
 
 function hostPortPaths({ objects }: Input): readonly PortPath[] {
   return podIndex(objects).all.flatMap(({ ref, spec }) =>
-    (spec.hostNetwork ? ['every port, by hostNetwork'] : hostPortsOf(spec)).map((what) => ({
+    (spec.hostNetwork ? ['every port, by hostNetwork'] : hostPortsOf(spec)).map((portLabel) => ({
       subject: printRef(ref),
-      what,
+      portLabel,
       answer: openAnswer('the nodes that run it', { objects: [ref] }),
     })),
   )
@@ -140,7 +145,7 @@ function routeStreams(input: Input): readonly PortPath[] {
         const listenerText = port === undefined ? `listener ${name}` : `port ${port}/${protocol}`
         return {
           subject: printRef(ref),
-          what: `${listenerText}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
+          portLabel: `${listenerText}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
           isInternal,
           filters: [...filters, { allowed, denied }],
           answer: openAnswer(`${printRef(route)}${isInternal ? ' (internal)' : ''}`, {
@@ -157,12 +162,11 @@ function routeStreams(input: Input): readonly PortPath[] {
 function configMapStreams({ input, model, otherControllers }: DiffSide): readonly PortPath[] {
   return [model, ...otherControllers.map(({ translation }) => translation.value)].flatMap(({ stream, options }) =>
     stream.map(({ port, protocol, service, servicePort }) => {
-      const [namespace = '', name = ''] = (
-        (protocol === 'TCP' ? options.tcpServices : options.udpServices) ?? ''
-      ).split('/')
+      const configMap = protocol === 'TCP' ? options.tcpServices : options.udpServices
+      const [namespace = '', name = ''] = (configMap ?? '').split('/')
       return {
         subject: `the controller of class ${options.ingressClass}`,
-        what: `port ${port}/${protocol}`,
+        portLabel: `port ${port}/${protocol}`,
         answer: openAnswer(`ConfigMap ${namespace}/${name}`, {
           backends: [backendAt(input, service, servicePort, protocol)],
           objects: [{ kind: 'ConfigMap', namespace, name }, service],

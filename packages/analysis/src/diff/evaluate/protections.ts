@@ -5,7 +5,7 @@
 // - `isImplicit`: the guard's removal is not reported.
 // - `onlyWithRoutes`: its loss is reported only if a Gateway API route is involved.
 // - `partOf`: its loss is not reported separately if this broader guard is lost too.
-// - `show`: builds a command that demonstrates the loss.
+// - `toLossCommand`: turns the request's `curl` command into one that demonstrates the loss.
 
 import { keyOf, type Service } from '@kubewire/kube-model'
 import { isInspected, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
@@ -14,7 +14,7 @@ import type { Guard } from './answer.ts'
 import { corsGuard } from './cors.ts'
 
 /** A simulated request that was proxied to a backend. */
-interface Proxied {
+interface ProxiedRequest {
   readonly model: Model
   readonly request: SimulatedRequest
   readonly trace: Trace
@@ -37,7 +37,7 @@ export function guardsOf({
   protections,
   certificateMode,
   hasDefaultBodyLimit,
-}: Proxied): Guard[] {
+}: ProxiedRequest): Guard[] {
   const guards: Guard[] = []
   const certificateLevel = verifyingModes.indexOf(certificateMode)
   if (certificateLevel >= 0) {
@@ -45,15 +45,15 @@ export function guardsOf({
     guards.push({ name: 'client certificate', level: certificateLevel, text })
   }
   if (protections.authUrl !== undefined) guards.push({ name: 'external authentication', isImplicit: true })
-  if (protections.passwords !== undefined || protections.authUrl !== undefined || protections.allowed.length > 0)
-    guards.push(satisfyGuard(protections))
+  const hasAuthentication = protections.passwords !== undefined || protections.authUrl !== undefined
+  if (hasAuthentication || protections.allowed.length > 0) guards.push(satisfyGuard(protections))
   for (const header of protections.authHeaders)
     guards.push({
       name: 'auth-response-headers',
       id: header,
       text: `${header} comes from the authentication service`,
       partOf: 'external authentication',
-      show: (curl) => `${curl} -H '${header}: forged'`,
+      toLossCommand: (curl) => `${curl} -H '${header}: forged'`,
     })
   for (const [annotation, limit] of Object.entries(protections.limits))
     if (limit > 0) guards.push(limitGuard(annotation, limit, hasDefaultBodyLimit ?? false))
@@ -76,7 +76,7 @@ export function identityGuard({ outcome }: Trace, certificateMode: string): read
       text: `the client cannot set ${header}`,
       onlyWithRoutes: true,
       ...(verifyingModes.includes(certificateMode) && { partOf: 'client certificate' }),
-      show: (curl) => `${curl} -H '${header}: CN=forged'`,
+      toLossCommand: (curl) => `${curl} -H '${header}: CN=forged'`,
     },
   ]
 }
@@ -125,7 +125,7 @@ function limitGuard(annotation: string, limit: number, isDefaultBodyLimit: boole
       text: `${annotation} ${limit} bytes`,
       isImplicit: isDefaultBodyLimit,
       onlyWithRoutes: true,
-      show: (curl) => `head -c ${limit + 1} /dev/zero | ${curl} --data-binary @-`,
+      toLossCommand: (curl) => `head -c ${limit + 1} /dev/zero | ${curl} --data-binary @-`,
     }
   return {
     name: 'rate limit',
@@ -133,6 +133,6 @@ function limitGuard(annotation: string, limit: number, isDefaultBodyLimit: boole
     level: limit,
     text: `${annotation} ${limit}`,
     // The default burst is five times the rate, so ten times the rate is enough to trigger the limit.
-    show: (curl) => `seq ${10 * limit} | xargs -P 50 -I{} ${curl}`,
+    toLossCommand: (curl) => `seq ${10 * limit} | xargs -P 50 -I{} ${curl}`,
   }
 }

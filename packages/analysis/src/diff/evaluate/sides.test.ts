@@ -43,7 +43,7 @@ it.each([
 
 it('no side borrows Ingresses, Gateways or routes', () => {
   const [old, now] = sidesOf(site(), [gateway('edge'), route('x', [to('tea')])])
-  expect([hostsOf(now), old.foreign.size]).toEqual([[], 0])
+  expect([hostsOf(now), old.foreignGateways.size]).toEqual([[], 0])
 })
 
 it.each([
@@ -116,6 +116,6 @@ it("only Gateways of another class are foreign, and do not read the controller's
     gateway('theirs'),
     controllerSettings({ 'proxy-body-size': '2m' }),
   ])
-  expect([...side.foreign]).toEqual(['Gateway default/theirs'])
+  expect([...side.foreignGateways]).toEqual(['Gateway default/theirs'])
   expect([side.model, side.foreignModel].map(({ settings }) => settings['proxy-body-size'])).toEqual(['2m', '1m'])
 })

@@ -45,7 +45,7 @@ export interface DiffSide extends InferredController {
    */
   readonly foreignModel: Model
   /** The Gateways of another implementation, as formatted by `printRef`. */
-  readonly foreign: ReadonlySet<string>
+  readonly foreignGateways: ReadonlySet<string>
   /** The controllers of additional Ingress classes that appear to be ingress-nginx. */
   readonly otherControllers: readonly InferredController[]
 }
@@ -112,19 +112,20 @@ function sideOf(input: Input, added: readonly KubeObject[], options: IngressOpti
   const gatewaysOf = ({ translation }: InferredController): readonly string[] =>
     translation.value.gateway?.resolution.gateways.map(({ ref }) => printRef(ref)) ?? []
   const handledGateways = new Set(gatewaysOf(initialController))
-  const foreign = new Set(gatewaysOf(controller).filter((name) => !handledGateways.has(name)))
+  const foreignGateways = new Set(gatewaysOf(controller).filter((name) => !handledGateways.has(name)))
   const model = controller.translation.value
   // Only the main controller takes the Ingresses without a class.
-  const { watchWithoutClass: _takenByMain, ...ofOthers } = options
+  const { watchWithoutClass: _takenByMain, ...otherControllerOptions } = options
   return {
     ...controller,
     input,
     model,
-    foreign,
-    foreignModel: foreign.size === 0 ? model : findController(completed, { ...flags, configMap: '' }).translation.value,
+    foreignGateways,
+    foreignModel:
+      foreignGateways.size === 0 ? model : findController(completed, { ...flags, configMap: '' }).translation.value,
     otherControllers: classes
       .filter((name) => name !== mainClass)
-      .map((ingressClass) => findController(completed, { ...ofOthers, ingressClass })),
+      .map((ingressClass) => findController(completed, { ...otherControllerOptions, ingressClass })),
   }
 }
 
@@ -137,16 +138,21 @@ const permissiveSettings: ConfigMap = {
   data: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' },
 }
 
+function backendServices(spec: Ingress['spec']) {
+  const paths = (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
+  return [spec?.defaultBackend, ...paths.map(({ backend }) => backend)].flatMap((backend) => backend?.service ?? [])
+}
+
 /** Returns a placeholder for each Service that an Ingress or route refers to and that neither input contains. */
 function assumedServices(inputs: readonly Input[]): readonly Service[] {
   const references = inputs.flatMap(({ snapshot }) => [
     ...[...snapshot.ingresses].flatMap(({ metadata, spec }) =>
-      [
-        spec?.defaultBackend,
-        ...(spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend),
-      ]
-        .flatMap((backend) => backend?.service ?? [])
-        .map(({ name = '', port }) => ({ namespace: metadata?.namespace, name, port: port?.number, protocol: 'TCP' })),
+      backendServices(spec).map(({ name = '', port }) => ({
+        namespace: metadata?.namespace,
+        name,
+        port: port?.number,
+        protocol: 'TCP',
+      })),
     ),
     ...routesOf(snapshot).flatMap((route) =>
       routeServices(route).map((one) => ({ ...one, protocol: route.kind === 'UDPRoute' ? 'UDP' : 'TCP' })),
@@ -156,10 +162,10 @@ function assumedServices(inputs: readonly Input[]): readonly Service[] {
     references.filter(({ name, namespace }) => !inputs.some(({ snapshot }) => snapshot.services.get(name, namespace))),
     ({ namespace, name }) => objectKey(namespace, name),
   )
-  return [...missingServices].map(([key, ofService]) => {
+  return [...missingServices].map(([key, serviceReferences]) => {
     const [namespace = '', name = ''] = key.split('/')
     const ports = new Map(
-      ofService.flatMap(({ port, protocol }) =>
+      serviceReferences.flatMap(({ port, protocol }) =>
         port === undefined ? [] : [[`${port}/${protocol}`, { port, protocol }] as const],
       ),
     )
@@ -169,7 +175,7 @@ function assumedServices(inputs: readonly Input[]): readonly Service[] {
       metadata: {
         namespace,
         name,
-        labels: ofService.some(({ port }) => port === undefined) ? { [unknownPortsLabel]: 'true' } : {},
+        labels: serviceReferences.some(({ port }) => port === undefined) ? { [unknownPortsLabel]: 'true' } : {},
       },
       spec: { clusterIP: 'None', ports: [...ports.values()] },
     }

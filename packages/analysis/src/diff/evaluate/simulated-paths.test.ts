@@ -28,7 +28,7 @@ function observe(objects, { scheme = 'http', ...request } = {}) {
   const answers = addressesFor(waysFrom('192.0.2.99')).flatMap((address) =>
     clientsAt(address, waysFrom(address)).map((client) => ({ ...answerFor(waysFrom(address), client), client })),
   )
-  return answers.find(({ outcome }) => outcome === 'in') ?? answers[0]
+  return answers.find(({ outcome }) => outcome === 'admitted') ?? answers[0]
 }
 
 const site = (annotations, more, path = '/ Prefix tea') => ingress('x', [path], annotations, more)
@@ -97,7 +97,7 @@ describe('the answer', () => {
     ['ranges that admit nobody', site({ 'denylist-source-range': '0.0.0.0/0,::/0' }), 'answers 403', 403],
     ['a password, for a client that has it', site({ 'auth-type': 'basic', 'auth-secret': 'users' }), toTea, undefined],
   ])('of %s', (_, objects, text, status) => {
-    expect(observe(objects)).toMatchObject({ text, outcome: status === undefined ? 'in' : 'out' })
+    expect(observe(objects)).toMatchObject({ text, outcome: status === undefined ? 'admitted' : 'not-admitted' })
   })
 
   it.each([
@@ -106,17 +106,17 @@ describe('the answer', () => {
     ['a route', redirect({ scheme: 'https', statusCode: 301 }), '/a', 301],
   ])('of the HTTPS redirect of %s does not depend on the URL', (_, objects, path, status) => {
     expect(observe(objects, { path })).toMatchObject({
-      barrier: 'HTTPS redirect',
+      deniedBy: 'HTTPS redirect',
       text: `answers ${status} to the same URL with https`,
     })
   })
 
   it('of a redirect loop over HTTPS is no HTTPS redirect', () => {
-    expect(observe(site({ 'permanent-redirect': 'https://shop.test/' }, secured), overTls).barrier).toBeUndefined()
+    expect(observe(site({ 'permanent-redirect': 'https://shop.test/' }, secured), overTls).deniedBy).toBeUndefined()
   })
 
   it('of a port that nothing listens on is that of no rule', () => {
-    expect(observe(site(), { port: 8080 })).toMatchObject({ text: 'answers 404', outcome: 'out' })
+    expect(observe(site(), { port: 8080 })).toMatchObject({ text: 'answers 404', outcome: 'not-admitted' })
   })
 })
 

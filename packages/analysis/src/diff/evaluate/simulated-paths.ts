@@ -73,12 +73,12 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
       ...frontingServices.map((one) => refOf(one, 'Service')),
       ...(target?.filters.extensions ?? []).map(extensionOf),
     ]
-    const served = (isPassthrough ? decision.targets : decision.backends).filter(
+    const servingBackends = (isPassthrough ? decision.targets : decision.backends).filter(
       ({ backend }) => backend.service !== undefined && backend.name !== defaultBackendName,
     )
     const hasRanges = protections.allowed.length + protections.denied.length > 0
     const isErrorPage = trace.steps.some(({ phase }) => phase === 'error-page')
-    if (served.length === 0 || isErrorPage) {
+    if (servingBackends.length === 0 || isErrorPage) {
       const answer = nginxResponse(request, trace, hasRanges)
       const details = answer.redirect === 'https' ? {} : corsDetails(request, trace)
       return [{ ...common, probability, answer: { ...answer, details, rule, objects } }]
@@ -100,22 +100,31 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
       ...proxyDetails(trace),
       ...corsDetails(request, trace),
     }
-    return served.map((share) => {
-      const service = share.backend.service as ObjectRef
+    return servingBackends.map((weightedBackend) => {
+      const service = weightedBackend.backend.service as ObjectRef
       const path = outcome.kind === 'proxy' ? outcome.path : undefined
       // The label marks a Service that is not in the input and was assumed. Its port numbers cannot be compared.
-      const hasUnknownPorts = snapshot.services.get(service.name, service.namespace)?.metadata?.labels?.[
-        unknownPortsLabel
-      ]
-      const port = hasUnknownPorts ? undefined : (share.backend.servicePort?.port ?? share.backend.port)
+      const labels = snapshot.services.get(service.name, service.namespace)?.metadata?.labels
+      const hasUnknownPorts = labels?.[unknownPortsLabel]
+      const port = hasUnknownPorts
+        ? undefined
+        : (weightedBackend.backend.servicePort?.port ?? weightedBackend.backend.port)
       const backend = { ...backendAt(input, service, port), path }
       const upstream = printBackend(backend)
       const text =
         outcome.kind === 'proxy' ? printOutcome({ ...outcome, upstream }) : `passes TLS through to ${upstream}`
       return {
         ...common,
-        probability: probability * share.probability,
-        answer: { outcome: 'in', text, backends: [backend], guards, details, rule, objects: [...objects, service] },
+        probability: probability * weightedBackend.probability,
+        answer: {
+          outcome: 'admitted',
+          text,
+          backends: [backend],
+          guards,
+          details,
+          rule,
+          objects: [...objects, service],
+        },
       }
     })
   })
@@ -130,31 +139,35 @@ export function nginxResponse(request: SimulatedRequest, { outcome, steps }: Tra
   const { scheme, host, path } = request
   const hasStep = (fact: string): boolean => steps.some((step) => step.fact === fact)
   if (hasStep('address-denied'))
-    return { outcome: 'out', text: 'answers 403', barrier: hasRanges ? 'source ranges' : 'denial' }
-  if (outcome.kind === 'other') return { outcome: 'out', text: printOutcome(outcome) }
+    return { outcome: 'not-admitted', text: 'answers 403', deniedBy: hasRanges ? 'source ranges' : 'denial' }
+  if (outcome.kind === 'other') return { outcome: 'not-admitted', text: printOutcome(outcome) }
   if (outcome.kind !== 'answer') return notServed
   const { status, location } = outcome
   if (location === undefined) {
     // A 503 is a denial by the controller, unless the backend merely has no endpoints. 444 closes the connection.
     const isDenial = [401, 403, 444, 503].includes(status) && !hasStep('no-endpoints')
-    return { outcome: 'out', text: printOutcome(outcome), status, barrier: isDenial ? 'denial' : undefined }
+    return { outcome: 'not-admitted', text: printOutcome(outcome), status, deniedBy: isDenial ? 'denial' : undefined }
   }
   const secureUrl = `https://${host}${path}`
   if (isOffloaded(request) && location === secureUrl)
-    return { outcome: 'out', text: `answers ${status} to the URL that the client asked for: a redirect loop`, status }
+    return {
+      outcome: 'not-admitted',
+      text: `answers ${status} to the URL that the client asked for: a redirect loop`,
+      status,
+    }
   // ingress-nginx drops a trailing slash from this redirect.
   if (scheme === 'http' && [secureUrl, secureUrl.replace(/\/(?=\?|$)/, '')].includes(location))
     return {
-      outcome: 'out',
+      outcome: 'not-admitted',
       text: `answers ${status} to the same URL with https`,
       status,
       redirect: 'https',
-      barrier: 'HTTPS redirect',
+      deniedBy: 'HTTPS redirect',
     }
   // The redirect goes to the same URL over HTTPS, but on an explicit port.
   const isToTlsPort = scheme === 'http' && location.replace(/:\d+\//, '/') === secureUrl
   return {
-    outcome: 'out',
+    outcome: 'not-admitted',
     status,
     redirect: isToTlsPort ? 'https' : 'elsewhere',
     // `https://example.org` becomes `https://example.org/`, so that both spellings compare equal.
@@ -185,7 +198,7 @@ function ingressMatchOf({ input, model, request }: Simulation, { decision }: Req
     objects: owner === undefined ? [] : [owner],
     rule: owner && {
       path,
-      how: `${printRef(owner)}, class ${classOf(ingress) ?? 'default'}${exposure.isInternal ? ' (internal)' : ''}`,
+      servedBy: `${printRef(owner)}, class ${classOf(ingress) ?? 'default'}${exposure.isInternal ? ' (internal)' : ''}`,
       source: `${printRef(refOf(ingress, 'Ingress'))} ${path}`,
       conditions: Number(location?.route.pathType === 'Exact'),
       lacksCertificate: request.scheme === 'https' && !hasCertificate,
@@ -200,39 +213,43 @@ function ingressMatchOf({ input, model, request }: Simulation, { decision }: Req
   }
 }
 
-function routeMatchOf({ input, request, isForeign }: Simulation, traced: GatewayTrace): RuleMatch {
-  const { rules, branches, port, listener, others } = traced
-  const [winner] = rules
+function countConditions({ exact, method, headers, query }: GatewayTrace['rules'][number]['match']): number {
+  return [exact, method, headers, query].flatMap((condition): unknown => condition ?? []).length
+}
+
+function routeMatchOf({ input, request, isForeign }: Simulation, gatewayTrace: GatewayTrace): RuleMatch {
+  const { rules, branches, port, listener, others } = gatewayTrace
+  const [matchedRule] = rules
   const [{ target }] = branches
-  const passesCertificate = Boolean(winner?.match.targets[0]?.identity?.['ssl-client-cert'])
+  const passesCertificate = Boolean(matchedRule?.match.targets[0]?.identity?.['ssl-client-cert'])
   const exposure = gatewayExposure(input, port.gateway)
   const hasCompetingRegex = rules.length > 1 && rules.some(({ match }) => match.pattern)
   const isUnsupported = branches.some((one) => one.target?.isUnsupported)
   const isSecure = request.scheme === 'https'
   return {
     ...exposure,
-    objects: [...exposure.objects, ...(winner ? [winner.route] : [])],
-    rule: winner && {
-      path: winner.match.exact ?? winner.match.pattern ?? (winner.match.prefix || '/'),
-      how: `${printRef(winner.route)} on ${printRef(port.gateway)}${exposure.isInternal ? ' (internal)' : ''}`,
-      source: `${printRef(winner.route)} spec.rules[${winner.rule.index}]`,
-      conditions: [winner.match.exact, winner.match.method, winner.match.headers, winner.match.query].flatMap(
-        (one): unknown => one ?? [],
-      ).length,
+    objects: [...exposure.objects, ...(matchedRule ? [matchedRule.route] : [])],
+    rule: matchedRule && {
+      path: matchedRule.match.exact ?? matchedRule.match.pattern ?? (matchedRule.match.prefix || '/'),
+      servedBy: `${printRef(matchedRule.route)} on ${printRef(port.gateway)}${exposure.isInternal ? ' (internal)' : ''}`,
+      source: `${printRef(matchedRule.route)} spec.rules[${matchedRule.rule.index}]`,
+      conditions: countConditions(matchedRule.match),
       isRoute: true,
-      index: winner.rule.index,
+      index: matchedRule.rule.index,
       // Another implementation may rank regular expressions differently, or support what ingress-ts does not.
-      isUncertain: traced.isUncertain || (isForeign && (hasCompetingRegex || isUnsupported)),
+      isUncertain: gatewayTrace.isUncertain || (isForeign && (hasCompetingRegex || isUnsupported)),
     },
     guards: [
       ...(isSecure ? [{ name: 'TLS', text: 'configured' }] : []),
-      ...(isForeign && winner ? vendorFilterGuards(input, winner.route, winner.rule.index) : []),
-      ...(isForeign && winner ? policyGuards(input, port.gateway, listener, winner.route, winner.rule.index) : []),
+      ...(isForeign && matchedRule ? vendorFilterGuards(input, matchedRule.route, matchedRule.rule.index) : []),
+      ...(isForeign && matchedRule
+        ? policyGuards(input, port.gateway, listener, matchedRule.route, matchedRule.rule.index)
+        : []),
     ],
     details: {
       'TLS Secret': isSecure ? listener.object.tls?.certificateRefs?.map(({ name }) => name).join() : undefined,
       ...certificateDetail(request, passesCertificate && !isForeign),
-      deadline: [winner?.rule.requestTimeoutMs, winner?.rule.backendTimeoutMs]
+      deadline: [matchedRule?.rule.requestTimeoutMs, matchedRule?.rule.backendTimeoutMs]
         .flatMap((ms) => (ms ? printGoDuration(ms) : []))
         .join(),
       mirrors: target?.filters.mirrors.map(({ backend }) => keyOf(backend.service)).join(),

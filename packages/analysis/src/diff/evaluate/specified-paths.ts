@@ -48,11 +48,10 @@ const turnedOff = /^(?:none|off|false|disabled?|)$/i
  * name, and is ignored if its value is `off`, `false` or similar.
  */
 export const annotatedProtections: (object: KubeObject) => AnnotatedProtections = oncePer((object: KubeObject) => {
+  const enablesProtection = (key: string): boolean => isProtection(key) && !isRangeKey(key) && !onlyConfigures.test(key)
   const entries = vendorAnnotations(object).map((key) => [key, String(object.metadata?.annotations?.[key])] as const)
   const guards = entries
-    .filter(
-      ([key, value]) => isProtection(key) && !isRangeKey(key) && !onlyConfigures.test(key) && !turnedOff.test(value),
-    )
+    .filter(([key, value]) => enablesProtection(key) && !turnedOff.test(value))
     // An annotation that lists middlewares or plugins gives one guard for each, so that removing one is detected.
     .flatMap(([key, value]): readonly Guard[] =>
       /middlewares|plugins/.test(key)
@@ -108,15 +107,18 @@ export function ingressPaths(
       const hasTls = ingress.spec?.tls?.some(
         ({ hosts }) => hosts?.some((one) => hostRank(one, request.host) !== undefined) ?? true,
       )
-      const how = `${printRef(ref)}, class ${classOf(ingress) ?? 'default'}${exposure.isInternal ? ' (internal)' : ''}`
+      const servedBy = `${printRef(ref)}, class ${classOf(ingress) ?? 'default'}${exposure.isInternal ? ' (internal)' : ''}`
       return {
         ...exposure,
         answer: {
-          ...leadsTo(backends, exposure.objects),
-          guards: [...annotatedProtections(ingress).guards, ...(hasTls && request.scheme === 'https' ? [tls] : [])],
+          ...admittedAnswer(backends, exposure.objects),
+          guards: [
+            ...annotatedProtections(ingress).guards,
+            ...(hasTls && request.scheme === 'https' ? [tlsGuard] : []),
+          ],
           rule: {
             path: rulePath || '/',
-            how,
+            servedBy,
             conditions: Number(pathType === 'Exact'),
             source: `${printRef(ref)} ${rulePath || '/'}`,
             lacksCertificate: request.scheme === 'https' && !hasTls,
@@ -127,7 +129,7 @@ export function ingressPaths(
     })
 }
 
-const tls: Guard = { name: 'TLS', text: 'configured' }
+const tlsGuard: Guard = { name: 'TLS', text: 'configured' }
 
 /**
  * Returns the network path of a request through the given listeners of a Gateway, or `undefined` if no route rule
@@ -140,20 +142,20 @@ export function routePath(
   request: SimulatedRequest,
 ): (AccessPath & { readonly route: ObjectRef }) | undefined {
   const { scheme = 'http', port = 80, path = '/' } = request
-  const webRequest = { ...request, scheme, port, path, protocol: 'TCP', isOpaque: false, clientIp: undefined }
-  const winner = chooseRule(listeners, webRequest, undefined, gateway.ref)
-  if (winner === undefined) return undefined
-  const { ref: route } = winner.route
-  const { index, matches, targets } = winner.rule
+  const webRequest = { ...request, scheme, port, path, protocol: 'TCP', lacksUrl: false, clientIp: undefined }
+  const chosen = chooseRule(listeners, webRequest, undefined, gateway.ref)
+  if (chosen === undefined) return undefined
+  const { ref: route } = chosen.route
+  const { index, matches, targets } = chosen.rule
   const { allowed, denied, authentication, ...exposure } = gatewayExposure(input, gateway.ref)
   const objects = [...exposure.objects, route]
   const match = matches.find((one) => path.startsWith(one.path)) ?? matches[0]
+  const conditions = [match?.pathType === 'Exact', match?.method, match?.headers, match?.queryParams].flat()
   const rule = {
     path: match?.path || '/',
-    conditions: [match?.pathType === 'Exact', match?.method, match?.headers, match?.queryParams].flat().filter(Boolean)
-      .length,
+    conditions: conditions.filter(Boolean).length,
     isOnAssumedGateway: gateway.isAssumed,
-    how: `${printRef(route)} on ${printRef(gateway.ref)}${exposure.isInternal ? ' (internal)' : ''}`,
+    servedBy: `${printRef(route)} on ${printRef(gateway.ref)}${exposure.isInternal ? ' (internal)' : ''}`,
     source: `${printRef(route)} spec.rules[${index}]`,
     isRoute: true,
     index,
@@ -162,14 +164,14 @@ export function routePath(
   const common = { route, isInternal: exposure.isInternal, filters: [...exposure.filters, { allowed, denied }] }
   const redirect = targets[0]?.filters.redirect
   if (redirect !== undefined) {
-    const barrier = redirect.scheme === 'https' && redirect.hostname === undefined ? 'HTTPS redirect' : undefined
+    const deniedBy = redirect.scheme === 'https' && redirect.hostname === undefined ? 'HTTPS redirect' : undefined
     return {
       ...common,
       answer: {
-        outcome: 'out',
+        outcome: 'not-admitted',
         text: 'answers with a redirect',
-        redirect: barrier ? 'https' : 'elsewhere',
-        barrier,
+        redirect: deniedBy ? 'https' : 'elsewhere',
+        deniedBy,
         rule,
         objects,
       },
@@ -183,17 +185,20 @@ export function routePath(
   // A rule without backends is a common way to block a path. It counts as served only if a vendor's filter could
   // respond instead.
   if (backends.length === 0 && vendorGuards.length === 0)
-    return { ...common, answer: { outcome: 'out', text: 'answers with an error, as it has no backend', rule, objects } }
+    return {
+      ...common,
+      answer: { outcome: 'not-admitted', text: 'answers with an error, as it has no backend', rule, objects },
+    }
   const guards = [
     ...vendorGuards,
     ...listeners.flatMap((listener) => policyGuards(input, gateway.ref, listener, route, index)),
     ...authentication.map((key) => ({ name: `${key} of the Gateway` })),
-    ...(scheme === 'https' ? [tls] : []),
+    ...(scheme === 'https' ? [tlsGuard] : []),
   ]
   return {
     ...common,
     requirements: filtersOf(input, route, index).flatMap((filter) => filterRequirements(filter, route)),
-    answer: { ...leadsTo(backends, objects), guards, rule },
+    answer: { ...admittedAnswer(backends, objects), guards, rule },
   }
 }
 
@@ -232,11 +237,11 @@ function filtersOf({ snapshot }: Input, route: ObjectRef, index: number): readon
 }
 
 /** Returns the result for an admitted request that goes to these backends. */
-function leadsTo(backends: readonly ReachedBackend[], objects: readonly ObjectRef[]): AccessAnswer {
+function admittedAnswer(backends: readonly ReachedBackend[], objects: readonly ObjectRef[]): AccessAnswer {
   const services = backends.map(({ service }) => {
     const [namespace = '', name = ''] = service.split(/[/ ]/)
     return { kind: 'Service', namespace, name }
   })
   const text = `goes to ${backends.map(printBackend).join(' or ') || 'a backend of its controller'}`
-  return { outcome: 'in', text, backends, objects: [...objects, ...services] }
+  return { outcome: 'admitted', text, backends, objects: [...objects, ...services] }
 }

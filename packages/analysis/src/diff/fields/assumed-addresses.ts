@@ -31,8 +31,11 @@ export const withOldAddresses: (before: Input) => (after: Input) => Input = once
   }),
 )
 
-/** The assumed addresses by `namespace/name`, in four pools: IPv4 and IPv6 of Pods, then IPv4 and IPv6 of Services. */
-type Pools = readonly ReadonlyMap<string, string | undefined>[]
+/** The assumed addresses of one kind of object and one IP family, by `namespace/name`. */
+type Pool = ReadonlyMap<string, string | undefined>
+
+/** The IPv4 and IPv6 pools of Pods, then those of Services. */
+type Pools = readonly Pool[]
 
 function assumedAddresses({ objects, snapshot }: Input): Pools {
   const pods = assumedPods(objects).filter(({ isAddressAssumed }) => isAddressAssumed)
@@ -57,18 +60,19 @@ function assumedAddresses({ objects, snapshot }: Input): Pools {
  * that address gets one that became free.
  */
 function movesBetween(before: Pools, after: Pools): ReadonlyMap<string, string> {
-  return new Map(
-    after.flatMap((pool, at) => {
-      const oldByNew = new Map(
-        [...pool].flatMap(([owner, address]) => {
-          const old = before[at]?.get(owner)
-          return old === undefined || address === undefined || old === address ? [] : [[address, old] as const]
-        }),
-      )
-      const taken = new Set(oldByNew.values())
-      const freed = [...oldByNew.keys()].filter((address) => !taken.has(address))
-      const displaced = [...taken].filter((address) => !oldByNew.has(address))
-      return [...oldByNew, ...displaced.map((address, index) => [address, freed[index] ?? address] as const)]
-    }),
-  )
+  const moves = new Map<string, string>()
+  for (const [poolIndex, pool] of after.entries()) {
+    const oldByNew = new Map<string, string>()
+    for (const [owner, newAddress] of pool) {
+      const oldAddress = before[poolIndex]?.get(owner)
+      if (oldAddress === undefined || newAddress === undefined) continue
+      if (oldAddress !== newAddress) oldByNew.set(newAddress, oldAddress)
+    }
+    const taken = new Set(oldByNew.values())
+    const freed = [...oldByNew.keys()].filter((address) => !taken.has(address))
+    const displaced = [...taken].filter((address) => !oldByNew.has(address))
+    for (const [newAddress, oldAddress] of oldByNew) moves.set(newAddress, oldAddress)
+    for (const [index, address] of displaced.entries()) moves.set(address, freed[index] ?? address)
+  }
+  return moves
 }

@@ -35,24 +35,25 @@ export function dnsChanges(
  */
 function configurationChanges(before: ClusterSnapshot, after: ClusterSnapshot): readonly EffectChange[] {
   return ['coredns', 'coredns-custom'].flatMap((name) => {
-    const [old = {}, now = {}] = [before, after].map(({ configMaps }) => configMaps.get(name, 'kube-system')?.data)
-    // For a ConfigMap, the `question` of a change is the key, such as `Corefile`.
-    return Object.keys({ ...old, ...now }).flatMap((question) => {
-      const [oldLines, newLines] = [significantLines(old[question]), significantLines(now[question])]
+    const [oldData = {}, newData = {}] = [before, after].map(
+      ({ configMaps }) => configMaps.get(name, 'kube-system')?.data,
+    )
+    return Object.keys({ ...oldData, ...newData }).flatMap((key) => {
+      const oldLines = significantLines(oldData[key])
+      const newLines = significantLines(newData[key])
       // Drops the lines that both versions have at the end.
       while (oldLines.length > 0 && oldLines.at(-1) === newLines.at(-1)) {
         oldLines.pop()
         newLines.pop()
       }
-      const firstDifference = (oldLines.length > newLines.length ? oldLines : newLines).findIndex(
-        (_, at) => oldLines[at] !== newLines[at],
-      )
+      const longerLines = oldLines.length > newLines.length ? oldLines : newLines
+      const firstDifference = longerLines.findIndex((_, index) => oldLines[index] !== newLines[index])
       if (firstDifference < 0) return []
       const [oldText, newText] = [oldLines, newLines].map((lines) => lines.slice(firstDifference).join('; '))
       return [
         {
           subject: `ConfigMap kube-system/${name}`,
-          question,
+          question: key,
           ...(oldText ? { before: oldText } : {}),
           ...(newText ? { after: newText } : {}),
         },

@@ -16,7 +16,7 @@ import { withSortedKeys } from '../report/flatten-value.ts'
  * - with `includesOthers`, the Ingresses and ConfigMaps of other controllers.
  */
 export function foreignEffects(
-  { snapshot, translation, others }: InferredController,
+  { snapshot, translation, ignoredIngresses }: InferredController,
   includesOthers: boolean,
 ): readonly ObservedEffect[] {
   const errors = translation.problems.filter(
@@ -25,30 +25,34 @@ export function foreignEffects(
   const rejected = [...translation.refused, ...errors.map(({ object }) => object)].flatMap(
     ({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [],
   )
-  const foreign = new Set(others)
+  const foreign = new Set(ignoredIngresses)
   const ownEffects = [
     ...[...new Set(rejected)].flatMap((ingress) => fieldEffects(ingress, 'not served as written')),
     ...[...snapshot.ingresses]
       .filter((ingress) => !foreign.has(ingress))
-      .flatMap(({ metadata, spec }) =>
-        (spec?.tls ?? []).flatMap(({ hosts = ['_'], secretName = '' }) =>
-          secretName === '' || snapshot.secrets.get(secretName, metadata?.namespace) !== undefined
-            ? []
-            : hosts.map((host) => ({
-                subject: `host ${host}`,
-                question: `TLS Secret ${metadata?.namespace}/${secretName}`,
-                answer: 'is used; it is not in the input',
-              })),
-        ),
-      ),
+      .flatMap((ingress) => missingSecretEffects(snapshot, ingress)),
   ]
   if (!includesOthers) return ownEffects
   const configMaps = controllerConfigMaps(snapshot).filter((one) => keyOf(one) !== translation.value.options.configMap)
   return [
     ...ownEffects,
-    ...others.flatMap((ingress) => fieldEffects(ingress, 'of another controller')),
+    ...ignoredIngresses.flatMap((ingress) => fieldEffects(ingress, 'of another controller')),
     ...configMaps.flatMap((one) => leafEffects(`${printRef(refOf(one))} (of another controller)`, one.data)),
   ]
+}
+
+function missingSecretEffects(
+  snapshot: InferredController['snapshot'],
+  { metadata, spec }: Ingress,
+): readonly ObservedEffect[] {
+  return (spec?.tls ?? []).flatMap(({ hosts = ['_'], secretName = '' }) => {
+    if (secretName === '' || snapshot.secrets.get(secretName, metadata?.namespace) !== undefined) return []
+    return hosts.map((host) => ({
+      subject: `host ${host}`,
+      question: `TLS Secret ${metadata?.namespace}/${secretName}`,
+      answer: 'is used; it is not in the input',
+    }))
+  })
 }
 
 function fieldEffects(ingress: Ingress, label: string): readonly ObservedEffect[] {

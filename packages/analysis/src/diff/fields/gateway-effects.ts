@@ -29,12 +29,12 @@ export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff 
   if (!inputs.some(hasGatewayObjects)) return undefined
   const [before = [], after = []] = inputs.map(({ objects }) => appliedObjects(objects.filter(gatewayKindOf)))
   const isMigration = isConversion(inputs)
-  const routedHostnames = new Set(sides.flatMap(({ model }) => servedRules(model).map(({ hostname }) => hostname)))
+  const routeHostnames = new Set(sides.flatMap(({ model }) => servedRules(model).map(({ hostname }) => hostname)))
   // A host has moved if an Ingress serves it on only one side, and a route covers it on either side.
   const moved = sides
     .flatMap(({ model }) => model.servers.flatMap(({ host, aliases }) => [host, ...aliases]))
     .filter((host) => hasIngressHost(sides[0].model, host) !== hasIngressHost(sides[1].model, host))
-    .filter((host) => coveringHostnames(host).some((name) => routedHostnames.has(name)))
+    .filter((host) => coveringHostnames(host).some((name) => routeHostnames.has(name)))
   const isOnBothSides = before.length > 0 && after.length > 0
   return {
     isConversion: isMigration,

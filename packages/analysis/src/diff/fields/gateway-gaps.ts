@@ -27,7 +27,7 @@ const unsupportedReasons = [
  * `isConversion` is true, which means that the diff is a migration between Ingress and Gateway API.
  */
 export function errorEffects(
-  { snapshot, translation, model, foreign }: DiffSide,
+  { snapshot, translation, model, foreignGateways }: DiffSide,
   isConversion: boolean,
 ): readonly ObservedEffect[] {
   const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
@@ -51,19 +51,19 @@ export function errorEffects(
       })),
     ),
   ]
-  // `foreign` has the Gateways of other controllers, so these are the routes that ingress-ts itself serves.
+  // The routes that ingress-ts itself serves.
   const managedRoutes = new Set(
     gateways
-      .filter(({ ref }) => !foreign.has(printRef(ref)))
+      .filter(({ ref }) => !foreignGateways.has(printRef(ref)))
       .flatMap(({ listeners }) => listeners.flatMap((listener) => listener.routes.map(({ ref }) => printRef(ref)))),
   )
   // Another controller may support what ingress-ts does not. So ignore `unsupportedReasons` on its Gateways, and
   // unknown kinds of filter or backend (`InvalidKind`) on routes that ingress-ts does not serve.
   const isOnlyUnsupported = (error: (typeof errors)[number]): boolean => {
-    if (!('reason' in error) || foreign.size === 0) return false
+    if (!('reason' in error) || foreignGateways.size === 0) return false
     const name = printRef(error.object)
     if (error.object.kind.endsWith('Route')) return error.reason === 'InvalidKind' && !managedRoutes.has(name)
-    return foreign.has(name) && unsupportedReasons.includes(error.reason ?? '')
+    return foreignGateways.has(name) && unsupportedReasons.includes(error.reason ?? '')
   }
   return errors
     .filter((error) => !isOnlyUnsupported(error))
@@ -99,11 +99,6 @@ export function limitationsOf(
   inputs: readonly Input[],
   isConversion: boolean,
 ): readonly string[] {
-  const isPolicy = (
-    one: KubeObject & { readonly spec?: { readonly targetRef?: unknown; readonly targetRefs?: unknown } },
-  ): boolean =>
-    /^(TLS|TCP|UDP)Route$/.test(one.kind ?? '') ||
-    (!isReadKind(one) && (one.spec?.targetRef ?? one.spec?.targetRefs) !== undefined)
   const hasRegex = sides.some(
     ({ model }) =>
       model.servers.some(({ usesRegex }) => usesRegex) ||
@@ -116,17 +111,19 @@ export function limitationsOf(
     ...(hasRegex ? ['all requests that a regex matches: regexes are only sampled'] : []),
     ...lineWithNames(
       'regex precedence, URL normalization and defaults of the implementation behind Gateways of another class',
-      sides.flatMap(({ foreign }) => [...foreign]),
+      sides.flatMap(({ foreignGateways }) => [...foreignGateways]),
     ),
     ...lineWithNames(
       'vendor policies and stream routes, which may restore what is listed as lost',
-      inputs.flatMap(({ objects }) => objects.filter(isPolicy)).map((one) => printRef(refOf(one))),
+      inputs
+        .flatMap(({ objects }) => objects.filter((object) => isStreamRoute(object) || isVendorPolicy(object)))
+        .map((one) => printRef(refOf(one))),
     ),
     ...(isConversion
       ? [
           ...lineWithNames(
             'Ingresses of another class (see --ingress-class)',
-            sides.flatMap(({ others }) => others.map(keyOf)),
+            sides.flatMap(({ ignoredIngresses }) => ignoredIngresses.map(keyOf)),
           ),
           ...lineWithNames(
             'TCP and UDP services',
@@ -137,6 +134,17 @@ export function limitationsOf(
   ]
 }
 
-function lineWithNames(what: string, names: readonly string[]): readonly string[] {
-  return names.length === 0 ? [] : [`${what}: ${listNames(names)}`]
+function isStreamRoute({ kind }: KubeObject): boolean {
+  return /^(TLS|TCP|UDP)Route$/.test(kind ?? '')
+}
+
+function isVendorPolicy(
+  object: KubeObject & { readonly spec?: { readonly targetRef?: unknown; readonly targetRefs?: unknown } },
+): boolean {
+  const target = object.spec?.targetRef ?? object.spec?.targetRefs
+  return target !== undefined && !isReadKind(object)
+}
+
+function lineWithNames(title: string, names: readonly string[]): readonly string[] {
+  return names.length === 0 ? [] : [`${title}: ${listNames(names)}`]
 }

@@ -42,11 +42,12 @@ function declaredHostnames(snapshot: ClusterSnapshot): ReadonlySet<string> {
     ...routesOf(snapshot).flatMap(({ spec }) => spec?.hostnames ?? []),
     ...[...snapshot.services].flatMap(({ metadata: { name, namespace, annotations } = {} }) => [
       `${name}.${namespace}`,
-      ...['coredns.io', 'external-dns.kubernetes.io', 'external-dns.alpha.kubernetes.io'].flatMap((at) =>
-        annotations?.[`${at}/hostname`]?.split(','),
+      ...['coredns.io', 'external-dns.kubernetes.io', 'external-dns.alpha.kubernetes.io'].flatMap((prefix) =>
+        annotations?.[`${prefix}/hostname`]?.split(','),
       ),
     ]),
     ...[...snapshot.nodes].flatMap(({ status }) => status?.addresses?.find(({ type }) => type === 'Hostname')?.address),
   ]
-  return new Set(hostnames.flatMap((one) => one?.trim().toLowerCase().replace(/\.$/, '') || []))
+  const normalized = hostnames.map((hostname) => (hostname ?? '').trim().toLowerCase().replace(/\.$/, ''))
+  return new Set(normalized.filter((hostname) => hostname !== ''))
 }

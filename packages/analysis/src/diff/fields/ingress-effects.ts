@@ -30,10 +30,11 @@ function effectsAgainst(
   )
   // Only backends on both sides are compared. An added or removed one appears as a change of the route or setting that
   // refers to it.
-  const kept = model.backends.filter(({ name }) => backendsByName(otherModel).has(name))
+  const sharedBackends = model.backends.filter(({ name }) => backendsByName(otherModel).has(name))
   return [
     ...hostEffects(snapshot, { ...model, servers: changed }),
-    ...kept.flatMap(({ name, endpoints, service, port: _inTheName, servicePort: _likewise, ...rest }) =>
+    // The ports are omitted, because the backend's name includes them.
+    ...sharedBackends.flatMap(({ name, endpoints, service, port: _port, servicePort: _servicePort, ...rest }) =>
       leafEffects(`backend ${name}`, {
         ...rest,
         endpoints: endpoints.map(({ address, port }) => joinHostPort(address, port)).sort(),
@@ -60,11 +61,11 @@ function hostEffects(snapshot: ClusterSnapshot, model: Model): readonly Observed
 
 function routeEffects({ host, locations }: Server): readonly ObservedEffect[] {
   const routes = locations.map(({ route }) => route)
-  return [...groupBy(routes, ({ rulePath }) => rulePath)].map(([rulePath, ofPath]) => ({
+  return [...groupBy(routes, ({ rulePath }) => rulePath)].map(([rulePath, routesOfPath]) => ({
     subject: `host ${host}`,
-    place: rulePath,
+    subjectPart: rulePath,
     question: 'backend',
-    answer: [...groupBy(ofPath, ({ backend }) => backend)]
+    answer: [...groupBy(routesOfPath, ({ backend }) => backend)]
       .map(
         ([backend, backendRoutes]) =>
           `${backend} (${backendRoutes.map(({ match, path }) => `${match} ${path}`).join(', ')})`,

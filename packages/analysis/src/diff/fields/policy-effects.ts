@@ -27,8 +27,9 @@ export function policyEffects({ objects }: Input): readonly ObservedEffect[] {
 /** Returns effects for `dnsConfig` and `hostAliases` of each workload that `other` also contains. */
 export function resolverEffects({ objects }: Input, other: Input): readonly ObservedEffect[] {
   const shared = new Set(podIndex(other.objects).all.map(({ ref }) => printRef(ref)))
-  return podIndex(objects)
-    .all.filter(({ ref }) => shared.has(printRef(ref)))
+  const workloads = podIndex(objects).all
+  return workloads
+    .filter(({ ref }) => shared.has(printRef(ref)))
     .flatMap(({ ref, spec }) =>
       Object.entries(spec)
         .filter(([key]) => key === 'dnsConfig' || key === 'hostAliases')

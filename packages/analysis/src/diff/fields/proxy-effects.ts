@@ -36,18 +36,18 @@ export function proxyChanges(
   after: ClusterSnapshot,
   settings: ProxySettings,
 ): readonly EffectChange[] {
-  const ofNode = diffEffects(nodeEffects(before, settings), nodeEffects(after, settings))
+  const nodeChanges = diffEffects(nodeEffects(before, settings), nodeEffects(after, settings))
   const changed = (own: ClusterSnapshot, other: ClusterSnapshot): readonly Service[] =>
     [...own.services].filter((service) => {
       const counterpart = other.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
       return (
-        ofNode.length > 0 ||
+        nodeChanges.length > 0 ||
         !deepEqual(service, counterpart) ||
         !deepEqual(slicesOf(own, service), slicesOf(other, service))
       )
     })
   return [
-    ...ofNode,
+    ...nodeChanges,
     ...diffEffects(
       proxyEffects(before, settings, changed(before, after)),
       proxyEffects(after, settings, changed(after, before)),
@@ -76,12 +76,12 @@ function nodeEffects(snapshot: ClusterSnapshot, settings: ProxySettings): readon
  */
 function proxyEffects(
   snapshot: ClusterSnapshot,
-  values: ProxySettings,
+  settings: ProxySettings,
   services: readonly Service[],
 ): readonly ObservedEffect[] {
   const families = ([4, 6] as const).map((family) => {
-    const options = proxyOptionsOf(snapshot, values, family)
-    return { options, node: nodeFor(snapshot, values, options.nodeIp, family) }
+    const options = proxyOptionsOf(snapshot, settings, family)
+    return { options, node: nodeFor(snapshot, settings, options.nodeIp, family) }
   })
   return services.flatMap((service) => {
     // Builds the rules of one Service at a time, because each simulated packet would otherwise traverse the rules of
@@ -91,7 +91,7 @@ function proxyEffects(
     return [
       ...families.flatMap(({ options, node }) => familyEffects(serviceSnapshot, options, node)),
       ...balancerEffects(service),
-      ...leafEffects(printRef(refOf(service, 'Service')), { spec, endpoint: placement(snapshot, service) }),
+      ...leafEffects(printRef(refOf(service, 'Service')), { spec, endpoint: endpointPlacement(snapshot, service) }),
     ]
   })
 }
@@ -100,14 +100,13 @@ function proxyEffects(
  * Returns the node, state and hints of each endpoint for which they affect routing. Packets are simulated on only one
  * node, so they would not show these.
  */
-function placement(snapshot: ClusterSnapshot, service: Service): object {
+function endpointPlacement(snapshot: ClusterSnapshot, service: Service): object {
   const isLocal = service.spec?.externalTrafficPolicy === 'Local' || service.spec?.internalTrafficPolicy === 'Local'
   const entries = slicesOf(snapshot, service).flatMap(({ endpoints = [], ports = [] }) =>
     endpoints
       .filter(({ hints }) => isLocal || hints !== undefined)
       .map(({ addresses = [], nodeName, hints, conditions = {} }) => {
-        const { ready = true, serving = true, terminating = false } = conditions
-        const state = ready ? 'ready' : serving && terminating ? 'terminating' : 'not ready'
+        const state = endpointState(conditions)
         const hinted = [...(hints?.forZones ?? []), ...(hints?.forNodes ?? [])]
           .map(({ name }) => `, for ${name}`)
           .join('')
@@ -118,6 +117,11 @@ function placement(snapshot: ClusterSnapshot, service: Service): object {
       }),
   )
   return Object.fromEntries(entries) as object
+}
+
+function endpointState({ ready = true, serving = true, terminating = false }): string {
+  if (ready) return 'ready'
+  return serving && terminating ? 'terminating' : 'not ready'
 }
 
 function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: SimulatedNode): ObservedEffect[] {
@@ -163,17 +167,21 @@ const assumedNodeIps: { readonly [family in IpFamily]: string } = { 4: '192.0.2.
 /** Returns the node to simulate on. If the input has no node address in this IP family, one is assumed. */
 function nodeFor(
   snapshot: ClusterSnapshot,
-  values: ProxySettings,
+  settings: ProxySettings,
   nodeIp: Ip | undefined,
   family: IpFamily,
 ): SimulatedNode {
-  const node = nodeOf(snapshot, values)
+  const node = nodeOf(snapshot, settings)
   const knownAddresses = localAddresses(node)
   if (nodeNetworks(node).some((cidr) => cidr.family === family))
     return { ip: nodeIp, name: nodeIp?.text ?? '', localAddresses: knownAddresses }
   const ip = parseIp(assumedNodeIps[family])
-  const own = ip === undefined ? [] : [cidrOf(ip, familyBits(family))]
-  return { ip, name: node?.metadata?.name ?? 'a node without endpoints', localAddresses: [...knownAddresses, ...own] }
+  const assumedAddresses = ip === undefined ? [] : [cidrOf(ip, familyBits(family))]
+  return {
+    ip,
+    name: node?.metadata?.name ?? 'a node without endpoints',
+    localAddresses: [...knownAddresses, ...assumedAddresses],
+  }
 }
 
 /**
@@ -196,7 +204,7 @@ function policyEffects({ facts: servicePort }: PortView, family: IpFamily): read
   const name = portName === '' ? `port ${port}` : `port ${portName}`
   return [...flattenValue({ ...policies, sourceRanges: ranges })].map(([setting, answer]) => ({
     subject: printRef(service),
-    place: family === 4 ? name : `${name} over IPv6`,
+    subjectPart: family === 4 ? name : `${name} over IPv6`,
     question: fieldNames[setting] ?? setting,
     answer,
     isDefault: answer === 'false' || answer === emptyListText,

@@ -17,11 +17,11 @@ import { type AnnotationCauses, createAnnotationCauses } from './annotation-caus
  */
 export function settingEffects(snapshot: ClusterSnapshot, model: Model): readonly ObservedEffect[] {
   const causesOf = createAnnotationCauses(snapshot, model)
-  const ofLocation = locationReader(snapshot, model, causesOf)
+  const locationEffects = createLocationEffects(snapshot, model, causesOf)
   return [
     ...model.servers.flatMap((server) => [
       ...serverEffects(server, model),
-      ...server.locations.flatMap((location) => ofLocation(server, location)),
+      ...server.locations.flatMap((location) => locationEffects(server, location)),
     ]),
     ...globalEffects(model),
     ...controllerEffects(model),
@@ -34,9 +34,9 @@ export function settingEffects(snapshot: ClusterSnapshot, model: Model): readonl
   ]
 }
 
-type LocationReader = (server: Server, location: Location) => readonly ObservedEffect[]
+type LocationEffects = (server: Server, location: Location) => readonly ObservedEffect[]
 
-function locationReader(snapshot: ClusterSnapshot, model: Model, causesOf: AnnotationCauses): LocationReader {
+function createLocationEffects(snapshot: ClusterSnapshot, model: Model, causesOf: AnnotationCauses): LocationEffects {
   // `model.plain` has the settings of an Ingress without annotations.
   const defaults = flattenValue(model.plain)
   // The flattened settings are cached, because thousands of locations share a few settings objects.
@@ -50,9 +50,9 @@ function locationReader(snapshot: ClusterSnapshot, model: Model, causesOf: Annot
     const effects = [...leaves].map(
       ([leaf, answer]): ObservedEffect => ({
         subject,
-        place: pathLabel,
+        subjectPart: pathLabel,
         question: leaf,
-        ...(leaf.includes('.') ? { family: leaf.slice(0, leaf.indexOf('.')) } : {}),
+        ...(leaf.includes('.') ? { settingGroup: leaf.slice(0, leaf.indexOf('.')) } : {}),
         answer,
         isDefault: defaults.get(leaf) === answer,
         because: () => (route.ingress === undefined ? [] : causesOf(route.ingress, leaf)),
@@ -60,11 +60,11 @@ function locationReader(snapshot: ClusterSnapshot, model: Model, causesOf: Annot
     )
     // `denied` is the reason why the location rejects every request.
     if (denied !== undefined)
-      effects.push({ subject, place: pathLabel, question: 'every request', answer: `503: ${denied}` })
+      effects.push({ subject, subjectPart: pathLabel, question: 'every request', answer: `503: ${denied}` })
     const canary = canaries.get(route.backend)
     for (const [leaf, answer] of canary?.leaves ?? []) {
       const because = (): readonly string[] => canary?.ingresses().flatMap((ref) => causesOf(ref, leaf)) ?? []
-      effects.push({ subject, place: pathLabel, question: leaf, answer, because })
+      effects.push({ subject, subjectPart: pathLabel, question: leaf, answer, because })
     }
     return effects
   }
@@ -110,7 +110,7 @@ function serverEffects(server: Server, model: Model): readonly ObservedEffect[] 
   const effects = [...flattenValue(rest)].map(
     ([leaf, answer]): ObservedEffect => ({
       subject,
-      place: 'every path',
+      subjectPart: 'every path',
       question: leaf,
       answer,
       isDefault: answer === 'false' || answer === emptyListText,
@@ -143,7 +143,7 @@ function globalEffects({ settings: values, global, options }: Model): readonly O
 
 function controllerEffects({ options, tls, streamSnippets }: Model): readonly ObservedEffect[] {
   // The ConfigMap and the Gateway API objects are compared elsewhere, and `keyMatches` is a function.
-  const { configMap: _byItsKeys, keyMatches: _code, gateway: _byItsObjects, ...flags } = options
+  const { configMap: _configMap, keyMatches: _keyMatches, gateway: _gateway, ...flags } = options
   return leafEffects('every host', {
     controller: flags,
     'default certificate': tls.defaultCertificate?.id,

@@ -33,11 +33,11 @@ test('a default is no difference to another default or to nothing, and is said w
 })
 
 test('what differs alike in several places is told once', () => {
-  const found = ['/b', '/a', '/c'].map((place) => ({
+  const found = ['/b', '/a', '/c'].map((subjectPart) => ({
     subject: 'host',
-    place,
+    subjectPart,
     question: 'q',
-    answer: place === '/c' ? '2' : '1',
+    answer: subjectPart === '/c' ? '2' : '1',
   }))
   expect(diffEffects([], found)).toEqual([
     { subject: 'host', question: '/a, /b: q', after: '1' },
@@ -60,8 +60,8 @@ test('Markdown is a table, in which nothing breaks a cell', () => {
 test('a family that is switched on is one line, its cause first; one that changes is told part by part', () => {
   const part = (name: string, answer: string): ObservedEffect => ({
     subject: 'host a',
-    place: '/',
-    family: 'cors',
+    subjectPart: '/',
+    settingGroup: 'cors',
     question: `cors.${name}`,
     answer,
     because: () => ['Ingress a enable-cors'],
@@ -78,20 +78,20 @@ test('a family that is switched on is one line, its cause first; one that change
 })
 
 test.each([
-  ['another family', { family: 'auth', question: 'auth.url' }],
+  ['another family', { settingGroup: 'auth', question: 'auth.url' }],
   ['another host', { subject: 'host b' }],
-  ['another path', { place: '/b' }],
+  ['another path', { subjectPart: '/b' }],
   ['another cause', { because: () => ['Ingress b'] }],
 ])('a part of %s is not folded into a family', (_, other) => {
-  const part = { subject: 'host a', place: '/', family: 'cors', question: 'cors.origins', answer: '*' }
+  const part = { subject: 'host a', subjectPart: '/', settingGroup: 'cors', question: 'cors.origins', answer: '*' }
   const second = { ...part, question: 'cors.methods', ...other }
   expect(diffEffects([], [part, second]).map(({ question }) => question)).toEqual(
-    expect.arrayContaining(['/: cors.origins', `${second.place}: ${second.question}`]),
+    expect.arrayContaining(['/: cors.origins', `${second.subjectPart}: ${second.question}`]),
   )
 })
 
 test('a part that comes is not folded with one that goes', () => {
-  const part = (question) => [{ subject: 'host', family: 'auth', question, answer: 'x' }]
+  const part = (question) => [{ subject: 'host', settingGroup: 'auth', question, answer: 'x' }]
   expect(diffEffects(part('auth.a'), part('auth.b'))).toStrictEqual([
     { subject: 'host', question: 'auth.a', before: 'x' },
     { subject: 'host', question: 'auth.b', after: 'x' },

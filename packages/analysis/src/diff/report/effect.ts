@@ -11,7 +11,7 @@ export interface ObservedEffect {
   /** The name that changes are grouped under, such as `Service shop/tea`, a host or a DNS name. */
   readonly subject: string
   /** The part of the subject, if the same question applies to several parts: for example, one path of a host. */
-  readonly place?: string
+  readonly subjectPart?: string
   /** What is observed, such as `A`, `tcp to 10.96.4.4:80 from a pod` or `GET /coffee`. */
   readonly question: string
   readonly answer: string
@@ -19,7 +19,7 @@ export interface ObservedEffect {
    * The group of settings that `question` belongs to. Settings of one group that are added or removed together are
    * reported in one line.
    */
-  readonly family?: string
+  readonly settingGroup?: string
   /** The answer is a default value. It counts as equal to any other default answer, and to a missing effect. */
   readonly isDefault?: boolean
   /** Returns the fields or annotations that cause the answer. Called only if the answer differs. */
@@ -80,21 +80,21 @@ export function diffEffects(
   before: readonly ObservedEffect[],
   after: readonly ObservedEffect[],
 ): readonly EffectChange[] {
-  const old = new Map(before.map((effect) => [keyOf(effect), effect]))
-  const now = new Map(after.map((effect) => [keyOf(effect), effect]))
-  const byChange = new Map<string, Group>()
-  for (const [key, effect] of new Map([...old, ...now])) {
-    const [a, b] = [old.get(key), now.get(key)]
-    if (isSame(a, b)) continue
-    const change = changeOf(effect, a, b)
+  const oldEffects = new Map(before.map((effect) => [keyOf(effect), effect]))
+  const newEffects = new Map(after.map((effect) => [keyOf(effect), effect]))
+  const byChange = new Map<string, ChangeInParts>()
+  for (const [key, effect] of new Map([...oldEffects, ...newEffects])) {
+    const [oldEffect, newEffect] = [oldEffects.get(key), newEffects.get(key)]
+    if (isSame(oldEffect, newEffect)) continue
+    const change = changeOf(effect, oldEffect, newEffect)
     const text = JSON.stringify(change)
-    const { family } = effect
-    const group = byChange.get(text) ?? { change, parts: [], ...(family === undefined ? {} : { family }) }
+    const { settingGroup } = effect
+    const group = byChange.get(text) ?? { change, parts: [], ...(settingGroup === undefined ? {} : { settingGroup }) }
     byChange.set(text, group)
-    if (effect.place !== undefined) group.parts.push(effect.place)
+    if (effect.subjectPart !== undefined) group.parts.push(effect.subjectPart)
   }
   return sortedChanges(
-    foldFamilies([...byChange.values()]).map(({ change, parts: subjectParts }) =>
+    mergeSettingGroups([...byChange.values()]).map(({ change, parts: subjectParts }) =>
       subjectParts.length === 0 ? change : { ...change, question: withParts(change, subjectParts) },
     ),
   )
@@ -105,45 +105,44 @@ function sortedChanges(changes: readonly EffectChange[]): readonly EffectChange[
 }
 
 /** One change, with the parts of its subject (such as paths) in which it occurs. */
-interface Group {
+interface ChangeInParts {
   readonly change: EffectChange
   readonly parts: string[]
-  readonly family?: string
+  readonly settingGroup?: string
 }
 
-/** Merges the changes of a settings group (`family`) that is enabled or disabled as a whole into one change. */
-function foldFamilies(groups: readonly Group[]): readonly Group[] {
-  const folded = new Map<string, Group[]>()
+/** Merges the changes of a group of settings that is enabled or disabled as a whole into one change. */
+function mergeSettingGroups(groups: readonly ChangeInParts[]): readonly ChangeInParts[] {
+  const folded = new Map<string, ChangeInParts[]>()
   for (const group of groups) {
-    const { change, parts: subjectParts, family } = group
-    const isSwitched = family !== undefined && (change.before === undefined || change.after === undefined)
+    const { change, parts: subjectParts, settingGroup } = group
+    const isSwitched = settingGroup !== undefined && (change.before === undefined || change.after === undefined)
     const direction = change.before === undefined ? 'on' : 'off'
     const key = isSwitched
-      ? JSON.stringify([change.subject, subjectParts, family, direction, change.because])
+      ? JSON.stringify([change.subject, subjectParts, settingGroup, direction, change.because])
       : JSON.stringify(change)
     folded.set(key, [...(folded.get(key) ?? []), group])
   }
   return [...folded.values()].map(([first, ...others]) => {
-    if (first === undefined || first.family === undefined || others.length === 0) return first as Group
-    const parts = [first, ...others].map(({ change }) => change)
-    const textOf = (side: 'before' | 'after'): string =>
-      parts.map((part) => `${part.question.slice(`${first.family}.`.length)} ${part[side]}`).join(', ')
+    if (first === undefined || first.settingGroup === undefined || others.length === 0) return first as ChangeInParts
     const side = first.change.before === undefined ? 'after' : 'before'
-    return { ...first, change: { ...first.change, question: first.family, [side]: textOf(side) } }
+    const prefix = `${first.settingGroup}.`
+    const settings = [first, ...others].map(({ change }) => `${change.question.slice(prefix.length)} ${change[side]}`)
+    return { ...first, change: { ...first.change, question: first.settingGroup, [side]: settings.join(', ') } }
   })
 }
 
 function changeOf(
   { subject, question }: ObservedEffect,
-  a: ObservedEffect | undefined,
-  b: ObservedEffect | undefined,
+  oldEffect: ObservedEffect | undefined,
+  newEffect: ObservedEffect | undefined,
 ): EffectChange {
-  const because = [...new Set([...(a?.because?.() ?? []), ...(b?.because?.() ?? [])])]
+  const because = [...new Set([...(oldEffect?.because?.() ?? []), ...(newEffect?.because?.() ?? [])])]
   return {
     subject,
     question,
-    ...(a === undefined ? {} : { before: printAnswer(a) }),
-    ...(b === undefined ? {} : { after: printAnswer(b) }),
+    ...(oldEffect === undefined ? {} : { before: printAnswer(oldEffect) }),
+    ...(newEffect === undefined ? {} : { after: printAnswer(newEffect) }),
     ...(because.length === 0 ? {} : { because }),
   }
 }
@@ -152,16 +151,19 @@ function withParts({ question }: EffectChange, subjectParts: readonly string[]):
   return `${[...subjectParts].sort(compareText).join(', ')}: ${question}`
 }
 
-function isSame(a: ObservedEffect | undefined, b: ObservedEffect | undefined): boolean {
-  return a?.answer === b?.answer || [a, b].every((effect) => effect === undefined || effect.isDefault === true)
+function isSame(oldEffect: ObservedEffect | undefined, newEffect: ObservedEffect | undefined): boolean {
+  return (
+    oldEffect?.answer === newEffect?.answer ||
+    [oldEffect, newEffect].every((effect) => effect === undefined || effect.isDefault === true)
+  )
 }
 
 function printAnswer({ answer, isDefault }: ObservedEffect): string {
   return isDefault === true ? `${answer} (the default)` : answer
 }
 
-function keyOf({ subject, place = '', question }: ObservedEffect): string {
-  return `${subject}\0${place}\0${question}`
+function keyOf({ subject, subjectPart = '', question }: ObservedEffect): string {
+  return `${subject}\0${subjectPart}\0${question}`
 }
 
 /**
@@ -175,17 +177,14 @@ export function printChanges(
 ): string {
   if (format === 'json') return printJson(changes)
   if (format === 'markdown') {
-    const rows = changes.map(
-      (change) =>
-        `${markdownRow([subjectOf(change), [[headingOf(change), change.curl ?? []].flat().join(': '), ...witnessLines(change)].join('; '), change.before ?? '–', change.after ?? '–'])}\n`,
-    )
+    const rows = changes.map(tableRowOf)
     const none = notCompared.length === 0 ? 'No difference.\n' : 'No difference in what was compared.\n'
     const table = `| subject | what | before | after |\n| --- | --- | --- | --- |\n${rows.join('')}`
     return (rows.length === 0 ? none : table) + markdownList('Not compared:', notCompared)
   }
   const subjects = changes.map(subjectOf)
-  const lines = changes.flatMap((change, at) => [
-    ...(subjects[at] === subjects[at - 1] ? [] : [subjectOf(change)]),
+  const lines = changes.flatMap((change, index) => [
+    ...(subjects[index] === subjects[index - 1] ? [] : [subjectOf(change)]),
     `  ${headingOf(change)}${change.isAccepted ? ' (accepted)' : ''}`,
     ...(change.before === undefined ? [] : [`  - ${change.before}`]),
     ...(change.after === undefined ? [] : [`  + ${change.after}`]),
@@ -195,17 +194,25 @@ export function printChanges(
   return lines.map((line) => `${escapeLine(line)}\n`).join('')
 }
 
+function tableRowOf(change: EffectChange): string {
+  const heading = change.curl === undefined ? headingOf(change) : `${headingOf(change)}: ${change.curl}`
+  const description = [heading, ...witnessLines(change)].join('; ')
+  return `${markdownRow([subjectOf(change), description, change.before ?? '–', change.after ?? '–'])}\n`
+}
+
+/** Reports whether two answers are equal, or one only adds the path that the backend receives (`… as /path`). */
+function differOnlyInPath(a: string, b: string): boolean {
+  return a === b || a.startsWith(`${b} as `) || b.startsWith(`${a} as `)
+}
+
 /** Formats the example request of a change, omitting what the change itself already shows. */
 function witnessLines({ witness, question, before, after, environment }: EffectChange): readonly string[] {
   if (witness === undefined) return []
   const { client, request, fields, command } = witness
-  // Two answers count as the same if one only adds the path that the backend receives.
-  const isOneAnswer = [witness.before, witness.after].some(
-    (one, at, both) => one === both[1 - at] || one.startsWith(`${both[1 - at]} as `),
-  )
-  const isSameAnswer = (witness.before === before && witness.after === after) || isOneAnswer
+  const repeatsChange = witness.before === before && witness.after === after
+  const omitsAnswers = repeatsChange || differOnlyInPath(witness.before, witness.after)
   const sample = question.includes(request) ? `for ${client}` : `${request} from ${client}`
-  const lines = [isSameAnswer ? sample : `${sample}: ${witness.before} → ${witness.after}`]
+  const lines = [omitsAnswers ? sample : `${sample}: ${witness.before} → ${witness.after}`]
   if (fields.length > 0) lines.push(`changed: ${fields.join(', ')}`)
   if (command !== undefined) lines.push(environment === undefined ? command : `${command} --env ${environment}`)
   return lines

@@ -23,8 +23,8 @@ export function withSortedKeys<T>(value: T): T {
   return Object.fromEntries(entries.map(([key, part]) => [key, withSortedKeys(part)])) as T
 }
 
-function collect(given: unknown, path: string, leaves: Map<string, string>): void {
-  const value = jsonValue(path, given)
+function collect(rawValue: unknown, path: string, leaves: Map<string, string>): void {
+  const value = jsonValue(path, rawValue)
   if (value === undefined || value === null) return
   if (typeof value !== 'object' || Array.isArray(value)) {
     leaves.set(path, leafText(value))

@@ -20,7 +20,7 @@ const reasons: { readonly [section: string]: string } = {
 const maxSentences = 10
 const maxCharacters = 250
 
-type Labelled = EffectChange & { readonly label: string }
+type LabelledChange = EffectChange & { readonly label: string }
 
 /**
  * Returns the comment as Markdown for GitHub and GitLab. `failOn` lists the sections that fail the check; by default
@@ -80,25 +80,27 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
  * Returns one sentence for each edit. A single edit can produce entries in several sections, and in several
  * environments with different hosts and namespaces, so these are merged.
  */
-function sentencesOf(entries: readonly Labelled[]): readonly string[] {
+function sentencesOf(entries: readonly LabelledChange[]): readonly string[] {
   // First merges the entries that the same example request (`witness`) demonstrates, and joins their labels. If that
   // request gets the same answer before and after, it does not identify the change, so `question` must match too.
-  const ofOneRequest = groupBy(entries, ({ environment, subject, question, url, witness }) =>
+  const byRequest = groupBy(entries, ({ environment, subject, question, url, witness }) =>
     JSON.stringify([environment, url ?? subject, witness, witness?.before === witness?.after && question]),
   )
-  const distinct = [...ofOneRequest.values()].flatMap((group) =>
-    group.slice(0, 1).map((one) => ({ ...one, label: [...new Set(group.map(({ label }) => label))].join(', ') })),
-  )
+  const distinct = [...byRequest.values()].map((group) => {
+    const label = [...new Set(group.map((entry) => entry.label))].join(', ')
+    return { ...(group[0] as LabelledChange), label }
+  })
   // Then merges the entries that have the same changed fields. The namespace is removed from each field first.
-  const ofOneEdit = groupBy(distinct, ({ label, subject, question, before, after, url, witness }) => {
+  const byEdit = groupBy(distinct, ({ label, subject, question, before, after, url, witness }) => {
     const fields = url && witness?.fields.map((field) => field.replace(/ [^ /]+\//, ' ')).join()
     return JSON.stringify([label, question, fields || [subject, before, after]])
   })
-  return [...ofOneEdit.values()].flatMap(([first, ...others]) => {
+  return [...byEdit.values()].flatMap(([first, ...others]) => {
     if (first === undefined) return []
     const environments = environmentsOf([first, ...others])
-    const hosts = new Set([first, ...others].map(({ subject }) => subject)).size - 1
-    const likewise = hosts === 0 ? '' : `; likewise on ${hosts} more ${hosts === 1 ? 'host' : 'hosts'}`
+    const otherHosts = new Set([first, ...others].map(({ subject }) => subject)).size - 1
+    const noun = otherHosts === 1 ? 'host' : 'hosts'
+    const likewise = otherHosts === 0 ? '' : `; likewise on ${otherHosts} more ${noun}`
     return `- **${first.label}**${environments && ` in ${shortened(environments)}`}: ${shortened(describeChange(first))}${likewise}.\n`
   })
 }
@@ -119,13 +121,12 @@ export function describeChange({
 }
 
 /** Formats a change as a list item, with the changed fields and the commands that reproduce it. */
-function printWitness(change: Labelled): string {
+function printWitness(change: LabelledChange): string {
   const { label, environment, witness: { fields = [], command } = {}, curl } = change
+  const explainCommand = command && environment ? `${command} --env ${environment}` : command
   const parts = [
     ...fields.map((field) => `changed: ${escapeMarkdown(field)}`),
-    ...[command && environment ? `${command} --env ${environment}` : command, curl].flatMap((line) =>
-      line ? markdownCode(line) : [],
-    ),
+    ...[explainCommand, curl].flatMap((line) => (line ? markdownCode(line) : [])),
   ]
   const head = escapeMarkdown(`${label}${environment ? ` in ${environment}` : ''}: ${describeChange(change)}`)
   return `- ${head}\n${parts.map((part) => `  - ${part}\n`).join('')}`
@@ -135,9 +136,10 @@ function printWitness(change: Labelled): string {
 function acrossEnvironments(changes: readonly EffectChange[]): readonly EffectChange[] {
   const plain = changes.map(({ witness: _witness, curl: _curl, ...change }) => change)
   const groups = groupBy(plain, ({ environment: _, ...change }) => JSON.stringify(change))
-  return [...groups.values()].flatMap((group) =>
-    group.slice(0, 1).map((one) => (one.environment ? { ...one, environment: environmentsOf(group) } : one)),
-  )
+  return [...groups.values()].map((group) => {
+    const first = group[0] as EffectChange
+    return first.environment ? { ...first, environment: environmentsOf(group) } : first
+  })
 }
 
 function environmentsOf(changes: readonly EffectChange[]): string {

@@ -19,9 +19,8 @@ export function printDiff(
   if (format === 'markdown') return printComment(result, options.failOn)
   const { notCompared } = result
   const keys = sectionNames.filter((key) => result[key].length > 0)
-  const sections = keys.map(
-    (key) => `${titles[key]}:\n${printChanges(result[key], format).replaceAll(/^(?=.)/gm, '  ')}`,
-  )
+  const indent = (text: string): string => text.replaceAll(/^(?=.)/gm, '  ')
+  const sections = keys.map((key) => `${titles[key]}:\n${indent(printChanges(result[key], format))}`)
   const none = result.hasChanges
     ? 'Something differs that could not be compared.\n'
     : `No difference${notCompared.length === 0 ? '' : ' in what was compared'}.\n`

@@ -30,16 +30,16 @@ const reasons = new Map([
 export function uncomparedSentence(line: string): string {
   const [, environments, rest = line] = /^in ([\w./, -]+): (.*)$/s.exec(line) ?? []
   const [, title, list] = /^([^:]+): \d+ \((.*)\)$/s.exec(rest) ?? []
-  const opening = (text: string): string =>
+  const startSentence = (text: string): string =>
     environments ? `In ${environments}, ${text}` : text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase())
-  if (title === undefined || list === undefined) return `${opening(rest).replace(/\.$/, '')}.`
+  if (title === undefined || list === undefined) return `${startSentence(rest).replace(/\.$/, '')}.`
   // For example, `NAME (changed) [PATHS]` becomes `NAME changed in PATHS`, and `NAME (added)` becomes `NAME was added`.
   const items = list
     .replaceAll(/ \(changed\) \[(.*?)\](?=, [^[\]]* \((?:changed|added|removed)\)|$)/g, ' changed in $1')
     .replaceAll(' (changed)', ' changed')
     .replaceAll(/ \((added|removed)\)/g, ' was $1')
   const reason = reasons.get(title)
-  if (reason === undefined) return `${opening(title)}: ${items}.`
+  if (reason === undefined) return `${startSentence(title)}: ${items}.`
   const change = items === list ? `${items} changed` : items
-  return `${environments ? opening(change) : change}. ${reason}.`
+  return `${environments ? startSentence(change) : change}. ${reason}.`
 }

@@ -7,7 +7,7 @@ import { frontServices, servicesWithSnat } from '../../engine/client-address.ts'
 import { rulesIn } from '../../engine/ingress-rules.ts'
 import type { Input } from '../../input/input.ts'
 import { hostnameOf } from './sample-requests.ts'
-import { endsOf, workloadsOf } from './workloads.ts'
+import { workloadPortsOf, workloadsOf } from './workloads.ts'
 
 /** One side of a diff: its input, and the model of each simulated controller. */
 export interface ControllerModels {
@@ -19,10 +19,11 @@ export interface ControllerModels {
  * Returns the hostnames whose servers, backends or Ingresses differ. If `globalState` differs, returns only `*`, which
  * stands for all hosts.
  */
-export function changedHostnames(old: ControllerModels, now: ControllerModels): ReadonlySet<string> {
-  const [oldState, newState] = [old, now].map(({ input, models }) => models.map((model) => globalState(input, model)))
-  if (!deepEqual(oldState, newState)) return new Set([hostnameOf('')])
-  const [oldStates, newStates] = [stateByHostname(old), stateByHostname(now)]
+export function changedHostnames(before: ControllerModels, after: ControllerModels): ReadonlySet<string> {
+  const globalStates = ({ input, models }: ControllerModels): unknown =>
+    models.map((model) => globalState(input, model))
+  if (!deepEqual(globalStates(before), globalStates(after))) return new Set([hostnameOf('')])
+  const [oldStates, newStates] = [stateByHostname(before), stateByHostname(after)]
   return new Set(
     [...oldStates.keys(), ...newStates.keys()].filter((name) => !deepEqual(oldStates.get(name), newStates.get(name))),
   )
@@ -45,7 +46,7 @@ const accessKeys = Object.entries(settings).flatMap(([key, { access }]) => (acce
 function globalState(input: Input, model: Model): unknown {
   // Omit `configMap` and `gateway`, whose objects are compared by their content instead, and `keyMatches`, which is a
   // function.
-  const { keyMatches: _code, gateway: _byItsObjects, configMap: _byItsKeys, ...flags } = model.options
+  const { keyMatches: _keyMatches, gateway: _gateway, configMap: _configMap, ...flags } = model.options
   const values = Object.entries(model.settings).filter(([key]) => accessKeys.includes(key))
   const snatServices = servicesWithSnat(frontServices(input, model), model)
   return [flags, values, snatServices.length, model.servers.filter(hasPatternName).map(({ aliases }) => aliases)]
@@ -59,10 +60,10 @@ function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<strin
     if (known === undefined) states.set(hostnameOf(name), [state])
     else known.push(state)
   }
-  const callees = groupBy(workloadsOf(input).callees.values(), ({ subject }) => subject)
+  const portsByService = groupBy(workloadsOf(input).callees.values(), ({ subject }) => subject)
   const serviceState = (name: string | undefined, namespace: string | undefined): unknown => {
     const { ports, externalName } = input.snapshot.services.get(name ?? '', namespace)?.spec ?? {}
-    return [ports, externalName, callees.get(`Service ${namespace}/${name}`)?.map(endsOf)]
+    return [ports, externalName, portsByService.get(`Service ${namespace}/${name}`)?.map(workloadPortsOf)]
   }
   for (const model of models) {
     const backends = backendsByName(model)
@@ -70,7 +71,11 @@ function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<strin
       const backendStates = server.locations
         .flatMap(({ route }) => [route.backend, ...(backends.get(route.backend)?.alternatives ?? [])])
         .map((name) => backends.get(name))
-        .map((one) => [one?.name, one?.canary, serviceState(one?.service?.name, one?.service?.namespace)])
+        .map((backend) => [
+          backend?.name,
+          backend?.canary,
+          serviceState(backend?.service?.name, backend?.service?.namespace),
+        ])
       for (const name of [server.host, ...server.aliases])
         add(name, [server, backendStates, server.host in model.tls.hosts])
     }

@@ -18,7 +18,8 @@ const outsideIPv6Address = '2001:db8::99'
  * of the ranges. The first result is always `outsideAddress`, the sample client on the internet.
  */
 export function addressesAround(allLists: readonly (readonly string[])[]): readonly string[] {
-  const lists = [...new Map(allLists.filter(({ length }) => length > 0).map((list) => [list.join(), list])).values()]
+  const nonEmptyLists = allLists.filter((list) => list.length > 0)
+  const lists = firstOfEach(nonEmptyLists, (list) => list.join())
   if (lists.length === 0) return [outsideAddress]
   const edges = lists.flatMap(parsedRanges).flatMap(({ family, first, last }) =>
     // `first + 1n` comes first so that the sample is a host address rather than the network address.

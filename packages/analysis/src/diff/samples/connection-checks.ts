@@ -29,6 +29,9 @@ export interface ConnectionCheck {
   follow(context: ExplainContext): readonly Hop[]
 }
 
+/** How close a URL's rule or Service is to a changed object. */
+const distances = { changed: 0, sameNamespace: 1, unrelated: 2 }
+
 /**
  * Returns the connections to follow, and the number of URLs in changed namespaces that were skipped.
  *
@@ -47,9 +50,10 @@ export function connectionChecks(
   const ranked = publicationsOf(inputs[1])
     .filter(({ question, isOtherScheme }) => !isOtherScheme && oldUrls.has(question.to))
     .map(({ owner, service, question }) => {
-      const isChanged = [owner, service].some((ref) => changed.has(printRef(ref)))
-      const isNear = [owner, service].some(({ namespace = '' }) => namespaces.has(namespace))
-      return { question, distance: isChanged ? 0 : isNear ? 1 : 2 }
+      const refs = [owner, service]
+      if (refs.some((ref) => changed.has(printRef(ref)))) return { question, distance: distances.changed }
+      const isNear = refs.some(({ namespace = '' }) => namespaces.has(namespace))
+      return { question, distance: isNear ? distances.sameNamespace : distances.unrelated }
     })
     .sort((a, b) => a.distance - b.distance)
   const distinct = firstOfEach(ranked, ({ question }) => question)
@@ -66,27 +70,30 @@ export function connectionChecks(
     }
   })
   return {
-    checks: [...urls, ...servicePorts(inputs, namespaces), ...dnsChecks(inputs)],
-    omittedUrls: distinct.slice(urlBudget).filter(({ distance }) => distance < 2).length,
+    checks: [...urls, ...servicePortChecks(inputs, namespaces), ...dnsChecks(inputs)],
+    omittedUrls: distinct.slice(urlBudget).filter(({ distance }) => distance !== distances.unrelated).length,
   }
 }
 
 /** Returns a connection to the endpoints of each Service port in `namespaces` that has endpoints on both sides. */
-function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<string>): readonly ConnectionCheck[] {
+function servicePortChecks(
+  inputs: readonly [Input, Input],
+  namespaces: ReadonlySet<string>,
+): readonly ConnectionCheck[] {
   // An `unseen` client is a Pod that is not in the input.
   const from = { kind: 'unseen', name: 'a Pod' } as const
   return [...inputs[1].snapshot.services]
     .filter(({ metadata }) => namespaces.has(metadata?.namespace ?? ''))
-    .flatMap((one) =>
-      (one.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
-        const ref = refOf(one, 'Service')
+    .flatMap((newService) =>
+      (newService.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
+        const ref = refOf(newService, 'Service')
         // A plan is the list of steps that `explain` follows. There is one for each endpoint.
         const endpointPlans = (context: ExplainContext): readonly Plan[] => {
           const service = context.snapshot.services.get(ref.name, ref.namespace)
-          const entry = service && portOf(service, port, protocol)
-          if (service === undefined || entry === undefined) return []
+          const servicePort = service && portOf(service, port, protocol)
+          if (service === undefined || servicePort === undefined) return []
           const call = { from, service, port, protocol, via: 'endpoints' } as const
-          return endpointsOf(context, slicesFor(context, service), entry).map((end) => [
+          return endpointsOf(context, slicesFor(context, service), servicePort).map((end) => [
             next('endpoint', { flow: { from, to: end.peer, port: end.port, protocol }, call }),
           ])
         }
@@ -95,7 +102,7 @@ function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<s
           subject: printRef(ref),
           question: `${protocol} ${port}`,
           client: from.name,
-          request: `${protocol} ${port} of Service ${keyOf(one)}`,
+          request: `${protocol} ${port} of Service ${keyOf(newService)}`,
           follow: (context: ExplainContext) => follow(context, [split(endpointPlans(context), 'endpoints')]),
         }
       }),

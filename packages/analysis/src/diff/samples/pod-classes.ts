@@ -23,7 +23,7 @@ export interface Party {
 }
 
 /** The workloads of the old and the new side. */
-export type WorkloadSides = readonly [old: Workloads, now: Workloads]
+export type WorkloadSides = readonly [before: Workloads, after: Workloads]
 
 const nameLabel = 'kubernetes.io/metadata.name'
 const unnamedNamespace = '(another)'
@@ -34,12 +34,12 @@ const maxExamples = 5
  * Returns the party for a workload of the new side. On the old side, the workload's old version is used if there is
  * one.
  */
-export function workloadParty([old]: WorkloadSides, pod: KnownPod): Party {
+export function workloadParty([before]: WorkloadSides, pod: KnownPod): Party {
   const name = printRef(pod.ref)
   return {
     name,
     peers: [
-      { kind: 'pod', pod: old.clients.get(name) ?? pod },
+      { kind: 'pod', pod: before.clients.get(name) ?? pod },
       { kind: 'pod', pod },
     ],
   }
@@ -56,29 +56,32 @@ export function syntheticParty(
   portNames: readonly string[],
   namespaceLabels?: Labels,
 ): Party {
-  const printLabels = (all: Labels): string =>
-    Object.entries(all)
-      .map((entry) => entry.join('='))
-      .join(',')
-  const what = Object.keys(labels).length === 0 ? 'any Pod' : `a Pod with ${printLabels(labels)}`
-  const labelled = printLabels(namespaceLabels ?? {})
-  const where =
-    namespace !== unnamedNamespace
-      ? `namespace ${namespace}`
-      : labelled
-        ? `a namespace with ${labelled}`
-        : 'any namespace'
   // The port numbers are arbitrary, because only the names matter.
-  const ports = portNames.flatMap((name, at) =>
-    ['TCP', 'UDP', 'SCTP'].map((protocol) => ({ name, protocol, containerPort: 65_535 - at })),
+  const ports = portNames.flatMap((name, index) =>
+    ['TCP', 'UDP', 'SCTP'].map((protocol) => ({ name, protocol, containerPort: 65_535 - index })),
   )
-  const name = `${what} in ${where}`
+  const name = `${describePod(labels)} in ${describeNamespace(namespace, namespaceLabels)}`
   const ref = { kind: 'Pod', namespace, name }
   const peer = {
     kind: 'pod',
     pod: { ...typicalDnsPod, ref, name, namespace, labels, spec: { containers: [{ ports }] } },
   } as const
   return { name, peers: [peer, peer], namespaceLabels }
+}
+
+function describePod(labels: Labels): string {
+  return Object.keys(labels).length === 0 ? 'any Pod' : `a Pod with ${printLabels(labels)}`
+}
+
+function describeNamespace(name: string, labels: Labels = {}): string {
+  if (name !== unnamedNamespace) return `namespace ${name}`
+  return Object.keys(labels).length === 0 ? 'any namespace' : `a namespace with ${printLabels(labels)}`
+}
+
+function printLabels(labels: Labels): string {
+  return Object.entries(labels)
+    .map((entry) => entry.join('='))
+    .join(',')
 }
 
 /**
@@ -92,11 +95,11 @@ export function podClasses(
   oldPeers: readonly PolicyPeer[],
   portNames: readonly string[],
 ): readonly Party[] {
-  const [old, now] = sides
+  const [before, after] = sides
   const candidates = peers
     .filter(({ ipBlock }) => ipBlock === undefined)
     .flatMap((peer) =>
-      namespacesOf(now, peer.namespaceSelector, namespace).flatMap((namespaceClass) =>
+      namespacesOf(after, peer.namespaceSelector, namespace).flatMap((namespaceClass) =>
         labelSets(peer.podSelector).map(({ labels, isException }) => ({
           ...namespaceClass,
           labels,
@@ -107,34 +110,30 @@ export function podClasses(
   const parties = candidates.flatMap(({ name, namespaceLabels, labels, isExcluded }): readonly Party[] => {
     const synthetic = { ...syntheticParty(name, labels, portNames, namespaceLabels), isExcluded }
     const [oldPods = [], newPods = []] = sides.map(({ context }) => context.pods.select(name, { matchLabels: labels }))
-    const kept = oldPods.flatMap((pod) => now.clients.get(printRef(pod.ref)) ?? [])
+    const kept = oldPods.flatMap((pod) => after.clients.get(printRef(pod.ref)) ?? [])
     const examples = [...kept.slice(0, maxExamples), ...newPods.slice(0, maxExamples)].map((pod) =>
       workloadParty(sides, pod),
     )
     // If another selector has these labels and more, this one allows more Pods. The synthetic Pod shows that, even if
     // no workload of the input does.
     const isWider = candidates.some((other) => other.name === name && isProperSubset(labels, other.labels))
-    const isVague = oldPods.length + newPods.length === 0 || Object.keys(labels).length === 0
-    return isVague || isWider || isExcluded ? [...examples, synthetic] : examples
+    const lacksSpecificPods = oldPods.length + newPods.length === 0 || Object.keys(labels).length === 0
+    return lacksSpecificPods || isWider || isExcluded ? [...examples, synthetic] : examples
   })
   // Two Pods without labels are always included: one in some other namespace, and one in the policies' own namespace.
+  const isNamespaceKnown = before.context.policies.environment.namespaceLabels(namespace) !== undefined
   const arbitraryPods = [
     { ...syntheticParty(unnamedNamespace, {}, portNames, {}), isExcluded: true },
-    syntheticParty(
-      namespace,
-      {},
-      portNames,
-      old.context.policies.environment.namespaceLabels(namespace) ? undefined : {},
-    ),
+    syntheticParty(namespace, {}, portNames, isNamespaceKnown ? undefined : {}),
   ]
   // Only the first party of each name is kept, so the excluded ones go first to keep their flag.
   const excluded = parties.filter(({ isExcluded }) => isExcluded)
   return firstOfEach([...arbitraryPods, ...excluded, ...parties], ({ name }) => name)
 }
 
-function isProperSubset(labels: Labels, of: Labels): boolean {
+function isProperSubset(labels: Labels, superset: Labels): boolean {
   const keys = Object.keys(labels)
-  return keys.length < Object.keys(of).length && keys.every((key) => labels[key] === of[key])
+  return keys.length < Object.keys(superset).length && keys.every((key) => labels[key] === superset[key])
 }
 
 interface NamespaceClass {
@@ -154,7 +153,7 @@ function namespacesOf(
 ): readonly NamespaceClass[] {
   if (selector === undefined) return [{ name: policyNamespace, isException: false }]
   return labelSets(selector).map(({ labels, isException }) => {
-    const { [nameLabel]: named, ...others } = labels
+    const { [nameLabel]: selectedName, ...others } = labels
     const matchingNamespace = [...context.snapshot.namespaces].find(
       ({ metadata }) =>
         Object.keys(labels).length > 0 &&
@@ -164,7 +163,7 @@ function namespacesOf(
       matchingNamespace !== undefined && context.policies.environment.namespaceLabels(matchingNamespace) !== undefined
     return isKnown
       ? { name: matchingNamespace, isException }
-      : { name: named ?? unnamedNamespace, namespaceLabels: others, isException }
+      : { name: selectedName ?? unnamedNamespace, namespaceLabels: others, isException }
   })
 }
 

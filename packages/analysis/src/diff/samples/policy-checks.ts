@@ -34,20 +34,22 @@ const directions = ['ingress', 'egress'] as const
  * policy selects but the input lacks.
  */
 export function policyChecks(sides: WorkloadSides): readonly PolicyChecks[] {
-  const [old, now] = sides
-  if (old.context.policies.all.length + now.context.policies.all.length === 0) return []
-  const ofWorkloads = [...now.clients].flatMap(([name, pod]) => {
-    const was = old.clients.get(name)
-    if (was === undefined) return []
+  const [before, after] = sides
+  if (before.context.policies.all.length + after.context.policies.all.length === 0) return []
+  const ofWorkloads = [...after.clients].flatMap(([name, pod]) => {
+    const oldPod = before.clients.get(name)
+    if (oldPod === undefined) return []
     return directions
       .filter(
         (direction) =>
-          !deepEqual(policyProfile(old, peerOf(was), direction), policyProfile(now, peerOf(pod), direction)),
+          !deepEqual(policyProfile(before, peerOf(oldPod), direction), policyProfile(after, peerOf(pod), direction)),
       )
       .map((direction) => ({ subject: workloadParty(sides, pod), direction }))
   })
-  const ofAbsent = absentSubjects(sides).flatMap((subject) => directions.map((direction) => ({ subject, direction })))
-  return [...ofWorkloads, ...ofAbsent].map((one) => ({
+  const ofAbsentPods = absentSubjects(sides).flatMap((subject) =>
+    directions.map((direction) => ({ subject, direction })),
+  )
+  return [...ofWorkloads, ...ofAbsentPods].map((one) => ({
     ...one,
     connections: connectionsOf(sides, one.subject, one.direction),
   }))
@@ -58,15 +60,19 @@ export function policyChecks(sides: WorkloadSides): readonly PolicyChecks[] {
  * create such Pods.
  */
 function absentSubjects(sides: WorkloadSides): readonly Party[] {
-  const [was, is] = sides.map(({ context }) => new Map(context.policies.all.map((policy) => [keyOf(policy), policy])))
+  const [oldPolicies, newPolicies] = sides.map(
+    ({ context }) => new Map(context.policies.all.map((policy) => [keyOf(policy), policy])),
+  )
   const changed = sides.flatMap(({ context }) =>
-    context.policies.all.filter((policy) => !deepEqual(was?.get(keyOf(policy))?.spec, is?.get(keyOf(policy))?.spec)),
+    context.policies.all.filter(
+      (policy) => !deepEqual(oldPolicies?.get(keyOf(policy))?.spec, newPolicies?.get(keyOf(policy))?.spec),
+    ),
   )
   const subjects = changed.flatMap((policy) => {
     const { namespace = 'default' } = policy.metadata ?? {}
     const selector = policy.spec?.podSelector ?? {}
     if (sides.some(({ context }) => context.pods.select(namespace, selector).length > 0)) return []
-    const versions = [was, is].flatMap((side) => side?.get(keyOf(policy)) ?? [])
+    const versions = [oldPolicies, newPolicies].flatMap((side) => side?.get(keyOf(policy)) ?? [])
     const names = portNames(versions.flatMap((one) => rulesOf(one, 'ingress') ?? []))
     return labelSets(selector).map(({ labels }) => syntheticParty(namespace, labels, names))
   })
@@ -74,8 +80,8 @@ function absentSubjects(sides: WorkloadSides): readonly Party[] {
 }
 
 function connectionsOf(sides: WorkloadSides, subject: Party, direction: Direction): readonly PolicyConnection[] {
-  const [oldRules = [], newRules = []] = sides.map(({ context }, at) => {
-    const peer = subject.peers[at]
+  const [oldRules = [], newRules = []] = sides.map(({ context }, sideIndex) => {
+    const peer = subject.peers[sideIndex]
     const policies = peer?.kind === 'pod' ? context.policies.isolating(peer.pod, direction) : []
     return policies.flatMap((policy) => rulesOf(policy, direction) ?? [])
   })
@@ -153,20 +159,20 @@ function listedPorts(rules: readonly PolicyRule[]): readonly Port[] {
  * changed is checked with its old number on the old side and its new number on the new side.
  */
 function portsTo({ peers }: Party, listed: readonly Port[]): readonly Omit<PolicyConnection, 'other'>[] {
-  const [was = [], is = []] = peers.map((peer) => (peer.kind === 'pod' ? declaredPorts(peer.pod) : []))
+  const [oldPorts = [], newPorts = []] = peers.map((peer) => (peer.kind === 'pod' ? declaredPorts(peer.pod) : []))
   const isIn = (ports: readonly Port[], { protocol, port }: Port): boolean =>
     ports.some((one) => one.protocol === protocol && one.port === port)
-  const added = is.filter((one) => !isIn(was, one))
-  const moved = was
-    .filter((one) => !isIn(is, one))
+  const added = newPorts.filter((one) => !isIn(oldPorts, one))
+  const renumbered = oldPorts
+    .filter((one) => !isIn(newPorts, one))
     .flatMap((from) => {
       const to = added.find(({ name, protocol }) => name === from.name && protocol === from.protocol)
       return to === undefined ? [] : { from, to }
     })
-  const involved = moved.flatMap(({ from, to }) => [from, to])
-  const others = firstOfEach([...is, ...was, ...listed], ({ protocol, port }) => [protocol, port])
+  const involved = renumbered.flatMap(({ from, to }) => [from, to])
+  const others = firstOfEach([...newPorts, ...oldPorts, ...listed], ({ protocol, port }) => [protocol, port])
   return [
-    ...moved.map(({ from, to }) => ({ protocol: to.protocol, ports: [from.port, to.port] as const })),
+    ...renumbered.map(({ from, to }) => ({ protocol: to.protocol, ports: [from.port, to.port] as const })),
     ...others
       .filter((one) => !isIn(involved, one))
       .map(({ protocol, port }) => ({ protocol, ports: [port, port] as const })),

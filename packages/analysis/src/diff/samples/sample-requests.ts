@@ -61,7 +61,7 @@ export function sampleRequests(
           : [...new Set(['any', 'deep.any'].map((labels) => hostname.replace(/^\*/, labels)))]
       const covering = [...new Set(coveringHostnames(hostname))].flatMap((name) => samples.get(name) ?? [])
       const exactPaths = new Set(covering.flatMap(({ paths, isExact }) => (isExact ? paths : [])))
-      const shapes = covering.flatMap(({ paths, conditions, isExact }) => {
+      const ownRequests = covering.flatMap(({ paths, conditions, isExact }) => {
         const [first = '/'] = paths
         // If an Exact match shadows the rule's own path, its conditions are also tested on a path below it.
         const targets = exactPaths.has(first) && !isExact ? [first, first.replace(/\/?$/, '/below')] : [first]
@@ -71,12 +71,12 @@ export function sampleRequests(
         ]
       })
       const misses = covering.flatMap(({ paths: [path = '/'] }) => nearMisses(path)).map((path) => ({ path }))
-      const distinct = firstOfEach([...shapes, ...misses], (shape) => shape)
+      const distinct = firstOfEach([...ownRequests, ...misses], (request) => request)
       const sockets = covering.flatMap((sample) => sample.sockets)
       return {
         hostname,
         sockets: firstOfEach(sockets, (socket) => socket),
-        requests: hosts.flatMap((host) => distinct.map((shape) => ({ host, ...shape }))),
+        requests: hosts.flatMap((host) => distinct.map((request) => ({ host, ...request }))),
       }
     })
 }
@@ -121,9 +121,10 @@ function nearMisses(path: string): readonly string[] {
  */
 function pathsOf(path: string, isRegex: boolean): readonly string[] {
   const texts = isRegex ? [0, 1, 2, 3].map((choice) => regexExample(path, choice)) : [path]
-  return texts.map(
-    (text) => new URL(`http://host${text.replace(/^\/?/, '/').replaceAll(/[%?#]/g, encodeURIComponent)}`).pathname,
-  )
+  return texts.map((text) => {
+    const escaped = text.replace(/^\/?/, '/').replaceAll(/[%?#]/g, encodeURIComponent)
+    return new URL(`http://host${escaped}`).pathname
+  })
 }
 
 /** A CORS origin that no rule lists. */
@@ -144,6 +145,7 @@ function corsConditions(cors: unknown): readonly Conditions[] {
  */
 export function serverSamples(model: Model, isWanted: (server: Server) => boolean = () => true): readonly Sample[] {
   const backends = backendsByName(model)
+  const canaryOf = (name: string): Backend | undefined => backends.get(backends.get(name)?.alternatives[0] ?? '')
   const sampleOn = (host: string, path: string, isRegex: boolean): Sample =>
     pathSample(host, path, isRegex, host !== '_' && Object.hasOwn(model.tls.hosts, host))
   const ofServers = model.servers.filter(isWanted).flatMap(({ host, aliases, locations, snippet = '' }) =>
@@ -152,10 +154,7 @@ export function serverSamples(model: Model, isWanted: (server: Server) => boolea
         .filter(({ route }) => route.ingress !== undefined)
         .map(({ route, features }) => ({
           ...sampleOn(name, route.rulePath, route.match === 'regex'),
-          conditions: [
-            ...canaryConditions(backends.get(backends.get(route.backend)?.alternatives[0] ?? '')),
-            ...corsConditions(features['cors']),
-          ],
+          conditions: [...canaryConditions(canaryOf(route.backend)), ...corsConditions(features['cors'])],
         })),
       // A server snippet may define further locations.
       ...[...snippet.matchAll(/\blocation\s+([=^~*]*)\s*"?([^\s"{]+)/g)].map(([, modifier = '', path = '']) =>

@@ -9,7 +9,7 @@ import type { Direction, Peer } from '../../policy/network-policy.ts'
 import type { Workloads } from './workloads.ts'
 
 /** The key of a Service port in `Workloads.callees`, and the name of a client. */
-export type ServiceClientPair = readonly [key: string, name: string]
+export type ServiceClientPair = readonly [calleeKey: string, clientName: string]
 
 const outsideClient = 'clients outside the cluster'
 /** The name of the client that represents the Pods that are not in the input. */
@@ -24,45 +24,51 @@ const minPartners = 10
  * partners, preferably from its own namespace.
  */
 export function servicePairs(
-  old: Workloads,
-  now: Workloads,
+  before: Workloads,
+  after: Workloads,
   pairBudget: number,
 ): { readonly pairs: readonly ServiceClientPair[]; readonly limit: number | undefined } {
-  if (old.context.policies.all.length + now.context.policies.all.length === 0) return { pairs: [], limit: undefined }
-  const clientNames = [...now.clients.keys()].filter((name) => old.clients.has(name))
-  const calleeKeys = [...now.callees.keys()].filter((key) => old.callees.has(key))
-  const differs = (propertyOf: (side: Workloads) => unknown): boolean => !deepEqual(propertyOf(old), propertyOf(now))
-  const changedClients = clientNames.filter((name) =>
-    differs((side) => policyProfile(side, clientIn(side, name), 'egress')),
+  if (before.context.policies.all.length + after.context.policies.all.length === 0)
+    return { pairs: [], limit: undefined }
+  const clientNames = [...after.clients.keys()].filter((clientName) => before.clients.has(clientName))
+  const calleeKeys = [...after.callees.keys()].filter((calleeKey) => before.callees.has(calleeKey))
+  const differs = (propertyOf: (side: Workloads) => unknown): boolean =>
+    !deepEqual(propertyOf(before), propertyOf(after))
+  const changedClients = clientNames.filter((clientName) =>
+    differs((side) => policyProfile(side, clientIn(side, clientName), 'egress')),
   )
-  const changedKeys = calleeKeys.filter((key) =>
+  const changedCallees = calleeKeys.filter((calleeKey) =>
     differs((side) =>
-      side.callees.get(key)?.ends.map(({ peer, port }) => [port, policyProfile(side, peer, 'ingress')]),
+      side.callees.get(calleeKey)?.endpoints.map(({ peer, port }) => [port, policyProfile(side, peer, 'ingress')]),
     ),
   )
-  const limit = Math.max(minPartners, Math.floor(pairBudget / (changedClients.length + changedKeys.length)))
+  const limit = Math.max(minPartners, Math.floor(pairBudget / (changedClients.length + changedCallees.length)))
   const namespaceOf = (peer: Peer | undefined): string => (peer?.kind === 'pod' ? peer.pod.namespace : '')
-  const clientNamespace = (name: string): string => namespaceOf(clientIn(now, name))
-  const calleeNamespace = (key: string): string => namespaceOf(now.callees.get(key)?.ends[0]?.peer)
+  const clientNamespace = (clientName: string): string => namespaceOf(clientIn(after, clientName))
+  const calleeNamespace = (calleeKey: string): string => namespaceOf(after.callees.get(calleeKey)?.endpoints[0]?.peer)
   const [clientsIn, calleesIn] = [groupBy(clientNames, clientNamespace), groupBy(calleeKeys, calleeNamespace)]
-  const nearest = (all: readonly string[], near: readonly string[] = []): readonly string[] =>
-    all.length <= limit ? all : [...new Set([...near.slice(0, limit), ...all.slice(0, limit)])].slice(0, limit)
+  const nearest = (all: readonly string[], sameNamespace: readonly string[] = []): readonly string[] => {
+    if (all.length <= limit) return all
+    const candidates = new Set([...sameNamespace.slice(0, limit), ...all.slice(0, limit)])
+    return [...candidates].slice(0, limit)
+  }
   const pairs = [
-    ...changedKeys.flatMap((key) =>
+    ...changedCallees.flatMap((calleeKey) =>
       [
-        ...nearest(clientNames, clientsIn.get(calleeNamespace(key))),
-        now.callees.get(key)?.isExposed ? outsideClient : otherNamespacesClient,
-      ].map((name): ServiceClientPair => [key, name]),
+        ...nearest(clientNames, clientsIn.get(calleeNamespace(calleeKey))),
+        after.callees.get(calleeKey)?.isExposed ? outsideClient : otherNamespacesClient,
+      ].map((clientName): ServiceClientPair => [calleeKey, clientName]),
     ),
-    ...changedClients.flatMap((name) =>
+    ...changedClients.flatMap((clientName) =>
       // Every changed client is also paired with `commonCallees`: the cluster DNS and the internet.
-      [...nearest(calleeKeys, calleesIn.get(clientNamespace(name))), ...commonCallees.keys()].map(
-        (key): ServiceClientPair => [key, name],
+      [...nearest(calleeKeys, calleesIn.get(clientNamespace(clientName))), ...commonCallees.keys()].map(
+        (calleeKey): ServiceClientPair => [calleeKey, clientName],
       ),
     ),
   ]
   const isSampled =
-    (changedKeys.length > 0 && clientNames.length > limit) || (changedClients.length > 0 && calleeKeys.length > limit)
+    (changedCallees.length > 0 && clientNames.length > limit) ||
+    (changedClients.length > 0 && calleeKeys.length > limit)
   return {
     pairs: [...new Map(pairs.map((pair) => [pair.join(' '), pair])).values()],
     limit: isSampled ? limit : undefined,
@@ -89,8 +95,8 @@ export function policyProfile({ context: { policies } }: Workloads, peer: Peer, 
  * Resolves the client name of a pair on one side. A name that is not a workload means an address outside the cluster,
  * except for `otherNamespacesClient`.
  */
-export function clientIn({ clients }: Workloads, name: string): Peer {
-  const pod = clients.get(name)
-  if (name === otherNamespacesClient) return { kind: 'unseen', name }
+export function clientIn({ clients }: Workloads, clientName: string): Peer {
+  const pod = clients.get(clientName)
+  if (clientName === otherNamespacesClient) return { kind: 'unseen', name: clientName }
   return pod === undefined ? { kind: 'address' } : peerOf(pod)
 }

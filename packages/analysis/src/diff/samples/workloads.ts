@@ -26,8 +26,10 @@ export const workloadsOf: (input: Input) => Workloads = oncePer((input: Input) =
  * Returns the workloads behind a Service port, with their target ports. Pods that are only assumed from the Service's
  * selector are named by their labels.
  */
-export function endsOf({ ends }: Callee): readonly { readonly workload: string; readonly port: number }[] {
-  return ends.flatMap(({ peer, port }) => {
+export function workloadPortsOf({
+  endpoints,
+}: Callee): readonly { readonly workload: string; readonly port: number }[] {
+  return endpoints.flatMap(({ peer, port }) => {
     if (peer.kind !== 'pod') return []
     const { ref, namespace, labels } = peer.pod
     const isAssumed = ref.kind === 'Service'
@@ -45,8 +47,10 @@ export const objectsByName: (input: Input) => ReadonlyMap<string, KubeObject> = 
 
 const changedBetween = oncePer((before: Input) =>
   oncePer((after: Input): ReadonlyMap<string, KubeObject> => {
-    const [old, now] = [objectsByName(before), objectsByName(after)]
-    return new Map([...old, ...now].filter(([name]) => !deepEqual(old.get(name), now.get(name))))
+    const [oldObjects, newObjects] = [objectsByName(before), objectsByName(after)]
+    return new Map(
+      [...oldObjects, ...newObjects].filter(([name]) => !deepEqual(oldObjects.get(name), newObjects.get(name))),
+    )
   }),
 )
 
@@ -61,12 +65,10 @@ export function differingObjects([before, after]: readonly [Input, Input]): Read
  */
 export function onlyUnrendered({ skipped = [] }: Input, other: Input): readonly string[] {
   const shared = new Set(other.skipped?.map(({ name, id = name }) => id))
-  return (
-    skipped
-      // Input that was skipped for one of these three reasons does not hide whole objects that could serve traffic.
-      // `field` means that only some fields were not rendered.
-      .filter(({ reason, digest }) => digest !== undefined && !['encrypted', 'not-manifest', 'field'].includes(reason))
-      .map(({ name, id = name }) => id)
-      .filter((id) => !shared.has(id))
-  )
+  // `field` means that only some fields of an object were not rendered.
+  const reasonsHidingNoObject = ['encrypted', 'not-manifest', 'field']
+  return skipped
+    .filter(({ reason, digest }) => digest !== undefined && !reasonsHidingNoObject.includes(reason))
+    .map(({ name, id = name }) => id)
+    .filter((id) => !shared.has(id))
 }

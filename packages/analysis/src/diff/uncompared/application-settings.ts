@@ -15,22 +15,28 @@ import { configMapName, configuresProxy } from './uncompared.ts'
 /**
  * Returns the report lines for changed application settings.
  *
- * @param compared - the subjects of the changes that are already reported; these ConfigMaps are skipped
+ * @param reportedSubjects - the subjects of the changes that are already reported; these ConfigMaps are skipped
  */
 export function applicationChanges(
   [before, after]: readonly [Input, Input],
-  compared: ReadonlySet<string>,
+  reportedSubjects: ReadonlySet<string>,
 ): ChangedValues {
-  const old = configMapsOf(before)
-  const changed = [...configMapsOf(after)].flatMap(([name, is]) => {
-    const was = old.get(name)
-    if (was === undefined || compared.has(name) || deepEqual(contentOf(was), contentOf(is))) return []
+  const oldMaps = configMapsOf(before)
+  const changed = [...configMapsOf(after)].flatMap(([name, newMap]) => {
+    const oldMap = oldMaps.get(name)
+    if (oldMap === undefined || reportedSubjects.has(name) || deepEqual(contentOf(oldMap), contentOf(newMap))) return []
     // uncompared.ts reports the ConfigMaps of proxies.
-    return [was, is].some(configuresProxy) ? [] : { name, was, is }
+    return [oldMap, newMap].some(configuresProxy) ? [] : { name, oldMap, newMap }
   })
   const { differing } = changedValues(
-    [...changed.map(({ name, was }): NamedDigests => [name, accessSettings(was)]), ...keptWorkloads(before, after)],
-    [...changed.map(({ name, is }): NamedDigests => [name, accessSettings(is)]), ...keptWorkloads(after, before)],
+    [
+      ...changed.map(({ name, oldMap }): NamedDigests => [name, accessSettings(oldMap)]),
+      ...sharedWorkloadSettings(before, after),
+    ],
+    [
+      ...changed.map(({ name, newMap }): NamedDigests => [name, accessSettings(newMap)]),
+      ...sharedWorkloadSettings(after, before),
+    ],
     before.harmlessValues,
   )
   return {
@@ -45,7 +51,7 @@ function configMapsOf({ objects }: Input): ReadonlyMap<string, ConfigMap> {
 }
 
 /** Returns the access-related container settings of each workload that `other` also contains. */
-function keptWorkloads({ objects }: Input, other: Input): readonly NamedDigests[] {
+function sharedWorkloadSettings({ objects }: Input, other: Input): readonly NamedDigests[] {
   const isWorkload = (object: KubeObject): boolean => podTemplateOf(object) !== undefined
   const kept = new Set(other.objects.filter(isWorkload).map(nameOfObject))
   return [...groupBy(objects.filter(isWorkload), nameOfObject)]

@@ -38,16 +38,16 @@ function unmodelledKind(text: string): string | undefined {
  * configuration, or if only comments and images changed.
  */
 export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
-  const [old, now] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
+  const [oldById, newById] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
   const textOf = textWithUnrenderedIncludes(after)
   const result = { differing: [] as string[], harmless: [] as string[], paths: [] }
-  for (const [id, renderings] of new Map([...old, ...now])) {
-    const [oldText, newText] = [textOf(old.get(id)?.[0]), textOf(now.get(id)?.[0])]
+  for (const [id, renderings] of new Map([...oldById, ...newById])) {
+    const [oldText, newText] = [textOf(oldById.get(id)?.[0]), textOf(newById.get(id)?.[0])]
     if (oldText === newText || renderings.some(({ hasOutput }) => hasOutput)) continue
-    const both = `${oldText}\n---\n${newText}`
-    const isProxyFile = proxyNamePattern.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(both)
+    const bothTexts = `${oldText}\n---\n${newText}`
+    const isProxyFile = proxyNamePattern.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(bothTexts)
     const isChanged = significantText(id, oldText) !== significantText(id, newText)
-    const mayMatter = (isProxyFile || networkingKindsIn(both).length > 0) && isChanged
+    const mayMatter = (isProxyFile || networkingKindsIn(bothTexts).length > 0) && isChanged
     result[mayMatter ? 'differing' : 'harmless'].push(id)
   }
   return result

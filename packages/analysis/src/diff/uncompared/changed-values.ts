@@ -40,34 +40,37 @@ export function changedValues(
   after: readonly NamedDigests[],
   harmless: readonly string[] = [],
 ): ChangedValues {
-  const [old, now] = [groupBy(before, ([name]) => name), groupBy(after, ([name]) => name)]
+  const oldByName = groupBy(before, ([name]) => name)
+  const newByName = groupBy(after, ([name]) => name)
   const result = { differing: [] as string[], harmless: [] as string[], paths: [] as string[] }
-  for (const name of [...new Set([...old.keys(), ...now.keys()])].sort()) {
-    const [oldDefinitions, newDefinitions] = [old.get(name), now.get(name)]
+  for (const name of [...new Set([...oldByName.keys(), ...newByName.keys()])].sort()) {
+    const [oldDefinitions, newDefinitions] = [oldByName.get(name), newByName.get(name)]
     if (oldDefinitions === undefined || newDefinitions === undefined) {
       result.differing.push(`${name} (${oldDefinitions ? 'removed' : 'added'})`)
       continue
     }
     const paths = changedPaths(oldDefinitions, newDefinitions)
+    if (paths.length === 0) continue
     // The empty path represents the whole content, which can never be declared harmless.
     const nonHarmlessPaths = paths.filter((path) => path === '' || !harmless.some((pattern) => endsLike(path, pattern)))
-    // List indexes are replaced by `*`, because inserting one item shifts all later ones.
-    const shownPaths = [
-      ...new Set(
-        (nonHarmlessPaths.length > 0 ? nonHarmlessPaths : paths)
-          .filter(Boolean)
-          .map((path) => path.replaceAll(/\[\d+\]/g, '[*]')),
-      ),
-    ]
-    const decidesAccess = newDefinitions.some(([, , decides]) => decides)
-    if (nonHarmlessPaths.length > 0 && !decidesAccess) result.paths.push(...shownPaths.filter(mayBeHarmless))
-    const list =
-      shownPaths.slice(0, maxPaths).join(', ') +
-      (shownPaths.length > maxPaths ? ` and ${shownPaths.length - maxPaths} more` : '')
-    if (paths.length > 0)
-      result[nonHarmlessPaths.length > 0 ? 'differing' : 'harmless'].push(`${name} (changed)${list && ` [${list}]`}`)
+    const isHarmless = nonHarmlessPaths.length === 0
+    const shownPaths = withWildcardIndexes(isHarmless ? paths : nonHarmlessPaths)
+    const decidesAccess = newDefinitions.some(([_name, _values, decidesAccess]) => decidesAccess)
+    if (!isHarmless && !decidesAccess) result.paths.push(...shownPaths.filter(mayBeHarmless))
+    const list = printPaths(shownPaths)
+    result[isHarmless ? 'harmless' : 'differing'].push(`${name} (changed)${list && ` [${list}]`}`)
   }
   return result
+}
+
+/** Replaces list indexes by `*`, because inserting one item shifts all later ones. Drops the empty path. */
+function withWildcardIndexes(paths: readonly string[]): readonly string[] {
+  return [...new Set(paths.filter(Boolean).map((path) => path.replaceAll(/\[\d+\]/g, '[*]')))]
+}
+
+function printPaths(paths: readonly string[]): string {
+  const omitted = paths.length - maxPaths
+  return paths.slice(0, maxPaths).join(', ') + (omitted > 0 ? ` and ${omitted} more` : '')
 }
 
 /**
@@ -76,25 +79,26 @@ export function changedValues(
  */
 function changedPaths(before: readonly NamedDigests[], after: readonly NamedDigests[]): readonly string[] {
   const newDefinitions = after.map(([, values]) => values)
-  const oldDefinitions = before
-    .map(([, values]) => values)
-    .filter((values) => {
-      const at = newDefinitions.findIndex((other) => deepEqual(values, other))
-      if (at >= 0) newDefinitions.splice(at, 1)
-      return at < 0
-    })
+  const oldDefinitions: NamedDigests[1][] = []
+  for (const [, values] of before) {
+    const identicalIndex = newDefinitions.findIndex((other) => deepEqual(values, other))
+    if (identicalIndex >= 0) newDefinitions.splice(identicalIndex, 1)
+    else oldDefinitions.push(values)
+  }
   if (oldDefinitions.length !== newDefinitions.length) return ['']
-  return [...new Set(oldDefinitions.flatMap((values, at) => differingPaths(values, newDefinitions[at] ?? {})))].sort()
+  return [
+    ...new Set(oldDefinitions.flatMap((values, index) => differingPaths(values, newDefinitions[index] ?? {}))),
+  ].sort()
 }
 
 /**
  * Returns the paths whose digests differ. If an empty mapping such as `resources: {}` gains a key, only that key's path
  * is returned.
  */
-export function differingPaths(old: NamedDigests[1], now: NamedDigests[1]): readonly string[] {
-  const paths = Object.keys({ ...old, ...now }).filter((path) => old[path] !== now[path])
+export function differingPaths(before: NamedDigests[1], after: NamedDigests[1]): readonly string[] {
+  const paths = Object.keys({ ...before, ...after }).filter((path) => before[path] !== after[path])
   const isFilled = (path: string): boolean =>
-    [old[path], now[path]].includes(emptyMapping) &&
+    [before[path], after[path]].includes(emptyMapping) &&
     paths.some((other) => other.startsWith(`${path}.`) || other.startsWith(`${path}["`))
   return paths.filter((path) => !isFilled(path))
 }
@@ -107,9 +111,9 @@ export function endsLike(path: string, pattern: string): boolean {
   const last = pieces.pop() ?? ''
   let rest = `.${path}`
   for (const piece of pieces) {
-    const at = rest.indexOf(piece)
-    if (at < 0) return false
-    rest = rest.slice(at + piece.length)
+    const index = rest.indexOf(piece)
+    if (index < 0) return false
+    rest = rest.slice(index + piece.length)
   }
   return rest.endsWith(last)
 }

@@ -10,15 +10,15 @@ import { leafEffects, type ObservedEffect } from '../report/effect.ts'
 import { changedValues, type NamedDigests } from './changed-values.ts'
 
 /** An object's name, and the content of one of its definitions. */
-export type Version = readonly [name: string, content: unknown]
+export type NamedContent = readonly [name: string, content: unknown]
 
 /** Returns each name whose definitions differ, followed by `(added)`, `(removed)` or `(changed)`. */
-export function changedNames(before: readonly Version[], after: readonly Version[]): readonly string[] {
+export function changedNames(before: readonly NamedContent[], after: readonly NamedContent[]): readonly string[] {
   return changedValues(before.map(asOneValue), after.map(asOneValue)).differing
 }
 
 /** Converts a definition for `changedValues`, so that it is compared as a whole. */
-export function asOneValue([name, content]: Version): NamedDigests {
+export function asOneValue([name, content]: NamedContent): NamedDigests {
   return [name, { '': digestOf(content) }]
 }
 
@@ -38,7 +38,7 @@ export function changedObjects(
   [before, after]: readonly [Input, Input],
   isWanted: (object: KubeObject) => boolean,
 ): readonly string[] {
-  const versions = ({ objects }: Input): readonly Version[] =>
+  const versions = ({ objects }: Input): readonly NamedContent[] =>
     objects.filter(isWanted).map((object) => [nameOfObject(object), contentOf(object)])
   return changedNames(versions(before), versions(after))
 }

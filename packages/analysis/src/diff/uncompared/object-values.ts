@@ -25,7 +25,7 @@ export function changedObjectValues(
   after: readonly ObjectValues[],
   harmless: readonly string[] | undefined,
 ): ChangedValues {
-  const [old, now] = [before, after].map((all) => groupBy(all, ({ object }) => nameOfObject(object)))
+  const [oldByName, newByName] = [before, after].map((all) => groupBy(all, ({ object }) => nameOfObject(object)))
   // A removed and an added object count as one renamed object if their kind, namespace, hosts, selector and values are
   // equal.
   const identityOf = ({ object, values }: ObjectValues): string => {
@@ -33,9 +33,9 @@ export function changedObjectValues(
     const hosts = object.kind === 'Ingress' && Array.isArray(rules) ? rules.map((rule) => rule?.host) : hostnames
     return digestOf([object.kind, object.metadata?.namespace, hosts, selector, values])
   }
-  const onlyOnOneSide = (all: readonly ObjectValues[], others: typeof old): readonly ObjectValues[] =>
+  const onlyOnOneSide = (all: readonly ObjectValues[], others: typeof oldByName): readonly ObjectValues[] =>
     all.filter(({ object }) => !others?.has(nameOfObject(object)))
-  const [removed, added] = [onlyOnOneSide(before, now), onlyOnOneSide(after, old)]
+  const [removed, added] = [onlyOnOneSide(before, newByName), onlyOnOneSide(after, oldByName)]
   const [removedIds, addedIds] = [new Set(removed.map(identityOf)), new Set(added.map(identityOf))]
   const renamed = new Set(
     [...removed, ...added].filter((one) => removedIds.has(identityOf(one)) && addedIds.has(identityOf(one))),
@@ -53,8 +53,8 @@ export function changedObjectValues(
 }
 
 function digests(values: ObjectValues['values']): NamedDigests[1] {
-  const given = Object.entries(values).filter(([, value]) => value !== undefined)
-  return Object.fromEntries(given.map(([path, value]) => [path, digestOf(value)]))
+  const defined = Object.entries(values).filter(([, value]) => value !== undefined)
+  return Object.fromEntries(defined.map(([path, value]) => [path, digestOf(value)]))
 }
 
 /** Matches the annotations of other controllers that only tune how an admitted client is served. */

@@ -3,8 +3,8 @@
 
 import type { Skipped } from '../../input/input.ts'
 
-const asSegmentOrRef = /(?<=[^/]\/|[?&]ref=)v?\d+\.\d+(?:\.\d+)?(?=[/&]|$)/g
-const inFileName = /(?<=-)v?\d+\.\d+\.\d+(?=\.ya?ml$)/
+const versionInSegmentOrRef = /(?<=[^/]\/|[?&]ref=)v?\d+\.\d+(?:\.\d+)?(?=[/&]|$)/g
+const versionInFileName = /(?<=-)v?\d+\.\d+\.\d+(?=\.ya?ml$)/
 
 /**
  * Returns the name by which a skipped part is matched with the other side. If its version is compared as the value
@@ -12,5 +12,7 @@ const inFileName = /(?<=-)v?\d+\.\d+\.\d+(?=\.ya?ml$)/
  */
 export function pairedName({ name, id = name, values }: Skipped): string {
   if (values?.['base.version'] === undefined) return id
-  return id.replace(/^\S+/, (url) => url.replaceAll(asSegmentOrRef, 'VERSION').replace(inFileName, 'VERSION'))
+  return id.replace(/^\S+/, (url) =>
+    url.replaceAll(versionInSegmentOrRef, 'VERSION').replace(versionInFileName, 'VERSION'),
+  )
 }

@@ -12,7 +12,7 @@ import { isOfOtherApi, isVendorNetworking } from '../../input/vendor-objects.ts'
 import { changedTemplates } from './changed-templates.ts'
 import { type ChangedValues, changedValues, listed, type NamedDigests } from './changed-values.ts'
 import { proxyDirective, proxyNamePattern } from './known-proxies.ts'
-import { asOneValue, contentOf, type Version } from './not-modelled.ts'
+import { asOneValue, contentOf, type NamedContent } from './not-modelled.ts'
 import { foreignAnnotationChanges } from './object-values.ts'
 import { pairedName } from './remote-bases.ts'
 
@@ -47,10 +47,10 @@ export function uncomparedOf([before, after]: readonly [Input, Input]): ChangedV
  * Returns one report line for each kind of difference, with all affected names. Changes to the values in the old
  * input's `harmlessValues`, such as `image.tag`, are listed separately.
  */
-export function uncomparedChanges([before, given]: readonly [Input, Input]): ChangedValues {
-  const allObjects = [...before.objects, ...given.objects]
+export function uncomparedChanges([before, wholeAfter]: readonly [Input, Input]): ChangedValues {
+  const allObjects = [...before.objects, ...wholeAfter.objects]
   // If the old input is a live cluster, only the kinds and namespaces that were listed there can be compared.
-  const [after, unlisted] = splitByListed(given, before.wasAskedFor)
+  const [after, unlisted] = splitByListed(wholeAfter, before.wasAskedFor)
   const unlistedNames = unlisted
     ? Object.values(parts).flatMap((digestsIn) => digestsIn(unlisted, allObjects).map(([name]) => name))
     : []
@@ -59,9 +59,10 @@ export function uncomparedChanges([before, given]: readonly [Input, Input]): Cha
   const isComparedByValues = (id: string): boolean =>
     [before, after].every(({ skipped }) => skipped?.some((one) => one.id === id && one.values !== undefined))
   // `origins` says how each directory, file and release is deployed.
-  const changedOrigins = [...(before.origins ?? [])].filter(
-    ([id, origin]) => (after.origins?.get(id) ?? origin) !== origin && !isComparedByValues(id),
-  )
+  const changedOrigins = [...(before.origins ?? [])].filter(([id, oldOrigin]) => {
+    const newOrigin = after.origins?.get(id)
+    return newOrigin !== undefined && newOrigin !== oldOrigin && !isComparedByValues(id)
+  })
   const changes = [
     ...Object.entries(parts).map(([title, digestsIn]) => ({
       title,
@@ -113,7 +114,7 @@ export function configMapName(object: KubeObject): string {
  * Splits an input into the objects that can be compared with a cluster, because their kind and namespace were listed
  * there, and the rest, including everything unrendered.
  */
-function splitByListed(input: Input, wasListed: Input['wasAskedFor']): readonly [asked: Input, rest?: Input] {
+function splitByListed(input: Input, wasListed: Input['wasAskedFor']): readonly [listed: Input, rest?: Input] {
   if (wasListed === undefined) return [input]
   return [
     { ...input, objects: input.objects.filter(wasListed), skipped: [] },
@@ -125,7 +126,7 @@ function splitByListed(input: Input, wasListed: Input['wasAskedFor']): readonly 
  * Returns the object's configuration if it belongs to a proxy or network plugin, as recognized by a name, an image or
  * typical directives.
  */
-function proxySettings(object: KubeObject): readonly Version[] {
+function proxySettings(object: KubeObject): readonly NamedContent[] {
   if (!isReadKind(object) || object.kind === 'Pod') return []
   if (object.kind === 'ConfigMap')
     return configuresProxy(object as ConfigMap) ? [[configMapName(object), contentOf(object)]] : []
@@ -155,19 +156,19 @@ const meshLabel = /istio|linkerd|kuma\.io|cilium/
  * Returns the labels of Namespaces and Pod templates that a service mesh or a vendor's policy may select by, and the
  * mesh's annotations. For Namespaces, it also returns the labels that NetworkPolicies mention.
  */
-function selectedLabels(objects: readonly KubeObject[], allObjects: readonly KubeObject[]): readonly Version[] {
+function selectedLabels(objects: readonly KubeObject[], allObjects: readonly KubeObject[]): readonly NamedContent[] {
   const keysIn = (policies: readonly KubeObject[]): ReadonlySet<string> =>
     new Set(policies.flatMap((one) => JSON.stringify(contentOf(one)).split(/[^\w./-]+/)))
-  const ofVendors = keysIn(allObjects.filter(isVendorNetworking))
-  const ofPolicies = keysIn(allObjects.filter(({ kind }) => kind === 'NetworkPolicy'))
-  return objects.flatMap((object): readonly Version[] => {
+  const vendorPolicyKeys = keysIn(allObjects.filter(isVendorNetworking))
+  const networkPolicyKeys = keysIn(allObjects.filter(({ kind }) => kind === 'NetworkPolicy'))
+  return objects.flatMap((object): readonly NamedContent[] => {
+    if (object.kind === 'Pod') return []
     const isNamespace = object.kind === 'Namespace'
-    const { labels = {}, annotations = {} } =
-      (isNamespace ? object : object.kind === 'Pod' ? {} : podTemplateOf(object))?.metadata ?? {}
-    const isRead = (key: string): boolean =>
-      meshLabel.test(key) || ofVendors.has(key) || (isNamespace && ofPolicies.has(key))
+    const { labels = {}, annotations = {} } = (isNamespace ? object : podTemplateOf(object))?.metadata ?? {}
+    const maySelectBy = (key: string): boolean =>
+      meshLabel.test(key) || vendorPolicyKeys.has(key) || (isNamespace && networkPolicyKeys.has(key))
     return [
-      ...Object.entries(labels).filter(([key]) => isRead(key)),
+      ...Object.entries(labels).filter(([key]) => maySelectBy(key)),
       ...Object.entries(annotations).filter(([key]) => meshLabel.test(key)),
     ].map(([key, value]) => [`${nameOfObject(object)} ${key}`, value])
   })

@@ -31,7 +31,7 @@ interface Coverage {
    */
   isOnBothSides(object: KubeObject): boolean
   /** Reports whether, on either side, the object is not simulated or has a rule that no request matched. */
-  isMissed(object: KubeObject): boolean
+  isUntested(object: KubeObject): boolean
   hasUnreachedRule(object: KubeObject): boolean
   /**
    * Reports whether both sides have this Gateway and neither has a route for it, so that no request reaches its
@@ -61,7 +61,7 @@ export function unsimulatedChanges(
   const coverage: Coverage = {
     isOnBothSides,
     hasRoutesElsewhere: (gateway) => isOnBothSides(gateway) && !parents.has(keyOf(gateway)),
-    isMissed: (object) => notSimulated.has(nameOf(object)) || unreached.has(nameOf(object)),
+    isUntested: (object) => notSimulated.has(nameOf(object)) || unreached.has(nameOf(object)),
     hasUnreachedRule: (object) => unreached.has(nameOf(object)),
   }
   const usedConfigMaps = new Set(
@@ -111,7 +111,7 @@ function unreachedObjects(
     .filter(({ ingress, path }) => !reached.has(`${nameOf(ingress)} ${path || '/'}`))
   const ofRoutes = routesOf(snapshot)
     .filter(({ kind }) => kind === 'HTTPRoute' || kind === 'GRPCRoute')
-    .filter((route) => route.spec?.rules?.some((_, at) => !reached.has(`${nameOf(route)} spec.rules[${at}]`)))
+    .filter((route) => route.spec?.rules?.some((_, index) => !reached.has(`${nameOf(route)} spec.rules[${index}]`)))
   return [...ofIngresses.map(({ ingress }) => ingress), ...ofRoutes].map(nameOf)
 }
 
@@ -124,11 +124,11 @@ function unsimulatedValues(
   { metadata }: KubeObject,
   entries: readonly (readonly [key: string, value: unknown])[],
   accessOf: (key: string) => string | undefined,
-  isMissed: boolean,
+  isUntested: boolean,
 ): ObjectValues['values'] {
   // A `simulated` setting still counts if the sample requests missed its object.
   const isUnsimulated = (key: string): boolean =>
-    accessOf(key) !== 'harmless' && (accessOf(key) !== 'simulated' || isMissed)
+    accessOf(key) === 'simulated' ? isUntested : accessOf(key) !== 'harmless'
   const withReferencedData = (value: unknown): unknown => {
     const [name = '', namespace = metadata?.namespace] = String(value).split('/').reverse()
     const secret = snapshot.secrets.get(name, namespace)?.data
@@ -148,7 +148,7 @@ function ingressValues({ input, model }: DiffSide, ingress: Ingress, coverage: C
   return {
     object: ingress,
     values: {
-      ...unsimulatedValues(input, ingress, entries, accessOf, coverage.isMissed(ingress)),
+      ...unsimulatedValues(input, ingress, entries, accessOf, coverage.isUntested(ingress)),
       // A different class means a different load balancer, and only its name suggests which clients can reach it.
       'spec.ingressClassName': coverage.isOnBothSides(ingress) ? classOf(ingress) : undefined,
       'spec.rules': coverage.hasUnreachedRule(ingress) ? ingress.spec?.rules : undefined,
@@ -167,12 +167,12 @@ function settingsValues(
   usedConfigMaps: ReadonlySet<string | undefined>,
 ): readonly ObjectValues[] {
   const all = [...input.snapshot.configMaps]
-  const ofSettings = new Set([
+  const settingsMaps = new Set([
     ...controllerConfigMaps(input.snapshot),
     ...all.filter((one) => keyOf(one) === model.options.configMap),
   ])
-  const ofStreams = all.filter((one) => /(?:tcp|udp)-services$|ingress-(?:nginx|ts).*-(?:tcp|udp)$/.test(keyOf(one)))
-  const read = (object: ConfigMap): ObjectValues => ({
+  const streamMaps = all.filter((one) => /(?:tcp|udp)-services$|ingress-(?:nginx|ts).*-(?:tcp|udp)$/.test(keyOf(one)))
+  const configMapValues = (object: ConfigMap): ObjectValues => ({
     object,
     values: unsimulatedValues(
       input,
@@ -182,7 +182,7 @@ function settingsValues(
       !usedConfigMaps.has(keyOf(object)),
     ),
   })
-  return [...ofSettings, ...ofStreams.filter((one) => !usedConfigMaps.has(keyOf(one)))].map(read)
+  return [...settingsMaps, ...streamMaps.filter((one) => !usedConfigMaps.has(keyOf(one)))].map(configMapValues)
 }
 
 /** The filter types whose effect on access the sample requests show. */
@@ -190,7 +190,7 @@ const simulatedFilters = ['RequestRedirect', 'CORS']
 
 function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[] {
   const snapshot: GatewaySnapshot = input.snapshot
-  const ofConfigMap = (
+  const referencedValues = (
     owner: KubeObject,
     reference: { readonly kind?: string; readonly name: string } | undefined,
   ): ObjectValues['values'] => {
@@ -198,9 +198,9 @@ function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[
       reference?.kind === 'ConfigMap' ? snapshot.configMaps.get(reference.name, owner.metadata?.namespace) : undefined
     const accessOf = (key: string): string | undefined =>
       annotationAccess.get(key) ?? settingAccess.get(key) ?? (isRangeKey(key) ? 'simulated' : undefined)
-    return unsimulatedValues(input, owner, Object.entries(configMap?.data ?? {}), accessOf, coverage.isMissed(owner))
+    return unsimulatedValues(input, owner, Object.entries(configMap?.data ?? {}), accessOf, coverage.isUntested(owner))
   }
-  const ofGateway = (object: Gateway): ObjectValues => {
+  const valuesOfGateway = (object: Gateway): ObjectValues => {
     const { gatewayClassName, tls, addresses, infrastructure, listeners = [] } = object.spec ?? {}
     const { default: common, perPort = [] } = tls?.frontend ?? {}
     const authorities = [common, ...perPort.map((one) => one.tls)]
@@ -208,7 +208,7 @@ function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[
       .map(({ name, namespace = object.metadata?.namespace }) => snapshot.configMaps.get(name, namespace)?.data)
     const options = listeners.flatMap((listener) => listener.tls?.options ?? [])
     const values = {
-      ...ofConfigMap(object, infrastructure?.parametersRef),
+      ...referencedValues(object, infrastructure?.parametersRef),
       'spec.gatewayClassName': coverage.isOnBothSides(object) ? gatewayClassName : undefined,
       'spec.listeners': coverage.hasRoutesElsewhere(object) ? listeners : undefined,
       'spec.addresses': addresses,
@@ -220,7 +220,7 @@ function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[
     }
     return { object, values }
   }
-  const ofRoute = (object: GatewayRoute): ObjectValues => {
+  const valuesOfRoute = (object: GatewayRoute): ObjectValues => {
     const { rules = [] } = object.spec ?? {}
     const values: Record<string, unknown[]> = {}
     const add = (path: string, value: unknown): void => {
@@ -231,7 +231,7 @@ function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[
         // A rewrite of only the path is simulated too.
         const isSimulated = simulatedFilters.includes(filter.type) || (filter.urlRewrite && !filter.urlRewrite.hostname)
         if (filter.extensionRef?.kind === 'ConfigMap')
-          for (const [key, value] of Object.entries(ofConfigMap(object, filter.extensionRef)))
+          for (const [key, value] of Object.entries(referencedValues(object, filter.extensionRef)))
             add(key, [matches, value])
         else if (!isSimulated) add(`filters.${filter.type}`, [matches, filter])
       }
@@ -240,8 +240,8 @@ function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[
   }
   const policies = input.objects.filter(({ kind }) => kind === 'BackendTLSPolicy')
   return [
-    ...[...(snapshot.gateways ?? [])].map(ofGateway),
-    ...routesOf(snapshot).map(ofRoute),
+    ...[...(snapshot.gateways ?? [])].map(valuesOfGateway),
+    ...routesOf(snapshot).map(valuesOfRoute),
     ...policies.map((object) => ({ object, values: { spec: (object as { readonly spec?: unknown }).spec } })),
   ]
 }

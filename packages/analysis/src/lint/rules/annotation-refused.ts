@@ -22,21 +22,23 @@ spec:
   ingressClassName: nginx
   rules: [{host: shop.example.org}]
 `,
-  check: (snapshot) =>
-    // The translation is the controller's model of the input. Each of its problems has a `fallback`, which says what
-    // the controller does instead.
-    translationOf(snapshot)
-      // Snippets are reported by their own rules.
-      .problems.filter(
-        ({ code, path }) => /^NGX_(?:ANNOTATION_|INGRESS_REFUSED)/.test(code) && !/snippet"\]$/.test(path),
-      )
-      .map((problem) => ({
-        object: problem.object,
-        path: problem.path,
-        message: `${problem.message}; ${problem.fallback}${problem.reason === 'InvalidPathRegex' ? ingressNginxConsequence : ''}`,
-        ...incompleteNote(snapshot, problem),
-      }))
-      .sort((a, b) => compareText(printRef(a.object), printRef(b.object))),
+  check: (snapshot) => {
+    // Each problem of the controller has a `fallback`, which says what the controller does instead.
+    const { problems } = translationOf(snapshot)
+    return (
+      problems
+        .filter(({ code }) => /^NGX_(?:ANNOTATION_|INGRESS_REFUSED)/.test(code))
+        // Snippets are reported by their own rules.
+        .filter(({ path }) => !path.endsWith('snippet"]'))
+        .map((problem) => ({
+          object: problem.object,
+          path: problem.path,
+          message: `${problem.message}; ${problem.fallback}${problem.reason === 'InvalidPathRegex' ? ingressNginxConsequence : ''}`,
+          ...incompleteNote(snapshot, problem),
+        }))
+        .sort((a, b) => compareText(printRef(a.object), printRef(b.object)))
+    )
+  },
 }
 
 /**
@@ -51,11 +53,10 @@ function incompleteNote(
 ): Pick<LintFinding, 'ifIncomplete'> {
   if (missing !== undefined)
     return { ifIncomplete: `${missing.namespace}/${missing.name} is not in the files; it must be defined elsewhere` }
-  return needsSetting !== undefined &&
-    effect === 'denies' &&
-    translationOf(snapshot).value.options.configMap === undefined
-    ? { ifIncomplete: "the controller's ConfigMap must allow this; it is not in the files" }
-    : {}
+  const isDeniedBySetting = needsSetting !== undefined && effect === 'denies'
+  const hasConfigMap = translationOf(snapshot).value.options.configMap !== undefined
+  if (!isDeniedBySetting || hasConfigMap) return {}
+  return { ifIncomplete: "the controller's ConfigMap must allow this; it is not in the files" }
 }
 
 const ingressNginxConsequence = '; in ingress-nginx this fails nginx -t and blocks updates to every Ingress'

@@ -38,14 +38,14 @@ spec: {ports: [{port: 4180}]}
       const service = authServiceOf(snapshot, url)
       if (service?.error === undefined) return []
       const { what, fix } = describeAuthError(service)
-      const found = finding(object, path, `${what}: requests return 500; ${fix}`)
+      const problem = finding(object, path, `${what}: requests return 500; ${fix}`)
       // With `needsComplete`, the finding is reported only if the input is known to be the whole cluster.
-      if (service.error === 'absent') return [{ ...found, needsComplete: true }]
+      if (service.error === 'absent') return [{ ...problem, needsComplete: true }]
       // A wrong port affects every controller, but a short name only ingress-nginx. If the input does not show which
       // controller runs, `runsIngressNginx` returns `undefined`, and the finding may become a note.
       const isAffected = service.error === 'port' || runsIngressNginx(objects)
-      if (isAffected === undefined) return [{ ...found, ifIncomplete: `${what}, although ingress-ts does; ${fix}` }]
-      return isAffected ? [found] : []
+      if (isAffected === undefined) return [{ ...problem, ifIncomplete: `${what}, although ingress-ts does; ${fix}` }]
+      return isAffected ? [problem] : []
     }),
 }
 

@@ -31,8 +31,8 @@ spec:
   check: (snapshot) => {
     const { value: model } = translationOf(snapshot)
     return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
-      const hasOwn = annotationOf(ingress, 'auth-signin') !== undefined
-      if (!hasOwn && !model.settings['global-auth-signin']) return []
+      const hasAnnotation = annotationOf(ingress, 'auth-signin') !== undefined
+      if (!hasAnnotation && !model.settings['global-auth-signin']) return []
       // A rule without a host, or with a wildcard, needs a concrete name for the request.
       const pages = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
         (http?.paths ?? []).flatMap(
@@ -42,7 +42,7 @@ spec:
       )
       return pages.slice(0, 1).map((page) => {
         const message = `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
-        return finding(ingress, hasOwn ? annotationPath('auth-signin') : '', message)
+        return finding(ingress, hasAnnotation ? annotationPath('auth-signin') : '', message)
       })
     })
   },

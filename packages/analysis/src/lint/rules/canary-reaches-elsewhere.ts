@@ -34,9 +34,8 @@ export const canaryReachesElsewhere: LintRule = {
     }),
   check: (snapshot) => {
     const { backends, servers } = translationOf(snapshot).value
-    // `place` is a host followed by a path, such as `shop.example.org/tea`.
     const hostPaths = servers.flatMap(({ host, locations }) =>
-      locations.map(({ route }) => ({ place: `${host}${route.rulePath}`, backend: route.backend })),
+      locations.map(({ route }) => ({ hostPath: `${host}${route.rulePath}`, backend: route.backend })),
     )
     const hostPathsOfBackend = groupBy(hostPaths, ({ backend }) => backend)
     const canariesOf = groupBy(backends, ({ canary, service }) => canary && service && printRef(service))
@@ -49,24 +48,17 @@ export const canaryReachesElsewhere: LintRule = {
       .flatMap((ingress): LintFinding[] => {
         // Goes from the canary's Services to its backends, then to the main backends that they are attached to, and
         // then to every host and path of those main backends.
-        const named = hostPathsOf(ingress)
-        const alternatives = [...named.services].flatMap((service) => canariesOf.get(service) ?? [])
+        const declared = hostPathsOf(ingress)
+        const alternatives = [...declared.services].flatMap((service) => canariesOf.get(service) ?? [])
         const mains = alternatives.flatMap(({ name }) => mainsOf.get(name) ?? [])
         const others = mains
           .flatMap(({ main }) => hostPathsOfBackend.get(main) ?? [])
-          .filter(({ place: hostPath }) => !named.hostPaths.has(hostPath))
-        const unique = [...new Set(others.map(({ place: hostPath }) => hostPath))]
-          .filter((hostPath) => isServed(snapshot, hostPath))
-          .sort()
-        return unique.length === 0
-          ? []
-          : [
-              finding(
-                ingress,
-                'spec.rules',
-                `requests for ${unique.join(', ')} also go to this canary: they use the same Service port`,
-              ),
-            ]
+          .map(({ hostPath }) => hostPath)
+          .filter((hostPath) => !declared.hostPaths.has(hostPath))
+        const served = [...new Set(others)].filter((hostPath) => isServed(snapshot, hostPath)).sort()
+        if (served.length === 0) return []
+        const message = `requests for ${served.join(', ')} also go to this canary: they use the same Service port`
+        return [finding(ingress, 'spec.rules', message)]
       })
   },
 }
@@ -78,8 +70,8 @@ export const canaryReachesElsewhere: LintRule = {
 function isServed(snapshot: ClusterSnapshot, hostPath: string): boolean {
   const [, host = '', path = '/'] = /^([^/]*)(.*)$/.exec(hostPath) ?? []
   const scheme = Object.hasOwn(translationOf(snapshot).value.tls.hosts, host) ? 'https' : 'http'
-  const [plain = '/'] = /^\/[\w/.-]*/.exec(path) ?? []
-  return outcomeOf(snapshot, { scheme, host: host.replace(/^\*/, 'any'), path: plain }).kind !== 'answer'
+  const [literalPrefix = '/'] = /^\/[\w/.-]*/.exec(path) ?? []
+  return outcomeOf(snapshot, { scheme, host: host.replace(/^\*/, 'any'), path: literalPrefix }).kind !== 'answer'
 }
 
 function hostPathsOf({ metadata, spec }: Ingress): {
@@ -88,12 +80,12 @@ function hostPathsOf({ metadata, spec }: Ingress): {
 } {
   const paths = (spec?.rules ?? []).flatMap(({ host = '_', http }) =>
     (http?.paths ?? []).map(({ path = '/', backend }) => ({
-      place: `${host}${path}`,
+      hostPath: `${host}${path}`,
       name: backend?.service?.name ?? '',
     })),
   )
   return {
-    hostPaths: new Set(paths.map(({ place: hostPath }) => hostPath)),
+    hostPaths: new Set(paths.map(({ hostPath }) => hostPath)),
     services: new Set(paths.map(({ name }) => `Service ${metadata?.namespace}/${name}`)),
   }
 }

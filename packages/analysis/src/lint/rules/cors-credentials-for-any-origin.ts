@@ -1,6 +1,6 @@
 // Lint rule `cors-credentials-for-any-origin`: reports a route's CORS filter that allows credentials for every origin.
 
-import type { RouteFilter } from '@kubewire/kube-model/gateway'
+import type { GatewayRoute, RouteFilter } from '@kubewire/kube-model/gateway'
 import { routesOf } from '../../input/gateway-input.ts'
 import { exampleRoute } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
@@ -14,23 +14,23 @@ export const corsCredentialsForAnyOrigin: LintRule = {
   example: exampleRoute({ filter: '{type: CORS, cors: {allowOrigins: ["*"], allowCredentials: true}}' }),
   check: (snapshot) =>
     routesOf(snapshot).flatMap((route) =>
-      (route.spec?.rules ?? [])
-        .flatMap(({ filters, backendRefs = [] }, index) => [
-          { filters, path: `spec.rules[${index}]` },
-          ...backendRefs.map((one, at) => ({ filters: one.filters, path: `spec.rules[${index}].backendRefs[${at}]` })),
-        ])
-        .flatMap(({ filters = [], path }) =>
-          filters.flatMap((filter, at) =>
-            admitsAnySite(filter)
-              ? finding(
-                  route,
-                  `${path}.filters[${at}].cors`,
-                  'any site may send requests with credentials and read the responses; list the origins, or remove allowCredentials',
-                )
-              : [],
-          ),
-        ),
+      filtersWithPaths(route)
+        .filter(({ filter }) => admitsAnySite(filter))
+        .map(({ path }) => finding(route, `${path}.cors`, message)),
     ),
+}
+
+const message =
+  'any site may send requests with credentials and read the responses; list the origins, or remove allowCredentials'
+
+/** Returns the filters of a route's rules and of their backendRefs, each with its field path. */
+function filtersWithPaths({ spec }: GatewayRoute): readonly { filter: RouteFilter; path: string }[] {
+  const listAt = (parent: string, filters: readonly RouteFilter[] = []) =>
+    filters.map((filter, index) => ({ filter, path: `${parent}.filters[${index}]` }))
+  return (spec?.rules ?? []).flatMap(({ filters, backendRefs = [] }, ruleIndex) => [
+    ...listAt(`spec.rules[${ruleIndex}]`, filters),
+    ...backendRefs.flatMap((ref, index) => listAt(`spec.rules[${ruleIndex}].backendRefs[${index}]`, ref.filters)),
+  ])
 }
 
 function admitsAnySite({ cors }: RouteFilter): boolean {

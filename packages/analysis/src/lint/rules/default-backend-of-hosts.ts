@@ -29,16 +29,16 @@ spec:
   check: (snapshot) => {
     const { value: model, accepted } = translationOf(snapshot)
     // The hosts on which a default backend is in effect, grouped by the Ingress that defines it.
-    const roots = groupBy(
+    const hostsByIngress = groupBy(
       model.servers.flatMap(({ host, locations }) =>
-        locations.filter(({ field }) => field === path).map(({ route }) => ({ host, by: route.ingress })),
+        locations.filter(({ field }) => field === path).map(({ route }) => ({ host, ingress: route.ingress })),
       ),
-      ({ by }) => by && printRef(by),
+      ({ ingress }) => ingress && printRef(ingress),
     )
     return accepted.flatMap((object): LintFinding[] => {
       const { defaultBackend, rules = [] } = snapshot.ingresses.get(object.name, object.namespace)?.spec ?? {}
       if (defaultBackend === undefined || !rules.some(({ host }) => host)) return []
-      const hosts = [...new Set(roots.get(printRef(object))?.map(({ host }) => host))].join(', ')
+      const hosts = [...new Set(hostsByIngress.get(printRef(object))?.map(({ host }) => host))].join(', ')
       const message =
         hosts === ''
           ? 'the default backend gets no requests: a path / or an older Ingress takes what is left of its hosts'

@@ -35,6 +35,8 @@ spec: {type: ExternalName, externalName: a.shop.svc.cluster.local}
     }),
 }
 
+const maxChainLength = 20
+
 /**
  * Follows ExternalName targets from `start`. Returns the chain of Services if it leads back to `start`, and otherwise
  * `undefined`.
@@ -45,9 +47,9 @@ function loopFrom(snapshot: ClusterSnapshot, start: Service): readonly string[] 
   for (let next = targetServiceOf(snapshot, start); next !== undefined; next = targetServiceOf(snapshot, next)) {
     chain.push(keyOf(next))
     if (keyOf(next) === first) return chain
-    // Gives up on a very long chain, or on a loop that does not include `start`. That loop is reported for its own
-    // members.
-    if (chain.length > 20 || chain.indexOf(keyOf(next)) < chain.length - 1) return undefined
+    // A loop that does not include `start` is reported for its own members.
+    const isOtherLoop = chain.indexOf(keyOf(next)) < chain.length - 1
+    if (isOtherLoop || chain.length > maxChainLength) return undefined
   }
   return undefined
 }

@@ -35,10 +35,10 @@ endpoints: [{addresses: [10.244.1.11]}]
       const served = ([4, 6] as const).filter(
         (family) => usableEndpoints(slices.filter(({ addressType }) => addressType === `IPv${family}`)).length > 0,
       )
-      const [only] = served
-      if (only === undefined || served.length > 1) return []
+      const [onlyFamily] = served
+      if (onlyFamily === undefined || served.length > 1) return []
       return familiesOf(service)
-        .filter((family) => family !== only)
+        .filter((family) => family !== onlyFamily)
         .map((family) =>
           finding(service, 'spec.ipFamilies', `no endpoint is IPv${family}: IPv${family} clients are refused`),
         )

@@ -28,12 +28,12 @@ export const gatewayNeedsService: LintRule = {
     // here.
     const { httpRoutes: _http, grpcRoutes: _grpc, ...rest }: GatewaySnapshot = snapshot
     const withoutRoutes = { ...rest, ingresses: snapshotOf([]).ingresses }
-    const onShared = translateIngresses(withoutRoutes, {
+    const sharedTranslation = translateIngresses(withoutRoutes, {
       ...model.options,
       gateway: { ...options, shared: shared.map(keyOf) },
     })
     const nameOf = ({ object, path, reason }: ObjectFault): string => `${printRef(object)} ${path} ${reason}`
-    const known = new Set(gatewayFaults(model).map(nameOf))
+    const existingErrors = new Set(gatewayFaults(model).map(nameOf))
     return [
       ...gateways
         .filter((one) => !shared.includes(one))
@@ -44,8 +44,8 @@ export const gatewayNeedsService: LintRule = {
             `a Gateway with an address, parameters or infrastructure annotations is not served on the shared address by default; ${advice}`,
           ),
         ),
-      ...gatewayFaults(onShared.value)
-        .filter((error) => !known.has(nameOf(error)))
+      ...gatewayFaults(sharedTranslation.value)
+        .filter((error) => !existingErrors.has(nameOf(error)))
         .map(({ object, path = '', message }) => ({ object, path, message: `${message}; ${advice}` })),
     ]
   },

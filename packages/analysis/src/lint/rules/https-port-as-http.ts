@@ -42,12 +42,12 @@ spec:
       for (const backend of [main, backends.get(main?.alternatives[0] ?? '')]) {
         const port = backend && httpsPortOf(snapshot, backend)
         if (port === undefined) continue
-        const found = finding(
+        const portFinding = finding(
           ingress,
           `${field}${field === 'spec.defaultBackend' ? '' : '.backend'}.service.port`,
           `port ${port.port} of Service ${backend?.service?.name} gets plain HTTP; set backend-protocol if it expects TLS`,
         )
-        findings.set(JSON.stringify(found), found)
+        findings.set(JSON.stringify(portFinding), portFinding)
       }
     }
     return [...findings.values()]
@@ -58,5 +58,6 @@ spec:
 function httpsPortOf({ services }: ClusterSnapshot, backend: Backend): ServicePort | undefined {
   const service = backend.service && services.get(backend.service.name, backend.service.namespace)
   const port = service && findServicePort(service, backend.port)
-  return (port?.name === 'https' || port?.port === 443) && asPortNumber(port.targetPort) !== 80 ? port : undefined
+  const looksLikeHttps = port?.name === 'https' || port?.port === 443
+  return looksLikeHttps && asPortNumber(port.targetPort) !== 80 ? port : undefined
 }

@@ -27,9 +27,9 @@ spec:
     return sortedObjects(snapshot.ingresses).flatMap((ingress): LintFinding[] => {
       const namespace = ingress.metadata?.namespace
       const backends: [string, IngressBackend | undefined][] = [['spec.defaultBackend', ingress.spec?.defaultBackend]]
-      for (const [r, rule] of (ingress.spec?.rules ?? []).entries()) {
-        for (const [p, path] of (rule.http?.paths ?? []).entries()) {
-          backends.push([`spec.rules[${r}].http.paths[${p}].backend.service`, path.backend])
+      for (const [ruleIndex, rule] of (ingress.spec?.rules ?? []).entries()) {
+        for (const [pathIndex, path] of (rule.http?.paths ?? []).entries()) {
+          backends.push([`spec.rules[${ruleIndex}].http.paths[${pathIndex}].backend.service`, path.backend])
         }
       }
       return backends.flatMap(([path, backend]) => {

@@ -17,24 +17,15 @@ kind: Ingress
 metadata: {name: front, namespace: shop}
 spec: {rules: [{host: shop.example.org}]}
 `,
-  check: (snapshot) =>
-    [...snapshot.ingressClasses].some(isDefault)
-      ? []
-      : sortedObjects(snapshot.ingresses)
-          .filter(
-            ({ metadata, spec }) =>
-              spec?.ingressClassName === undefined &&
-              metadata?.annotations?.['kubernetes.io/ingress.class'] === undefined,
-          )
-          // The second message is the note that replaces the warning if the files may not be the whole cluster.
-          .map((ingress) =>
-            finding(
-              ingress,
-              'spec.ingressClassName',
-              'the Ingress has no class and there is no default IngressClass: no controller serves it',
-              'the Ingress has no class, so the cluster needs a default IngressClass; none is in the files',
-            ),
-          ),
+  check: (snapshot) => {
+    if ([...snapshot.ingressClasses].some(isDefault)) return []
+    const message = 'the Ingress has no class and there is no default IngressClass: no controller serves it'
+    const ifIncomplete = 'the Ingress has no class, so the cluster needs a default IngressClass; none is in the files'
+    return sortedObjects(snapshot.ingresses)
+      .filter(({ spec }) => spec?.ingressClassName === undefined)
+      .filter(({ metadata }) => metadata?.annotations?.['kubernetes.io/ingress.class'] === undefined)
+      .map((ingress) => finding(ingress, 'spec.ingressClassName', message, ifIncomplete))
+  },
 }
 
 function isDefault({ metadata }: IngressClass): boolean {

@@ -39,21 +39,15 @@ function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
   // A lower `ndots` means that it was set deliberately, or that the Pod uses its node's resolver with a different
   // search list.
   if (resolver.ndots < 5) return []
-  return (spec.containers ?? []).flatMap(({ env = [] }, c) =>
-    env.flatMap(({ value = '' }, e): LintFinding[] => {
+  return (spec.containers ?? []).flatMap(({ env = [] }, containerIndex) =>
+    env.flatMap(({ value = '' }, envIndex): LintFinding[] => {
       const name = hostIn(value)
       if (name === undefined || needsSearchList(name, snapshot)) return []
       const tried = searchNames(name, resolver)
-      const cost = tried.indexOf(`${name}.`) + 1
-      return cost < 2
-        ? []
-        : [
-            finding(
-              object,
-              `${path}.containers[${c}].env[${e}].value`,
-              `${name} takes ${cost * 2} queries (${cost} names, A and AAAA); with a trailing dot it takes 2`,
-            ),
-          ]
+      const namesTried = tried.indexOf(`${name}.`) + 1
+      if (namesTried < 2) return []
+      const message = `${name} takes ${namesTried * 2} queries (${namesTried} names, A and AAAA); with a trailing dot it takes 2`
+      return [finding(object, `${path}.containers[${containerIndex}].env[${envIndex}].value`, message)]
     }),
   )
 }
@@ -63,8 +57,8 @@ function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
  * `POD.SERVICE`, which would no longer resolve with a trailing dot.
  */
 function needsSearchList(name: string, { services, namespaces }: ClusterSnapshot): boolean {
-  const [last = '', before = '', ...more] = name.split('.').reverse()
-  if (last === 'svc' || services.get(before, last) !== undefined || name.endsWith('.svc.cluster')) return true
+  const [last = '', secondLast = '', ...more] = name.split('.').reverse()
+  if (last === 'svc' || services.get(secondLast, last) !== undefined || name.endsWith('.svc.cluster')) return true
   // A common top-level domain marks a public name, unless a Namespace has that name.
   if (/^(?:com|org|net|edu|gov|info|local|internal|[a-z]{2})$/.test(last) && namespaces.get(last) === undefined)
     return false
@@ -73,9 +67,7 @@ function needsSearchList(name: string, { services, namespaces }: ClusterSnapshot
 
 /** Extracts a host name from a variable's value: the host of a URL, or a name that ends in `.svc.cluster.local`. */
 function hostIn(value: string): string | undefined {
-  const [, inUrl, inCluster] =
-    /^[a-z][a-z0-9+.-]*:\/\/(?:[^/@]*@)?([a-z0-9.-]*\.[a-z]{2,})(?=[:/?#]|$)|^([a-z0-9.-]+\.svc\.cluster\.local)(?=[:/]|$)/i.exec(
-      value,
-    ) ?? []
+  const inUrl = /^[a-z][a-z0-9+.-]*:\/\/(?:[^/@]*@)?([a-z0-9.-]*\.[a-z]{2,})(?=[:/?#]|$)/i.exec(value)?.[1]
+  const inCluster = /^([a-z0-9.-]+\.svc\.cluster\.local)(?=[:/]|$)/i.exec(value)?.[1]
   return (inUrl ?? inCluster)?.toLowerCase()
 }

@@ -37,14 +37,14 @@ spec:
 const plainPath = /^\/[A-Za-z0-9._\-/]*$/
 
 function rejectedPaths(ingress: Ingress, regexHosts: ReadonlySet<string>): readonly LintFinding[] {
-  return (ingress.spec?.rules ?? []).flatMap(({ host, http }, r) =>
-    (http?.paths ?? []).flatMap(({ path = '/', pathType = '' }, p): LintFinding[] => {
+  return (ingress.spec?.rules ?? []).flatMap(({ host, http }, ruleIndex) =>
+    (http?.paths ?? []).flatMap(({ path = '/', pathType = '' }, pathIndex): LintFinding[] => {
       if (!['Exact', 'Prefix'].includes(pathType) || plainPath.test(path) || !path.startsWith('/')) return []
       const literal = regexHosts.has(host || catchAllHost)
         ? ''
         : ', and without use-regex it would be matched literally'
       const message = `${quoteFound(path)} contains special characters: the admission webhook rejects it with pathType ${pathType}${literal}`
-      return [finding(ingress, `spec.rules[${r}].http.paths[${p}].path`, message)]
+      return [finding(ingress, `spec.rules[${ruleIndex}].http.paths[${pathIndex}].path`, message)]
     }),
   )
 }

@@ -31,21 +31,14 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
     const findings = new Map<NetworkPolicy, LintFinding>()
     for (const pod of podIndex(objects).all) {
       const query = { from: peerOf(pod), to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
-      // `isAllowed` is true, false, or a text that says why the result is undecided. `doubted` is the policy that
-      // leaves it undecided.
-      const { isAllowed, isolating, rules, doubted } = policies.decide(query, 'egress')
+      // `isAllowed` is true, false, or a text that says why the result is undecided.
+      const { isAllowed, isolating, rules, undecidedPolicy } = policies.decide(query, 'egress')
       const policy = isolating.find((one) => rulesOf(one, 'egress')?.length)
       if (policy === undefined || findings.has(policy)) continue
-      // No finding if DNS is or may be allowed, if a policy of another API may decide, or if the Pod uses
-      // `hostNetwork`.
-      if (
-        isAllowed === true ||
-        (doubted !== undefined && doubted.kind !== 'NetworkPolicy') ||
-        pod.spec.hostNetwork ||
-        rules.some(({ peers, ports }) => peers === true && ports === true) ||
-        rules.some(({ rule }) => mayAllowDns(rule))
-      )
-        continue
+      if (isAllowed === true || pod.spec.hostNetwork) continue
+      const mayOtherApiDecide = undecidedPolicy !== undefined && undecidedPolicy.kind !== 'NetworkPolicy'
+      const hasDnsRule = rules.some(({ rule, peers, ports }) => (peers === true && ports === true) || mayAllowDns(rule))
+      if (mayOtherApiDecide || hasDnsRule) continue
       findings.set(
         policy,
         finding(
@@ -70,13 +63,14 @@ function mayAllowDns({ peers, ports }: PolicyRule): boolean {
     return protocol === 'UDP' && (covers(53) || covers(5353))
   })
   const mayBeDns = peers.some(({ ipBlock, namespaceSelector, podSelector }) => {
+    if (ipBlock !== undefined) return true
+    if (namespaceSelector === undefined) return false
     const name =
-      namespaceSelector?.matchLabels?.['kubernetes.io/metadata.name'] ?? namespaceSelector?.matchLabels?.['name']
-    const isApp = Object.keys(podSelector?.matchLabels ?? {}).length > 0 && !/dns/.test(JSON.stringify(podSelector))
-    return (
-      ipBlock !== undefined ||
-      (namespaceSelector !== undefined && !isApp && (name === undefined || /kube-system|dns/.test(name)))
-    )
+      namespaceSelector.matchLabels?.['kubernetes.io/metadata.name'] ?? namespaceSelector.matchLabels?.['name']
+    const selectsOtherApp =
+      Object.keys(podSelector?.matchLabels ?? {}).length > 0 && !/dns/.test(JSON.stringify(podSelector))
+    const mayBeDnsNamespace = name === undefined || /kube-system|dns/.test(name)
+    return mayBeDnsNamespace && !selectsOtherApp
   })
   return (ports.length === 0 || hasPort) && (peers.length === 0 || mayBeDns)
 }

@@ -33,13 +33,13 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
     const pods = podIndex(objects)
     const served = [...services].flatMap((service) => podsOf(pods, service).map((pod) => ({ pod, service })))
     const servicesOf = groupBy(served, ({ pod }) => pod)
-    // Returns a message if the rule's port at index `at` is a port of one of the Pod's Services, and the rule does not
+    // Returns a message if the rule's port at `portIndex` is a port of one of the Pod's Services, and the rule does not
     // allow the corresponding targetPort.
-    const describeMistake = (rule: PolicyRule, at: number, pod: KnownPod): string | undefined => {
-      const { port, protocol = 'TCP', endPort } = rule.ports[at] ?? {}
+    const describeMistake = (rule: PolicyRule, portIndex: number, pod: KnownPod): string | undefined => {
+      const { port, protocol = 'TCP', endPort } = rule.ports[portIndex] ?? {}
+      const isSinglePort = port !== undefined && endPort === undefined
+      if (!isSinglePort) return undefined
       const declared = declaredPorts(pod)
-      if (port === undefined || endPort !== undefined || declared.some((one) => one.port === port || one.name === port))
-        return undefined
       const servicePorts = (servicesOf.get(pod) ?? []).flatMap(({ service }) =>
         (service.spec?.ports ?? []).map((one) => ({ ...one, service })),
       )
@@ -69,12 +69,12 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
             rule.ports.length === 0
               ? []
               : selectors.flatMap((selector) => pods.select(policy.metadata?.namespace, selector))
-          return rule.ports.flatMap(({ port }, at) => {
+          return rule.ports.flatMap(({ port }, portIndex) => {
             // If any selected Pod declares the port, the rule is probably meant for that Pod.
             if (targets.some((pod) => declaredPorts(pod).some((one) => one.port === port || one.name === port)))
               return []
-            const message = targets.map((pod) => describeMistake(rule, at, pod)).find(Boolean)
-            return message === undefined ? [] : [finding(policy, `${rule.path}.ports[${at}].port`, message)]
+            const message = targets.map((pod) => describeMistake(rule, portIndex, pod)).find(Boolean)
+            return message === undefined ? [] : [finding(policy, `${rule.path}.ports[${portIndex}].port`, message)]
           })
         }),
       ),

@@ -46,8 +46,8 @@ spec: {podSelector: {matchLabels: {app: tee}}}
       const peers = (['ingress', 'egress'] as const)
         .flatMap((direction) => rulesOf(policy, direction) ?? [])
         .flatMap(({ path, peersField, peers }) =>
-          peers.flatMap(({ podSelector, namespaceSelector }, at) =>
-            namespaceSelector === undefined ? check(`${path}.${peersField}[${at}].podSelector`, podSelector) : [],
+          peers.flatMap(({ podSelector, namespaceSelector }, index) =>
+            namespaceSelector === undefined ? check(`${path}.${peersField}[${index}].podSelector`, podSelector) : [],
           ),
         )
       return [...check('spec.podSelector', policy.spec?.podSelector), ...peers]

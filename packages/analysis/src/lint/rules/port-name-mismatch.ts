@@ -32,29 +32,18 @@ endpoints: [{addresses: [10.244.1.11]}]
       if (slices.length === 0 || service.spec?.clusterIP === 'None') return []
       return (service.spec?.ports ?? []).flatMap(({ name = '', port, targetPort, protocol = 'TCP' }, i) => {
         if (names.has(name)) return []
-        // With a named targetPort, the cause is that no container has that port. Otherwise a manually managed slice
-        // uses a different name.
-        return typeof targetPort === 'string'
-          ? [
-              finding(
-                service,
-                `spec.ports[${i}].targetPort`,
-                `${whyUnnamed(podIndex(objects), service, targetPort, protocol)}: port ${port} has no endpoints`,
-              ),
-            ]
-          : [
-              finding(
-                service,
-                `spec.ports[${i}].name`,
-                `no EndpointSlice has a port named "${name}": the Service port has no endpoints`,
-              ),
-            ]
+        if (typeof targetPort === 'string') {
+          const cause = whyUnresolved(podIndex(objects), service, targetPort, protocol)
+          return [finding(service, `spec.ports[${i}].targetPort`, `${cause}: port ${port} has no endpoints`)]
+        }
+        const message = `no EndpointSlice has a port named "${name}": the Service port has no endpoints`
+        return [finding(service, `spec.ports[${i}].name`, message)]
       })
     }),
 }
 
 /** Explains why a named targetPort does not resolve: no container has it, or it has another protocol. */
-function whyUnnamed(pods: PodIndex, { metadata, spec }: Service, name: string, protocol: string): string {
+function whyUnresolved(pods: PodIndex, { metadata, spec }: Service, name: string, protocol: string): string {
   const pod = pods
     .select(metadata?.namespace, { matchLabels: spec?.selector ?? {} })
     .find((one) => declaredPorts(one).some((port) => port.name === name && port.protocol !== protocol))

@@ -34,11 +34,11 @@ spec:
     if (redirecting.length === 0) return []
     const simulate = (request: SimulatedRequest): RequestOutcome => outcomeOf(snapshot, request)
     return redirecting.flatMap((ingress) => {
-      const found = startsOf(ingress).flatMap(({ request, path }): LintFinding[] => {
+      const findings = startsOf(ingress).flatMap(({ request, path }): LintFinding[] => {
         const urls = loopFrom(request, simulate)
         return urls === undefined ? [] : [finding(ingress, path, `redirect loop: ${urls.join(' → ')}`)]
       })
-      return found.slice(0, 1)
+      return findings.slice(0, 1)
     })
   },
 }
@@ -53,11 +53,11 @@ interface Start {
 }
 
 function startsOf({ spec }: Ingress): Start[] {
-  return (spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }, r) =>
-    (http?.paths ?? []).flatMap(({ path = '/' }, p) =>
+  return (spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }, ruleIndex) =>
+    (http?.paths ?? []).flatMap(({ path = '/' }, pathIndex) =>
       [...new Set([path, '/'])].map((target) => ({
         request: { scheme: 'http', host: host.replace(/^\*/, 'any'), path: target },
-        path: `spec.rules[${r}].http.paths[${p}]`,
+        path: `spec.rules[${ruleIndex}].http.paths[${pathIndex}]`,
       })),
     ),
   )
@@ -81,9 +81,9 @@ function loopFrom(
     if (target === undefined || !/^https?:$/.test(target.protocol)) return undefined
     const scheme = target.protocol === 'https:' ? 'https' : 'http'
     request = { scheme, host: target.host, path: `${target.pathname}${target.search}` }
-    const from = urls.indexOf(urlOf(request))
+    const loopStart = urls.indexOf(urlOf(request))
     urls.push(urlOf(request))
-    if (from >= 0) return urls.slice(from)
+    if (loopStart >= 0) return urls.slice(loopStart)
   }
   return undefined
 }

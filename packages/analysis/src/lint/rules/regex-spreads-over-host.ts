@@ -41,10 +41,11 @@ spec:
     const findings = new Map<string, LintFinding>()
     for (const { host, usesRegex, locations } of translationOf(snapshot).value.servers) {
       if (!usesRegex) continue
-      const names = [...new Set(locations.map(({ route }) => route.ingress).filter((ref) => ref !== undefined))]
-      const cause = names.find((ref) => wantsRegex(byRef.get(printRef(ref))))
+      const ingresses = [...new Set(locations.map(({ route }) => route.ingress).filter((ref) => ref !== undefined))]
+      const cause = ingresses.find((ref) => wantsRegex(byRef.get(printRef(ref))))
+      if (cause === undefined) continue
       for (const { route, field } of locations) {
-        if (route.ingress === undefined || cause === undefined || route.rulePath === '/') continue
+        if (route.ingress === undefined || route.rulePath === '/') continue
         if (wantsRegex(byRef.get(printRef(route.ingress)))) continue
         const message = `${host}${route.rulePath} matches as a case-insensitive prefix, because ${printRef(cause)} uses regex paths`
         findings.set(`${printRef(route.ingress)} ${field}`, { object: route.ingress, path: field, message })

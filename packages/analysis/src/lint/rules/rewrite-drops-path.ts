@@ -25,8 +25,9 @@ export const rewriteDropsPath: LintRule = {
       .filter((ingress) => (annotationOf(ingress, 'rewrite-target') ?? '') !== '' && !isCanary(ingress))
       .flatMap((ingress) => {
         const hasTls = (ingress.spec?.tls ?? []).length > 0
-        const found = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
+        const findings = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
           (http?.paths ?? []).flatMap(({ path = '/', pathType }): LintFinding[] => {
+            if (pathType === 'Exact') return []
             const [literalPrefix = ''] = /^[\w/.-]*/.exec(path) ?? []
             // If the path continues with a group of literal alternatives, as in `/(tea)`, the sample requests would not
             // match it.
@@ -43,8 +44,7 @@ export const rewriteDropsPath: LintRule = {
               const outcome = outcomeOf(snapshot, request)
               return outcome.kind === 'proxy' ? outcome.path : target
             })
-            if (pathType === 'Exact' || firstBackendPath !== secondBackendPath || firstBackendPath === undefined)
-              return []
+            if (firstBackendPath === undefined || firstBackendPath !== secondBackendPath) return []
             return [
               finding(
                 ingress,
@@ -54,6 +54,6 @@ export const rewriteDropsPath: LintRule = {
             ]
           }),
         )
-        return found.slice(0, 1)
+        return findings.slice(0, 1)
       }),
 }

@@ -23,8 +23,8 @@ spec:
 `,
   check: (snapshot, objects = []) => {
     const policies = objects.filter(isAccessPolicy)
-    const { gateways = [], routes = [] } =
-      (policies.length > 0 && translationOf(snapshot).value.gateway?.resolution) || {}
+    if (policies.length === 0) return []
+    const { gateways = [], routes = [] } = translationOf(snapshot).value.gateway?.resolution ?? {}
     const served = [
       ...gateways,
       ...gateways.flatMap((one) => one.listenerSets),

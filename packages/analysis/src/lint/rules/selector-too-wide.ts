@@ -37,9 +37,9 @@ spec: {selector: {app: tea}, ports: [{port: 80, targetPort: 8080}]}
       if (clusterIP === 'None' || type === 'ExternalName') return []
       const messages = ports.flatMap(({ port, targetPort = port }) => {
         if (typeof targetPort !== 'number') return []
-        const { meant, strays } = strayPods(podIndex(objects), service, targetPort)
-        if (meant[0] === undefined || strays[0] === undefined) return []
-        const [server, stray] = [printRef(meant[0].ref), printRef(strays[0].ref)]
+        const { podsWithPort, podsWithoutPort } = strayPods(podIndex(objects), service, targetPort)
+        if (podsWithPort[0] === undefined || podsWithoutPort[0] === undefined) return []
+        const [server, stray] = [printRef(podsWithPort[0].ref), printRef(podsWithoutPort[0].ref)]
         return `${server} declares port ${targetPort}, but the selector also takes ${stray}, which does not: a share of the connections may be refused`
       })
       return messages.slice(0, 1).map((message) => finding(service, 'spec.selector', message))

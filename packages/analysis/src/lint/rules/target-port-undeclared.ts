@@ -25,15 +25,16 @@ spec: {selector: {app: tea}, ports: [{port: 80}]}
       const { selector = {}, ports = [], clusterIP } = service.spec ?? {}
       if (Object.keys(selector).length === 0 || clusterIP === 'None') return []
       const pods = podIndex(objects).select(service.metadata?.namespace, { matchLabels: selector })
-      return ports.flatMap(({ port, targetPort = port }, at) => {
+      return ports.flatMap(({ port, targetPort = port }, index) => {
         const [pod] = pods
-        if (pod === undefined || typeof targetPort !== 'number' || !pods.every((one) => lacksPort(one, targetPort)))
-          return []
+        if (pod === undefined || typeof targetPort !== 'number') return []
+        const isUndeclared = pods.every((selected) => lacksPort(selected, targetPort))
+        if (!isUndeclared) return []
         const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')
         return [
           finding(
             service,
-            `spec.ports[${at}].targetPort`,
+            `spec.ports[${index}].targetPort`,
             `connections go to port ${targetPort}, but ${printRef(pod.ref)} declares only ${declared}`,
           ),
         ]

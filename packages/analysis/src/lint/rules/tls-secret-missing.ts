@@ -24,30 +24,21 @@ spec:
     const pendingSecrets = new Set(objects.flatMap(certificateSecret))
     return sortedObjects(snapshot.ingresses).flatMap((ingress): LintFinding[] => {
       const { namespace, annotations = {} } = ingress.metadata ?? {}
-      // cert-manager issues the Secrets of an Ingress that has one of these annotations.
-      if (
-        Object.keys(annotations).some((key) =>
-          /^(?:cert-manager\.io|certmanager\.k8s\.io)\/|^kubernetes\.io\/tls-acme$/.test(key),
-        )
-      )
-        return []
-      return (ingress.spec?.tls ?? []).flatMap(({ secretName = '' }, i) =>
-        secretName === '' ||
-        snapshot.secrets.get(secretName, namespace) !== undefined ||
-        pendingSecrets.has(`${namespace}/${secretName}`)
-          ? []
-          : [
-              finding(
-                ingress,
-                `spec.tls[${i}].secretName`,
-                `there is no Secret ${namespace}/${secretName}: the default certificate is served`,
-                `Secret ${namespace}/${secretName} is not in the files; it must be defined elsewhere`,
-              ),
-            ],
-      )
+      if (Object.keys(annotations).some((key) => certManagerAnnotation.test(key))) return []
+      return (ingress.spec?.tls ?? []).flatMap(({ secretName = '' }, i) => {
+        if (secretName === '') return []
+        const secret = `${namespace}/${secretName}`
+        if (snapshot.secrets.get(secretName, namespace) !== undefined || pendingSecrets.has(secret)) return []
+        const message = `there is no Secret ${secret}: the default certificate is served`
+        const ifIncomplete = `Secret ${secret} is not in the files; it must be defined elsewhere`
+        return [finding(ingress, `spec.tls[${i}].secretName`, message, ifIncomplete)]
+      })
     })
   },
 }
+
+// cert-manager issues the Secrets of an Ingress that has one of these annotations.
+const certManagerAnnotation = /^(?:cert-manager\.io|certmanager\.k8s\.io)\/|^kubernetes\.io\/tls-acme$/
 
 // Returns the Secret that a cert-manager Certificate will create, as `namespace/name`.
 function certificateSecret(object: KubeObject): string[] {

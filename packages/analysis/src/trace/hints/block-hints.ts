@@ -30,10 +30,11 @@ export async function blockHints(
     const blockZone = zoneOf(block, listener, query)
     if (blockZone === undefined || blockZone.length >= zone.length) continue
     const alternative = await queryBlock(block, listener, snapshot, query)
-    const renamed = alternative === undefined ? undefined : changedQuestion(alternative)
-    if (alternative === undefined || (alternative.outcome !== 'records' && renamed === undefined)) continue
+    if (alternative === undefined) continue
+    const rewrite = queryRewriteIn(alternative)
+    if (alternative.outcome !== 'records' && rewrite === undefined) continue
     const answer =
-      alternative.outcome === 'records' ? alternative.what.slice(alternative.what.indexOf('→')) : `→ ${renamed}`
+      alternative.outcome === 'records' ? alternative.what.slice(alternative.what.indexOf('→')) : `→ ${rewrite}`
     const [otherBlock, handlingBlock] = [blockName(listener, blockZone), blockName(listener, zone)]
     hints.push({
       where: 'hint',
@@ -65,10 +66,10 @@ async function queryBlock(
 }
 
 /** Finds the step in which a plugin rewrote the query, and returns its text, such as `query A a. → A b.` */
-function changedQuestion(step: Explanation): string | undefined {
+function queryRewriteIn(step: Explanation): string | undefined {
   if (step.changed?.startsWith('query ') === true) return step.changed
   for (const inner of step.steps ?? []) {
-    const found = changedQuestion(inner)
+    const found = queryRewriteIn(inner)
     if (found !== undefined) return found
   }
   return undefined

@@ -8,7 +8,7 @@ import { lookUp } from '../../engine/look-up.ts'
 import { next } from '../../engine/plan.ts'
 import { readTarget } from '../../engine/read-question.ts'
 import { similarServices } from '../../input/similar-services.ts'
-import { why } from './why.ts'
+import { failureStep } from './failure-step.ts'
 
 const clusterZone = 'cluster.local.'
 
@@ -28,7 +28,8 @@ export async function nameHints(
 ): Promise<readonly Explanation[]> {
   const { outcome, zone = '.' } = explanation ?? {}
   // If a server block for some other zone handled the query, the name was not meant as a Service.
-  if (outcome === 'records' || (zone !== '.' && !zone.endsWith(clusterZone))) return []
+  const isOtherZone = zone !== '.' && !zone.endsWith(clusterZone)
+  if (outcome === 'records' || isOtherZone) return []
   const bare = name.toLowerCase().replace(/\.$/, '')
   // The name exists, but has no record of this type.
   if (outcome === 'no records') return `${bare}.` === clusterZone ? [zoneHint] : []
@@ -53,7 +54,7 @@ async function whyNoAddress(context: ExplainContext, name: string): Promise<read
   if (lookup.addresses.length > 0) return []
   // Any port will do, because the path fails before the port is used.
   const target = readTarget({ to: `${name}:1` })
-  return why(follow(context, [next('name', { from, target, lookup })]), 'dns', 'backend')
+  return failureStep(follow(context, [next('name', { from, target, lookup })]), 'dns', 'backend')
 }
 
 /** Returns a hint if the answer ends in a CNAME outside the cluster, whose addresses only an upstream server knows. */

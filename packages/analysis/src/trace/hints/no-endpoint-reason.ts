@@ -6,7 +6,7 @@ import type { Decision } from '@kubewire/nginx-gen/internal'
 import type { ExplainContext } from '../../engine/explain-context.ts'
 import { follow } from '../../engine/hops.ts'
 import { next } from '../../engine/plan.ts'
-import { why } from './why.ts'
+import { failureStep } from './failure-step.ts'
 
 /** Returns one step with the reason, or none if the request does not fail in one of these two cases. */
 export function noEndpointReason(
@@ -26,5 +26,5 @@ export function noEndpointReason(
   // the input.
   const from = { kind: 'unseen', name: 'the controller', ip: undefined } as const
   const reference = { owner: ingress ?? service, field: '', service, port }
-  return why(follow(context, [next('backend', { from, reference })]), 'service', 'backend')
+  return failureStep(follow(context, [next('backend', { from, reference })]), 'service', 'backend')
 }

@@ -17,7 +17,7 @@ import { next, type ServiceCall } from '../../engine/plan.ts'
 import { endpointsOf, slicesFor } from '../../engine/service-endpoints.ts'
 import type { Input } from '../../input/input.ts'
 import { localAddresses, nodeOf, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
-import { why } from './why.ts'
+import { failureStep } from './failure-step.ts'
 
 // Only a few other nodes are tried, because each needs its own ruleset.
 const maxNodes = 3
@@ -26,23 +26,23 @@ const maxNodes = 3
 export function packetHints(input: Input, settings: ProxySettings, packet: Packet): readonly Explanation[] {
   const context = createExplainContext(input, { proxy: settings })
   const node = nodeOf(input.snapshot, settings)?.metadata?.name ?? settings.node ?? ''
-  const call = callOf(context, packet)
+  const call = serviceCallOf(context, packet)
   if (call === undefined) return []
   const port = portOf(call.service, call.port, call.protocol)
   const backends = port === undefined ? [] : endpointsOf(context, slicesFor(context, call.service), port)
   // The other nodes that have an endpoint.
-  const others = [...new Set(backends.flatMap(({ nodeName }) => nodeName ?? []))].filter((name) => name !== node)
+  const otherNodes = [...new Set(backends.flatMap(({ nodeName }) => nodeName ?? []))].filter((name) => name !== node)
   return [
     // Run the `explain` engine from its `service` step, and print the cause of its failure.
-    ...why(
+    ...failureStep(
       follow(context, [next('service', { ...call, node })]),
       'service',
       ...(backends.length === 0 ? ['backend' as const] : []),
     ),
-    ...others
+    ...otherNodes
       .sort()
       .slice(0, maxNodes)
-      .flatMap((other) => elsewhere(input.snapshot, { ...settings, node: other }, packet)),
+      .flatMap((other) => outcomeOnNode(input.snapshot, { ...settings, node: other }, packet)),
   ]
 }
 
@@ -50,7 +50,7 @@ export function packetHints(input: Input, settings: ProxySettings, packet: Packe
  * Finds the Service whose address or node port the packet is sent to. Services can share an external address, so one
  * with the matching port is preferred.
  */
-function callOf(
+function serviceCallOf(
   context: ExplainContext,
   { source, destination: ip, destinationPort: port = 0, ...packet }: Packet,
 ): ServiceCall | undefined {
@@ -60,8 +60,10 @@ function callOf(
   const owner = addressed.find((one) => portOf(one, port, protocol))
   if (owner === undefined && isNode(context, { kind: 'address', ip }))
     for (const service of sortedObjects(context.snapshot.services)) {
-      const entry = service.spec?.ports?.find((one) => one.nodePort === port && (one.protocol ?? 'TCP') === protocol)
-      if (entry !== undefined) return { ...call, service, port: entry.port, via: 'nodePort' }
+      const servicePort = service.spec?.ports?.find(
+        (one) => one.nodePort === port && (one.protocol ?? 'TCP') === protocol,
+      )
+      if (servicePort !== undefined) return { ...call, service, port: servicePort.port, via: 'nodePort' }
     }
   const service = owner ?? addressed[0]
   if (service === undefined || service.spec?.type === 'ExternalName') return undefined
@@ -69,7 +71,7 @@ function callOf(
 }
 
 /** Returns a step if the packet would always reach an endpoint on the node in `settings`, and none otherwise. */
-function elsewhere(snapshot: ClusterSnapshot, settings: ProxySettings, packet: Packet): Explanation[] {
+function outcomeOnNode(snapshot: ClusterSnapshot, settings: ProxySettings, packet: Packet): Explanation[] {
   const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, settings, packet.destination.family))
   const trace = simulatePacket(ruleset, packet, { localAddresses: localAddresses(nodeOf(snapshot, settings)) })
   if (!trace.outcomes.every(({ verdict, packet: { isDnat } }) => verdict === 'accept' && isDnat)) return []

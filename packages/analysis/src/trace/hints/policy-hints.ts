@@ -20,10 +20,10 @@ export function policyHints(input: Input, sent: Packet, arrived: readonly Outcom
   const context = createExplainContext(input, {})
   const [service] = servicesAt(context, sent.destination.text)
   const paths = arrived.map(({ destination: ip, destinationPort = 0, protocol, isDnat }) => {
-    const found = peerAt(context, ip)
+    const owner = peerAt(context, ip)
     // An unknown address after DNAT is probably a Pod that is not in the input (`unseen`).
     const to =
-      found.kind === 'address' && isDnat ? ({ kind: 'unseen', name: `the endpoint ${ip.text}`, ip } as const) : found
+      owner.kind === 'address' && isDnat ? ({ kind: 'unseen', name: `the endpoint ${ip.text}`, ip } as const) : owner
     const flow = { from: peerAt(context, sent.source), to, port: destinationPort, protocol: protocol.toUpperCase() }
     const call = service && { ...flow, service, port: sent.destinationPort ?? 0, via: 'clusterIP' as const }
     return follow(context, toEndpoint(flow, call)).filter(({ stage }) => stage === 'egress' || stage === 'ingress')

@@ -20,13 +20,13 @@ export function runtimeWarnings(
   snapshot: GatewaySnapshot,
   model: Model,
   trace: Trace,
-  traced: GatewayTrace | undefined,
+  gatewayTrace: GatewayTrace | undefined,
 ): readonly Explanation[] {
   return [
     ...(isInspected(model, trace)
       ? [{ where: 'unknown', what: 'ModSecurity inspects the request; its rules are not simulated' }]
       : []),
-    ...(traced === undefined ? untestedSnippet(snapshot, trace) : unprogrammedListener(snapshot, traced)),
+    ...(gatewayTrace === undefined ? untestedSnippet(snapshot, trace) : unprogrammedListener(snapshot, gatewayTrace)),
   ]
 }
 

@@ -32,8 +32,8 @@ export function unservedHost(
   return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
     if (!namesHost(ingress, host, prefix)) return []
     const object = refOf(ingress, 'Ingress')
-    const lost = lostClaim(ingress, host, prefix, problems)
-    if (lost !== undefined) return reasonOf(object, [lost])
+    const ownershipProblem = hostOwnershipProblem(ingress, host, prefix, problems)
+    if (ownershipProblem !== undefined) return reasonOf(object, [ownershipProblem])
     return isServed || acceptedNames.has(printRef(object)) ? [] : reasonOf(object, problems)
   })
 }
@@ -41,7 +41,12 @@ export function unservedHost(
 /**
  * Returns the problem that says the Ingress cannot use this host because another namespace owns it, if there is one.
  */
-function lostClaim(ingress: Ingress, host: string, prefix: string, problems: readonly Problem[]): Problem | undefined {
+function hostOwnershipProblem(
+  ingress: Ingress,
+  host: string,
+  prefix: string,
+  problems: readonly Problem[],
+): Problem | undefined {
   const key = printRef(refOf(ingress, 'Ingress'))
   const paths = claimsOf(ingress, prefix)
     // `unclaimed` is the match type of a rule without a host.
@@ -59,6 +64,7 @@ function namesHost(ingress: Ingress, host: string, prefix: string): boolean {
 function reasonOf(object: ObjectRef, problems: Translation['problems']): Explanation {
   const ofObject = problems.filter((problem) => printRef(problem.object) === printRef(object))
   const { path, message, fallback } = ofObject.find(({ severity }) => severity === 'error') ?? ofObject[0] ?? {}
-  const because = message === undefined ? '' : `: ${path === '' ? '' : `${path}: `}${message}; ${fallback}`
+  const fieldPrefix = path === '' ? '' : `${path}: `
+  const because = message === undefined ? '' : `: ${fieldPrefix}${message}; ${fallback}`
   return { where: 'why', what: `${printRef(object)} defines this host but is ignored${because}`, origin: [object] }
 }

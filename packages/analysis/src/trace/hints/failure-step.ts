@@ -5,7 +5,7 @@ import type { Explanation } from '@kubewire/kube-model'
 import type { Hop } from '../../engine/hop.ts'
 
 /** Converts the first hop of the given stages that does not pass into an explanation step. Empty if all pass. */
-export function why(hops: readonly Hop[], ...stages: readonly Hop['stage'][]): readonly Explanation[] {
+export function failureStep(hops: readonly Hop[], ...stages: readonly Hop['stage'][]): readonly Explanation[] {
   const hop = hops.find(({ verdict, stage }) => verdict !== 'reaches' && stages.includes(stage))
   if (hop === undefined) return []
   const { what, cause, objects } = hop
