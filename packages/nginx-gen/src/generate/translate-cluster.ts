@@ -23,7 +23,7 @@ import { defaultBackend, finishBackend } from '../read/translate/backends.ts'
 import { blockLimit, needsServerBlocks, overBlockBudget } from '../read/translate/block-budget.ts'
 import { denialIn, denialOf } from '../read/translate/denial.ts'
 import { indexSlices } from '../read/translate/endpoints.ts'
-import { type ReadGateways, readGateways } from '../read/translate/gateway.ts'
+import { type ParsedGateways, readGateways } from '../read/translate/gateway.ts'
 import { modelOf, type TranslationBase, translateBase, translateHosts } from '../read/translate/model-parts.ts'
 import { compareIngresses, selectIngresses } from '../read/translate/select.ts'
 import { streamServices } from '../read/translate/stream.ts'
@@ -151,7 +151,7 @@ export function claimantsOf(snapshot: ClusterSnapshot, options: Partial<Extended
 
 function joinClaimants(
   ingresses: readonly Ingress[],
-  gateways: ReadGateways | undefined,
+  gateways: ParsedGateways | undefined,
   prefix: string,
 ): readonly Claimant[] {
   return [...ingresses.map((ingress) => ingressClaimant(ingress, prefix)), ...(gateways?.claimants ?? [])]

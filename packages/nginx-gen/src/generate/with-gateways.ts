@@ -10,7 +10,7 @@ import type { Model } from '../read/model/model.ts'
 import { oncePerObject } from '../read/model/once-per-object.ts'
 import { withEndpoints } from '../read/translate/backends.ts'
 import type { SlicesOf } from '../read/translate/endpoints.ts'
-import { type ReadGateways, Resources, resolveOptions, withGatewayParts } from '../read/translate/gateway.ts'
+import { type ParsedGateways, Resources, resolveOptions, withGatewayParts } from '../read/translate/gateway.ts'
 import { gatewayPorts, listenersBySocket } from '../read/translate/gateway-ports.ts'
 import { gatewayPassthrough, gatewayStreams } from '../read/translate/gateway-streams.ts'
 import type { TranslationBase } from '../read/translate/model-parts.ts'
@@ -31,7 +31,7 @@ import { attachmentKeys, withChallenges } from './routing/solver-routes.ts'
  */
 export function withGateways<T extends WithProblems<Model>>(
   translation: T,
-  { resolution: initialResolution, extensions, claimants }: ReadGateways,
+  { resolution: initialResolution, extensions, claimants }: ParsedGateways,
   { rejected, foreignHosts }: Ownership,
   { context, reader }: Pick<TranslationBase, 'context' | 'reader'>,
   slicesOf: SlicesOf,

@@ -14,7 +14,7 @@ import {
 } from '../language/syntax/node.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
 import { type PlainNode, plainTree } from '../language/syntax/plain.ts'
-import { oncePerTerms } from '../read/model/once-per-object.ts'
+import { oncePerObjectAndInput } from '../read/model/once-per-object.ts'
 
 /** A response header. An empty value removes the header. */
 interface Header {
@@ -50,7 +50,7 @@ export function withoutHeadersMore(tree: ConfigTree): ConfigTree {
 }
 
 /** Caches the result for each server block, as long as what it inherits is the same. */
-const rewriteServer = oncePerTerms(rewrite)
+const rewriteServer = oncePerObjectAndInput(rewrite)
 
 /** Rewrites one block and the blocks inside it. */
 function rewrite(scope: Block, inherited: Inherited): Block {

@@ -5,7 +5,7 @@
 import { type Block, type ConfigNode, type ConfigTree, directive } from '../language/syntax/node.ts'
 import { plainTree } from '../language/syntax/plain.ts'
 import type { Model } from '../read/model/model.ts'
-import { oncePerTerms } from '../read/model/once-per-object.ts'
+import { oncePerObjectAndInput } from '../read/model/once-per-object.ts'
 
 /**
  * Returns the tree without the parts that depend on the controller.
@@ -35,7 +35,7 @@ interface ServerContext {
 }
 
 /** Adapts one server, or returns `[]` to drop the status server. The result is cached for each server and context. */
-const standaloneServer = oncePerTerms((server: Block, context: ServerContext): Block | [] => {
+const standaloneServer = oncePerObjectAndInput((server: Block, context: ServerContext): Block | [] => {
   if (server.children.some((node) => hasArgument(node, 'listen', context.statusAddress))) return []
   return context.missingCertificate === undefined
     ? server

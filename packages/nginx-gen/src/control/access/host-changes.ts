@@ -12,7 +12,7 @@ import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Location, Route } from '../../read/model/location.ts'
 import type { Server } from '../../read/model/server.ts'
-import type { ReadContext, ReadIngress } from '../../read/translate/drafts.ts'
+import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import { type AccessChange, compareAccess, isGain, openAccess, type PathAccess } from './path-access.ts'
 import {
   annotationsOf,
@@ -53,11 +53,11 @@ export function hostChanges(
  * Reports whether the new version of an Ingress adds a kind of check that rejects clients which the old version admits.
  */
 export function gainsProtection(
-  previous: ReadIngress,
-  current: ReadIngress,
+  previous: ParsedIngress,
+  current: ParsedIngress,
   { settings, options }: ReadContext,
 ): boolean {
-  const accessOf = ({ features, denied, ingress }: ReadIngress): PathAccess => {
+  const accessOf = ({ features, denied, ingress }: ParsedIngress): PathAccess => {
     const host = { clientAuth: featureOf(features, clientCertificates), snippet: featureOf(features, snippets).server }
     const access = readAccess(features, '/', settings, host)
     return denied === undefined ? access : withUnusableChecks(access, annotationsOf(ingress, options.annotationsPrefix))

@@ -10,7 +10,7 @@ import {
   type GatewayModel,
   type GatewayPort,
   gatewayBackendName,
-  isGiven,
+  isSetExplicitly,
 } from '../../read/model/gateway.ts'
 import { type AccessChange, compareAccess, isGain, openAccess, type PathAccess } from './path-access.ts'
 import { type HasAnnotation, readAccess, type SettingsPair, withoutInheritedChanges } from './read-access.ts'
@@ -128,6 +128,6 @@ function annotationsOfTarget({ route, features, policy }: RouteAttachment, targe
   const hasAuth = filter !== undefined || (target.failure !== undefined && extensions.length > 0)
   return (...names) => {
     if (hasAuth && names.includes('auth-url')) return true
-    return featureSets.some((values) => values && isGiven(values, ...names))
+    return featureSets.some((values) => values && isSetExplicitly(values, ...names))
   }
 }

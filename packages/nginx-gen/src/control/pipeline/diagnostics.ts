@@ -18,7 +18,7 @@ import type { Backend } from '../../read/model/backend.ts'
 import type { GatewayStream } from '../../read/model/gateway.ts'
 import type { StreamService } from '../../read/model/stream.ts'
 import { externalTargets } from '../../read/translate/backends.ts'
-import type { ReadContext, ReadIngress } from '../../read/translate/drafts.ts'
+import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import { findServicePort } from '../../read/translate/endpoints.ts'
 import { portText } from '../../read/translate/rule-parts.ts'
 import { classAnnotation, watchedNamespace } from '../../read/translate/select.ts'
@@ -63,7 +63,10 @@ export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context):
 }
 
 /** Returns a warning for each backend of an Ingress that refers to a port which its Service does not have. */
-export function diagnosePorts({ backendRefs, namespace, ref }: ReadIngress, { snapshot }: Context): readonly Problem[] {
+export function diagnosePorts(
+  { backendRefs, namespace, ref }: ParsedIngress,
+  { snapshot }: Context,
+): readonly Problem[] {
   return backendRefs.flatMap(({ backend, path }) => {
     const name = backend.service?.name ?? ''
     const service = snapshot.services.get(name, namespace)

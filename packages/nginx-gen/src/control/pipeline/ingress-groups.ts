@@ -11,12 +11,12 @@ import { builtInFamilies } from '../../read/annotations/registry.ts'
 import { claimsOf } from '../../read/claims/claims.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
-import type { ReadIngress } from '../../read/translate/drafts.ts'
+import type { ParsedIngress } from '../../read/translate/drafts.ts'
 
 /** Maintains the groups as Ingresses change. A group's name is the `namespace/name` of one of its members. */
 export class IngressGroups {
   /** The parsed Ingresses, by `namespace/name`. */
-  readonly #parsedIngresses = new Map<string, ReadIngress>()
+  readonly #parsedIngresses = new Map<string, ParsedIngress>()
   readonly #groupOf = new Map<string, string>()
   readonly #members = new Map<string, readonly string[]>()
   /** The Ingresses that use each host name. */
@@ -28,22 +28,22 @@ export class IngressGroups {
   /**
    * Returns the host names that link an Ingress to others. A name that appears only under `spec.tls` does not count.
    */
-  readonly hostsOf: (parsed: ReadIngress) => readonly string[]
+  readonly hostsOf: (parsed: ParsedIngress) => readonly string[]
 
   constructor(annotationsPrefix: () => string) {
-    this.hostsOf = oncePerObject(({ ingress }: ReadIngress) =>
+    this.hostsOf = oncePerObject(({ ingress }: ParsedIngress) =>
       claimsOf(ingress, annotationsPrefix()).flatMap(({ name, source }) => (source === 'tls' ? [] : name)),
     )
   }
 
   /** Returns the keys of the other Ingresses that share a host with this one. */
-  neighboursOf(parsed: ReadIngress): readonly string[] {
+  neighboursOf(parsed: ParsedIngress): readonly string[] {
     const keys = new Set([...new Set(this.hostsOf(parsed))].flatMap((host) => this.#hosts.get(host) ?? []))
     return [...keys].filter((key) => key !== keyOf(parsed.ingress))
   }
 
-  members(group: string): readonly ReadIngress[] {
-    return (this.#members.get(group) ?? []).map((key) => this.#parsedIngresses.get(key) as ReadIngress)
+  members(group: string): readonly ParsedIngress[] {
+    return (this.#members.get(group) ?? []).map((key) => this.#parsedIngresses.get(key) as ParsedIngress)
   }
 
   groupOf(ingress: string): string | undefined {
@@ -66,7 +66,7 @@ export class IngressGroups {
    * Adds, replaces or (for `undefined`) removes Ingresses. Returns the names of the groups that changed or no longer
    * exist.
    */
-  update(changes: ReadonlyMap<string, ReadIngress | undefined>): ReadonlySet<string> {
+  update(changes: ReadonlyMap<string, ParsedIngress | undefined>): ReadonlySet<string> {
     const changed = new Set<string>()
     const ungrouped = new Set(changes.keys())
     // Breaks up the group of an Ingress, and queues its members to be grouped again.
@@ -110,7 +110,7 @@ export class IngressGroups {
     }
     // `members` grows during this loop, until no shared host or backend is left to follow.
     for (const key of members) {
-      const parsed = this.#parsedIngresses.get(key) as ReadIngress
+      const parsed = this.#parsedIngresses.get(key) as ParsedIngress
       for (const host of this.hostsOf(parsed)) {
         if (hosts.has(host)) continue
         hosts.add(host)
@@ -135,7 +135,7 @@ export class IngressGroups {
     this.#members.set(group, [...members])
   }
 
-  #replace(key: string, parsed: ReadIngress | undefined): void {
+  #replace(key: string, parsed: ParsedIngress | undefined): void {
     const before = this.#parsedIngresses.get(key)
     if (before !== undefined) this.#index(before, (lists, name) => removeKey(lists, name, key))
     this.#parsedIngresses.delete(key)
@@ -147,7 +147,7 @@ export class IngressGroups {
   /**
    * Applies `change` (adding or removing the Ingress's key) to each list in `#hosts` and `#backends` where it belongs.
    */
-  #index(parsed: ReadIngress, change: (lists: Map<string, string[]>, name: string) => void): void {
+  #index(parsed: ParsedIngress, change: (lists: Map<string, string[]>, name: string) => void): void {
     for (const host of this.hostsOf(parsed)) change(this.#hosts, host)
     for (const { name, service } of backendsOf(parsed)) {
       const byService = this.#backends.get(name) ?? new Map<string, string[]>()
@@ -173,7 +173,7 @@ function removeKey(lists: Map<string, string[]>, name: string, key: string): voi
 /**
  * Returns the backends that an Ingress uses, including that of its `default-backend` annotation, each with its Service.
  */
-function backendsOf({ backendRefs, namespace, features }: ReadIngress): readonly { name: string; service: string }[] {
+function backendsOf({ backendRefs, namespace, features }: ParsedIngress): readonly { name: string; service: string }[] {
   const backends = backendRefs.flatMap(({ name, backend }) =>
     name === undefined ? [] : { name, service: `${namespace}/${backend.service?.name}` },
   )
@@ -183,6 +183,6 @@ function backendsOf({ backendRefs, namespace, features }: ReadIngress): readonly
   return backends
 }
 
-function changesItsBackends({ features }: ReadIngress): boolean {
+function changesItsBackends({ features }: ParsedIngress): boolean {
   return builtInFamilies.some((family) => family.changesBackends(featureOf(features, family)))
 }

@@ -9,7 +9,7 @@
 import { compareText, deepEqual, objectKey, type Problem } from '@kubewire/kube-model'
 import { ingressHosts } from '../../generate/routing/gateway-problems.ts'
 import { blockPatterns, createNeedsListing, namesOfHosts } from '../../generate/routing/listed-names.ts'
-import { areRedirectsServers, whyNoRouter } from '../../generate/routing/plan-hosts.ts'
+import { whyNoRouter, wwwRedirectsNeedBlocks } from '../../generate/routing/plan-hosts.ts'
 import { routesOf } from '../../generate/routing/routing.ts'
 import { errorHandling } from '../../read/annotations/default-backend.ts'
 import { serverAnnotations } from '../../read/annotations/server.ts'
@@ -19,7 +19,7 @@ import { type Backend, defaultBackendName } from '../../read/model/backend.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type NamePattern, type Server } from '../../read/model/server.ts'
 import { finishBackend } from '../../read/translate/backends.ts'
-import type { ReadIngress } from '../../read/translate/drafts.ts'
+import type { ParsedIngress } from '../../read/translate/drafts.ts'
 import { modelOf, type TranslatedHosts, translateHosts } from '../../read/translate/model-parts.ts'
 import { ageOf, compareIngresses } from '../../read/translate/select.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
@@ -85,7 +85,7 @@ const placeholderBackend: Backend = {
 export function addIngressStages(parts: StageParts): IngressStages {
   const { graph, outputs, settings } = parts
   const groups = new IngressGroups(() => settings().context.options.annotationsPrefix)
-  const changed = new Map<string, ReadIngress | undefined>()
+  const changed = new Map<string, ParsedIngress | undefined>()
   // `translated` has all groups, `layoutGroups` those that influence the layout, and `inBaseConfig` those in the base
   // configuration. Each is keyed by group.
   const translated = graph.table<Group>({ onChange: (key) => placementStage.dirty.add(key) })
@@ -154,7 +154,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
   return { layoutStage, groups, layout, hosts, hostsOfGroup }
 }
 
-function byAge(a: ReadIngress, b: ReadIngress): number {
+function byAge(a: ParsedIngress, b: ParsedIngress): number {
   return compareIngresses(a.ingress, b.ingress)
 }
 
@@ -167,7 +167,7 @@ function hasWildcardPassthrough({ servers }: Group): boolean {
  * configuration.
  */
 function translateGroup(
-  members: readonly ReadIngress[],
+  members: readonly ParsedIngress[],
   hasCatchAll: boolean,
   { outputs, settings }: StageParts,
 ): Group {
@@ -211,7 +211,7 @@ function translateGroup(
   const routing = base.routingOf(model)
   // `reason` says why a server cannot be served from the routing table.
   const blocks = model.servers.filter((server) => routing.inspectServer(server).reason !== undefined)
-  const needsServerBlock = hasCatchAll || blocks.length > 0 || (areRedirectsServers(model) && redirects.length > 0)
+  const needsServerBlock = hasCatchAll || blocks.length > 0 || (wwwRedirectsNeedBlocks(model) && redirects.length > 0)
   const needsStreamBlock = model.streamSnippets.length > 0 || model.servers.some(({ passthrough }) => passthrough)
   const isInBaseConfig = needsServerBlock || needsStreamBlock
   return {

@@ -16,7 +16,7 @@ import type { Backend } from '../../read/model/backend.ts'
 import type { Model, TableName } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { Certificate, NamedFile } from '../../read/model/tls.ts'
-import type { ReadIngress } from '../../read/translate/drafts.ts'
+import type { ParsedIngress } from '../../read/translate/drafts.ts'
 import type { IngressAge } from '../../read/translate/select.ts'
 import type { RouteAttachment } from '../access/route-changes.ts'
 import type { Graph, PipelineTable } from '../graph/graph.ts'
@@ -57,7 +57,7 @@ export interface ServedIngress {
 export interface ChosenIngress {
   readonly wanted: Ingress
   readonly version: IngressVersion
-  readonly parsed: ReadIngress
+  readonly parsed: ParsedIngress
 }
 
 /** The shared tables. */

@@ -15,7 +15,7 @@ import { rejectedListeners } from '../../read/claims/without-claims.ts'
 import { allowedPart } from '../../read/translate/allowed-part.ts'
 import { blockLimit, needsServerBlocks, overBlockBudget } from '../../read/translate/block-budget.ts'
 import { denialOf } from '../../read/translate/denial.ts'
-import type { ReadIngress } from '../../read/translate/drafts.ts'
+import type { ParsedIngress } from '../../read/translate/drafts.ts'
 import { gainsProtection } from '../access/host-changes.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { objectOf } from '../graph/inputs.ts'
@@ -41,7 +41,7 @@ export function addVersionStages(parts: StageParts): VersionStages {
   const claimants = graph.table<Claimant>({ isEqual: deepEqual })
   // The Ingresses that need a server block, by namespace. Each namespace may have only a limited number of server
   // blocks.
-  const needingServerBlocks = graph.table<ReadIngress>({ onChange: (namespace) => budgetStage.dirty.add(namespace) })
+  const needingServerBlocks = graph.table<ParsedIngress>({ onChange: (namespace) => budgetStage.dirty.add(namespace) })
   const overBudget: PipelineTable<true> = graph.table()
   const allClaimants = (): readonly Claimant[] => [...claimants.values(), ...outputs.gatewayClaimants.values()]
 
@@ -115,8 +115,8 @@ function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chos
   }
   outputs.putProblems([...problems, ...(current?.problems ?? [])])
   const isWaitingForSecret = current?.isRefused === false && awaitsCertificate(wanted, parts)
-  const parse = (ingress: Ingress | undefined): ReadIngress | undefined => ingress && reader(ingress, true)
-  const parseVersion: { readonly [V in IngressVersion]: () => ReadIngress | undefined } = {
+  const parse = (ingress: Ingress | undefined): ParsedIngress | undefined => ingress && reader(ingress, true)
+  const parseVersion: { readonly [V in IngressVersion]: () => ParsedIngress | undefined } = {
     wanted: () => (isWaitingForSecret ? undefined : current),
     'last-good': () => {
       const lastGood = problems.every(keepsLastGood) ? quarantine.lastGoodOf(wanted, context) : undefined

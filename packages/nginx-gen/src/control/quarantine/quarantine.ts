@@ -4,7 +4,7 @@
 
 import { deepEqual, type Ingress, keyOf, type Secret } from '@kubewire/kube-model'
 import { restrictsAccess } from '../../read/config-map/security.ts'
-import type { ReadContext, ReadIngress } from '../../read/translate/drafts.ts'
+import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import type { Graph } from '../graph/graph.ts'
 import { inputName } from '../graph/inputs.ts'
 import type { SettingTexts } from './rejected-settings.ts'
@@ -22,7 +22,7 @@ export interface QuarantinedIngress {
   readonly kind: 'ingress'
   readonly ingress: Ingress
   /** The rejected versions, in the order in which they were rejected. */
-  readonly rejected: readonly { readonly version: IngressVersion; readonly parsed: ReadIngress }[]
+  readonly rejected: readonly { readonly version: IngressVersion; readonly parsed: ParsedIngress }[]
   readonly servesLastGood: boolean
   /** Whether its paths answer 503 if no last good version is served. */
   readonly isDenied?: boolean

@@ -6,7 +6,7 @@ import { type Argument, type Block, type ConfigNode, type TextArgument, word } f
 import { parseConfig } from '../../language/syntax/parse.ts'
 import { replaceTexts } from '../../language/syntax/replace-texts.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
-import { oncePerTerms } from '../../read/model/once-per-object.ts'
+import { oncePerObjectAndInput } from '../../read/model/once-per-object.ts'
 import { type ClientSource, isHiddenByHop, renderSecondTry } from './real-ip.ts'
 
 /**
@@ -54,7 +54,9 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
 }
 
 /** Cached, so that an unchanged server remains the same object and is not printed again. */
-const withSecondTryOnce = oncePerTerms((node: ConfigNode, source: ClientSource) => withSecondTry([node], source))
+const withSecondTryOnce = oncePerObjectAndInput((node: ConfigNode, source: ClientSource) =>
+  withSecondTry([node], source),
+)
 
 function isServer(node: ConfigNode): boolean {
   return node.kind === 'block' && node.name === 'server'

@@ -28,7 +28,7 @@ import { hasCatchAllIngress, renderGatewayHttp, renderListingServer, renderShare
 import { isGatewaySettingsClass } from './gateway-settings-class.ts'
 import { whyNoGateways } from './gateway-snippets.ts'
 import { blockPatterns, createNeedsListing, listedNames, namesOfHosts, otherNames } from './listed-names.ts'
-import { areRedirectsServers, type HostPlan, whyNoRouter } from './plan-hosts.ts'
+import { type HostPlan, whyNoRouter, wwwRedirectsNeedBlocks } from './plan-hosts.ts'
 import { listingName, routerParts, routerServer } from './router-server.ts'
 import { type Routing, routesOf } from './routing.ts'
 import { servingName, withServingName } from './serving-name.ts'
@@ -81,7 +81,7 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
   // `hosts` has one plan for each server, in the same order.
   const routed = model.servers.filter((_, index) => hosts[index]?.kind === 'routed')
   const withBlocks = model.servers.filter((_, index) => hosts[index]?.kind !== 'routed')
-  const redirectsNeedBlocks = areRedirectsServers(model)
+  const redirectsNeedBlocks = wwwRedirectsNeedBlocks(model)
   const redirectServers = redirectsNeedBlocks ? model.wwwRedirects : []
   const redirectRoutes = redirectsNeedBlocks ? [] : model.wwwRedirects
   // A server block with a wildcard or regex name could capture routed hosts. An additional server (`listing`) lists

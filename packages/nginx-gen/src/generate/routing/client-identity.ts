@@ -2,7 +2,7 @@
 // stored in the routing table, and lua/kubewire/request_headers.lua writes them into the request. Backends, mirrors and
 // authentication services therefore all get the same values.
 
-import { isGiven, passCertificateKey } from '../../read/model/gateway.ts'
+import { isSetExplicitly, passCertificateKey } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 
 /**
@@ -23,6 +23,6 @@ export function identityHeaders(isValidated: boolean, features: FeatureValues): 
     'ssl-client-verify': ifValidated('ssl_client_verify'),
     'ssl-client-subject-dn': ifValidated('ssl_client_s_dn'),
     'ssl-client-issuer-dn': ifValidated('ssl_client_i_dn'),
-    'ssl-client-cert': isGiven(features, passCertificateKey) ? ifValidated('ssl_client_escaped_cert') : '',
+    'ssl-client-cert': isSetExplicitly(features, passCertificateKey) ? ifValidated('ssl_client_escaped_cert') : '',
   }
 }

@@ -17,7 +17,7 @@ import {
   type ResolvedRule,
 } from '@kubewire/kube-model/gateway'
 import { lostTieCondition, mayProtect } from '@kubewire/kube-model/internal/gateway'
-import { extensionKey, type GatewayModel, type GatewayPort, isGiven } from '../../read/model/gateway.ts'
+import { extensionKey, type GatewayModel, type GatewayPort, isSetExplicitly } from '../../read/model/gateway.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { accessAnnotations } from '../../read/translate/gateway-extensions.ts'
 
@@ -45,7 +45,7 @@ export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: 
     rule.targets.some(({ filters, failure }) => {
       if (filters.externalAuth !== undefined) return true
       if (failure !== undefined && hasProtectingFilter(rule)) return true
-      return isGiven(features[extensionKey(ref.namespace, filters.extensions)] ?? {}, ...accessAnnotations)
+      return isSetExplicitly(features[extensionKey(ref.namespace, filters.extensions)] ?? {}, ...accessAnnotations)
     }),
   )
 }

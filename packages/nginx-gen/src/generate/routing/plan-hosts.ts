@@ -66,7 +66,7 @@ export function whyStatic(server: Server, model: Model, rendered: readonly Rende
  * Reports whether www redirects need their own server blocks. They do if the ConfigMap has a `server-snippet`, because
  * the router's server includes that snippet and redirects must not run it.
  */
-export function areRedirectsServers({ settings }: Model): boolean {
+export function wwwRedirectsNeedBlocks({ settings }: Model): boolean {
   return settings['server-snippet'] !== ''
 }
 

@@ -15,7 +15,7 @@ import { type SourceRanges, sourceRanges } from '../../read/annotations/source-r
 import { challengePath } from '../../read/claims/claims.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { type Family, featureOf } from '../../read/model/annotation.ts'
-import { extensionKey, type GatewayModel, type GatewayPolicy, isGiven } from '../../read/model/gateway.ts'
+import { extensionKey, type GatewayModel, type GatewayPolicy, isSetExplicitly } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { explicitlyDeniedRanges, snippetExcludesAuth } from './gateway-snippets.ts'
@@ -96,22 +96,22 @@ export function conflictOf(
   const { policy, settings } = context
   const routeFeatures = ownFeatures(context, namespace, target)
   const hasFilter = target.filters.externalAuth !== undefined
-  const routeExcludesFilter = isGiven(routeFeatures, 'auth-url') || satisfiesAny(routeFeatures)
+  const routeExcludesFilter = isSetExplicitly(routeFeatures, 'auth-url') || satisfiesAny(routeFeatures)
   if (hasFilter && routeExcludesFilter) return 'an ExternalAuth filter cannot be combined with auth-url or satisfy: any'
   if (hasFilter && snippetExcludesAuth(settings))
     return "an ExternalAuth filter cannot be combined with satisfy, auth_request or access_by_lua in a snippet of the controller's ConfigMap"
-  if (policy === undefined || !isGiven(policy.features, ...accessKeys)) return undefined
+  if (policy === undefined || !isSetExplicitly(policy.features, ...accessKeys)) return undefined
   const { source, features } = policy
   const differs = (key: string, family: Family<unknown>): boolean =>
-    isGiven(features, key) &&
-    isGiven(routeFeatures, key) &&
+    isSetExplicitly(features, key) &&
+    isSetExplicitly(routeFeatures, key) &&
     !deepEqual(featureOf(features, family), featureOf(routeFeatures, family))
-  const filterConflicts = hasFilter && isGiven(features, 'auth-url')
+  const filterConflicts = hasFilter && isSetExplicitly(features, 'auth-url')
   if (differs('auth-url', externalAuth) || filterConflicts)
     return `the Gateway has auth-url in ${source}, so a rule cannot have another external authentication`
   if (differs('auth-type', basicAuth))
     return `the Gateway has auth-type in ${source}, so a rule cannot have another basic authentication`
-  const routeHasAccessRules = hasFilter || isGiven(routeFeatures, ...accessKeys)
+  const routeHasAccessRules = hasFilter || isSetExplicitly(routeFeatures, ...accessKeys)
   if (satisfiesAny(features) && routeHasAccessRules)
     return `the Gateway has satisfy: any in ${source}, which would let requests pass the access rules of the route`
   if (satisfiesAny(routeFeatures) && !satisfiesAny(features))
@@ -138,10 +138,11 @@ const underPolicy = oncePerObject(({ features }: GatewayPolicy) =>
     // The Gateway's authentication must ignore `no-auth-locations`. That setting matches the path of a rule, which the
     // route's author chooses and can rewrite.
     const mandatory = (key: string, family: Family<object | undefined>): FeatureValues =>
-      isGiven(features, key) ? { [family.name]: { ...featureOf(features, family), isMandatory: true } } : {}
+      isSetExplicitly(features, key) ? { [family.name]: { ...featureOf(features, family), isMandatory: true } } : {}
     // If the Gateway has opted out of `global-auth-url`, its routes do too, unless they configure it themselves.
     const dropsGlobalAuth =
-      featureOf(features, externalAuth) === undefined && !isGiven(routeFeatures, 'auth-url', 'enable-global-auth')
+      featureOf(features, externalAuth) === undefined &&
+      !isSetExplicitly(routeFeatures, 'auth-url', 'enable-global-auth')
     return {
       ...(dropsGlobalAuth ? withoutGlobalAuth(routeFeatures) : routeFeatures),
       ...mandatory('auth-url', externalAuth),
@@ -163,19 +164,19 @@ function combinedRanges(gateway: FeatureValues, routeFeatures: FeatureValues): S
     keys: readonly string[],
     merge: typeof intersection,
   ): readonly string[] => {
-    if (!isGiven(gateway, ...keys)) return routeRanges[list]
-    return isGiven(routeFeatures, ...keys)
+    if (!isSetExplicitly(gateway, ...keys)) return routeRanges[list]
+    return isSetExplicitly(routeFeatures, ...keys)
       ? [...new Set(merge(gatewayRanges[list], routeRanges[list]))].sort()
       : gatewayRanges[list]
   }
   const allowed = combined('allowed', allowKeys, intersection)
   const denied = combined('denied', ['denylist-source-range'], (a, b) => [...a, ...b])
   // An empty allow list would allow everyone, so an empty intersection must deny all addresses explicitly.
-  const deniesAll = allowed.length === 0 && isGiven(gateway, ...allowKeys)
+  const deniesAll = allowed.length === 0 && isSetExplicitly(gateway, ...allowKeys)
   return {
     allowed,
     denied: deniesAll ? ['0.0.0.0/0', '::/0'] : denied,
-    satisfy: isGiven(gateway, ...accessKeys) ? gatewayRanges.satisfy : routeRanges.satisfy,
+    satisfy: isSetExplicitly(gateway, ...accessKeys) ? gatewayRanges.satisfy : routeRanges.satisfy,
   }
 }
 

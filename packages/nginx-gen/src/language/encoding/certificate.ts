@@ -39,7 +39,7 @@ export function pemBlocks(pem: string, label: RegExp): Uint8Array[] {
  * Reports whether a PEM bundle has a block with this label, and all its certificates and CRLs are complete. OpenSSL
  * rejects the whole file if one block is damaged.
  */
-export function isWholeBundle(pem: string, label: RegExp): boolean {
+export function isCompleteBundle(pem: string, label: RegExp): boolean {
   const isComplete = (der: Uint8Array): boolean => {
     try {
       return readElements(der).length > 0

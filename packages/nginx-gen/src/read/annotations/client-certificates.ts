@@ -4,7 +4,7 @@
 // Source: ingress-nginx 1.15 annotations/authtls.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'
-import { isWholeBundle, pemBlocks } from '../../language/encoding/certificate.ts'
+import { isCompleteBundle, pemBlocks } from '../../language/encoding/certificate.ts'
 import { word } from '../../language/syntax/node.ts'
 import { compiles } from '../../language/values/compiles.ts'
 import { argument, basic, flag, integer, isQualifiedName, oneOf, validatedText } from '../../language/values/values.ts'
@@ -183,9 +183,9 @@ function readAuthority(
   if (data === undefined) return missingObject('Secret', name, reference)
   const ca = decodeBase64(data['ca.crt'])
   if (ca === undefined || pemBlocks(ca, /CERTIFICATE$/).length === 0) return { message: `Secret ${name} has no ca.crt` }
-  if (!isWholeBundle(ca, /CERTIFICATE$/)) return { message: `ca.crt of Secret ${name} has a damaged certificate` }
+  if (!isCompleteBundle(ca, /CERTIFICATE$/)) return { message: `ca.crt of Secret ${name} has a damaged certificate` }
   const crl = decodeBase64(data['ca.crl'])
-  if (crl !== undefined && !isWholeBundle(crl, /CRL$/))
+  if (crl !== undefined && !isCompleteBundle(crl, /CRL$/))
     return { message: `ca.crl of Secret ${name} is not a valid revocation list` }
   return { ca, crl }
 }

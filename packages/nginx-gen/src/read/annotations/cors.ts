@@ -276,8 +276,8 @@ function renderHeaders(policy: Cors, { hasRouteData }: RenderContext): readonly 
   })
 }
 
-function originsOf(items: readonly string[] | undefined, isGiven: boolean): readonly string[] | '*' {
-  if (!isGiven) return '*'
+function originsOf(items: readonly string[] | undefined, isSetExplicitly: boolean): readonly string[] | '*' {
+  if (!isSetExplicitly) return '*'
   const valid = (items ?? []).filter((item) => validOrigin.test(item))
   return valid.includes('*') ? '*' : valid
 }

@@ -4,7 +4,7 @@
 // Source: ingress-nginx 1.15 annotations/proxyssl.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'
-import { isWholeBundle, keyMatches } from '../../language/encoding/certificate.ts'
+import { isCompleteBundle, keyMatches } from '../../language/encoding/certificate.ts'
 import { type ConfigNode, type Directive, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import { basic, hostWithVariables, integer, isQualifiedName, onOff, textOf } from '../../language/values/values.ts'
 import { type AnnotationFault, at, defineAnnotation, type ResolveContext, referenceOf } from '../model/annotation.ts'
@@ -194,7 +194,7 @@ function readFiles(
   const certificate = decodeBase64(data['tls.crt'])
   const key = decodeBase64(data['tls.key'])
   const ca = decodeBase64(data['ca.crt'])
-  if (ca !== undefined && !isWholeBundle(ca, /CERTIFICATE$/))
+  if (ca !== undefined && !isCompleteBundle(ca, /CERTIFICATE$/))
     return { message: `ca.crt of Secret ${name} is not a valid certificate` }
   if (certificate === undefined || key === undefined) {
     return ca === undefined

@@ -162,11 +162,11 @@ export function extensionKey(namespace: string | undefined, references: readonly
  * The key in a route's `FeatureValues` under which the annotations that an ExtensionRef or a Gateway set explicitly are
  * listed.
  */
-export const givenKeys = 'given-keys'
+export const explicitKeys = 'given-keys'
 
 /**
- * The ExtensionRef key that sends the client's certificate to the backend. It is listed under `givenKeys` only if it is
- * true.
+ * The ExtensionRef key that sends the client's certificate to the backend. It is listed under `explicitKeys` only if it
+ * is true.
  */
 export const passCertificateKey = 'auth-tls-pass-certificate-to-upstream'
 
@@ -174,8 +174,8 @@ export const passCertificateKey = 'auth-tls-pass-certificate-to-upstream'
  * Reports whether an ExtensionRef or a Gateway explicitly set any of these annotations, rather than inheriting it from
  * the main ConfigMap.
  */
-export function isGiven(features: FeatureValues, ...names: readonly string[]): boolean {
-  return (features[givenKeys] as readonly string[] | undefined)?.some((name) => names.includes(name)) ?? false
+export function isSetExplicitly(features: FeatureValues, ...names: readonly string[]): boolean {
+  return (features[explicitKeys] as readonly string[] | undefined)?.some((name) => names.includes(name)) ?? false
 }
 
 /**

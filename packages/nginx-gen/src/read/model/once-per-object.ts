@@ -16,16 +16,18 @@ export function oncePerObject<K extends object, V>(compute: (object: K) => V): (
 }
 
 /**
- * Memoizes `compute` per object, for a function with a second input, `terms`, that rarely changes. The result is
- * computed again if `terms` is not deeply equal to that of the last call for the same object.
+ * Memoizes `compute` per object, for a function with a second input, `input`, that rarely changes. The result is
+ * computed again if `input` is not deeply equal to that of the last call for the same object.
  */
-export function oncePerTerms<K extends object, T, V>(compute: (object: K, terms: T) => V): (object: K, terms: T) => V {
-  const cache = new WeakMap<K, { readonly terms: T; readonly value: V }>()
-  return (object, terms) => {
+export function oncePerObjectAndInput<K extends object, T, V>(
+  compute: (object: K, input: T) => V,
+): (object: K, input: T) => V {
+  const cache = new WeakMap<K, { readonly input: T; readonly value: V }>()
+  return (object, input) => {
     const cached = cache.get(object)
-    if (cached !== undefined && deepEqual(cached.terms, terms)) return cached.value
-    const value = compute(object, terms)
-    cache.set(object, { terms, value })
+    if (cached !== undefined && deepEqual(cached.input, input)) return cached.value
+    const value = compute(object, input)
+    cache.set(object, { input, value })
     return value
   }
 }

@@ -6,7 +6,7 @@ import type { RejectedClaim } from '../claims/ownership.ts'
 import { claimProblem, ingressWithout } from '../claims/without-claims.ts'
 import { blockLimit } from './block-budget.ts'
 import { denialOf } from './denial.ts'
-import type { ReadIngress } from './drafts.ts'
+import type { ParsedIngress } from './drafts.ts'
 import type { TranslationBase } from './model-parts.ts'
 
 /**
@@ -23,11 +23,11 @@ export interface Decisions {
  * is dropped, or, if it has access rules, replaced with one that denies its paths (see denial.ts).
  */
 export function allowedPart(
-  parsed: ReadIngress,
+  parsed: ParsedIngress,
   { rejected, isOverBudget }: Decisions,
   { context, reader }: TranslationBase,
   problems: Problem[],
-): ReadIngress | undefined {
+): ParsedIngress | undefined {
   if (rejected.length === 0 && !isOverBudget) return parsed
   problems.push(...rejected.map((claim) => claimProblem(parsed.ref, claim)))
   if (isOverBudget)

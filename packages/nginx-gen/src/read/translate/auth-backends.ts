@@ -3,11 +3,11 @@
 
 import { externalAuth } from '../annotations/external-auth.ts'
 import { featureOf } from '../model/annotation.ts'
-import type { BackendDraft, ReadContext, ReadIngress } from './drafts.ts'
+import type { BackendDraft, ParsedIngress, ReadContext } from './drafts.ts'
 
 /** Adds the auth services to `backends`. Does nothing if HTTP/2 is on, because `auth-keepalive` is then disabled. */
 export function addAuthBackends(
-  ingresses: readonly ReadIngress[],
+  ingresses: readonly ParsedIngress[],
   { settings }: ReadContext,
   backends: Map<string, BackendDraft>,
 ): void {

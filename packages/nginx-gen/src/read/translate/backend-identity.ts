@@ -3,11 +3,11 @@
 // of another.
 
 import { defaultBackendName } from '../model/backend.ts'
-import type { ReadIngress } from './drafts.ts'
+import type { ParsedIngress } from './drafts.ts'
 import { ruleParts } from './rule-parts.ts'
 
 /** Returns the Ingresses with unique backend names. Returns the same array if there is no collision. */
-export function withDistinctBackends(ingresses: readonly ReadIngress[]): readonly ReadIngress[] {
+export function withDistinctBackends(ingresses: readonly ParsedIngress[]): readonly ParsedIngress[] {
   const serviceByName = new Map<string, string>()
   const ambiguous = new Set<string>()
   for (const { namespace, backendRefs } of ingresses) {

@@ -19,7 +19,7 @@ import { featureOf } from '../model/annotation.ts'
 import { type Backend, type BackendEndpoint, defaultBackendName } from '../model/backend.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { addAuthBackends } from './auth-backends.ts'
-import type { BackendDraft, ReadContext, ReadIngress } from './drafts.ts'
+import type { BackendDraft, ParsedIngress, ReadContext } from './drafts.ts'
 import { endpointsOf, externalTarget, findServicePort, type SlicesOf } from './endpoints.ts'
 import { defaultBackendField, portText } from './rule-parts.ts'
 
@@ -28,7 +28,7 @@ import { defaultBackendField, portText } from './rule-parts.ts'
  * to.
  */
 export function collectBackends(
-  ingresses: readonly ReadIngress[],
+  ingresses: readonly ParsedIngress[],
   fallback: Backend,
   context: ReadContext,
   slicesOf: SlicesOf,
@@ -67,9 +67,13 @@ export function collectBackends(
  * If `parsed` is a canary, finds an ordinary Ingress that serves the same backend on another host or path, such as a
  * preview site. That Ingress then defines the backend as if it were the older one.
  */
-function findPreview(parsed: ReadIngress, name: string, ingresses: readonly ReadIngress[]): ReadIngress | undefined {
+function findPreview(
+  parsed: ParsedIngress,
+  name: string,
+  ingresses: readonly ParsedIngress[],
+): ParsedIngress | undefined {
   if (!parsed.isCanary) return undefined
-  const isElsewhere = ({ host, location }: ReadIngress['paths'][number]): boolean =>
+  const isElsewhere = ({ host, location }: ParsedIngress['paths'][number]): boolean =>
     location.backend === name && !parsed.paths.some((own) => own.host === host && own.location.path === location.path)
   return ingresses.find((other) => !other.isCanary && other.paths.some(isElsewhere))
 }
@@ -79,8 +83,8 @@ function findPreview(parsed: ReadIngress, name: string, ingresses: readonly Read
  * backend even if an older Ingress uses it, so the last such Ingress decides its balancing and whether it is a canary
  * (controller.go createUpstreams). A canary does not take over a backend that ordinary Ingresses use.
  */
-function defaultBackendOwners(ingresses: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress> {
-  const owners = new Map<string, ReadIngress>()
+function defaultBackendOwners(ingresses: readonly ParsedIngress[]): ReadonlyMap<string, ParsedIngress> {
+  const owners = new Map<string, ParsedIngress>()
   for (const parsed of ingresses) {
     const first = parsed.backendRefs[0]
     if (first?.name === undefined || first.path !== defaultBackendField) continue
@@ -91,7 +95,7 @@ function defaultBackendOwners(ingresses: readonly ReadIngress[]): ReadonlyMap<st
   return owners
 }
 
-function isUsedByOrdinaryIngress(backendName: string, ingresses: readonly ReadIngress[]): boolean {
+function isUsedByOrdinaryIngress(backendName: string, ingresses: readonly ParsedIngress[]): boolean {
   return ingresses.some(
     ({ isCanary, backendRefs }) => !isCanary && backendRefs.some(({ name }) => name === backendName),
   )
@@ -117,7 +121,7 @@ const refOfService = oncePerObject((service: Service) => refOf(service, 'Service
 function newDraft(
   name: string,
   backend: IngressBackend,
-  parsed: ReadIngress,
+  parsed: ParsedIngress,
   context: ReadContext,
   slicesOf: SlicesOf,
   path: string,
@@ -264,7 +268,7 @@ export function defaultBackend(context: ReadContext, slicesOf: SlicesOf, problem
   }
 }
 
-function backendProblem(parsed: ReadIngress, path: string, message: string, fallback: string): Problem {
+function backendProblem(parsed: ParsedIngress, path: string, message: string, fallback: string): Problem {
   const object = parsed.ref
   return { code: 'NGX_BACKEND', severity: 'warning', object, path, message, fallback }
 }

@@ -9,14 +9,14 @@ import { aliasPatterns } from '../claims/name-pattern.ts'
 import { budgets } from '../flags/budgets.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { featureOf } from '../model/annotation.ts'
-import type { ReadIngress } from './drafts.ts'
+import type { ParsedIngress } from './drafts.ts'
 import { compareIngresses } from './select.ts'
 
 /**
  * Reports whether an Ingress's hosts need server blocks (see generate/routing/plan-hosts.ts). Snippets are not counted,
  * because their authors are trusted like administrators.
  */
-export function needsServerBlocks({ features, ingress, isCanary }: ReadIngress, prefix: string): boolean {
+export function needsServerBlocks({ features, ingress, isCanary }: ParsedIngress, prefix: string): boolean {
   if (isCanary) return false
   if (featureOf(features, clientCertificates) !== undefined) return true
   const { ciphers, prefersServerCiphers, aliases } = featureOf(features, serverAnnotations)
@@ -45,7 +45,7 @@ export function blockLimit({ maxServerBlocks = budgets.serverBlocksPerNamespace 
  * Given the Ingresses of one namespace that need server blocks, returns those that exceed `limit`. Older Ingresses have
  * priority.
  */
-export function overBlockBudget(needingBlocks: readonly ReadIngress[], limit: number): readonly ReadIngress[] {
+export function overBlockBudget(needingBlocks: readonly ParsedIngress[], limit: number): readonly ParsedIngress[] {
   const hosts = new Set<string>()
   return needingBlocks
     .toSorted((a, b) => compareIngresses(a.ingress, b.ingress))

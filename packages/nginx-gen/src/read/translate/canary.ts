@@ -8,7 +8,7 @@ import { affinity } from '../annotations/affinity.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import { catchAllHost } from '../model/server.ts'
-import type { BackendDraft, ReadIngress, ServerDraft } from './drafts.ts'
+import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
 import { backendName, hostOf, type LocationDraft, normalPath } from './rule-parts.ts'
 
 /**
@@ -18,7 +18,7 @@ import { backendName, hostOf, type LocationDraft, normalPath } from './rule-part
  * then have no effect either, even if they match (mergeAlternativeBackends).
  */
 export function attachCanaries(
-  ingresses: readonly ReadIngress[],
+  ingresses: readonly ParsedIngress[],
   backends: Map<string, BackendDraft>,
   servers: ReadonlyMap<string, ServerDraft>,
   problems: Problem[],
@@ -50,7 +50,7 @@ export function attachCanaries(
 
   /** Attaches the backend `name` to the backends of `locations`, which is `undefined` if the host has no server. */
   function attach(
-    parsed: ReadIngress,
+    parsed: ParsedIngress,
     name: string,
     locations: readonly LocationDraft[] | undefined,
     path: string,
@@ -84,7 +84,7 @@ export function attachCanaries(
 
 const noEqualPath = 'expected an ordinary Ingress with the same host, path and path type, found none'
 
-function unattachedProblem(parsed: ReadIngress, path: string, message: string = noEqualPath): Problem {
+function unattachedProblem(parsed: ParsedIngress, path: string, message: string = noEqualPath): Problem {
   return {
     code: 'NGX_CANARY',
     severity: 'warning',

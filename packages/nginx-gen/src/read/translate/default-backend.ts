@@ -7,13 +7,13 @@ import { hasStandbyBackends } from '../flags/form.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import { firstPortEndpoints } from './backends.ts'
-import type { BackendDraft, ReadContext, ReadIngress, ServerDraft } from './drafts.ts'
+import type { BackendDraft, ParsedIngress, ReadContext, ServerDraft } from './drafts.ts'
 import type { SlicesOf } from './endpoints.ts'
 import type { LocationDraft } from './rule-parts.ts'
 
 /** Adds those backends to `backends`, and updates the locations in `servers` to refer to them. */
 export function attachDefaultBackends(
-  ingresses: readonly ReadIngress[],
+  ingresses: readonly ParsedIngress[],
   servers: ReadonlyMap<string, ServerDraft>,
   backends: Map<string, BackendDraft>,
   context: ReadContext,

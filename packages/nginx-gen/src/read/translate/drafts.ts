@@ -10,7 +10,7 @@ import type { ConfigFile } from '../model/tls.ts'
 import type { BackendScope, LocationDraft, RuleParts } from './rule-parts.ts'
 
 /** An Ingress with its parsed annotations, its rules, and the problems found in it. */
-export interface ReadIngress extends RuleParts, BackendScope {
+export interface ParsedIngress extends RuleParts, BackendScope {
   readonly ingress: Ingress
   readonly ref: ObjectRef
   readonly namespace: string
@@ -43,7 +43,7 @@ export interface ServerDraft {
   readonly host: string
   readonly locations: LocationDraft[]
   /** The non-canary Ingresses that have a rule for this host, oldest first. */
-  readonly ingresses: readonly ReadIngress[]
+  readonly ingresses: readonly ParsedIngress[]
   redirectsFromWww: boolean
 }
 

@@ -14,7 +14,7 @@ import { sourceRanges } from '../annotations/source-ranges.ts'
 import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
 import { versionKey } from '../flags/gateway-options.ts'
 import { type Family, featureOf } from '../model/annotation.ts'
-import { givenKeys, passCertificateKey } from '../model/gateway.ts'
+import { explicitKeys, passCertificateKey } from '../model/gateway.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import type { ConfigFile } from '../model/tls.ts'
@@ -150,17 +150,17 @@ export function readAnnotations(
   }
   const missingKey = missingAuthKey(values)
   if (missingKey !== undefined) return invalid(`${label}: authentication needs the key ${missingKey}`)
-  return { features: withGivenKeys(withRouteDefaults(features, values), values), files }
+  return { features: withExplicitKeys(withRouteDefaults(features, values), values), files }
 }
 
 /**
- * Returns the features (the parsed annotations) with a list, under `givenKeys`, of the access annotations and
+ * Returns the features (the parsed annotations) with a list, under `explicitKeys`, of the access annotations and
  * `passCertificateKey` that `values` sets. Equal results share one object.
  */
-function withGivenKeys(features: FeatureValues, values: ReadonlyMap<string, string>): FeatureValues {
+function withExplicitKeys(features: FeatureValues, values: ReadonlyMap<string, string>): FeatureValues {
   const keys = [...accessAnnotations, passCertificateKey].filter((key) => values.has(key))
   const variant = `given ${keys}`
-  const marked = variantsOf(features).get(variant) ?? { ...features, [givenKeys]: keys }
+  const marked = variantsOf(features).get(variant) ?? { ...features, [explicitKeys]: keys }
   variantsOf(features).set(variant, marked)
   return marked
 }

@@ -6,7 +6,7 @@ import { type ConfigMap, keyOf, quoteFound } from '@kubewire/kube-model'
 import { type Fault, type Gateway, isFault } from '@kubewire/kube-model/gateway'
 import { type CompressionSettings, compressionSettings } from '../config-map/compression.ts'
 import { versionKey } from '../flags/gateway-options.ts'
-import { type GatewayPolicy, isGiven } from '../model/gateway.ts'
+import { type GatewayPolicy, isSetExplicitly } from '../model/gateway.ts'
 import type { ConfigFile } from '../model/tls.ts'
 import type { ReadContext } from './drafts.ts'
 import { accessAnnotations, readAnnotations, rejectionOf } from './gateway-extensions.ts'
@@ -68,7 +68,7 @@ export function acceptedPolicy(
 
 /** Reports whether a policy requires authentication, which is possible only for HTTP. */
 export function authenticates({ features }: GatewayPolicy): boolean {
-  return isGiven(features, 'auth-url', 'auth-type')
+  return isSetExplicitly(features, 'auth-url', 'auth-type')
 }
 
 /** Returns `defaults` overridden by `entries`, or a message for the first invalid entry. */

@@ -16,7 +16,7 @@ import {
   resolveGateways,
   type ServiceBackend,
 } from '@kubewire/kube-model/gateway'
-import { isWholeBundle, readCertificate } from '../../language/encoding/certificate.ts'
+import { isCompleteBundle, readCertificate } from '../../language/encoding/certificate.ts'
 import { compiles } from '../../language/values/compiles.ts'
 import { rewrite } from '../annotations/rewrite.ts'
 import type { Claimant } from '../claims/claims.ts'
@@ -58,7 +58,7 @@ export function servesGateways({ options, snapshot }: ReadContext): boolean {
 }
 
 /** The resolved Gateway API objects of a snapshot, before host ownership is decided. */
-export interface ReadGateways {
+export interface ParsedGateways {
   readonly resolution: GatewayResolution
   readonly extensions: Extensions
   /** The routes and listeners on the address of the Ingresses, with the host names that they claim. */
@@ -66,7 +66,7 @@ export interface ReadGateways {
 }
 
 /** Resolves the Gateway API objects of the snapshot. Returns `undefined` unless `servesGateways` is true. */
-export function readGateways(context: ReadContext, reader: IngressReader): ReadGateways | undefined {
+export function readGateways(context: ReadContext, reader: IngressReader): ParsedGateways | undefined {
   const { snapshot } = context
   const options = context.options.gateway
   if (options === undefined || !servesGateways(context)) return undefined
@@ -173,7 +173,7 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
 
 const hasCertificate = oncePerObject(
   ({ data }: ConfigMap) =>
-    readCertificate(data?.['ca.crt'] ?? '') !== undefined && isWholeBundle(data?.['ca.crt'] ?? '', /CERTIFICATE$/),
+    readCertificate(data?.['ca.crt'] ?? '') !== undefined && isCompleteBundle(data?.['ca.crt'] ?? '', /CERTIFICATE$/),
 )
 
 function readSecret(context: ReadContext, { metadata }: Secret): Certificate | string {

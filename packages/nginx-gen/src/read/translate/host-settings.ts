@@ -9,7 +9,7 @@ import { featureOf } from '../model/annotation.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import type { Server } from '../model/server.ts'
-import type { ReadIngress } from './drafts.ts'
+import type { ParsedIngress } from './drafts.ts'
 
 /** The settings that apply to a whole host. */
 export type HostSettings = Pick<Server, 'clientAuth' | 'ciphers' | 'prefersServerCiphers' | 'proxyTls' | 'snippet'> & {
@@ -20,7 +20,7 @@ export type HostSettings = Pick<Server, 'clientAuth' | 'ciphers' | 'prefersServe
  * Merges the settings of a host's Ingresses, given oldest first. If any has an unusable client CA Secret, the whole
  * host is denied.
  */
-export function mergeHostSettings(ingresses: readonly ReadIngress[]): HostSettings {
+export function mergeHostSettings(ingresses: readonly ParsedIngress[]): HostSettings {
   const perIngress = ingresses.map(({ features }) => hostSettingsOf(features))
   const [only] = perIngress
   if (only !== undefined && perIngress.length === 1) return only

@@ -17,7 +17,7 @@ import { withDistinctBackends } from './backend-identity.ts'
 import { collectBackends } from './backends.ts'
 import { attachCanaries } from './canary.ts'
 import { attachDefaultBackends } from './default-backend.ts'
-import type { BackendDraft, ReadContext, ReadIngress, ServerDraft } from './drafts.ts'
+import type { BackendDraft, ParsedIngress, ReadContext, ServerDraft } from './drafts.ts'
 import type { SlicesOf } from './endpoints.ts'
 import { type FinishedServer, finishServer } from './finish-server.ts'
 import { globalFeatures } from './global.ts'
@@ -65,7 +65,7 @@ export function translateBase(
 
 /** The servers and www redirects that a set of Ingresses produces. */
 export interface TranslatedHosts {
-  readonly ingresses: readonly ReadIngress[]
+  readonly ingresses: readonly ParsedIngress[]
   readonly servers: readonly FinishedServer[]
   readonly redirects: readonly {
     readonly redirect: WwwRedirect
@@ -78,7 +78,7 @@ export interface TranslatedHosts {
  * server and `fallback`, the default backend.
  */
 export function translateHosts(
-  accepted: readonly ReadIngress[],
+  accepted: readonly ParsedIngress[],
   { context, reader }: TranslationBase,
   { fallback, slicesOf }: { readonly fallback: Backend; readonly slicesOf: SlicesOf },
   problems: Problem[],

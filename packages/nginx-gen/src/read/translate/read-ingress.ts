@@ -12,7 +12,7 @@ import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { denialIn, type HostGuard } from './denial.ts'
-import type { ReadContext, ReadIngress } from './drafts.ts'
+import type { ParsedIngress, ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
 import { AnnotationReading, namespaceOf } from './reading.ts'
 import { ruleParts } from './rule-parts.ts'
@@ -21,7 +21,7 @@ import { ruleParts } from './rule-parts.ts'
  * Reads an Ingress under fixed ConfigMap settings. `isLastGood` marks an earlier version that is still being served,
  * which is exempt from the risk level and the word blocklist.
  */
-export type IngressReader = (ingress: Ingress | undefined, isLastGood?: boolean) => ReadIngress
+export type IngressReader = (ingress: Ingress | undefined, isLastGood?: boolean) => ParsedIngress
 
 /**
  * Changed Ingresses leave stale cache entries behind. A cache is cleared when it exceeds twice the number of Ingresses
@@ -40,7 +40,7 @@ export function createIngressReader(context: ReadContext): IngressReader {
   const byValues = new Map<string, FeatureValues>()
   /** Caches values by annotation text. It holds only those that depend on nothing else. */
   const byText = new Map<string, FeatureValues>()
-  const read = (ingress: Ingress, isLastGood: boolean): ReadIngress => {
+  const read = (ingress: Ingress, isLastGood: boolean): ParsedIngress => {
     const annotationText = annotationCacheKey(ingress.metadata?.annotations, context.options.annotationsPrefix)
     const hasCaptures = captureNames(ingress, context.options.annotationsPrefix).size > 0
     const cached = hasCaptures ? undefined : byText.get(annotationText)
@@ -82,7 +82,7 @@ export function createIngressReader(context: ReadContext): IngressReader {
  * backend, so the denial affects no backend that other Ingresses use. `hostGuard` names the feature with which the
  * rejected Ingress protected its whole host, if any. That feature is set to reject every request.
  */
-function applyDenial(parsed: ReadIngress, hostGuard: HostGuard | undefined): ReadIngress {
+function applyDenial(parsed: ParsedIngress, hostGuard: HostGuard | undefined): ParsedIngress {
   const denied = 'the Ingress is rejected'
   const blockingFeatures = {
     'client-certificates': { [clientCertificates.name]: { kind: 'denied', reason: denied } },
@@ -106,12 +106,12 @@ function annotationCacheKey(annotations: { readonly [name: string]: string } | u
 }
 
 /** The results of reading an Ingress, other than its values. */
-type Findings = Pick<ReadIngress, 'denied' | 'problems' | 'isRefused' | 'files'>
+type Findings = Pick<ParsedIngress, 'denied' | 'problems' | 'isRefused' | 'files'>
 
 const noFindings: Findings = { denied: undefined, problems: [], isRefused: false, files: [] }
 
 /** Reads a single Ingress with a new reader. For many Ingresses, use `createIngressReader`. */
-export function readIngress(ingress: Ingress | undefined, context: ReadContext): ReadIngress {
+export function readIngress(ingress: Ingress | undefined, context: ReadContext): ParsedIngress {
   return createIngressReader(context)(ingress)
 }
 
@@ -123,7 +123,7 @@ function resultOf(
   ingress: Ingress | undefined,
   features: FeatureValues,
   { denied, problems, isRefused, files }: Findings,
-): ReadIngress {
+): ParsedIngress {
   const object = ingress ?? {}
   const namespace = namespaceOf(ingress)
   const ref = refOf(object, 'Ingress')

@@ -12,7 +12,7 @@ import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { catchAllHost } from '../model/server.ts'
-import type { BackendDraft, ReadIngress, ServerDraft } from './drafts.ts'
+import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
 import { backendName, type LocationDraft, portText } from './rule-parts.ts'
 
 /**
@@ -20,16 +20,16 @@ import { backendName, type LocationDraft, portText } from './rule-parts.ts'
  * settings of the catch-all server's default `/` location.
  */
 export function buildServers(
-  ingresses: readonly ReadIngress[],
+  ingresses: readonly ParsedIngress[],
   backends: ReadonlyMap<string, BackendDraft>,
-  builtIn: ReadIngress,
+  builtIn: ParsedIngress,
   problems: Problem[],
 ): Map<string, ServerDraft> {
   const nonCanaries = ingresses.filter((parsed) => !parsed.isCanary)
   const servers = new Map<string, ServerDraft>()
   servers.set(catchAllHost, newServer(catchAllHost, rootLocation(builtIn, undefined, backends), []))
   for (const [host, hostIngresses] of ingressesByHost(nonCanaries)) {
-    const first = hostIngresses[0] as ReadIngress
+    const first = hostIngresses[0] as ParsedIngress
     const fallback = backendName(first, first.ingress.spec?.defaultBackend)
     const root = servers.get(host)?.locations[0] ?? rootLocation(first, fallback, backends)
     servers.set(host, newServer(host, root, hostIngresses))
@@ -40,8 +40,8 @@ export function buildServers(
 }
 
 /** Groups Ingresses by host, oldest first. Hosts are in order of first appearance. */
-function ingressesByHost(nonCanaries: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress[]> {
-  const byHost = new Map<string, ReadIngress[]>()
+function ingressesByHost(nonCanaries: readonly ParsedIngress[]): ReadonlyMap<string, ParsedIngress[]> {
+  const byHost = new Map<string, ParsedIngress[]>()
   for (const parsed of nonCanaries) {
     for (const host of parsed.hosts) {
       const hostIngresses = byHost.get(host)
@@ -53,7 +53,7 @@ function ingressesByHost(nonCanaries: readonly ReadIngress[]): ReadonlyMap<strin
 }
 
 /** Gives the catch-all server's `/` to the oldest Ingress that has a default backend and no rules. */
-function assignCatchAll(nonCanaries: readonly ReadIngress[], servers: ReadonlyMap<string, ServerDraft>): void {
+function assignCatchAll(nonCanaries: readonly ParsedIngress[], servers: ReadonlyMap<string, ServerDraft>): void {
   const catchAll = servers.get(catchAllHost)
   if (catchAll === undefined) return
   for (const parsed of nonCanaries) {
@@ -65,7 +65,7 @@ function assignCatchAll(nonCanaries: readonly ReadIngress[], servers: ReadonlyMa
 }
 
 /** Returns the catch-all server's `/` location, served by the default backend of `parsed`. */
-function catchAllOf(parsed: ReadIngress, root: LocationDraft, backend: string): LocationDraft {
+function catchAllOf(parsed: ParsedIngress, root: LocationDraft, backend: string): LocationDraft {
   const { redirect, rewrite } = root.features
   const { defaultBackend } = parsed.ingress.spec ?? {}
   return {
@@ -93,7 +93,7 @@ function catchAllOf(parsed: ReadIngress, root: LocationDraft, backend: string): 
  * backend, or else the global default backend.
  */
 function rootLocation(
-  parsed: ReadIngress,
+  parsed: ParsedIngress,
   backend: string | undefined,
   backends: ReadonlyMap<string, BackendDraft>,
 ): LocationDraft {
@@ -114,7 +114,7 @@ function rootLocation(
   }
 }
 
-function newServer(host: string, root: LocationDraft, ingresses: readonly ReadIngress[]): ServerDraft {
+function newServer(host: string, root: LocationDraft, ingresses: readonly ParsedIngress[]): ServerDraft {
   return { host, locations: [root], ingresses, redirectsFromWww: false }
 }
 
@@ -125,10 +125,10 @@ export function aliasesOf(server: ServerDraft, servers: ReadonlyMap<string, Serv
 
 /** Returns the oldest Ingress of a server that has `server-alias`, and its aliases, normalized and sorted. */
 export function wantedAliases(server: ServerDraft): {
-  readonly aliasOwner: ReadIngress | undefined
+  readonly aliasOwner: ParsedIngress | undefined
   readonly names: readonly string[]
 } {
-  const annotatedAliases = (parsed: ReadIngress | undefined): readonly string[] =>
+  const annotatedAliases = (parsed: ParsedIngress | undefined): readonly string[] =>
     parsed ? featureOf(parsed.features, serverAnnotations).aliases : []
   const aliasOwner = server.ingresses.find((parsed) => annotatedAliases(parsed).length > 0)
   const names = annotatedAliases(aliasOwner)
@@ -138,7 +138,7 @@ export function wantedAliases(server: ServerDraft): {
 }
 
 function addRules(
-  parsed: ReadIngress,
+  parsed: ParsedIngress,
   servers: ReadonlyMap<string, ServerDraft>,
   backends: ReadonlyMap<string, BackendDraft>,
   problems: Problem[],
@@ -162,7 +162,7 @@ function addRules(
   }
 }
 
-function takenByCanary(parsed: ReadIngress, path: string, backend: string): Problem {
+function takenByCanary(parsed: ParsedIngress, path: string, backend: string): Problem {
   return {
     code: 'NGX_CANARY',
     severity: 'error',

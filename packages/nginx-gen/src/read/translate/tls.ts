@@ -11,7 +11,7 @@ import { oncePerObject } from '../model/once-per-object.ts'
 import type { Server, WwwRedirect } from '../model/server.ts'
 import { catchAllHost } from '../model/server.ts'
 import { type Certificate, defaultCertificateId, type TlsModel } from '../model/tls.ts'
-import type { ReadContext, ReadIngress } from './drafts.ts'
+import type { ParsedIngress, ReadContext } from './drafts.ts'
 
 /** Looks up certificates by Secret. Each Secret is parsed only once. */
 export interface CertificateStore {
@@ -42,7 +42,7 @@ export function readPair(secret: Secret, options: Pick<ReadContext['options'], '
  */
 export function certificateOf(
   host: string,
-  ingresses: readonly ReadIngress[],
+  ingresses: readonly ParsedIngress[],
   store: CertificateStore,
   problems: Problem[],
 ): Certificate | typeof defaultCertificateId | undefined {
@@ -105,7 +105,7 @@ function aliasCertificate(
  * Returns the name of the Secret for `host`: that of the `tls` entry that lists it, or else the first whose certificate
  * does.
  */
-function secretFor(host: string, parsed: ReadIngress, store: CertificateStore): string | undefined {
+function secretFor(host: string, parsed: ParsedIngress, store: CertificateStore): string | undefined {
   const tls = parsed.ingress.spec?.tls ?? []
   const listed = listedSecrets(tls).get(host.toLowerCase())
   if (listed !== undefined) return listed
@@ -146,7 +146,7 @@ function readSecret(secret: Secret, matches: KeyMatcher): Certificate | string {
   return { id: hashText(`${namespace}/${name}\0${certificate}\0${key}`), secret: ref, certificate, key, facts: info }
 }
 
-function certificateProblem(parsed: ReadIngress, host: string, secret: string, reason: string): Problem {
+function certificateProblem(parsed: ParsedIngress, host: string, secret: string, reason: string): Problem {
   return {
     code: 'NGX_CERTIFICATE',
     severity: 'warning',
