@@ -28,16 +28,9 @@ export { type PluginKit, pluginKit } from './extension/plugin-kit.ts'
 export type { PluginWatch } from './extension/watched-kinds.ts'
 export { createPlugins } from './plan/create-plugins.ts'
 export { type MetricDefinition, metricDefinitions, monitoredTypes } from './chain/metric-definitions.ts'
-export type {
-  ConfigureInput,
-  ExchangeOptions,
-  ExchangeResult,
-  MetricsPort,
-  PluginDefinition,
-  Ports,
-  ServerFacts,
-  Upstream,
-} from './chain/plugin.ts'
+export type { ServerFacts } from './chain/plugin.ts'
+export type { ConfigureInput, PluginDefinition } from './chain/plugin-definition.ts'
+export type { ExchangeOptions, ExchangeResult, MetricsPort, Ports, Upstream } from './chain/ports.ts'
 
 // Run the server blocks of a Corefile, and see which plugin answers
 
@@ -96,7 +89,7 @@ export { encodeQuery } from './wire/encode-query.ts'
 export { upstreamReply } from './wire/upstream-reply.ts'
 export { borrowEncodedReply, encodeHeaderOnly, encodeReply } from './wire/writer.ts'
 export { HotAnswers, type HotArrival, type HotOptions } from './hot/hot-answers.ts'
-export type { HotGroup } from './hot/hot-entry.ts'
+export type { HotGroup } from './hot/response-entry.ts'
 export { ConnectionPool, type PoolPorts, type UpstreamEvents, type UpstreamSocket } from './upstream/connection-pool.ts'
 export { readResponse } from './upstream/exchange-result.ts'
 export type { Claim, FairHolder } from './limits/fair-holder.ts'

@@ -7,6 +7,7 @@ import type { DnsRecord } from '../message/record.ts'
 import { rcodeName, rrType } from '../message/record-types.ts'
 import { Buffer } from '../wire/buffer.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
+import { aaFlag, adFlag, cdFlag, raFlag, rcodeMask, rdFlag, tcFlag } from '../wire/layout.ts'
 import { parseRecord } from '../zone/parse-record.ts'
 import { printRecord } from '../zone/print-record.ts'
 import type { ExpectedReply } from './dns-case.ts'
@@ -31,16 +32,16 @@ export function readReply(messages: readonly Uint8Array[]): SeenReply | undefine
   const [first] = decoded
   if (first === undefined || decoded.includes(undefined)) return undefined
   // The response code has its low 4 bits in the header and its high bits in the OPT record (RFC 6891).
-  const code = (first.flags & 15) | ((first.edns?.extendedRcode ?? 0) << 4)
-  const wellFormed = decoded.flatMap((message) => (message === undefined ? [] : [message]))
+  const code = (first.flags & rcodeMask) | ((first.edns?.extendedRcode ?? 0) << 4)
+  const wellFormed = decoded.filter((message) => message !== undefined)
   return {
     rcode: rcodeName(code),
-    aa: (first.flags & 0x400) !== 0,
-    tc: wellFormed.some((message) => (message.flags & 0x200) !== 0),
+    aa: (first.flags & aaFlag) !== 0,
+    tc: wellFormed.some((message) => (message.flags & tcFlag) !== 0),
     answer: wellFormed.flatMap((message) => message.answer),
     authority: wellFormed.flatMap((message) => message.authority),
     additional: wellFormed.flatMap((message) => message.additional),
-    otherFlags: first.flags & 0x1b0,
+    otherFlags: first.flags & (raFlag | rdFlag | adFlag | cdFlag),
     ...(first.edns === undefined ? {} : { opt: optText(first.edns) }),
   }
 }
@@ -51,44 +52,42 @@ function optText({ udpSize, dnssecOk, options }: Edns): string {
 }
 
 /** Returns one message for each difference between the expected and the received reply. */
-export function compareReply(expected: ExpectedReply, seen: SeenReply | undefined): string[] {
-  if (seen === undefined) return ['expected a reply, got none']
+export function compareReply(expected: ExpectedReply, received: SeenReply | undefined): string[] {
+  if (received === undefined) return ['expected a reply, got none']
   const differences: string[] = []
   for (const key of ['rcode', 'aa', 'tc'] as const) {
-    if (expected[key] !== undefined && expected[key] !== seen[key]) {
-      differences.push(`${key}: expected ${expected[key]}, got ${seen[key]}`)
+    if (expected[key] !== undefined && expected[key] !== received[key]) {
+      differences.push(`${key}: expected ${expected[key]}, got ${received[key]}`)
     }
   }
-  if (expected.answerCount !== undefined && expected.answerCount !== seen.answer.length) {
-    differences.push(`answerCount: expected ${expected.answerCount}, got ${seen.answer.length}`)
+  if (expected.answerCount !== undefined && expected.answerCount !== received.answer.length) {
+    differences.push(`answerCount: expected ${expected.answerCount}, got ${received.answer.length}`)
   }
   for (const section of ['answer', 'authority', 'additional'] as const) {
     const expectedTexts = expected[section]
     if (expectedTexts !== undefined) {
       const isOrdered = expected.ordered === true && section === 'answer'
-      differences.push(...compareSection(section, expectedTexts, seen[section], isOrdered))
+      differences.push(...compareSection(section, expectedTexts, received[section], isOrdered))
     }
   }
   return differences
 }
 
 /** Returns the serial of the first SOA record in the answer or authority section. */
-export function serialOf(seen: SeenReply | undefined): number | undefined {
-  const soa = [...(seen?.answer ?? []), ...(seen?.authority ?? [])].find((record) => record.type === rrType.SOA)
+export function serialOf(received: SeenReply | undefined): number | undefined {
+  const soa = [...(received?.answer ?? []), ...(received?.authority ?? [])].find((record) => record.type === rrType.SOA)
   return soa?.data.kind === 'soa' ? soa.data.serial : undefined
 }
 
 function compareSection(
   section: string,
   expectedTexts: readonly string[],
-  seen: readonly DnsRecord[],
+  received: readonly DnsRecord[],
   isOrdered: boolean,
 ): string[] {
   const expected = expectedTexts.map(canonicalText)
-  // If an expected SOA has `*` as its serial, print the received serials as `*` too: set them to 0, then replace the 0.
   const allowsAnySerial = expected.some((text) => text.includes(' SOA ') && text.includes(' * '))
-  const receivedTexts = seen.map((record) => printRecord(allowsAnySerial ? withoutSerial(record) : record))
-  const printed = receivedTexts.map((text) => (allowsAnySerial ? text.replace(/( SOA \S+ \S+) 0 /, '$1 * ') : text))
+  const printed = received.map((record) => (allowsAnySerial ? printWithAnySerial(record) : printRecord(record)))
   if (isOrdered) {
     return JSON.stringify(expected) === JSON.stringify(printed)
       ? []
@@ -108,15 +107,16 @@ function canonicalText(text: string): string {
   // `*` is not a valid serial, so it is parsed as 0 and restored afterwards.
   const parsed = parseRecord(hasAnySerial ? text.replace(/( SOA \S+ \S+) \* /, '$1 0 ') : text)
   if ('error' in parsed) throw new Error(`expected a record, got ${JSON.stringify(text)}: ${parsed.error}`)
-  const printed = printRecord(parsed.record)
-  return hasAnySerial ? printed.replace(/( SOA \S+ \S+) 0 /, '$1 * ') : printed
+  return hasAnySerial ? printWithAnySerial(parsed.record) : printRecord(parsed.record)
 }
 
-function withoutSerial(record: DnsRecord): DnsRecord {
-  return record.data.kind === 'soa' ? { ...record, data: { ...record.data, serial: 0 } } : record
+/** Prints a record. The serial of a SOA record is printed as `*`. */
+function printWithAnySerial(record: DnsRecord): string {
+  const withZeroSerial = record.data.kind === 'soa' ? { ...record, data: { ...record.data, serial: 0 } } : record
+  return printRecord(withZeroSerial).replace(/( SOA \S+ \S+) 0 /, '$1 * ')
 }
 
 function formatList(texts: readonly string[]): string {
-  const shown = texts.slice(0, 6).join(' | ')
-  return texts.length > 6 ? `${shown} | … (${texts.length})` : `[${shown}]`
+  const firstTexts = texts.slice(0, 6).join(' | ')
+  return texts.length > 6 ? `${firstTexts} | … (${texts.length})` : `[${firstTexts}]`
 }

@@ -2,7 +2,7 @@
 // directly to the plugins, and a forwarded query goes to the listener of the same server that has the upstream's port.
 
 import { type KubeObject, keyOf, objectKey, snapshotOf } from '@kubewire/kube-model'
-import type { ObjectSink, Ports } from '../chain/plugin.ts'
+import type { ObjectSink, Ports } from '../chain/ports.ts'
 import { printCorefileProblem } from '../corefile/corefile-problem.ts'
 import { HotAnswers } from '../hot/hot-answers.ts'
 import type { WatchedKind, WatchedResource, WatchRequest } from '../kube/cluster-view.ts'
@@ -21,7 +21,7 @@ import { readReply, type SeenReply } from './compare-reply.ts'
 import { type DnsCase, type DnsCaseQuery, type DnsCaseStep, fillCorefile } from './dns-case.ts'
 
 /** The values of the Corefile placeholders `{{port}}` and `{{port2}}`. */
-const ports = { port: 53, port2: 5353 }
+const listenerPorts = { port: 53, port2: 5353 }
 
 /** Creates the server factory ("bench") for `runDnsCase` whose servers run in this process, with a simulated clock. */
 export function createLibraryBench(): CaseServerBench {
@@ -39,7 +39,7 @@ function startLibrary(scenario: DnsCase): CaseServer {
   const watches: IndexWatch[] = []
   const sinks = new Map<ObjectSink, WatchedResource>()
   const clock = { nowMs: 1_700_000_000_000 }
-  const corefile = fillCorefile(scenario.corefile, { ...ports, kubeconfig: '/kubeconfig', dir: '/case' })
+  const corefile = fillCorefile(scenario.corefile, { ...listenerPorts, kubeconfig: '/kubeconfig', dir: '/case' })
   const plans = serverPlans(corefile, {
     fileName: 'Corefile',
     root: '/case',
@@ -47,6 +47,7 @@ function startLibrary(scenario: DnsCase): CaseServer {
     surroundings: { environment: (name) => scenario.env[name], files: { read: () => [] } },
   })
   if (plans.problems.length > 0) throw new Error(plans.problems.map(printCorefileProblem).join('\n'))
+  // The daemon's fast path: a store of pre-encoded responses.
   const preEncoded = new HotAnswers()
   let server: DnsServer | undefined
   const listenerAt = (port: number): Listener | undefined => server?.listeners.find((l) => l.port === port)
@@ -70,14 +71,15 @@ function startLibrary(scenario: DnsCase): CaseServer {
   }
   server = createDnsServer(plans.value, serverPorts)
   return {
-    ask: (query) => queryListener(listenerAt(ports.port), preEncoded, query),
+    ask: (query) => queryListener(listenerAt(listenerPorts.port), preEncoded, query),
     async change(step) {
       // SOA serials are timestamps in seconds, so time must pass for a change to increase the serial.
       clock.nowMs += 3000
       for (const { kind, namespace, object, name } of changesOf(step, objects)) {
-        for (const [sink, resource] of sinks)
-          if (isOfResource(resource, object ?? { kind }))
-            applyToSink(resource, sink, objectKey(namespace, name), object)
+        for (const [sink, resource] of sinks) {
+          if (!isOfResource(resource, object ?? { kind })) continue
+          applyToSink(resource, sink, objectKey(namespace, name), object)
+        }
         for (const { request, index } of watches) {
           for (const watchedKind of watchedKindsOf(kind)) {
             const isSelected = object !== undefined && isWatched(request, watchedKind, object)
@@ -109,7 +111,7 @@ interface ObjectChange {
 /** Applies a step to `objects`, and yields each change. A change without `object` is a deletion. */
 function* changesOf(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterable<ObjectChange> {
   for (const { kind, namespace = '', name } of step.delete ?? []) {
-    objects.delete(`${kind} ${namespace === '' ? name : `${namespace}/${name}`}`)
+    objects.delete(`${kind} ${objectKey(namespace, name)}`)
     yield { kind, namespace, name }
   }
   for (const object of step.apply ?? []) {
@@ -139,7 +141,7 @@ async function queryListener(
   // The message ID and the client's port are arbitrary.
   const bytes = questionBytes(query, 4711)
   const client = { address: query.client ?? '127.0.0.1', port: 40000 }
-  const local = { address: '127.0.0.1', port: ports.port }
+  const local = { address: '127.0.0.1', port: listenerPorts.port }
   const transport = query.transport ?? 'udp'
   const decoded = decodeQuery(bytes, { transport, client, local })
   if (decoded.kind === 'ignore' || listener === undefined) return undefined

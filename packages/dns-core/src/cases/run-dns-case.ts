@@ -7,19 +7,23 @@ import type { CaseServer, CaseServerBench } from './case-server.ts'
 import { compareReply, type SeenReply, serialOf } from './compare-reply.ts'
 import { type DnsCaseQuery, expectKeys, readDnsCase } from './dns-case.ts'
 
-/** Runs a case file and returns one result for each query. If the server does not start, every query fails. */
+/**
+ * Runs a case file on a server that `bench` starts, and returns one result for each query. If the server does not
+ * start, every query fails.
+ */
 export async function runDnsCase(
   bench: CaseServerBench,
   file: Pick<CaseFile, 'data'>,
 ): Promise<readonly ProbeResult[]> {
   const scenario = readDnsCase(file.data)
-  const probes: ProbeResult[] = []
+  const results: ProbeResult[] = []
   let server: CaseServer
   try {
     server = await bench.start(scenario)
   } catch (cause) {
     const detail = `the server did not start: ${cause instanceof Error ? cause.message : String(cause)}`
-    return [...scenario.queries, ...scenario.steps.flatMap((step) => step.queries ?? [])].map((query, i) => ({
+    const allQueries = [...scenario.queries, ...scenario.steps.flatMap((step) => step.queries ?? [])]
+    return allQueries.map((query, i) => ({
       probe: `queries[${i}] ${query.q}`,
       outcome: 'failed',
       detail,
@@ -29,24 +33,28 @@ export async function runDnsCase(
     // The SOA serial in the last reply to each `q`, for `expect.serial`.
     const serials = new Map<string, number | undefined>()
     for (const [i, query] of scenario.queries.entries()) {
-      probes.push(await runQuery(server, query, `queries[${i}]`, serials))
+      results.push(await runQuery(server, query, `queries[${i}]`, serials))
     }
-    for (const [s, step] of scenario.steps.entries()) {
-      await bench.live?.pause(stepTimes.pauseMs)
+    for (const [stepIndex, step] of scenario.steps.entries()) {
+      await bench.live?.pause(stepTimes.pauseBeforeChangeMs)
       await server.change(step)
-      probes.push(...(await runStepQueries(bench, server, step.queries ?? [], `steps[${s}].`, serials)))
+      results.push(...(await runStepQueries(bench, server, step.queries ?? [], `steps[${stepIndex}].`, serials)))
     }
   } finally {
     await server.close()
   }
-  return probes
+  return results
 }
 
-/**
- * Timing for a real server. `firstMs` is the delay from a change to its first query. Wrong answers are retried until
- * `untilMs` after the change. `pauseMs` precedes each change, and exceeds one second because SOA serials count seconds.
- */
-const stepTimes = { firstMs: 1000, untilMs: 2000, pauseMs: 1100 }
+/** The timing of a step on a real server. */
+const stepTimes = {
+  /** Exceeds one second, because SOA serials count seconds. */
+  pauseBeforeChangeMs: 1100,
+  firstQueryDelayMs: 1000,
+  retryIntervalMs: 100,
+  /** Counted from the change. */
+  retryDeadlineMs: 2000,
+}
 
 /** Sends the queries of a step. On a real server, all of them are retried until they pass or the time is up. */
 async function runStepQueries(
@@ -65,17 +73,18 @@ async function runStepQueries(
   }
   const { live } = bench
   const beginMs = live?.nowMs() ?? 0
-  await live?.pause(stepTimes.firstMs)
+  await live?.pause(stepTimes.firstQueryDelayMs)
   for (;;) {
     // Each attempt works on a copy, so that a retry still compares with the serials from before the change.
     const attemptSerials = new Map(serials)
     const results = await queryAll(attemptSerials)
     const isAsExpected = results.every((result) => result.outcome === 'passed')
-    if (isAsExpected || live === undefined || live.nowMs() - beginMs > stepTimes.untilMs) {
+    const canRetry = live !== undefined && live.nowMs() - beginMs <= stepTimes.retryDeadlineMs
+    if (isAsExpected || !canRetry) {
       for (const [key, value] of attemptSerials) serials.set(key, value)
       return results
     }
-    await live.pause(100)
+    await live.pause(stepTimes.retryIntervalMs)
   }
 }
 
@@ -88,9 +97,9 @@ async function runQuery(
   const name = `${prefix} ${query.q}${query.transport === 'tcp' ? ' over tcp' : ''}`
   const problem = expectProblem(query.expect, expectKeys)
   if (problem !== undefined) return { probe: name, outcome: 'failed', detail: problem }
-  let seen: SeenReply | undefined
+  let reply: SeenReply | undefined
   try {
-    seen = await server.ask(query)
+    reply = await server.ask(query)
   } catch (cause) {
     return {
       probe: name,
@@ -98,8 +107,8 @@ async function runQuery(
       detail: cause instanceof Error ? (cause.stack ?? cause.message) : String(cause),
     }
   }
-  const serial = serialOf(seen)
-  const differences = [...compareReply(query.expect, seen), ...compareSerial(query, serials.get(query.q), serial)]
+  const serial = serialOf(reply)
+  const differences = [...compareReply(query.expect, reply), ...compareSerial(query, serials.get(query.q), serial)]
   serials.set(query.q, serial)
   if (differences.length === 0) return { probe: name, outcome: 'passed' }
   return { probe: name, outcome: 'failed', detail: differences.join('; ') }

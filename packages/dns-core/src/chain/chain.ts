@@ -28,19 +28,19 @@ export type PluginChain = (query: Query, context: ChainContext) => Eventually<Ou
 
 /** Composes plugins in the given order, skipping those without `handle`. */
 export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
-  const steps = plugins.filter(({ plugin }) => plugin.handle !== undefined)
-  const run = (index: number, query: Query, context: ChainContext): Eventually<Outcome> => {
-    const step = steps[index]
-    if (step === undefined)
-      return failed(rcode.SERVFAIL, `plugin/${steps.at(-1)?.name ?? 'server'}: no next plugin found`)
-    context.observe?.enter(step.name, query)
+  const handlers = plugins.filter(({ plugin }) => plugin.handle !== undefined)
+  const runFrom = (index: number, query: Query, context: ChainContext): Eventually<Outcome> => {
+    const handler = handlers[index]
+    if (handler === undefined)
+      return failed(rcode.SERVFAIL, `plugin/${handlers.at(-1)?.name ?? 'server'}: no next plugin found`)
+    context.observe?.enter(handler.name, query)
     // Implements `context.next`. Later plugins may return records in wire format only if this plugin can handle them.
     const callLaterPlugins = (nextQuery: Query): Eventually<Outcome> =>
-      run(index + 1, nextQuery, step.plugin.acceptsEncoded ? context : withoutEncoded(context))
+      runFrom(index + 1, nextQuery, handler.plugin.acceptsEncoded ? context : withoutEncoded(context))
     const { lookup, server, metadata, answeredBy, acceptsEncoded = false } = context
     const pluginContext: Context = {
       next: callLaterPlugins,
-      hasNext: index + 1 < steps.length,
+      hasNext: index + 1 < handlers.length,
       acceptsEncoded,
       isObserved: context.observe !== undefined,
       lookup,
@@ -48,26 +48,26 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
       metadata,
       answeredBy,
     }
-    const outcome = step.plugin.handle?.(query, pluginContext) ?? failed(rcode.SERVFAIL)
-    // Avoid `then` where possible, because every promise costs memory while a forwarded query waits. A wrapper plugin
-    // (`isWrapper`) only returns the outcome of later plugins, for which `leave` has already run. Its promise therefore
-    // needs no `then` unless an observer must be notified.
-    if (!(outcome instanceof Promise)) return leave(index, query, context, outcome)
-    if (step.plugin.isWrapper && context.observe === undefined) return outcome
-    return outcome.then((value) => leave(index, query, context, value))
+    const outcome = handler.plugin.handle?.(query, pluginContext) ?? failed(rcode.SERVFAIL)
+    if (!(outcome instanceof Promise)) return afterPlugin(index, query, context, outcome)
+    // Every `then` costs memory while a forwarded query waits. A wrapper plugin only passes on the outcome of later
+    // plugins, which `afterPlugin` has already handled, so it needs no `then` unless an observer must be notified.
+    if (handler.plugin.isWrapper && context.observe === undefined) return outcome
+    return outcome.then((value) => afterPlugin(index, query, context, value))
   }
   // Handles the outcome of a plugin. The outcome `next` continues with the following plugin.
-  const leave = (index: number, query: Query, context: ChainContext, outcome: Outcome): Eventually<Outcome> => {
-    const { name } = steps[index] as NamedPlugin
+  const afterPlugin = (index: number, query: Query, context: ChainContext, outcome: Outcome): Eventually<Outcome> => {
+    const { name } = handlers[index] as NamedPlugin
     context.observe?.leave(name, outcome)
-    if (outcome.kind === 'next') return run(index + 1, query, context)
+    if (outcome.kind === 'next') return runFrom(index + 1, query, context)
     // The innermost plugin returns first, so it is the one recorded as having answered.
     if (context.answeredBy.plugin === '') context.answeredBy.plugin = name
     return outcome
   }
-  return (query, context) => run(0, query, context)
+  return (query, context) => runFrom(0, query, context)
 }
 
+/** Returns a context in which plugins must return decoded records. */
 function withoutEncoded(context: ChainContext): ChainContext {
   return context.acceptsEncoded ? { ...context, acceptsEncoded: false } : context
 }

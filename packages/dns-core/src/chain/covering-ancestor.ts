@@ -2,17 +2,14 @@
 // server's fast path (hot/) stores one pre-encoded NXDOMAIN response for the ancestor, which covers all names below it.
 // The cache plugin therefore does not store a response for each name.
 
-import { labelsInZone } from '../kube/subjects.ts'
+import { labelsInZone } from '../kube/eviction-keys.ts'
 import { isExposed, isMulticlusterZone } from '../kube/zone-options.ts'
 import { longestZone, type Name } from '../message/name.ts'
 import { rrType } from '../message/record-types.ts'
 import type { ServerFacts } from './plugin.ts'
 
-/**
- * A kubernetes plugin whose responses may be pre-encoded: its `index` of cluster objects, its `options`, and the
- * conditions for pre-encoding. `ServerFacts` describes a server block, and has this as `hot` if the block qualifies.
- */
-type ClusterSource = NonNullable<ServerFacts['hot']>
+/** The cluster index and settings of a kubernetes plugin whose responses may be pre-encoded. */
+export type ClusterSource = NonNullable<ServerFacts['hot']>
 
 /**
  * For an A or AAAA query, returns an ancestor of the lower-case `name` that does not exist, provided that all such
@@ -21,20 +18,21 @@ type ClusterSource = NonNullable<ServerFacts['hot']>
  * ancestors cover all search-list expansions of external names.
  */
 export function coveringAncestorOf(name: Name, type: number, source: ClusterSource): Name | undefined {
-  if ((type !== rrType.A && type !== rrType.AAAA) || !source.index.hasSynced()) return undefined
+  const isAddressQuery = type === rrType.A || type === rrType.AAAA
+  if (!isAddressQuery || !source.index.hasSynced()) return undefined
   const ancestor = absentAncestorOf(name, source)
-  // `skipped` stands for the plugins that do not run when the fast path answers. Its `treatsAlike` confirms that none
-  // of them would handle some name below the ancestor differently, as a `rewrite` rule might.
-  return ancestor !== undefined && ancestor !== name && source.skipped?.treatsAlike(ancestor) ? ancestor : undefined
+  if (ancestor === undefined || ancestor === name) return undefined
+  // The fast path skips the other plugins, so none of them may treat some names below the ancestor specially, as a
+  // `rewrite` rule might.
+  const isHandledUniformly = source.skipped?.treatsAlike(ancestor)
+  return isHandledUniformly ? ancestor : undefined
 }
 
-/**
- * Returns the zone of a lower-case name, if responses for that zone may be pre-encoded. `options.zones` has all zones
- * of the kubernetes plugin, and `zones` only those in which the fast path may bypass the block's plugins.
- */
-export function preEncodedZoneOf(name: Name, { options, zones }: ClusterSource): Name | undefined {
+/** Returns the zone of a lower-case name, if responses for that zone may be pre-encoded. */
+export function preEncodedZoneOf(name: Name, { options, zones: preEncodedZones }: ClusterSource): Name | undefined {
   const zone = longestZone(options.zones, name)
-  return zone === undefined || !zones.includes(zone) || isMulticlusterZone(options, zone) ? undefined : zone
+  if (zone === undefined || isMulticlusterZone(options, zone)) return undefined
+  return preEncodedZones.includes(zone) ? zone : undefined
 }
 
 /** Returns the shortest ancestor of `name`, or `name` itself, that is known not to exist in the cluster. */

@@ -1,80 +1,16 @@
-// The interface that built-in plugins implement. A `PluginDefinition` describes and parses a Corefile directive, and
-// creates a `Plugin`, which handles queries. Plugins do all I/O through `Ports`.
+// The interface of a running plugin, and the context in which it handles a query. A `PluginDefinition`
+// (plugin-definition.ts) creates the plugin.
 //
-// Several members serve pre-encoded responses (see hot/): stored response bytes with which the server answers a
+// Several members exist for pre-encoded responses (see hot/): stored response bytes with which the server answers a
 // repeated query without running the plugin chain.
 
-import type { KubeObject } from '@kubewire/kube-model'
-import type { BlockFacts, Directive, DirectiveToken } from '../corefile/directive.ts'
-import type { ClusterAccess, WatchedResource, WatchRequest } from '../kube/cluster-view.ts'
 import type { ZoneIndex } from '../kube/zone-index.ts'
 import type { ZoneOptions } from '../kube/zone-options.ts'
-import type { ByteBudget } from '../limits/memory-limits.ts'
 import type { Name } from '../message/name.ts'
 import type { Eventually, Outcome } from '../message/outcome.ts'
 import type { PeerAddress, Query } from '../message/query.ts'
 import type { DnsRecord } from '../message/record.ts'
 import type { Reply } from '../message/reply.ts'
-
-/** The minimum and maximum number of arguments of a directive or property. */
-export interface Arity {
-  readonly min: number
-  readonly max: number
-}
-
-/** A property in the block of a directive. The reference documentation is generated from these. */
-export interface PropertySpec extends Arity {
-  readonly syntax: string
-  readonly summary: string
-  /**
-   * COMPAT: set where CoreDNS reads an extra argument as the name of the next property. The error is then "unknown
-   * property" instead of "wrong argument count".
-   */
-  readonly readsOn?: boolean
-}
-
-/** What a plugin's `configure` receives. If it reports a problem, its result is not used. */
-export interface ConfigureInput {
-  /** All directives of this name in the block, in file order, already checked against the schema. */
-  readonly directives: readonly Directive[]
-  readonly block: BlockFacts
-  /** Reports a problem at a token: `plugin/NAME: FILE:LINE - Error during parsing: TEXT`. */
-  fail(text: string, at: DirectiveToken): void
-  /** Reports a problem without a file position: `plugin/NAME: TEXT`. */
-  failPlain(text: string): void
-}
-
-/** A plugin's directive, configuration parser and constructor. Make one with `definePlugin`. */
-export interface PluginDefinition<C> {
-  readonly name: string
-  /** For a plugin that is not built in: the plugin that it runs before. */
-  readonly before?: string
-  readonly summary: string
-  /** Arguments as documentation shows them: `[ZONES...]`. */
-  readonly syntax: string
-  readonly args: Arity
-  /**
-   * The properties allowed in the block. `undefined` if its lines have another syntax, as in hosts, acl and rewrite.
-   */
-  readonly properties: { readonly [name: string]: PropertySpec } | undefined
-  /** Whether the plugin validates its own lines, with its own error messages. */
-  readonly checksItself?: boolean
-  /** COMPAT: whether the problems that `configure` reports are printed without a file position. */
-  readonly hasPlainProblems?: boolean
-  /** The error message for an unknown property, with `%` for its name. The default is `unknown property '%'`. */
-  readonly unknownProperty?: string
-  /** Whether a block after the directive is rejected, even an empty one. */
-  readonly takesNoBlock?: boolean
-  /** Whether the directive may appear only once in a server block. */
-  readonly isOnce?: boolean
-  configure(input: ConfigureInput): C
-  /**
-   * Returns the cluster to connect to if this configuration will call `Ports.watchObjects`, so that a daemon can
-   * connect first.
-   */
-  connection?(config: C): Pick<ClusterAccess, 'kubeconfig'> | undefined
-  create(config: C, ports: Ports, block: BlockFacts): Plugin
-}
 
 /** A running plugin. All members are optional, because some plugins only configure a listener or report readiness. */
 export interface Plugin {
@@ -140,19 +76,6 @@ export interface ClusterInputs {
   onChange(listener: () => void): void
 }
 
-/** Receives the objects of a watch. */
-export interface ObjectSink {
-  /**
-   * Adds or updates an object, or deletes it if `object` is `undefined`. The key is `namespace/name`, or just the name
-   * if the kind is cluster-scoped.
-   */
-  apply(key: string, object: KubeObject | undefined): void
-  /** Signals that the initial list is complete. */
-  markSynced(): void
-  /** Signals that the initial list failed and is being retried. */
-  markFailed?(): void
-}
-
 /** Logs a query that was answered with a pre-encoded response. */
 export type QueryLogger = (query: Query) => void
 
@@ -180,17 +103,17 @@ export interface Context {
   lookup(query: Query): Eventually<Reply | undefined>
   readonly server: ServerFacts
   readonly metadata: MetadataLabels
-  /**
-   * Records how the reply was produced. The chain sets `plugin` to the plugin that answered. The cache sets `repeat` if
-   * the reply may be resent. `rewrite` sets `rewritten` to the modified query, and `error` if it turned a failure into
-   * a reply.
-   */
+  /** Records how the reply was produced. */
   readonly answeredBy: {
+    /** The name of the plugin that answered. The chain sets it. */
     plugin: string
-    repeat?: Repeat
+    /** Set by `cache` if the reply may be resent without running the plugins. */
+    repeat?: ResendPermit
     /** Set by `autopath` if the reply may be resent only to certain clients. */
-    condition?: RepeatCondition
+    condition?: ResendCondition
+    /** The query as `rewrite` modified it. */
     rewritten?: Query
+    /** The error message of a failure that `rewrite` turned into a reply. */
     error?: string
     /**
      * The CNAME targets that were looked up for the reply, including those that do not exist and so do not appear in
@@ -204,8 +127,8 @@ export interface Context {
   }
 }
 
-/** Restricts a `Repeat` whose response depends on the client, as one from `autopath` does. */
-export interface RepeatCondition {
+/** Restricts a `ResendPermit` whose response depends on the client, as one from `autopath` does. */
+export interface ResendCondition {
   /** Reports whether this client would still get the same response. */
   holdsFor(client: PeerAddress): boolean
   /** Updates the metrics for one resent response. */
@@ -213,14 +136,14 @@ export interface RepeatCondition {
 }
 
 /** Permission to send a cached response again without calling any plugin. */
-export interface Repeat {
+export interface ResendPermit {
   /**
    * Counts a cache hit and returns the current TTL of the records, in seconds. Once it returns `undefined`, the
    * permission has ended for good and the query must go through the plugin chain.
    */
   take(): number | undefined
   /** Calls back, once for each distinct listener, when the cache entry is evicted or replaced. */
-  onEnd?(listener: (repeat: Repeat) => void): void
+  onEnd?(listener: (repeat: ResendPermit) => void): void
 }
 
 /** The listener, zone and view that handle a query. Metrics use them as labels. */
@@ -233,7 +156,7 @@ export interface ServerFacts {
    * Whether the block has the prometheus plugin. Queries that are refused before a block is chosen are always counted.
    */
   readonly isMeasured: boolean
-  /** Set if the responses of the kubernetes plugin in this block may be pre-encoded. */
+  /** Set if the responses of the kubernetes plugin in this block may be pre-encoded for the fast ("hot") path. */
   readonly hot?: {
     readonly index: ZoneIndex
     readonly options: ZoneOptions
@@ -246,169 +169,13 @@ export interface ServerFacts {
     /** The plugins that a pre-encoded response bypasses. */
     readonly skipped?: SkippedPlugins
   }
-  /** In a block with `autopath`, the equivalent of `hot` for the queries that `autopath` passes down the chain. */
+  /** Like `hot`, but for the queries that `autopath` generates from a client's search path. */
   readonly searched?: ServerFacts['hot']
   /** Set if the cache's replies reach the client unchanged apart from the order of records. */
   readonly cached?: {
     readonly isShuffled: boolean
     readonly skipped?: SkippedPlugins
-    /** Set if `autopath` may change the replies. Only those with a `RepeatCondition` may then be resent. */
+    /** Set if `autopath` may change the replies. Only those with a `ResendCondition` may then be resent. */
     readonly needsCondition?: boolean
   }
 }
-
-/** An upstream's response, or the error that prevented one. */
-export type ExchangeResult =
-  | {
-      readonly kind: 'reply'
-      readonly reply: Reply
-      /** The question section of the response, if it has one. */
-      readonly question?: { name: Name; type: number; class: number }
-      readonly bytes?: Uint8Array
-    }
-  /**
-   * `wasCached` means that the exchange failed on a reused connection, which the upstream may have closed meanwhile.
-   */
-  | { readonly kind: 'error'; readonly error: string; readonly isTimeout: boolean; readonly wasCached: boolean }
-
-/** One upstream of the forward plugin. */
-export interface Upstream {
-  readonly transport: 'dns' | 'tls' | 'https'
-  readonly address: string
-  readonly port: number
-  readonly serverName?: string
-}
-
-/** How to send one query to an upstream. Times are in milliseconds. */
-export interface ExchangeOptions {
-  readonly useTcp: boolean
-  /** Whether the records may stay in wire format, in `Reply.encoded`. */
-  readonly acceptsEncoded?: boolean
-  readonly timeoutMs: number
-  /** The timeout for the TLS handshake, which runs before `timeoutMs` starts. The default is `timeoutMs`. */
-  readonly handshakeTimeoutMs?: number
-  /** How long an idle connection is kept for reuse. */
-  readonly expireMs: number
-  /** The maximum age at which a connection is reused. 0 or absent means no limit. */
-  readonly maxAgeMs?: number
-  /** The maximum number of idle connections. */
-  readonly maxIdle: number
-  readonly tls?: { readonly cert?: string; readonly key?: string; readonly ca?: string }
-  readonly sourceAddress?: string
-  readonly method?: 'GET' | 'POST'
-}
-
-/** Where plugins record metrics. `metricDefinitions` lists the names and their labels. */
-export interface MetricsPort {
-  add(name: string, labels: readonly string[], amount?: number): void
-  /** Returns a counter that can be kept and incremented without another lookup. */
-  counter(name: string, labels: readonly string[]): { value: number }
-  set(name: string, labels: readonly string[], value: number): void
-  observe(name: string, labels: readonly string[], value: number): void
-}
-
-/** All I/O that plugins use: the clock, timers, files, logs, metrics, upstreams and the API server. */
-export interface Ports {
-  /** Returns milliseconds since the epoch from a monotonic clock, which measures TTLs and timeouts. */
-  nowMs(): number
-  /** Returns the system time, for dates. The default is `nowMs`. */
-  wallMs?(): number
-  /** Returns a random number x with 0 ≤ x < 1. */
-  random(): number
-  /**
-   * Like `random`, but cryptographically secure, for values that a client must not predict. The default is `random`.
-   */
-  secureRandom?(): number
-  log(level: 'debug' | 'info' | 'warning' | 'error', message: string): void
-  /** Present when the log is structured: writes a query log line with its fields. */
-  logQuery?(message: string, fields: { readonly [name: string]: string | number | boolean | null }): void
-  readonly metrics: MetricsPort
-  /** The memory limit of each `cache` plugin. If absent, only its configured capacity applies. */
-  readonly cacheBytes?: number
-  /** The memory budget for queries that wait for an upstream. If absent, only `max_concurrent` applies. */
-  readonly pendingQueries?: ByteBudget
-  /** Returns the addresses of a network interface named in `bind`, or `undefined` if it does not exist. */
-  interfaceAddresses?(name: string): readonly string[] | undefined
-  /** Calls back after a delay; the returned function cancels. */
-  schedule(delayMs: number, callback: () => void): () => void
-  /** Returns the text of a file, or `undefined` if it cannot be read. */
-  readFile(path: string): string | undefined
-  /** Returns the bytes of a file. It is preferred for zone files, which need not be UTF-8. */
-  readBytes?(path: string): Uint8Array | undefined
-  /** Returns why the last read of this path failed. Without this method, an unreadable file is treated as missing. */
-  fileError?(path: string): { readonly message: string; readonly isAbsent: boolean } | undefined
-  /**
-   * Returns a file's size and modification time as one string, to detect changes, or `undefined` if the file is
-   * missing.
-   */
-  fileStamp(path: string): string | undefined
-  /** Returns the paths of the files below a directory, relative to that directory. */
-  listDirectory(path: string): readonly string[]
-  /** Feeds the objects of a cluster into an index until closed. */
-  watchCluster(request: WatchRequest, index: ZoneIndex): { close(): void }
-  /**
-   * Is used instead of `watchCluster` if present. Returns an index that the daemon keeps up to date, and that may
-   * predate the plugin. `keepsZones` says whether the index must store the topology zones of endpoints. `close` removes
-   * the listeners that this caller registered.
-   */
-  sharedIndex?(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void }
-  /** Feeds objects to the plugin of this name in a server block, until closed. */
-  watchObjects?(
-    resource: WatchedResource,
-    sink: ObjectSink,
-    reader: { readonly name: string; readonly block: BlockFacts },
-  ): { close(): void }
-  /** Returns the addresses of a host name that was resolved before the plugins were created. The list may be empty. */
-  hostAddresses(host: string): readonly string[]
-  /**
-   * Resolves a name with the system's name servers. The result is empty if there are no addresses or the lookup fails.
-   * Absent offline.
-   */
-  resolveHost?(name: Name): Promise<readonly string[]>
-  exchange(upstream: Upstream, query: Query, options: ExchangeOptions): Promise<ExchangeResult>
-  /** Frees the socket of an exchange whose result is no longer wanted. */
-  abandonExchange?(upstream: Upstream, query: Query): void
-  /**
-   * Sends a HINFO query for `name` to this server once a second, until it is answered or 30 s have passed. The returned
-   * function stops the probe. `probe` selects the server block to query, and is notified before each attempt.
-   */
-  probeLoop(name: Name, answered: () => void, probe?: { readonly block: BlockFacts; onAttempt(): void }): () => void
-  /** Returns the addresses of the server's interfaces, except loopback. */
-  localAddresses(): readonly string[]
-  hostName(): string
-  /** Called after each internal lookup (`Context.lookup`), so that it can be counted in metrics. */
-  askedItself?(
-    query: Query,
-    facts: ServerFacts,
-    answer: { readonly reply?: Reply; readonly plugin: string },
-    durationMs: number,
-  ): void
-  /** Exits the process with a message. Only the `loop` plugin calls it. */
-  fatal(message: string): void
-}
-
-/**
- * Declares a built-in plugin. It returns its argument, and exists only to infer the type of the configuration. Custom
- * plugins use the public `definePlugin` of extension/define-plugin.ts instead, as in this example.
- *
- * @example
- * ```ts
- * import { definePlugin, pluginKit as dns } from '@kubewire/dns-core'
- *
- * const mail = definePlugin({
- *   name: 'mail',
- *   create: () => ({
- *     handle({ name, type }) {
- *       if (type !== dns.rrType.MX) return dns.next
- *       return dns.reply({ answers: [{ name, type: 'MX', ttl: 30, data: { exchange: 'mail.example.org' } }] })
- *     },
- *   }),
- * })
- * ```
- */
-export function definePlugin<C>(definition: PluginDefinition<C>): PluginDefinition<C> {
-  return definition
-}
-
-/** A plugin definition with any configuration type. */
-export type AnyPluginDefinition = PluginDefinition<unknown>

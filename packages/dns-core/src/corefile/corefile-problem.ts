@@ -39,7 +39,8 @@ function sanitize(text: string): string {
   const escaped = text.replaceAll(/\p{Cc}/gu, (character) => JSON.stringify(character).slice(1, -1))
   // `JSON.stringify` does not escape DEL and the C1 control characters.
   const visible = escaped.replaceAll(/[\u007f-\u009f]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)
-  return visible.replaceAll(/(['"`])([^'"`]{80})[^'"`]+\1/g, '$1$2…$1')
+  const longQuotedValue = /(['"`])([^'"`]{80})[^'"`]+\1/g
+  return visible.replaceAll(longQuotedValue, '$1$2…$1')
 }
 
 /**
@@ -53,7 +54,8 @@ const pluginsWithDoublePrefix: ReadonlySet<string> = new Set(['bufsize'])
  */
 export function printCorefileProblem(problem: Problem): string {
   const { object, position, message } = problem
-  const name = object.kind === 'plugin' ? `plugin/${object.name}: ` : ''
-  const prefix = position !== undefined && pluginsWithDoublePrefix.has(object.name) ? `${name}${name}` : name
-  return `${prefix}${position === undefined ? '' : `${position.file}:${position.line} - `}${message}`
+  const prefix = object.kind === 'plugin' ? `plugin/${object.name}: ` : ''
+  if (position === undefined) return `${prefix}${message}`
+  const prefixCount = pluginsWithDoublePrefix.has(object.name) ? 2 : 1
+  return `${prefix.repeat(prefixCount)}${position.file}:${position.line} - ${message}`
 }

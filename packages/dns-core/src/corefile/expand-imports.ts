@@ -23,9 +23,9 @@ interface Expansion {
   readonly problems: Problem[]
   readonly snippets: Map<string, readonly Token[]>
   /** The tokens of each file that has been imported. */
-  readonly lexed: Map<string, readonly Token[]>
+  readonly tokensByFile: Map<string, readonly Token[]>
   /** The files and snippets that are being expanded, to detect cycles. */
-  readonly within: Set<string>
+  readonly inProgress: Set<string>
   snippetCount: number
   fileCount: number
 }
@@ -44,8 +44,8 @@ export function expandImports(tokens: readonly Token[], files: ImportFiles, prob
     files,
     problems,
     snippets: new Map(),
-    lexed: new Map(),
-    within: new Set(),
+    tokensByFile: new Map(),
+    inProgress: new Set(),
     snippetCount: 0,
     fileCount: 0,
   }
@@ -53,10 +53,10 @@ export function expandImports(tokens: readonly Token[], files: ImportFiles, prob
   const sourceStack = [sourceOf('', tokens)]
   let tokenCount = 0
   for (let source = sourceStack.at(-1); source !== undefined; source = sourceStack.at(-1)) {
-    expansion.within.add(source.name)
+    expansion.inProgress.add(source.name)
     const target = copyUntilImport(source, out, expansion)
     if (target === undefined) {
-      expansion.within.delete(source.name)
+      expansion.inProgress.delete(source.name)
       sourceStack.pop()
       continue
     }
@@ -87,8 +87,9 @@ function copyUntilImport(source: TokenSource, out: Token[], expansion: Expansion
     if (token === undefined) break
     const startsDirective = token.startsLine || tokens[i - 1]?.text === '{'
     const snippet = /^\((.+)\)$/.exec(token.text)?.[1]
+    const opensTopLevelBlock = source.depth === 0 && startsDirective && tokens[i + 1]?.text === '{'
     // `(name) {` at the top level defines a snippet.
-    if (source.depth === 0 && startsDirective && snippet !== undefined && tokens[i + 1]?.text === '{') {
+    if (opensTopLevelBlock && snippet !== undefined) {
       i = defineSnippet(tokens, i, snippet, expansion)
       continue
     }
@@ -129,33 +130,34 @@ function defineSnippet(tokens: readonly Token[], at: number, name: string, expan
 
 /** Returns the snippet or the files that one `import` names. A snippet takes precedence over a file of that name. */
 function importOne(target: Token, expansion: Expansion): readonly TokenSource[] {
-  const { within, lexed } = expansion
+  const { inProgress, tokensByFile } = expansion
   const snippet = expansion.snippets.get(target.text)
   if (snippet !== undefined) {
-    if (within.has(target.text) || ++expansion.snippetCount > maxSnippets) {
+    if (inProgress.has(target.text) || ++expansion.snippetCount > maxSnippets) {
       expansion.problems.push(corefileProblem(`maximum snippet import depth (${maxSnippets}) exceeded`, target))
       return []
     }
     return [sourceOf(target.text, snippet)]
   }
-  if ((target.text.match(/[*?]/g) ?? []).length > 1) {
+  const wildcardCount = target.text.match(/[*?]/g)?.length ?? 0
+  if (wildcardCount > 1) {
     expansion.problems.push(
       corefileProblem(`Glob pattern may only contain one wildcard (*), but has others: ${target.text}`, target),
     )
     return []
   }
   const matchedFiles = expansion.files.read(target.text, target.file)
-  if (matchedFiles.length === 0 && !/[*?]/.test(target.text)) {
+  if (matchedFiles.length === 0 && wildcardCount === 0) {
     expansion.problems.push(corefileProblem(`File to import not found: ${target.text}`, target))
   }
   return matchedFiles.flatMap(({ file, text }) => {
-    if (within.has(file) || ++expansion.fileCount > maxFiles) {
-      // CoreDNS also prints the snippet limit in this message.
+    if (inProgress.has(file) || ++expansion.fileCount > maxFiles) {
+      // COMPAT: CoreDNS prints the limit for snippets here, not the limit for files.
       expansion.problems.push(corefileProblem(`maximum file import depth (${maxSnippets}) exceeded`, target))
       return []
     }
-    const tokens = lexed.get(file) ?? lexCorefile(text, file)
-    lexed.set(file, tokens)
+    const tokens = tokensByFile.get(file) ?? lexCorefile(text, file)
+    tokensByFile.set(file, tokens)
     return sourceOf(file, tokens)
   })
 }

@@ -15,15 +15,16 @@ export function lexCorefile(text: string, file: string): Token[] {
   let state: 'space' | 'word' | 'quoted' | 'comment' = 'space'
   let line = 1
   let tokenLine = 1
-  // The line on which the previous token ended. A quoted token can span several lines.
-  let lastLine = 0
+  // A quoted token can span several lines.
+  let previousTokenEndLine = 0
   const endToken = (): void => {
-    tokens.push({ text: value, file, line: tokenLine, startsLine: tokenLine !== lastLine })
-    lastLine = line
+    tokens.push({ text: value, file, line: tokenLine, startsLine: tokenLine !== previousTokenEndLine })
+    previousTokenEndLine = line
     value = ''
     state = 'space'
   }
-  const characters = text.replaceAll('\r', '').replace(/^\ufeff/, '')
+  const byteOrderMark = /^\ufeff/
+  const characters = text.replaceAll('\r', '').replace(byteOrderMark, '')
   for (let i = 0; i < characters.length; i++) {
     const c = characters[i] ?? ''
     if (state === 'quoted') {

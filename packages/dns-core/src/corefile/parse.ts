@@ -80,50 +80,51 @@ function readBlock(reader: TokenReader): CorefileBlock {
     const token = reader.peek()
     if (token === undefined || token.text === '{') break
     // The addresses continue on the next line only after a trailing comma.
-    if (!isExpectingKey && token.startsLine && keys.length > 0) break
+    const isListComplete = keys.length > 0 && !isExpectingKey
+    if (isListComplete && token.startsLine) break
     reader.take()
-    const hasComma = token.text.endsWith(',')
+
     for (const key of token.text.split(',')) if (key !== '') keys.push({ ...token, text: key })
-    isExpectingKey = hasComma
+    isExpectingKey = token.text.endsWith(',')
   }
   // A Corefile with a single server block may omit the braces.
-  if (reader.peek()?.text !== '{') return { keys, directives: readLines(reader, 'file') }
+  if (reader.peek()?.text !== '{') return { keys, directives: readDirectives(reader, 'file') }
   if (isExpectingKey && keys.length > 0) {
     reader.fail(`Expected another address but had '{' - check for extra comma`, reader.peek())
   }
   reader.take()
-  return { keys, directives: readLines(reader, 'server block') }
+  return { keys, directives: readDirectives(reader, 'server block') }
 }
 
 /**
  * Reads directives up to the closing brace or the end of the file. As in CoreDNS, the last server block may omit its
  * closing brace if the file ends with the closing brace of a directive.
  */
-function readLines(reader: TokenReader, until: 'server block' | 'braces' | 'file', depth = 0): Directive[] {
-  const lines: Directive[] = []
+function readDirectives(reader: TokenReader, enclosing: 'server block' | 'braces' | 'file', depth = 0): Directive[] {
+  const directives: Directive[] = []
   for (;;) {
     const token = reader.peek()
     if (token === undefined) {
       const { text } = reader.last()
-      if (until === 'braces') reader.fail(`Unexpected EOF`)
-      if (until === 'server block' && text !== '}')
+      if (enclosing === 'braces') reader.fail(`Unexpected EOF`)
+      if (enclosing === 'server block' && text !== '}')
         reader.fail(`Syntax error: Unexpected token '${text}', expecting '}'`)
-      return lines
+      return directives
     }
     if (token.text === '}') {
-      if (until === 'file') reader.fail(`Unexpected '}' because no matching opening brace`, token)
+      if (enclosing === 'file') reader.fail(`Unexpected '}' because no matching opening brace`, token)
       reader.take()
-      return lines
+      return directives
     }
-    if (reader.isAtEnd()) return lines
-    lines.push(readLine(reader, depth))
+    if (reader.isAtEnd()) return directives
+    directives.push(readDirective(reader, depth))
   }
 }
 
 /** Bounds the recursion, so that deeply nested braces cannot overflow the stack. */
 const maxDepth = 2500
 
-function readLine(reader: TokenReader, depth: number): Directive {
+function readDirective(reader: TokenReader, depth: number): Directive {
   const name = reader.take() ?? reader.last()
   const args: DirectiveToken[] = []
   let block: Directive[] | undefined
@@ -133,7 +134,7 @@ function readLine(reader: TokenReader, depth: number): Directive {
     reader.take()
     if (token.text === '{') {
       if (depth >= maxDepth) reader.fail(`blocks are nested more than ${maxDepth} levels deep`, token)
-      block = readLines(reader, 'braces', depth + 1)
+      block = readDirectives(reader, 'braces', depth + 1)
       break
     }
     args.push(token)

@@ -17,9 +17,8 @@ const schemePorts: { readonly [scheme in Scheme]: number } = {
 
 /** Parses a zone or CIDR into absolute zone names in lower case. Returns `undefined` if it is invalid. */
 export function parseZones(text: string): readonly Name[] | undefined {
-  const host = stripScheme(text)
-  const parsed = splitPort(host.rest)
-  return zonesOfHost(parsed.host)
+  const { host } = splitPort(stripScheme(text).rest)
+  return zonesOfHost(host)
 }
 
 /** Parses a server block key such as `tls://example.org:853`. A CIDR can yield several keys. */
@@ -40,6 +39,7 @@ export function reverseNameOf(address: string): Name | undefined {
   return cidr && reverseZone(cidr, cidr.bits)
 }
 
+/** Matches an IPv4 address: four numbers from 0 to 255, without leading zeros. */
 const plainIpv4 = /^(?:(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])(?:\.(?!$)|$)){4}$/
 
 function stripScheme(text: string): { readonly scheme: Scheme; readonly rest: string } {
@@ -63,7 +63,8 @@ function zonesOfHost(host: string): readonly Name[] | undefined {
     const cidr = parseCidr(host)
     if (cidr !== undefined) return reverseZones(cidr)
   }
-  if (host.length > 255 || host === '') return host === '' ? ['.'] : undefined
+  if (host === '') return ['.']
+  if (host.length > 255) return undefined
   return isValidName(host) || host === '.' ? [foldName(absoluteName(host))] : undefined
 }
 

@@ -1,7 +1,7 @@
 // Validates and copies the result of a custom plugin, for guard-handle.ts. Such a plugin may be untyped JavaScript. Its
 // mistakes must be reported as its own errors, and must not produce a malformed message or modify a shared reply.
 
-import { recordFamily } from '../kube/go-ip.ts'
+import { parseGoIp } from '../kube/go-ip.ts'
 import { absoluteName, isValidName } from '../message/name.ts'
 import { drop, next, type Outcome, replied } from '../message/outcome.ts'
 import { queryOf } from '../message/query.ts'
@@ -15,14 +15,14 @@ import { encodeReply } from '../wire/writer.ts'
 const knownCodes: readonly unknown[] = Object.values(rcode)
 
 /**
- * Validates a plugin's result and returns a copy. `relayed` lists the response codes that the plugin received from
+ * Validates a plugin's result and returns a copy. `relayedCodes` lists the response codes that the plugin received from
  * later plugins, which it may pass on even if they are unknown.
  *
  * @throws Error if the result is invalid
  */
-export function checkOutcome(outcome: Outcome, relayed: readonly number[]): Outcome {
+export function checkOutcome(outcome: Outcome, relayedCodes: readonly number[]): Outcome {
   const checkCode = (code: number): void =>
-    check(knownCodes.includes(code) || relayed.includes(code), 'a response code such as rcode.REFUSED', code)
+    check(knownCodes.includes(code) || relayedCodes.includes(code), 'a response code such as rcode.REFUSED', code)
   const checkReply = (reply: Reply): Reply => {
     checkCode(reply?.rcode)
     for (const section of ['answer', 'authority', 'additional'] as const)
@@ -63,20 +63,17 @@ function checkRecord(pluginRecord: DnsRecord): DnsRecord {
   checkNumbers(16, 'a record type and class', record.type, record.class)
   checkNumbers(32, 'a TTL in seconds', record.ttlSeconds)
   checkData(record)
-  checkLayout(record)
+  checkEncodable(record)
   return { ...record, name: absoluteName(record.name), data: copyData(record.data) }
 }
 
 function checkData({ type, data }: DnsRecord): void {
   if (data.kind === 'address') {
-    // `recordFamily` only tests here whether the text is an IP address; it returns `name` if not. The type is chosen by
-    // the colon instead, because an AAAA record may hold an IPv4-mapped address, which `recordFamily` counts as IPv4.
-    const family = typeof data.address === 'string' ? recordFamily(data.address) : 'name'
-    const fits = family !== 'name' && type === (data.address.includes(':') ? rrType.AAAA : rrType.A)
-    check(fits, 'an IP address that fits the record type', data.address)
+    check(isAddressOfType(data.address, type), 'an IP address that fits the record type', data.address)
     return
   }
-  check(data.kind === 'opaque' || (type !== rrType.A && type !== rrType.AAAA), 'an IP address in the record', data)
+  const isAddressType = type === rrType.A || type === rrType.AAAA
+  if (isAddressType) check(data.kind === 'opaque', 'an IP address in the record', data)
   switch (data.kind) {
     case 'text':
       checkStrings(data.strings)
@@ -108,6 +105,12 @@ function checkData({ type, data }: DnsRecord): void {
   checkName(data.target)
 }
 
+/** An IPv4-mapped address such as `::ffff:192.0.2.1` belongs in an AAAA record. */
+function isAddressOfType(address: unknown, type: number): boolean {
+  if (typeof address !== 'string' || parseGoIp(address) === undefined) return false
+  return type === (address.includes(':') ? rrType.AAAA : rrType.A)
+}
+
 /** The record types that normally use each kind of data. */
 const usualTypes: { readonly [kind in RecordData['kind']]: readonly number[] } = {
   address: [rrType.A, rrType.AAAA],
@@ -124,7 +127,7 @@ const usualTypes: { readonly [kind in RecordData['kind']]: readonly number[] } =
  * Checks that an unusual combination of type and data can be encoded and decoded. For example, KX can use the data of
  * MX.
  */
-function checkLayout(record: DnsRecord): void {
+function checkEncodable(record: DnsRecord): void {
   if (usualTypes[record.data.kind].includes(record.type)) return
   const bytes = encodeReply(
     queryOf('.', record.type, { transport: 'tcp' }),
@@ -145,8 +148,8 @@ function checkStrings(strings: readonly unknown[]): void {
   check(Array.isArray(strings), 'a list of strings', strings)
   for (const text of strings) {
     // Each character represents one byte, so none may be above U+00FF.
-    const fits = typeof text === 'string' && text.length <= 255 && !/[\u0100-\uffff]/.test(text)
-    check(fits, 'strings of at most 255 bytes, as textRecord() makes them', text)
+    const isValid = typeof text === 'string' && text.length <= 255 && !/[\u0100-\uffff]/.test(text)
+    check(isValid, 'strings of at most 255 bytes, as textRecord() makes them', text)
   }
 }
 

@@ -1,7 +1,9 @@
 // The public API for custom plugins. `definePlugin` adapts a `PluginSpec` to the larger interface of the built-in
 // plugins, and turns the plugin's exceptions into errors that name it. The built-in `k8s_gateway` uses this API too.
 
-import type { Arity, ConfigureInput, Context, Plugin, PluginDefinition, Ports, PropertySpec } from '../chain/plugin.ts'
+import type { Context, Plugin } from '../chain/plugin.ts'
+import type { Arity, ConfigureInput, PluginDefinition, PropertySpec } from '../chain/plugin-definition.ts'
+import type { Ports } from '../chain/ports.ts'
 import type { BlockFacts } from '../corefile/directive.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 import { type Eventually, failed, type Outcome } from '../message/outcome.ts'
@@ -46,8 +48,9 @@ export type PluginPorts = Pick<
 export type PluginContext = Pick<Context, 'next' | 'lookup' | 'metadata'>
 
 /**
- * A running plugin. The optional `ignores` and `treatsAlike` tell the server which queries it may answer from
- * pre-encoded responses without calling `handle`.
+ * A running plugin. Two optional methods let the server resend stored responses without calling `handle`. `ignores`
+ * reports that the plugin passes a query on unchanged. `treatsAlike` reports that it handles all names below a suffix
+ * in the same way.
  */
 export interface PluginHandler extends Pick<Plugin, 'isReady' | 'close' | 'ignores' | 'treatsAlike'> {
   /** Answers a query or passes it on. An exception, an invalid result or 5 s without one is logged and answered with SERVFAIL. */
@@ -109,9 +112,10 @@ export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefiniti
     },
     connection(config) {
       const kubeconfig = spec.kubeconfig?.(config)
-      return resourcesFor(spec, config).length === 0 ? undefined : { ...(kubeconfig && { kubeconfig }) }
+      if (resourcesFor(spec, config).length === 0) return undefined
+      return kubeconfig ? { kubeconfig } : {}
     },
-    create: (config, ports, block) => start(spec, config, ports, block),
+    create: (config, ports, block) => startPlugin(spec, config, ports, block),
   }
 }
 
@@ -126,7 +130,7 @@ function watchesFor<C>({ watch = [] }: PluginSpec<C>, config: C): readonly Plugi
 }
 
 /** Creates the plugin for one server block, with its own timers and watches. An exception becomes its `startError`. */
-function start<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: BlockFacts): Plugin {
+function startPlugin<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: BlockFacts): Plugin {
   const { name } = spec
   const timers = createOwnTimers(ports, (cause) =>
     ports.log('error', `plugin/${name}: a timer failed: ${messageOf(cause)}`),
@@ -154,7 +158,8 @@ function start<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: BlockFact
       return ports.watchObjects(resource, sink, { name, block })
     })
     if (resources.length === 0) return { ...plugin, close }
-    return { ...plugin, inputs: reader, isReady: () => reader.hasSynced() && plugin?.isReady?.() !== false, close }
+    const isReady = (): boolean => reader.hasSynced() && (plugin?.isReady?.() ?? true)
+    return { ...plugin, inputs: reader, isReady, close }
   } catch (cause) {
     close()
     return { startError: messageOf(cause), handle: () => failed(rcode.SERVFAIL, `plugin/${name}: ${messageOf(cause)}`) }

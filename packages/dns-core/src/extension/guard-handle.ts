@@ -2,7 +2,8 @@
 // result is validated, and a waiting query has a deadline and counts against the memory budget. A call that outlives
 // its query is counted as abandoned until it settles.
 
-import type { Context, Ports } from '../chain/plugin.ts'
+import type { Context } from '../chain/plugin.ts'
+import type { Ports } from '../chain/ports.ts'
 import type { Claim, FairHolder } from '../limits/fair-holder.ts'
 import type { Name } from '../message/name.ts'
 import { type Eventually, failed, next, type Outcome, replied, whenReady } from '../message/outcome.ts'
@@ -16,7 +17,7 @@ type Handle = (query: Query, context: Context) => Eventually<Outcome>
 /** Equals the default timeout of a stub resolver (`timeout` in resolv.conf). */
 const deadlineMs = 5000
 /** The number of times that the deadline may be extended while later plugins are still working. */
-const maxRenewals = 5
+const maxExtensions = 5
 /** The estimated memory of one waiting query, which is reserved in the budget. */
 const waitingQueryBytes = 8192
 
@@ -30,14 +31,15 @@ export function guardHandle(
   onError: (cause: unknown) => Outcome,
   ignores?: (query: Query) => boolean,
 ): Handle {
-  const memory = ports.pendingQueries?.holder()
-  const abandoned = new AbandonedCalls((ports.pendingQueries?.total ?? Number.POSITIVE_INFINITY) / waitingQueryBytes)
+  const budget = ports.pendingQueries?.holder()
+  const budgetBytes = ports.pendingQueries?.total ?? Number.POSITIVE_INFINITY
+  const abandoned = new AbandonedCalls(budgetBytes / waitingQueryBytes)
   return (query, context) => {
     // Too many calls for this name hang, so the plugin is not called. Skipping it could bypass access control, so the
     // query gets REFUSED, unless the plugin declares that it ignores the query.
     if (!abandoned.admits(query.name)) return ignores?.(query) ? next : shedQuery(ports)
-    const call = new Call(query.name, ports, memory, abandoned)
-    const check = (outcome: Outcome): Outcome => checkOutcome(outcome, call.relayed)
+    const call = new PluginCall(query.name, ports, budget, abandoned)
+    const check = (outcome: Outcome): Outcome => checkOutcome(outcome, call.relayedCodes)
     try {
       const outcome = handle(query, contextFor(call, context))
       return outcome instanceof Promise ? call.waitFor(outcome).then(check).catch(onError) : check(outcome)
@@ -53,9 +55,9 @@ function shedQuery({ metrics }: Ports): Outcome {
 }
 
 /** Returns a context whose `next` and `lookup` give the plugin copies of replies, and record their response codes. */
-function contextFor(call: Call, context: Context): Context {
+function contextFor(call: PluginCall, context: Context): Context {
   const relay: typeof copyReply = (reply) => {
-    call.relayed.push(reply.rcode)
+    call.relayedCodes.push(reply.rcode)
     return copyReply(reply)
   }
   const relayOutcome = (outcome: Outcome): Outcome => {
@@ -73,26 +75,26 @@ function contextFor(call: Call, context: Context): Context {
  * One call of `handle`. A promise that never settles keeps this object alive, so it retains only the query's name after
  * the query has ended.
  */
-class Call {
+class PluginCall {
   /** The response codes that later plugins returned. */
-  readonly relayed: number[] = []
+  readonly relayedCodes: number[] = []
   private readonly ports: Ports
-  private readonly memory: FairHolder | undefined
+  private readonly budget: FairHolder | undefined
   private readonly name: Name
   private readonly abandoned: AbandonedCalls
   /** The number of pending calls of `context.next` and `context.lookup`. */
-  private delegated = 0
-  /** The reservation in the memory budget. */
-  private claim: Claim | undefined
+  private pendingDelegations = 0
+
+  private reservation: Claim | undefined
   private cancelDeadline: (() => void) | undefined
   /** Completes the query. It is `undefined` before `waitFor` and after the query has ended. */
   private resolve: ((outcome: Eventually<Outcome>) => void) | undefined
 
-  constructor(name: Name, ports: Ports, memory: FairHolder | undefined, abandoned: AbandonedCalls) {
+  constructor(name: Name, ports: Ports, budget: FairHolder | undefined, abandoned: AbandonedCalls) {
     this.name = name
     this.abandoned = abandoned
     this.ports = ports
-    this.memory = memory
+    this.budget = budget
   }
 
   /** Returns a promise for the plugin's outcome, which settles earlier if the deadline passes or memory runs out. */
@@ -100,9 +102,9 @@ class Call {
     const result = new Promise<Outcome>((resolve) => {
       this.resolve = resolve
     })
-    this.startDeadline(maxRenewals)
-    this.account()
-    this.follow(outcome)
+    this.startDeadline(maxExtensions)
+    this.updateReservation()
+    this.endWhenSettled(outcome)
     return result
   }
 
@@ -112,33 +114,35 @@ class Call {
    */
   delegate<T>(result: Eventually<T>): Eventually<T> {
     if (!(result instanceof Promise)) return result
-    this.delegated++
-    this.account()
+    this.pendingDelegations++
+    this.updateReservation()
     return result.finally(() => {
-      this.delegated--
-      this.account()
+      this.pendingDelegations--
+      this.updateReservation()
     })
   }
 
   /**
    * Ends the call when the plugin's promise settles, or stops counting it as abandoned if the query has already ended.
    */
-  private follow(outcome: Promise<Outcome>): void {
+  private endWhenSettled(outcome: Promise<Outcome>): void {
     const settle = (): void => {
-      if (this.memory !== undefined && this.resolve !== undefined) this.memory.isFailing = false
-      if (this.resolve === undefined) this.abandoned.settle(this, this.name)
+      const wasAbandoned = this.resolve === undefined
+      if (wasAbandoned) this.abandoned.settle(this, this.name)
+      else if (this.budget !== undefined) this.budget.isFailing = false
       this.end(outcome)
     }
     outcome.then(settle, settle)
   }
 
   /** Reserves memory if the query is waiting for this plugin itself, and releases it otherwise. */
-  private account(): void {
-    this.claim?.release()
-    if (this.memory === undefined || this.resolve === undefined || this.delegated > 0) return
-    this.claim = this.memory.claim(waitingQueryBytes)
-    if (this.claim === undefined) this.shed()
-    else this.claim.onEvicted = () => this.shed()
+  private updateReservation(): void {
+    this.reservation?.release()
+    const isWaitingForPlugin = this.resolve !== undefined && this.pendingDelegations === 0
+    if (this.budget === undefined || !isWaitingForPlugin) return
+    this.reservation = this.budget.claim(waitingQueryBytes)
+    if (this.reservation === undefined) this.shed()
+    else this.reservation.onEvicted = () => this.shed()
   }
 
   /** Answers with REFUSED, because the memory budget has no room for this query. */
@@ -151,19 +155,21 @@ class Call {
     this.end(outcome)
   }
 
-  private startDeadline(renewals: number): void {
+  private startDeadline(extensionsLeft: number): void {
     this.cancelDeadline = this.ports.schedule(deadlineMs, () => {
-      if (this.delegated > 0 && renewals > 0) return this.startDeadline(renewals - 1)
+      if (this.pendingDelegations > 0 && extensionsLeft > 0) return this.startDeadline(extensionsLeft - 1)
       // Mark this plugin as failing. When memory is short, the budget evicts the reservations of such plugins first.
-      if (this.memory !== undefined) this.memory.isFailing = true
+      if (this.budget !== undefined) this.budget.isFailing = true
       this.abandon(Promise.reject(new Error(`handle returned no result within ${deadlineMs / 1000}s`)))
     })
   }
 
   private end(outcome: Eventually<Outcome>): void {
     this.resolve?.(outcome)
-    this.claim?.release()
+    this.reservation?.release()
     this.cancelDeadline?.()
-    this.resolve = this.claim = this.cancelDeadline = undefined
+    this.resolve = undefined
+    this.reservation = undefined
+    this.cancelDeadline = undefined
   }
 }

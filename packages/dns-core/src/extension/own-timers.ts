@@ -1,6 +1,6 @@
 // Tracks the timers of one custom plugin, so that define-plugin.ts can cancel them when the plugin is closed.
 
-import type { Ports } from '../chain/plugin.ts'
+import type { Ports } from '../chain/ports.ts'
 
 /**
  * Wraps `ports.schedule`. After `close`, no callback runs and new timers are ignored. `onRejected` receives the

@@ -2,7 +2,8 @@
 // indexes that it defines. define-plugin.ts creates one for each plugin instance.
 
 import { type KubeObject, objectKey } from '@kubewire/kube-model'
-import type { ClusterInputs, ObjectSink } from '../chain/plugin.ts'
+import type { ClusterInputs } from '../chain/plugin.ts'
+import type { ObjectSink } from '../chain/ports.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 
 /** The objects of the kinds in a plugin's `watch`. They are always current, and frozen. Read them in `handle`. */
@@ -37,12 +38,12 @@ interface KindStore {
   readonly resource: WatchedResource
   readonly objects: Map<string, KubeObject>
   readonly indexes: ObjectIndex[]
-  /** For a kind that is watched on demand (`onlyFor`): the keys of the objects that require it. */
+  /** A kind with `onlyFor` is watched only while objects of another kind need it. These are their keys. */
   readonly neededBy: Set<string>
   watch?: { close(): void } | undefined
   hasSynced: boolean
   /** Whether readiness waits for its first list. */
-  isAwaited: boolean
+  blocksReadiness: boolean
   /** Whether the plugin has called `get` or `list`. If so, a change to any object may affect its answers. */
   wasRead: boolean
 }
@@ -63,22 +64,22 @@ export function createClusterReader(
   resources: readonly WatchedResource[],
   onError: (where: string, cause: unknown) => void,
 ): PluginClusterReader {
-  const kinds = resources.map(
+  const stores = resources.map(
     (resource): KindStore => ({
       resource,
       objects: new Map(),
       indexes: [],
       neededBy: new Set(),
       hasSynced: false,
-      isAwaited: !resource.onlyFor,
+      blocksReadiness: !resource.onlyFor,
       wasRead: false,
     }),
   )
   const listeners: (() => void)[] = []
   let startWatch: StartWatch | undefined
-  const hasSynced = (): boolean => kinds.every((kind) => kind.hasSynced || !kind.isAwaited)
+  const hasSynced = (): boolean => stores.every((kind) => kind.hasSynced || !kind.blocksReadiness)
   const storeOf = (name: string): KindStore => {
-    const kind = kinds.find(({ resource }) => resource.kind === name)
+    const kind = stores.find(({ resource }) => resource.kind === name)
     if (kind === undefined) throw new Error(`expected a kind that is listed in watch, got ${JSON.stringify(name)}`)
     return kind
   }
@@ -95,11 +96,12 @@ export function createClusterReader(
   // Starts or stops the watch of an `onlyFor` kind, depending on whether any object still requires it.
   const updateOnDemandWatch = (kind: KindStore): void => {
     const isNeeded = kind.neededBy.size > 0
-    if (isNeeded === (kind.watch !== undefined)) return
+    const isWatching = kind.watch !== undefined
+    if (isNeeded === isWatching) return
     kind.watch?.close()
     for (const id of kind.objects.keys()) sinkOf(kind).apply(id, undefined)
     // An on-demand watch delays readiness only during startup. A new object must not make a running server unready.
-    kind.isAwaited = isNeeded && !hasSynced()
+    kind.blocksReadiness = isNeeded && !hasSynced()
     kind.hasSynced = false
     kind.watch = isNeeded ? startWatch?.(kind.resource, sinkOf(kind)) : undefined
   }
@@ -111,7 +113,7 @@ export function createClusterReader(
       const affectedIndexes = kind.indexes.filter((index) => updateIndex(index, id, object, report))
       if (kind.wasRead || affectedIndexes.some(({ wasRead }) => wasRead)) notify()
       // This object may start or stop requiring a kind that is watched on demand.
-      for (const dependent of kinds) {
+      for (const dependent of stores) {
         if (dependent.resource.onlyFor?.kind !== kind.resource.kind) continue
         if (isNeededBy(dependent, object, report)) dependent.neededBy.add(id)
         else dependent.neededBy.delete(id)
@@ -119,7 +121,7 @@ export function createClusterReader(
       }
     },
     markFailed() {
-      if (kind.resource.onlyFor) kind.isAwaited = false
+      if (kind.resource.onlyFor) kind.blocksReadiness = false
     },
     markSynced() {
       if (kind.hasSynced) return
@@ -145,12 +147,12 @@ export function createClusterReader(
     },
     start(watch) {
       startWatch = watch
-      for (const kind of kinds) if (!kind.resource.onlyFor) kind.watch = watch(kind.resource, sinkOf(kind))
+      for (const kind of stores) if (!kind.resource.onlyFor) kind.watch = watch(kind.resource, sinkOf(kind))
     },
     hasSynced,
     onChange: (listener) => void listeners.push(listener),
     close() {
-      for (const { watch } of kinds) watch?.close()
+      for (const { watch } of stores) watch?.close()
     },
   }
 }
@@ -186,7 +188,11 @@ function updateIndex(
     // A plugin in plain JavaScript may return a single key, or nothing.
     const keys = [index.keysOf(object) ?? []].flat()
     if (keys.length > 0) keysByObject.set(id, keys)
-    for (const key of keys) objectsByKey.set(key, (objectsByKey.get(key) ?? new Map()).set(id, object))
+    for (const key of keys) {
+      const objects = objectsByKey.get(key) ?? new Map()
+      objects.set(id, object)
+      objectsByKey.set(key, objects)
+    }
   } catch (cause) {
     report(cause)
   }

@@ -38,12 +38,9 @@ export function buildReply(parts: ReplyParts): Reply {
   if (typeof parts !== 'object' || Array.isArray(parts) || parts instanceof Promise)
     throw new Error('expected an object such as { answers: [record] } as the argument of reply()')
   const { answer, answers, authority, authorities, additional, additionals, ...rest } = parts
-  // An unknown key is an error if it contains records, or if all keys are unknown.
   const unknownEntries = Object.entries(rest).filter(([key]) => !Object.hasOwn(replyFields, key))
-  const misspelledEntry =
-    unknownEntries.length === Object.keys(parts).length
-      ? unknownEntries[0]
-      : unknownEntries.find(([, value]) => containsRecords(value))
+  const areAllKeysUnknown = unknownEntries.length === Object.keys(parts).length
+  const misspelledEntry = unknownEntries.find(([, value]) => areAllKeysUnknown || containsRecords(value))
   if (misspelledEntry !== undefined)
     throw new Error(
       `expected answers, authorities, additionals or rcode in reply(), got ${JSON.stringify(misspelledEntry[0])}`,

@@ -2,23 +2,24 @@
 // repeated query without decoding it or running the plugin chain. The daemon has one for each listener.
 //
 // A response of the kubernetes plugin is reused until its TTL ends or an object that it depends on changes. A response
-// of the cache plugin is reused as long as the cache allows; its `repeat` is that permission. Nothing is stored if
-// other plugins may change the response (see `ServerFacts.hot` and `ServerFacts.cached`).
+// of the cache plugin is reused as long as the cache allows, which a `ResendPermit` object reports. Nothing is stored
+// if other plugins may change the response.
 
 import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
-import type { QueryLogger, Repeat, ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
-import { subjectsOf } from '../kube/subjects.ts'
+import type { QueryLogger, ResendPermit, ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
+import { evictionKeysOf } from '../kube/eviction-keys.ts'
 import type { ChangedNames, ZoneIndex } from '../kube/zone-index.ts'
 import { foldName, labelsOf } from '../message/name.ts'
 import type { PeerAddress, Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
 import type { Answer } from '../server/dns-server.ts'
+import { headerBytes } from '../wire/layout.ts'
 import { fragmentBytes } from '../wire/writer.ts'
-import { createHotEntry, isRotatable } from './create-hot-entry.ts'
-import { type HotEntry, type HotGroup, isSameQuestion, writeHotEntry } from './hot-entry.ts'
-import { type HotQuestion, hashOfQuestion, readHotQuestion } from './hot-question.ts'
-import { HotTable } from './hot-table.ts'
-import { isClusterReply, isPlainReply, watchedSubjectOf } from './may-repeat.ts'
+import { createResponseEntry, isRotatable } from './create-response-entry.ts'
+import { isClusterReply, isPlainReply, watchedEvictionKeyOf } from './may-store.ts'
+import { hashOfQuestion, type RawQuestion, readRawQuestion } from './raw-question.ts'
+import { type HotGroup, isSameQuestion, type ResponseEntry, writeResponse } from './response-entry.ts'
+import { ResponseTable } from './response-table.ts'
 import { SeenNames } from './seen-names.ts'
 
 /** The transport and IP family of a query, which limit the size of its response. */
@@ -47,13 +48,17 @@ type ReplyAnswer = Answer & { readonly kind: 'reply' }
  * and plugin share.
  */
 const groupBytes = 1024
+const defaultMaxBytes = 32 * 2 ** 20
+const maxMessageBytes = 65_535
+/** Every client accepts a datagram of this size (RFC 1035 §2.3.4). */
+const minUdpBytes = 512
 
 /**
  * The pre-encoded responses of one listener. Call `answer` for each message; if it returns 0, run the plugins and pass
  * the result to `learn`.
  */
 export class HotAnswers {
-  /** The metric labels of the last response. `isDnssecOk` is the DO bit of its query. */
+  /** The metric labels of the last response. */
   answered: HotGroup = {
     facts: undefined as unknown as ServerFacts,
     rcode: 0,
@@ -61,36 +66,34 @@ export class HotAnswers {
     plugin: '',
     counters: undefined,
   }
+  /** The DO bit of the last query that was answered. */
   isDnssecOk = false
   /** Set if the `log` plugin applies to the last response. The caller must then invoke it with the query. */
   logger: QueryLogger | undefined
   /** The parsed question of the current query. The object is reused to avoid allocations. */
-  private readonly asked: HotQuestion = {
+  private readonly question: RawQuestion = {
     hash: 0,
     end: 0,
     labelCount: 0,
     hasOpt: false,
     udpSize: 0,
     dnssecOk: false,
-    variant: 0,
+    dnssecBits: 0,
   }
   private readonly options: HotOptions
-  private readonly seen: SeenNames | undefined
+  private readonly seenNames: SeenNames | undefined
   private readonly groups = new Map<ServerFacts, Map<string, HotGroup>>()
   /** The indexes and plugins on which a change listener has been registered. */
-  private readonly followed = new Set<ZoneIndex | SkippedPlugins>()
-  private table = new HotTable()
+  private readonly subscribedSources = new Set<ZoneIndex | SkippedPlugins>()
+  private table = new ResponseTable()
   private groupCount = 0
-  /**
-   * A *subtree entry* is an NXDOMAIN that also answers for every name below its own. This lists the label counts of
-   * their names, and `findAncestor` tries only those.
-   */
+  /** The label counts of the names whose NXDOMAIN entry also answers for every name below them (`coversSubtree`). */
   private subtreeDepths: number[] = []
-  private readonly release = (repeat: Repeat): void => this.table.deleteSubject(repeat)
+  private readonly evictCached = (repeat: ResendPermit): void => this.table.deleteByEvictionKey(repeat)
 
   constructor(options: HotOptions = {}) {
     this.options = options
-    this.seen = options.onlyRepeated ? new SeenNames() : undefined
+    this.seenNames = options.onlyRepeated ? new SeenNames() : undefined
   }
 
   /** Estimated memory in use. */
@@ -110,64 +113,65 @@ export class HotAnswers {
     out: Uint8Array,
     sender?: { client(): PeerAddress },
   ): number {
-    const { asked: hotQuestion } = this
-    if (!readHotQuestion(bytes, length, hotQuestion)) return 0
-    // The question starts at offset 12, after the header.
-    const entry = this.find(bytes, hotQuestion.hash, 12) ?? this.findAncestor(bytes)
+    const { question } = this
+    if (!readRawQuestion(bytes, length, question)) return 0
+    const entry = this.find(bytes, question.hash, headerBytes) ?? this.findAncestor(bytes)
     if (entry === undefined) return 0
     const { condition } = entry
-    if (condition !== undefined && (sender === undefined || !condition.holdsFor(sender.client()))) return 0
-    hotQuestion.udpSize = Math.min(hotQuestion.udpSize, entry.maxUdpBytes)
-    let limit = isDatagram ? Math.max(512, hotQuestion.udpSize) : 65_535
+    if (condition !== undefined) {
+      const isValidForClient = sender !== undefined && condition.holdsFor(sender.client())
+      if (!isValidForClient) return 0
+    }
+    question.udpSize = Math.min(question.udpSize, entry.maxUdpBytes)
+    let limit = isDatagram ? Math.max(minUdpBytes, question.udpSize) : maxMessageBytes
     // A cached response is stored uncompressed. If it would be fragmented, leave it to the normal path, which
     // compresses it.
     if (isDatagram && entry.repeat !== undefined) limit = Math.min(limit, fragmentBytes[family])
-    const written = writeHotEntry(entry, bytes, hotQuestion, limit, out)
+    const written = writeResponse(entry, bytes, question, limit, out)
     // A negative length means that the entry has expired.
     if (written < 0) this.table.delete(entry)
     if (written <= 0) return 0
     condition?.count()
     this.logger = entry.logger
     this.answered = entry.group
-    this.isDnssecOk = hotQuestion.dnssecOk
+    this.isDnssecOk = question.dnssecOk
     return written
   }
 
   /** Stores the result of the plugin chain, if it is safe to resend. */
   learn(query: Query, answer: Answer): void {
     if (answer.kind !== 'reply') return
-    const { hot, cached } = answer.facts
-    // `hot` is set if the block's kubernetes plugin allows pre-encoding, and `cached` if its cache does. `skipped`
-    // describes the plugins that a pre-encoded response bypasses.
-    if (!isPlainReply(query, answer.reply, (hot ?? cached)?.skipped?.maxUdpBytes)) return
+    const source = answer.facts.hot ?? answer.facts.cached
+    // `skipped` describes the plugins that a pre-encoded response bypasses.
+    if (!isPlainReply(query, answer.reply, source?.skipped?.maxUdpBytes)) return
     if (answer.repeat !== undefined) this.learnCached(query, answer)
-    else if (answer.plugin === 'kubernetes' && answer.hasOtherInputs !== true) this.learnCluster(query, answer)
+    else if (answer.plugin === 'kubernetes' && !answer.hasOtherInputs) this.learnCluster(query, answer)
   }
 
   /** Drops all responses, for example after a reload. */
   clear(): void {
-    this.table = new HotTable()
+    this.table = new ResponseTable()
     this.groups.clear()
     this.groupCount = 0
     this.subtreeDepths = []
   }
 
   /** Finds the entry for the name that starts at offset `start` of the message. */
-  private find(bytes: Uint8Array, hash: number, start: number): HotEntry | undefined {
+  private find(bytes: Uint8Array, hash: number, start: number): ResponseEntry | undefined {
+    const isAncestor = start > headerBytes
     for (let entry = this.table.first(hash); entry !== undefined; entry = entry.next) {
-      // An offset above 12 denotes an ancestor of the queried name, which only a subtree entry may match.
-      if (entry.coversSubtree === start > 12 && isSameQuestion(entry, bytes, this.asked, start)) return entry
+      if (entry.coversSubtree === isAncestor && isSameQuestion(entry, bytes, this.question, start)) return entry
     }
     return undefined
   }
 
   /** Finds an NXDOMAIN entry that covers the subtree of an ancestor of the queried name. */
-  private findAncestor(bytes: Uint8Array): HotEntry | undefined {
-    let start = 12
-    for (let depth = this.asked.labelCount - 1; depth > 0; depth--) {
+  private findAncestor(bytes: Uint8Array): ResponseEntry | undefined {
+    let start = headerBytes
+    for (let depth = this.question.labelCount - 1; depth > 0; depth--) {
       start += (bytes[start] as number) + 1
       if (!this.subtreeDepths.includes(depth)) continue
-      const entry = this.find(bytes, hashOfQuestion(bytes, start, this.asked.end), start)
+      const entry = this.find(bytes, hashOfQuestion(bytes, start, this.question.end), start)
       if (entry !== undefined) return entry
     }
     return undefined
@@ -184,10 +188,11 @@ export class HotAnswers {
     const mayCoverSubtree = reply.rcode === rcode.NXDOMAIN && name === query.name
     const ancestor = mayCoverSubtree ? coveringAncestorOf(name, query.type, source) : undefined
     const entryName = ancestor ?? name
-    if (this.seen?.repeats(entryName, query.type) === false) return
-    const subject = watchedSubjectOf(entryName, source)
-    if (subject === undefined) return
-    this.keep(ancestor === undefined ? query : { ...query, name: entryName }, answer, subject, ancestor !== undefined)
+    if (this.seenNames?.add(entryName, query.type) === 'new') return
+    const evictionKey = watchedEvictionKeyOf(entryName, source)
+    if (evictionKey === undefined) return
+    const coversSubtree = ancestor !== undefined
+    this.store(coversSubtree ? { ...query, name: ancestor } : query, answer, evictionKey, coversSubtree)
   }
 
   private learnCached(query: Query, answer: ReplyAnswer): void {
@@ -197,30 +202,37 @@ export class HotAnswers {
     // The CNAME that `autopath` adds copies the question's letter case, so it is learned only from a lower-case
     // question.
     if (serverInfo.cached.needsCondition && (answer.condition === undefined || name !== query.name)) return
-    if (this.seen?.repeats(name, query.type) === false) return
+    if (this.seenNames?.add(name, query.type) === 'new') return
     if (serverInfo.cached.isShuffled && !isRotatable(reply)) return
-    repeat.onEnd?.(this.release)
-    this.keep(query, answer, repeat, false)
+    repeat.onEnd?.(this.evictCached)
+    this.store(query, answer, repeat, false)
   }
 
-  /** Stores a response. `subject` is its eviction key: a string for the kubernetes plugin, or the cache's `Repeat`. */
-  private keep(query: Query, answer: ReplyAnswer, subject: HotEntry['subject'], coversSubtree: boolean): void {
+  /** Stores a response. Its eviction key is a string for the kubernetes plugin, or the cache's `ResendPermit`. */
+  private store(
+    query: Query,
+    answer: ReplyAnswer,
+    evictionKey: ResponseEntry['evictionKey'],
+    coversSubtree: boolean,
+  ): void {
     const { reply, facts: serverInfo, condition } = answer
-    const isCluster = typeof subject === 'string'
+    const isCluster = typeof evictionKey === 'string'
     const source = isCluster ? serverInfo.hot : serverInfo.cached
     // A response must not bypass a plugin that acts on this query.
     if (source === undefined || source.skipped?.ignores(query) === false) return
     const logger = source.skipped?.loggerFor(query, reply)
     if (logger !== undefined && !this.options.callsLogger) return
-    if (this.sizeBytes >= (this.options.maxBytes ?? 2 ** 25)) this.clear()
+    if (this.sizeBytes >= (this.options.maxBytes ?? defaultMaxBytes)) this.clear()
     const group = this.groupOf(answer, query.type)
     const isShuffled = source.isShuffled && isRotatable(reply)
     const cluster = isCluster ? serverInfo.hot : undefined
-    const maxUdpBytes = source.skipped?.maxUdpBytes ?? 65_535
-    const entryOptions = { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes }
-    this.follow(cluster?.index, source.skipped)
-    this.table.add(createHotEntry(query, reply, entryOptions, this.table))
-    if (coversSubtree) this.subtreeDepths = [...new Set(this.subtreeDepths).add(labelsOf(query.name).length)]
+    const maxUdpBytes = source.skipped?.maxUdpBytes ?? maxMessageBytes
+    const entryOptions = { group, evictionKey, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes }
+    this.subscribe(cluster?.index, source.skipped)
+    this.table.add(createResponseEntry(query, reply, entryOptions, this.table))
+    if (!coversSubtree) return
+    const depth = labelsOf(query.name).length
+    if (!this.subtreeDepths.includes(depth)) this.subtreeDepths.push(depth)
   }
 
   private groupOf({ facts: serverInfo, reply, plugin }: ReplyAnswer, type: number): HotGroup {
@@ -236,19 +248,19 @@ export class HotAnswers {
   }
 
   /** Subscribes, once for each source, to the changes that invalidate stored responses. */
-  private follow(index: ZoneIndex | undefined, skipped: SkippedPlugins | undefined): void {
-    if (index !== undefined && !this.followed.has(index)) {
-      this.followed.add(index)
-      index.onChange((changed) => this.drop(changed))
+  private subscribe(index: ZoneIndex | undefined, skipped: SkippedPlugins | undefined): void {
+    if (index !== undefined && !this.subscribedSources.has(index)) {
+      this.subscribedSources.add(index)
+      index.onChange((changed) => this.evictChanged(changed))
     }
-    if (skipped !== undefined && !this.followed.has(skipped)) {
-      this.followed.add(skipped)
+    if (skipped !== undefined && !this.subscribedSources.has(skipped)) {
+      this.subscribedSources.add(skipped)
       skipped.onChange?.(() => this.clear())
     }
   }
 
-  private drop(changed: ChangedNames): void {
+  private evictChanged(changed: ChangedNames): void {
     if (changed.isEverything) this.clear()
-    else for (const subject of subjectsOf(changed)) this.table.deleteSubject(subject)
+    else for (const evictionKey of evictionKeysOf(changed)) this.table.deleteByEvictionKey(evictionKey)
   }
 }

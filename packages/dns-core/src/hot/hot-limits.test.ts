@@ -3,7 +3,7 @@
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import type { Ports } from '../chain/plugin.ts'
+import type { Ports } from '../chain/ports.ts'
 import { queryOf, questionBytes } from '../message/query.ts'
 import { addressRecord } from '../message/record.ts'
 import { emptyReply } from '../message/reply.ts'

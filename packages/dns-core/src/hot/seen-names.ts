@@ -1,25 +1,26 @@
 // Remembers recently queried names in constant memory, so that `HotAnswers` can store responses only for names that
 // repeat. It is a Bloom filter that is cleared before it fills up.
 
-import { hashFactor, hashStart } from './hot-question.ts'
+import { hashFactor, hashStart } from './raw-question.ts'
 
-const wordBits = 15
+const indexBits = 15
 const maxNames = 65_536
 
 /** Detects repeated names, with a false positive rate of about 1%. */
 export class SeenNames {
-  private readonly words = new Int32Array(2 ** wordBits)
+  private readonly words = new Int32Array(2 ** indexBits)
   private count = 0
 
   /** Records a name and type, and reports whether they were recorded before. */
-  repeats(name: string, type: number): boolean {
+  add(name: string, type: number): 'new' | 'seen' {
     let hash = Math.imul(hashStart ^ type, hashFactor)
     for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), hashFactor)
-    const at = hash >>> (32 - wordBits)
+    // The top bits of the hash select a 32-bit word, and its three lowest 5-bit fields each select a bit in that word.
+    const index = hash >>> (32 - indexBits)
     const bits = (1 << (hash & 31)) | (1 << ((hash >>> 5) & 31)) | (1 << ((hash >>> 10) & 31))
-    if (((this.words[at] as number) & bits) === bits) return true
+    if (((this.words[index] as number) & bits) === bits) return 'seen'
     if (++this.count % maxNames === 0) this.words.fill(0)
-    this.words[at] = (this.words[at] as number) | bits
-    return false
+    this.words[index] = (this.words[index] as number) | bits
+    return 'new'
   }
 }

@@ -73,18 +73,26 @@ export function clusterService(service: Service): ClusterService {
   const { spec = {}, status } = service
   const clusterIPs = spec.clusterIPs?.length ? spec.clusterIPs : [spec.clusterIP ?? '']
   const loadBalancerIngress = status?.loadBalancer?.ingress ?? []
-  const kind = spec.type === 'ExternalName' ? 'externalName' : clusterIPs[0] === 'None' ? 'headless' : 'clusterIP'
+  const kind = serviceKindOf(spec.type, clusterIPs)
   return {
     name: service.metadata?.name ?? '',
     namespace: service.metadata?.namespace ?? '',
     kind,
     // Drop invalid cluster IPs, which would otherwise be treated as host names and become CNAMEs.
     addresses: kind === 'clusterIP' ? clusterIPs.filter((text) => recordFamily(text) !== 'name') : clusterIPs,
-    externalAddresses: [...(spec.externalIPs ?? []), ...loadBalancerIngress.map((b) => b.ip || b.hostname || '')],
+    externalAddresses: [
+      ...(spec.externalIPs ?? []),
+      ...loadBalancerIngress.map(({ ip, hostname }) => ip || hostname || ''),
+    ],
     externalName: spec.externalName ?? '',
-    ports: namedPorts(spec.ports),
+    ports: portsOrPlaceholder(spec.ports),
     version: service.metadata?.resourceVersion ?? '',
   }
+}
+
+function serviceKindOf(type: string | undefined, clusterIPs: readonly string[]): ClusterService['kind'] {
+  if (type === 'ExternalName') return 'externalName'
+  return clusterIPs[0] === 'None' ? 'headless' : 'clusterIP'
 }
 
 /** Extracts the DNS-relevant fields of a ServiceImport. One without ports gets no records. */
@@ -97,7 +105,7 @@ export function importedService(object: ServiceImport): ClusterService {
     addresses: spec.ips ?? [],
     externalAddresses: [],
     externalName: '',
-    ports: (spec.ports ?? []).length === 0 ? [] : namedPorts(spec.ports),
+    ports: (spec.ports ?? []).length === 0 ? [] : portsOrPlaceholder(spec.ports),
     version: object.metadata?.resourceVersion ?? '',
   }
 }
@@ -118,16 +126,17 @@ export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: S
   const addresses: EndpointAddress[] = []
   const readyEndpoints = (slice.endpoints ?? []).filter((endpoint) => endpoint.conditions?.ready !== false)
   // An address that appears twice gets the zone of the last endpoint that has one.
-  const zones = new Map(
-    readyEndpoints.flatMap(({ zone, addresses: endpointAddresses = [] }) =>
-      zone === undefined ? [] : endpointAddresses.map((address) => [address, foldName(zone)] as const),
-    ),
-  )
+  const zones = new Map<string, string>()
+  for (const { zone, addresses: endpointAddresses = [] } of readyEndpoints) {
+    if (zone === undefined) continue
+    for (const address of endpointAddresses) zones.set(address, foldName(zone))
+  }
   for (const endpoint of readyEndpoints) {
     const targetName = endpoint.targetRef?.name ?? ''
     for (const address of endpoint.addresses ?? []) {
       const family = recordFamily(address)
-      if (family === 'name' && slice.addressType !== 'FQDN') continue
+      const isInvalidIp = family === 'name' && slice.addressType !== 'FQDN'
+      if (isInvalidIp) continue
       addresses.push({
         address,
         family,
@@ -166,7 +175,7 @@ export function clusterPod(pod: Pod): ClusterPod {
   }
 }
 
-function namedPorts(
+function portsOrPlaceholder(
   ports: readonly { readonly name?: string; readonly port: number; readonly protocol?: string }[] | undefined,
 ): readonly ClusterPort[] {
   if (ports === undefined || ports.length === 0) return placeholderPorts

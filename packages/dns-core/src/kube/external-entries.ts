@@ -35,18 +35,13 @@ export interface ExternalSource {
 export function externalEntries(source: ExternalSource, name: Name, zone: Name): readonly ExternalEntry[] | undefined {
   const { index, options } = source
   const labels = labelsOf(name.slice(0, name.length - zone.length))
-  const [namespace = '', serviceName, first, second, excessLabel] = [...labels].reverse()
+  const [namespace = '', serviceName, ...prefixLabels] = labels.toReversed()
   if (!isExposed(index, options, namespace)) return undefined
   // The name of a namespace exists, but has no records.
   if (serviceName === undefined) return []
   const service = index.service(namespace, serviceName)
-  if (service === undefined || excessLabel !== undefined) return undefined
-  const withoutUnderscore = (label: string | undefined): string => (label ?? '').replace(/^_/, '')
-  // One label before the Service name is an endpoint. Two labels are a port and its protocol.
-  const [endpoint, protocol, port] =
-    second === undefined
-      ? [withoutUnderscore(first), '', '']
-      : ['', withoutUnderscore(first), withoutUnderscore(second)]
+  if (service === undefined || prefixLabels.length > 2) return undefined
+  const { endpoint = '', protocol = '', port = '' } = parsePrefix(prefixLabels)
   const matchesPort = (candidate: ClusterPort): boolean =>
     (port === '' || port === candidate.name.toLowerCase()) &&
     (protocol === '' || protocol === candidate.protocol.toLowerCase())
@@ -54,43 +49,49 @@ export function externalEntries(source: ExternalSource, name: Name, zone: Name):
   const entries =
     source.hasHeadless && usesEndpoints
       ? endpointEntries(source, service, zone, matchesPort).filter(({ label }) => endpoint === '' || label === endpoint)
-      : addressEntries(service, zone).filter(({ named }) => matchesPort(named))
+      : addressEntries(service, zone).filter(({ servicePort }) => matchesPort(servicePort))
   return entries.length === 0 ? undefined : entries
 }
 
-/** Returns an entry for each combination of a Service's external addresses and ports. `named` is the Service port. */
+/** Parses the labels before a Service name, given from right to left: an endpoint, or else a protocol and a port. */
+function parsePrefix(labels: readonly string[]): { endpoint?: string; protocol?: string; port?: string } {
+  const [first = '', second] = labels.map((label) => label.replace(/^_/, ''))
+  return second === undefined ? { endpoint: first } : { protocol: first, port: second }
+}
+
+/** Returns an entry for each combination of a Service's external addresses and ports. */
 export function addressEntries(
   service: ClusterService,
   zone: Name,
-): readonly (ExternalEntry & { readonly named: ClusterPort })[] {
+): readonly (ExternalEntry & { readonly servicePort: ClusterPort })[] {
   const target = joinName(`${service.name}.${service.namespace}`, zone)
   return service.externalAddresses.flatMap((host) =>
-    service.ports.map((named) => ({ host, port: named.port, target, named })),
+    service.ports.map((servicePort) => ({ host, port: servicePort.port, target, servicePort })),
   )
 }
 
 /**
- * Returns an entry for each ready endpoint of a Service and each port that `matchesPort` accepts. `label` is the endpoint's
- * name in lower case.
+ * Returns an entry for each ready endpoint of a Service and each port that `matchesPort` accepts. `label` is the
+ * endpoint's name in lower case.
  */
 export function endpointEntries(
   { index, options }: ExternalSource,
   service: ClusterService,
   zone: Name,
   matchesPort: (port: ClusterPort) => boolean,
-): readonly (ExternalEntry & { readonly label: string; readonly named: ClusterPort })[] {
+): readonly (ExternalEntry & { readonly label: string; readonly servicePort: ClusterPort })[] {
   const base = joinName(`${service.name}.${service.namespace}`, zone)
   return [...index.slices(service.namespace, service.name)].flatMap((slice) =>
     slice.addresses.flatMap((address) => {
       const name = endpointName(address, options.usesPodNames)
       const target = `${name}.${base}`
       const ports = slice.ports.filter(matchesPort)
-      return ports.map((named) => ({
+      return ports.map((servicePort) => ({
         host: address.address,
-        port: named.port,
+        port: servicePort.port,
         target,
         label: name.toLowerCase(),
-        named,
+        servicePort,
       }))
     }),
   )
@@ -116,8 +117,8 @@ export function externalAliases(
   entries: readonly ExternalEntry[],
   owner: Name,
 ): readonly DnsRecord[] {
-  const named = entries.filter(({ host }) => recordFamily(host) === 'name')
-  return named.map(({ host }) => nameRecord(owner, rrType.CNAME, options.ttlSeconds, absoluteName(host)))
+  const hostNameEntries = entries.filter(({ host }) => recordFamily(host) === 'name')
+  return hostNameEntries.map(({ host }) => nameRecord(owner, rrType.CNAME, options.ttlSeconds, absoluteName(host)))
 }
 
 /**

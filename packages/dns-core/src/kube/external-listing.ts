@@ -34,15 +34,18 @@ function addressListing(
   seenOwners: Set<Name>,
 ): DnsRecord[] {
   const firstPerOwner = (records: readonly DnsRecord[]): DnsRecord[] =>
-    records.filter(({ name }) => !seenOwners.has(name) && seenOwners.add(name))
-  return addressEntries(service, zone).flatMap(({ named, ...entry }) => {
-    const base = addressesOf(source, [entry], entry.target)
-    const services = firstPerOwner(externalSrvRecords(source, [entry], entry.target).answer)
-    const portOwner = `_${named.name}._${named.protocol}.`.toLowerCase() + entry.target
-    const ports = firstPerOwner(
-      externalSrvRecords(source, [{ ...entry, host: withoutFirstTwoLabels(entry.host) }], portOwner).answer,
-    )
-    return [...base, ...services, ...ports]
+    records.filter(({ name }) => {
+      const isFirst = !seenOwners.has(name)
+      seenOwners.add(name)
+      return isFirst
+    })
+  return addressEntries(service, zone).flatMap(({ servicePort, ...entry }) => {
+    const addressRecords = addressesOf(source, [entry], entry.target)
+    const serviceSrvRecords = firstPerOwner(externalSrvRecords(source, [entry], entry.target).answer)
+    const portOwner = `_${servicePort.name}._${servicePort.protocol}.`.toLowerCase() + entry.target
+    const portEntry = { ...entry, host: withoutFirstTwoLabels(entry.host) }
+    const portSrvRecords = firstPerOwner(externalSrvRecords(source, [portEntry], portOwner).answer)
+    return [...addressRecords, ...serviceSrvRecords, ...portSrvRecords]
   })
 }
 
@@ -60,21 +63,21 @@ function endpointListing(source: ExternalSource, service: ClusterService, zone: 
   const [first] = entries
   if (first === undefined) return []
   // Removing the endpoint's label leaves the name of the Service.
-  const base = first.target.slice(first.target.indexOf('.') + 1)
-  const ports = new Map<Name, ExternalEntry[]>()
-  for (const { named, target, port } of entries) {
-    if (named.name === '') continue
-    const owner = `_${named.name}._${named.protocol}.`.toLowerCase() + base
-    ports.set(owner, [...(ports.get(owner) ?? []), { host: target, port, target }])
+  const serviceName = first.target.slice(first.target.indexOf('.') + 1)
+  const entriesByPortOwner = new Map<Name, ExternalEntry[]>()
+  for (const { servicePort, target, port } of entries) {
+    if (servicePort.name === '') continue
+    const owner = `_${servicePort.name}._${servicePort.protocol}.`.toLowerCase() + serviceName
+    entriesByPortOwner.set(owner, [...(entriesByPortOwner.get(owner) ?? []), { host: target, port, target }])
   }
   return [
-    ...addressesOf(source, entries, base),
-    ...externalSrvRecords(source, entries, base).answer,
+    ...addressesOf(source, entries, serviceName),
+    ...externalSrvRecords(source, entries, serviceName).answer,
     ...entries.flatMap((entry) => [
       ...addressesOf(source, [entry], entry.target),
       ...externalSrvRecords(source, [entry], entry.target).answer,
     ]),
-    ...[...ports].flatMap(([owner, list]) => externalSrvRecords(source, list, owner).answer),
+    ...[...entriesByPortOwner].flatMap(([owner, list]) => externalSrvRecords(source, list, owner).answer),
   ]
 }
 

@@ -6,7 +6,7 @@ import { absoluteName, foldName, isUnder, labelsOf, type Name } from '../message
 import { type Eventually, whenReady } from '../message/outcome.ts'
 import { type Query, withQuestion } from '../message/query.ts'
 import { addressRecord, type DnsRecord, nameRecord, srvRecord, textRecord } from '../message/record.ts'
-import { rrType } from '../message/record-types.ts'
+import { rrClass, rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
 import { noPort } from './cluster-objects.ts'
 import { type EndpointHostEntry, type EntryLookup, missing, noEntries } from './entries.ts'
@@ -53,7 +53,7 @@ const nxdomain: LookupResult = { kind: 'nxdomain' }
 const schemaVersion = { text: '1.1.0', ttlSeconds: 28800 }
 
 /** A CNAME is not followed if more than this many precede it in the chain. */
-const maxChain = 10
+const maxCnameChain = 10
 
 /** Looks up a query in the zone. The result is a promise only if a CNAME target needs a network lookup. */
 export function lookupZone(zoneLookup: ZoneLookup, query: Query): Eventually<LookupResult> {
@@ -75,7 +75,7 @@ export function lookupZone(zoneLookup: ZoneLookup, query: Query): Eventually<Loo
     case rrType.SOA:
       // COMPAT: a SOA query below the apex always gets NODATA, even if the name does not exist.
       return name === zoneLookup.zone
-        ? answered([soaRecord(zoneLookup.index, zoneLookup.options, zoneLookup.zone, query.name)])
+        ? recordsResult([soaRecord(zoneLookup.index, zoneLookup.options, zoneLookup.zone, query.name)])
         : nodata
     case rrType.AXFR:
     case rrType.IXFR:
@@ -161,20 +161,19 @@ function addressesOf(
   const wantedFamily = query.type === rrType.A ? 'A' : 'AAAA'
   const hosts = new Set(entries.filter(({ family }) => family === wantedFamily).map(({ host }) => host))
   const { ttlSeconds } = zoneLookup.options
-  const records = [...hosts].map((host) => addressOf(query.name, ttlSeconds, query.type, host))
+  const records = [...hosts].map((host) => hostRecord(query.name, ttlSeconds, query.type, host))
   // Follow the host names one after another, and append their records to the addresses.
-  return entries
-    .filter(({ family }) => family === 'name')
-    .reduce<Eventually<ChainRecords>>(
-      (before, { host }) =>
-        whenReady(before, (left) =>
-          whenReady(followAlias(zoneLookup, query, host, previous), (right) => ({
-            records: [...left.records, ...right.records],
-            truncated: left.truncated || right.truncated,
-          })),
-        ),
-      { records, truncated: false },
+  let chain: Eventually<ChainRecords> = { records, truncated: false }
+  for (const { host, family } of entries) {
+    if (family !== 'name') continue
+    chain = whenReady(chain, (earlier: ChainRecords) =>
+      whenReady(followAlias(zoneLookup, query, host, previous), (followed) => ({
+        records: [...earlier.records, ...followed.records],
+        truncated: earlier.truncated || followed.truncated,
+      })),
     )
+  }
+  return chain
 }
 
 // Returns a CNAME to `host` followed by the target's records. It returns nothing if the target is at or below the query
@@ -188,8 +187,9 @@ function followAlias(
   const target = absoluteName(host)
   const record = nameRecord(query.name, rrType.CNAME, zoneLookup.options.ttlSeconds, target)
   if (isUnder(foldName(query.name), foldName(target))) return emptyChain
-  if (previous.length > maxChain) return emptyChain
-  if (previous.some((r) => r.data.kind === 'name' && foldName(r.data.target) === foldName(target))) return emptyChain
+  if (previous.length > maxCnameChain) return emptyChain
+  const isLoop = previous.some(({ data }) => data.kind === 'name' && foldName(data.target) === foldName(target))
+  if (isLoop) return emptyChain
   zoneLookup.onAlias?.(target)
   if (isUnder(zoneLookup.zone, foldName(target))) return followInside(zoneLookup, query, record, target, previous)
   return whenReady(zoneLookup.lookup(withQuestion(query, target)), (reply): ChainRecords => {
@@ -228,9 +228,9 @@ function srvAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResu
     const key = `${target} ${port}`
     if (!records.has(key)) records.set(key, srvRecord(query.name, ttlSeconds, weight, port, target))
     const type = family === 'A' ? rrType.A : rrType.AAAA
-    glue.set(`${target} ${host}`, addressOf(target, ttlSeconds, type, host))
+    glue.set(`${target} ${host}`, hostRecord(target, ttlSeconds, type, host))
   }
-  return answered([...records.values()], [...glue.values()])
+  return recordsResult([...records.values()], [...glue.values()])
 }
 
 function cnameAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
@@ -238,7 +238,7 @@ function cnameAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupRe
   if (found.kind === 'missing') return nxdomain
   const [first] = found.entries
   if (first === undefined || first.family !== 'name') return nodata
-  return answered([nameRecord(query.name, rrType.CNAME, zoneLookup.options.ttlSeconds, absoluteName(first.host))])
+  return recordsResult([nameRecord(query.name, rrType.CNAME, zoneLookup.options.ttlSeconds, absoluteName(first.host))])
 }
 
 function reverseAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
@@ -251,13 +251,13 @@ function reverseAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): Lookup
   const targets = reverseTargets(zoneLookup.index, zoneLookup.options, address)
   return targets.length === 0
     ? nxdomain
-    : answered(targets.map((target) => nameRecord(query.name, rrType.PTR, ttlSeconds, target)))
+    : recordsResult(targets.map((target) => nameRecord(query.name, rrType.PTR, ttlSeconds, target)))
 }
 
 function textAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
   const labels = labelsOf(zoneLookup.zone === '.' ? name : name.slice(0, name.length - zoneLookup.zone.length))
   if (labels.length === 1 && labels[0] === 'dns-version') {
-    return answered([textRecord(query.name, schemaVersion.ttlSeconds, [schemaVersion.text])])
+    return recordsResult([textRecord(query.name, schemaVersion.ttlSeconds, [schemaVersion.text])])
   }
   if (isDefaultNameServer(zoneLookup, name)) return nxdomain
   const found = findEntries(zoneLookup, name)
@@ -271,16 +271,16 @@ function nameServerAnswer(zoneLookup: ZoneLookup, query: Query): LookupResult {
   const { ttlSeconds } = zoneLookup.options
   const servers = nameServers(zoneLookup.index, zoneLookup.options, zoneLookup.queryZone, zoneLookup.localAddresses)
   const names = [...new Set(servers.map((server) => server.name))]
-  return answered(
+  return recordsResult(
     names.map((target) => nameRecord(query.name, rrType.NS, ttlSeconds, target)),
     servers.map(({ name, address }) => addressRecord(name, ttlSeconds, address)),
   )
 }
 
-function answered(answer: readonly DnsRecord[], additional: readonly DnsRecord[] = []): LookupResult {
+function recordsResult(answer: readonly DnsRecord[], additional: readonly DnsRecord[] = []): LookupResult {
   return answer.length === 0 ? nodata : { kind: 'records', answer, additional, truncated: false }
 }
 
-function addressOf(name: Name, ttlSeconds: number, type: number, host: string): DnsRecord {
-  return { name, type, class: 1, ttlSeconds, data: { kind: 'address', address: host } }
+function hostRecord(name: Name, ttlSeconds: number, type: number, host: string): DnsRecord {
+  return { name, type, class: rrClass.IN, ttlSeconds, data: { kind: 'address', address: host } }
 }

@@ -62,16 +62,16 @@ export function parseRequestName(name: string, zone: string, options: RequestOpt
     port: '',
     protocol: '',
   }
-  const zonal = tree === 'svc' && options.hasZonalNames && !options.isMulticluster ? zonalOf(labels) : undefined
+  const allowsZonalNames = options.hasZonalNames && !options.isMulticluster
+  const zonal = tree === 'svc' && allowsZonalNames ? zonalOf(labels) : undefined
   if (zonal !== undefined) return { ...service, zonal }
   if (labels.length > 2) return invalid
   // COMPAT: up to two labels before a Pod name are accepted and ignored.
   if (tree === 'pod') return { kind: 'pod', namespace, pod: objectLabel }
   const [first = '', second] = labels
   if (second === undefined) return { ...service, endpoint: first }
-  if (options.isMulticluster && !first.startsWith('_') && !second.startsWith('_')) {
-    return { ...service, endpoint: first, cluster: second }
-  }
+  const namesPort = first.startsWith('_') || second.startsWith('_')
+  if (options.isMulticluster && !namesPort) return { ...service, endpoint: first, cluster: second }
   return { ...service, port: withoutUnderscore(first), protocol: withoutUnderscore(second) }
 }
 

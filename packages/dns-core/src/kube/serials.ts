@@ -18,8 +18,8 @@ export interface Serials {
 export function serialsAdvancedByService(before: ClusterService, after: ClusterService): readonly (keyof Serials)[] {
   const advanced: (keyof Serials)[] = []
   if (!deepEqual([before.externalName, before.ports], [after.externalName, after.ports])) advanced.push('internal')
-  const external = (s: ClusterService): unknown => [s.externalAddresses, s.externalAddresses.length > 0 ? s.ports : []]
-  if (!deepEqual(external(before), external(after))) advanced.push('external')
+  const exposedPortsChanged = after.externalAddresses.length > 0 && !deepEqual(before.ports, after.ports)
+  if (exposedPortsChanged || !deepEqual(before.externalAddresses, after.externalAddresses)) advanced.push('external')
   return advanced
 }
 

@@ -69,7 +69,8 @@ function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: E
   const { options, target, isMulticluster } = naming
   // In a multi-cluster zone, the name of an endpoint must include the label of its cluster.
   const wantedCluster = request.cluster.toLowerCase()
-  if (isMulticluster && request.endpoint !== '' && slice.cluster.toLowerCase() !== wantedCluster) return []
+  const mustMatchCluster = isMulticluster && request.endpoint !== ''
+  if (mustMatchCluster && slice.cluster.toLowerCase() !== wantedCluster) return []
   const ports = slice.ports.filter((port) => matchesPort(request, port))
   const entries: EndpointHostEntry[] = []
   for (const address of slice.addresses) {

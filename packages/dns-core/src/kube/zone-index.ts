@@ -2,7 +2,7 @@
 // time, and it reports which names each change affects, so that stored responses can be evicted. The caller passes the
 // time of each change, for the SOA serials.
 
-import type { EndpointSlice, KubeObject, Namespace, Pod, Service, ServiceImport } from '@kubewire/kube-model'
+import type { EndpointSlice, KubeObject, Pod, Service, ServiceImport } from '@kubewire/kube-model'
 import {
   type ClusterPod,
   type ClusterService,
@@ -132,20 +132,18 @@ export function createZoneIndex(options: { readonly keepsZones?: boolean } = {})
   }
 }
 
-function applyChange(stores: Stores, change: ClusterChange, seconds: number): ChangedNames | undefined {
+function applyChange(stores: Stores, change: ClusterChange, nowSeconds: number): ChangedNames | undefined {
   const key = `${change.namespace}/${change.name}`
   switch (change.kind) {
     case 'Namespace': {
       const existedBefore = stores.namespaces.has(change.name)
-      if ((change.object as Namespace | undefined) === undefined) stores.namespaces.delete(change.name)
+      if (change.object === undefined) stores.namespaces.delete(change.name)
       else stores.namespaces.add(change.name)
       return existedBefore === stores.namespaces.has(change.name) ? undefined : { addresses: [], isEverything: true }
     }
     case 'Service': {
       const after = change.object && clusterService(change.object as Service)
-      const advancedSerials = (a: ClusterService, b: ClusterService): readonly (keyof Serials)[] =>
-        serialsAdvancedByService(a, b)
-      return replace(stores.services, key, after, stores.serials, seconds, advancedSerials, serviceNames)
+      return replace(stores.services, key, after, stores.serials, nowSeconds, serialsAdvancedByService, serviceNames)
     }
     case 'EndpointSlice': {
       const after =
@@ -153,27 +151,27 @@ function applyChange(stores: Stores, change: ClusterChange, seconds: number): Ch
         clusterSlice(change.object as EndpointSlice, { isImported: false, keepsZones: stores.keepsZones })
       const advancedSerials = (a: ClusterSlice, b: ClusterSlice): readonly (keyof Serials)[] =>
         sliceAdvancesSerial(a, b) ? ['internal'] : []
-      return replace(stores.slices, key, after, stores.serials, seconds, advancedSerials, sliceNames)
+      return replace(stores.slices, key, after, stores.serials, nowSeconds, advancedSerials, sliceNames)
     }
     case 'ImportedSlice': {
       const after =
         change.object && clusterSlice(change.object as EndpointSlice, { isImported: true, keepsZones: false })
       const advancedSerials = (a: ClusterSlice, b: ClusterSlice): readonly (keyof Serials)[] =>
         sliceAdvancesSerial(a, b) ? ['multicluster'] : []
-      return replace(stores.importedSlices, key, after, stores.serials, seconds, advancedSerials, sliceNames)
+      return replace(stores.importedSlices, key, after, stores.serials, nowSeconds, advancedSerials, sliceNames)
     }
     case 'ServiceImport': {
       const after = change.object && importedService(change.object as ServiceImport)
       const advancedSerials = (a: ClusterService, b: ClusterService): readonly (keyof Serials)[] =>
         importAdvancesSerial(a, b) ? ['multicluster'] : []
-      return replace(stores.imports, key, after, stores.serials, seconds, advancedSerials, serviceNames)
+      return replace(stores.imports, key, after, stores.serials, nowSeconds, advancedSerials, serviceNames)
     }
     case 'Pod':
-      return applyPod(stores, key, change.object as Pod | undefined, seconds)
+      return applyPod(stores, key, change.object as Pod | undefined, nowSeconds)
   }
 }
 
-function applyPod(stores: Stores, key: string, object: Pod | undefined, seconds: number): ChangedNames | undefined {
+function applyPod(stores: Stores, key: string, object: Pod | undefined, nowSeconds: number): ChangedNames | undefined {
   let after = object && clusterPod(object)
   // COMPAT: a terminating Pod keeps its addresses and labels until it is deleted. A Pod that is already terminating
   // when first seen is never added (CoreDNS plugin/kubernetes/object/pod.go).
@@ -184,46 +182,53 @@ function applyPod(stores: Stores, key: string, object: Pod | undefined, seconds:
   }
   const advancedSerials = (a: ClusterPod, b: ClusterPod): readonly (keyof Serials)[] =>
     podAdvancesSerial(a, b) ? ['internal'] : []
-  return replace(stores.pods, key, after, stores.serials, seconds, advancedSerials, (pod) => [undefined, pod.addresses])
+  return replace(stores.pods, key, after, stores.serials, nowSeconds, advancedSerials, podNames)
 }
 
 /**
  * Stores or deletes a value, advances the serials, and returns the affected names. Returns `undefined` if nothing
  * changed. An update advances the serials that `serialsAdvancedBy` returns. An addition or deletion always advances the
- * internal serial. `seconds` is the Unix time, which becomes the new serial.
+ * internal serial. The new serial is `nowSeconds`, the Unix time.
  */
 function replace<T extends { readonly version: string }>(
   store: GroupedStore<T>,
   key: string,
   after: T | undefined,
   serials: Serials,
-  seconds: number,
+  nowSeconds: number,
   serialsAdvancedBy: (before: T, after: T) => readonly (keyof Serials)[],
-  namesOf: (value: T) => readonly [service: string | undefined, addresses: readonly string[]],
+  namesOf: (value: T) => ObjectNames,
 ): ChangedNames | undefined {
   const before = store.get(key)
   if (before === undefined && after === undefined) return undefined
   if (before !== undefined && after !== undefined) {
     // The same resourceVersion means the same object. Objects read from files may have no version.
     if (before.version !== '' && before.version === after.version) return undefined
-    for (const serial of serialsAdvancedBy(before, after)) serials[serial] = seconds
-  } else serials.internal = seconds
+    for (const serial of serialsAdvancedBy(before, after)) serials[serial] = nowSeconds
+  } else serials.internal = nowSeconds
   store.set(key, after)
-  const touched = [before, after].flatMap((value) => (value === undefined ? [] : [namesOf(value)]))
-  const services = new Set(touched.map(([service]) => service))
+  const affected = [before, after].filter((value) => value !== undefined).map(namesOf)
+  const services = new Set(affected.map(({ service }) => service))
   const [service] = services
   return {
     ...(service === undefined ? {} : { service }),
-    addresses: touched.flatMap(([, addresses]) => addresses),
+    addresses: affected.flatMap(({ addresses }) => addresses),
     // A slice that moved to another Service affects two Services, but `service` can name only one.
     isEverything: services.size > 1,
   }
 }
 
-function serviceNames(service: ClusterService): [string, readonly string[]] {
-  return [`${service.namespace}/${service.name}`, [...service.addresses, ...service.externalAddresses]]
+/** The Service and the addresses whose DNS names depend on one object. */
+type ObjectNames = Pick<ChangedNames, 'service' | 'addresses'>
+
+function serviceNames({ namespace, name, addresses, externalAddresses }: ClusterService): ObjectNames {
+  return { service: `${namespace}/${name}`, addresses: [...addresses, ...externalAddresses] }
 }
 
-function sliceNames(slice: ClusterSlice): [string, readonly string[]] {
-  return [`${slice.namespace}/${slice.service}`, slice.addresses.map((a) => a.address)]
+function sliceNames({ namespace, service, addresses }: ClusterSlice): ObjectNames {
+  return { service: `${namespace}/${service}`, addresses: addresses.map(({ address }) => address) }
+}
+
+function podNames({ addresses }: ClusterPod): ObjectNames {
+  return { addresses }
 }

@@ -52,7 +52,8 @@ function serviceListing(
     return [nameRecord(target, rrType.CNAME, options.ttlSeconds, absoluteName(service.externalName))]
   }
   // COMPAT: a Service with an IP address is listed as a ClusterIP Service, regardless of its type.
-  if (recordFamily(service.addresses[0] ?? '') !== 'name') return clusterIpListing(service, target, options.ttlSeconds)
+  const hasIpAddress = recordFamily(service.addresses[0] ?? '') !== 'name'
+  if (hasIpAddress) return clusterIpListing(service, target, options.ttlSeconds)
   const { namespace, name } = service
   const slices = isMulticluster ? index.importedSlices(namespace, name) : index.slices(namespace, name)
   return headlessListing(slices, options, target)
@@ -75,10 +76,11 @@ function headlessListing(slices: Iterable<ClusterSlice>, options: ZoneOptions, t
     const weight = Math.max(1, Math.floor(100 / slice.addresses.length))
     for (const endpoint of slice.addresses) {
       // COMPAT: an FQDN endpoint gets no address records, and the target of its SRV records is `.` (CoreDNS xfr.go).
-      const isName = recordFamily(endpoint.address) === 'name'
-      const name = isName ? '.' : joinName(endpointName(endpoint, usesPodNames), target)
-      for (const owner of isName ? [] : [target, name]) {
-        records.push(addressRecord(owner, ttlSeconds, endpoint.address))
+      const isFqdn = recordFamily(endpoint.address) === 'name'
+      const name = isFqdn ? '.' : joinName(endpointName(endpoint, usesPodNames), target)
+      if (!isFqdn) {
+        records.push(addressRecord(target, ttlSeconds, endpoint.address))
+        records.push(addressRecord(name, ttlSeconds, endpoint.address))
       }
       for (const port of slice.ports) {
         // An unnamed port has no SRV record. COMPAT: a named port without a number (`noPort`, -1) is listed as 65535.

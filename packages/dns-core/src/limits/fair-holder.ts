@@ -44,7 +44,7 @@ interface ByteSource {
  * @param activeHolders - the budget's holders that currently have a reservation
  */
 export function createFairHolder(budget: ByteSource, activeHolders: WaitingList<HolderState>): FairHolder {
-  let busyNode: WaitingListNode<HolderState> | undefined
+  let activeNode: WaitingListNode<HolderState> | undefined
   const holder: HolderState = {
     isFailing: false,
     used: 0,
@@ -62,11 +62,11 @@ export function createFairHolder(budget: ByteSource, activeHolders: WaitingList<
           if (!holder.claims.remove(node)) return
           holder.used -= bytes
           budget.release(bytes)
-          if (holder.claims.oldest === undefined && busyNode !== undefined) activeHolders.remove(busyNode)
+          if (holder.claims.oldest === undefined && activeNode !== undefined) activeHolders.remove(activeNode)
         },
       }
       holder.used += bytes
-      if (holder.claims.oldest === undefined) busyNode = activeHolders.add(holder)
+      if (holder.claims.oldest === undefined) activeNode = activeHolders.add(holder)
       const node = holder.claims.add(claim)
       return claim
     },
@@ -85,7 +85,8 @@ function victimFor(holder: HolderState, bytes: number, activeHolders: Iterable<H
   let largest: HolderState | undefined
   for (const other of activeHolders) {
     if (other.isFailing && !holder.isFailing) return other
-    if (other.isFailing === holder.isFailing && other.used > (largest?.used ?? holder.used + bytes)) largest = other
+    const bytesToExceed = largest?.used ?? holder.used + bytes
+    if (other.isFailing === holder.isFailing && other.used > bytesToExceed) largest = other
   }
   return largest
 }

@@ -18,9 +18,9 @@ export class ByteBudget {
   readonly total: number
   private free: number
   private readonly shares = new Set<{ readonly weight: number; used: number }>()
-  private weights = 0
+  private totalWeight = 0
   /** The holders that currently have a reservation. */
-  private readonly busy = new WaitingList<HolderState>()
+  private readonly activeHolders = new WaitingList<HolderState>()
 
   constructor(bytes: number) {
     this.total = bytes
@@ -43,7 +43,7 @@ export class ByteBudget {
    * full, holders with fewer bytes can evict its reservations.
    */
   holder(): FairHolder {
-    return createFairHolder(this, this.busy)
+    return createFairHolder(this, this.activeHolders)
   }
 
   /**
@@ -54,16 +54,20 @@ export class ByteBudget {
   share(weight: number): BudgetShare {
     const thisShare = { weight, used: 0 }
     this.shares.add(thisShare)
-    this.weights += weight
+    this.totalWeight += weight
     // Returns the part of a share's guarantee that it is not using.
-    const unused = (share: typeof thisShare): number =>
-      Math.max(0, (this.total * share.weight) / (2 * this.weights) - share.used)
+    const unusedGuarantee = (share: typeof thisShare): number =>
+      Math.max(0, (this.total * share.weight) / (2 * this.totalWeight) - share.used)
     const owedToOthers = (): number =>
-      [...this.shares].reduce((sum, otherShare) => sum + (otherShare === thisShare ? 0 : unused(otherShare)), 0)
+      [...this.shares].reduce(
+        (sum, otherShare) => sum + (otherShare === thisShare ? 0 : unusedGuarantee(otherShare)),
+        0,
+      )
     return {
       take: (bytes) => {
         // Beyond its own guarantee, a share may take only bytes that are not guaranteed to the others.
-        if ((bytes > unused(thisShare) && bytes > this.free - owedToOthers()) || !this.take(bytes)) return false
+        const takesFromOthers = bytes > unusedGuarantee(thisShare) && bytes > this.free - owedToOthers()
+        if (takesFromOthers || !this.take(bytes)) return false
         thisShare.used += bytes
         return true
       },
@@ -72,7 +76,7 @@ export class ByteBudget {
         this.release(bytes)
       },
       close: () => {
-        if (this.shares.delete(thisShare)) this.weights -= weight
+        if (this.shares.delete(thisShare)) this.totalWeight -= weight
       },
     }
   }
@@ -96,17 +100,20 @@ export interface MemoryLimits {
   readonly upstreamConnections: number
 }
 
+const kibibyte = 1024
+const mebibyte = 1024 * kibibyte
+
 /** Divides a process's memory limit among caches, waiting queries and connections. The default is 4 GiB. @beta */
 export function divideMemory(limitBytes: number = 2 ** 32): MemoryLimits {
   return {
     cacheBytes: limitBytes / 10,
-    hotBytes: Math.min(2 ** 25, limitBytes / 20),
+    hotBytes: Math.min(32 * mebibyte, limitBytes / 20),
     pendingQueries: new ByteBudget(limitBytes / 10),
     streamBuffers: new ByteBudget(limitBytes / 20),
     // Allow one connection for each 64 KiB (TCP), 256 KiB (TLS) or 512 KiB (upstream) of the limit, up to a fixed
     // maximum.
-    clientConnections: Math.min(16_384, Math.ceil(limitBytes / 2 ** 16)),
-    tlsConnections: Math.min(16_384, Math.ceil(limitBytes / 2 ** 18)),
-    upstreamConnections: Math.min(1024, Math.ceil(limitBytes / 2 ** 19)),
+    clientConnections: Math.min(16_384, Math.ceil(limitBytes / (64 * kibibyte))),
+    tlsConnections: Math.min(16_384, Math.ceil(limitBytes / (256 * kibibyte))),
+    upstreamConnections: Math.min(1024, Math.ceil(limitBytes / (512 * kibibyte))),
   }
 }

@@ -36,8 +36,8 @@ export function labelsOf(name: Name): string[] {
 export function isUnder(zone: Name, name: Name): boolean {
   if (zone === '.') return true
   if (!name.endsWith(zone)) return false
-  const cut = name.length - zone.length
-  return cut === 0 || (name[cut - 1] === '.' && !isEscapedAt(name, cut - 1))
+  const zoneStart = name.length - zone.length
+  return zoneStart === 0 || (name[zoneStart - 1] === '.' && !isEscapedAt(name, zoneStart - 1))
 }
 
 /** Reports whether any of the `zones` equals `name` or is below it. All must be in lower case. */
@@ -64,7 +64,8 @@ export function parentName(name: Name): Name {
 /** Prepends the labels in `left` to `zone`. `left` may be empty, and `zone` may be the root. */
 export function joinName(left: string, zone: Name): Name {
   if (left === '') return zone
-  return zone === '.' ? absoluteName(left) : `${left.endsWith('.') ? left : `${left}.`}${zone}`
+  if (zone === '.') return absoluteName(left)
+  return left.endsWith('.') ? `${left}${zone}` : `${left}.${zone}`
 }
 
 /**
@@ -74,8 +75,7 @@ function wireLength(name: Name): number | undefined {
   if (name === '.') return 1
   let total = 1
   for (const label of labelsOf(name)) {
-    // An escape sequence such as `\.` or `\092` counts as one byte.
-    const bytes = label.includes('\\') ? label.replaceAll(/\\(?:[0-9]{3}|.)/gs, 'x').length : label.length
+    const bytes = unescapedLength(label)
     if (bytes === 0 || bytes > 63) return undefined
     total += bytes + 1
   }
@@ -85,7 +85,12 @@ function wireLength(name: Name): number | undefined {
 /** Returns the uncompressed length of a name in wire format, without validating it. */
 export function nameBytes(name: Name): number {
   if (name === '.') return 1
-  return (name.includes('\\') ? name.replaceAll(/\\(?:[0-9]{3}|.)/gs, 'x') : name).length + 1
+  return unescapedLength(name) + 1
+}
+
+/** Counts each escape sequence, such as `\.` or `\092`, as one byte. */
+function unescapedLength(text: string): number {
+  return text.includes('\\') ? text.replaceAll(/\\(?:[0-9]{3}|.)/gs, 'x').length : text.length
 }
 
 /** Reports whether a name can be encoded: labels of 1 to 63 bytes, and at most 255 bytes in total. */

@@ -77,9 +77,11 @@ export function followingAlias(query: Query, name: Name): Query {
   return { ...withQuestion(query, name), aliasSteps: (query.aliasSteps ?? 0) + 1 }
 }
 
+const maxAliasSteps = 8
+
 /** Reports whether so many CNAMEs led to this query that a loop is assumed (CoreDNS dnsserver.LoopKey). */
 export function hasTooManyAliases(query: Query): boolean {
-  return (query.aliasSteps ?? 0) > 8
+  return (query.aliasSteps ?? 0) > maxAliasSteps
 }
 
 /** Returns the size of the header, question and OPT record, which for most queries is the whole message. */

@@ -100,7 +100,8 @@ export function authoritativeReply(
 
 /** Reports whether the answer section has records, decoded or in wire format. */
 export function hasAnswers({ answer, encoded }: Reply): boolean {
-  return (encoded === undefined ? answer.length : encoded.aliases.length + encoded.addressCount) > 0
+  if (encoded === undefined) return answer.length > 0
+  return encoded.aliases.length > 0 || encoded.addressCount > 0
 }
 
 /** Returns a copy of the reply with `edit` applied to every record. */
@@ -113,11 +114,13 @@ export function mapRecords(reply: Reply, edit: (record: DnsRecord) => DnsRecord)
   }
 }
 
+const extendedErrorOptionCode = 15
+
 /** Returns the reply fields that attach an Extended DNS Error (RFC 8914). */
 export function extendedError(infoCode: number, text = ''): Pick<Reply, 'ednsOptions' | 'saysDnssecOk'> {
   const data = new Uint8Array(2 + text.length)
   data[0] = infoCode >> 8
   data[1] = infoCode & 0xff
   for (let i = 0; i < text.length; i++) data[2 + i] = text.charCodeAt(i) & 0xff
-  return { ednsOptions: [{ code: 15, data }], saysDnssecOk: true }
+  return { ednsOptions: [{ code: extendedErrorOptionCode, data }], saysDnssecOk: true }
 }

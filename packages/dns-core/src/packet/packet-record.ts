@@ -28,7 +28,8 @@ function isEncodable(record: Answer): boolean {
   if (record.type === 'OPT' || typeof record.name !== 'string' || !isValidName(record.name)) return false
   if (record.type !== 'A' && record.type !== 'AAAA') return record.data !== undefined
   const isAddress = typeof record.data === 'string' && recordFamily(record.data) !== 'name'
-  return isAddress && record.data.includes(':') === (record.type === 'AAAA')
+  if (!isAddress) return false
+  return record.type === (record.data.includes(':') ? 'AAAA' : 'A')
 }
 
 function convert(record: Answer): DnsRecord | undefined {

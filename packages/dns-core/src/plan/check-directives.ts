@@ -2,7 +2,7 @@
 // repeated use. The messages are those of CoreDNS, plus a suggestion for a likely typo.
 
 import { nearestWord, type Problem } from '@kubewire/kube-model'
-import type { AnyPluginDefinition, Arity } from '../chain/plugin.ts'
+import type { AnyPluginDefinition, Arity } from '../chain/plugin-definition.ts'
 import { pluginProblem } from '../corefile/corefile-problem.ts'
 import type { Directive, DirectiveToken } from '../corefile/directive.ts'
 
@@ -14,8 +14,7 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
   }
   const problems: Problem[] = []
   for (const directive of directives) {
-    const wrongCountToken = wrongCount(directive.args, args, directive.name)
-    if (wrongCountToken !== undefined) problems.push(argumentProblem(name, wrongCountToken))
+    problems.push(...argumentCountProblems(name, directive, args))
     if (definition.takesNoBlock && directive.block !== undefined) {
       problems.push(pluginProblem(name, "Unexpected token '{', expecting argument", directive.name))
       continue
@@ -32,11 +31,9 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
         problems.push(unknownPropertyProblem(line.name))
         continue
       }
-      // With `readsOn`, an extra argument is reported as an unknown property, because CoreDNS reads it as the next one.
-      const extraArgument = spec.readsOn ? line.args[spec.max] : undefined
-      const badCountToken = extraArgument === undefined ? wrongCount(line.args, spec, line.name) : undefined
+      const extraArgument = spec.readsExtraArgumentAsProperty ? line.args[spec.max] : undefined
       if (extraArgument !== undefined) problems.push(unknownPropertyProblem(extraArgument))
-      if (badCountToken !== undefined) problems.push(argumentProblem(name, badCountToken))
+      else problems.push(...argumentCountProblems(name, line, spec))
     }
   }
   return problems
@@ -47,13 +44,10 @@ export function hintText(hint: string | undefined): string {
   return hint === undefined ? '' : `, did you mean '${hint}'?`
 }
 
-/** Returns the token to name in the error if the argument count is wrong. */
-function wrongCount(args: readonly DirectiveToken[], arity: Arity, name: DirectiveToken): DirectiveToken | undefined {
-  if (args.length < arity.min) return args[args.length - 1] ?? name
-  // COMPAT: CoreDNS reads the whole line before counting, so its error names the last argument.
-  return args.length > arity.max ? args[args.length - 1] : undefined
-}
-
-function argumentProblem(plugin: string, at: DirectiveToken): Problem {
-  return pluginProblem(plugin, `Wrong argument count or unexpected line ending after '${at.text}'`, at)
+function argumentCountProblems(plugin: string, { name, args }: Directive, arity: Arity): Problem[] {
+  const hasWrongCount = args.length < arity.min || args.length > arity.max
+  if (!hasWrongCount) return []
+  // COMPAT: CoreDNS reads the whole line before counting, so its error names the last token.
+  const lastToken = args.at(-1) ?? name
+  return [pluginProblem(plugin, `Wrong argument count or unexpected line ending after '${lastToken.text}'`, lastToken)]
 }

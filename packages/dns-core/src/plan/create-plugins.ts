@@ -1,7 +1,7 @@
 // Turns the default export of an extension file (a JavaScript module with custom plugins) into plugin definitions. The
 // daemon and the CLI call it after importing the file.
 
-import type { PluginDefinition } from '../chain/plugin.ts'
+import type { PluginDefinition } from '../chain/plugin-definition.ts'
 import { pluginKit } from '../extension/plugin-kit.ts'
 import { orderPlugins } from './order-plugins.ts'
 
@@ -20,7 +20,7 @@ export function createPlugins(extension: unknown): readonly PluginDefinition<unk
   const result: unknown = extension(pluginKit)
   const plugins = [result].flat() as PluginDefinition<unknown>[]
   if (!plugins.every((plugin) => typeof plugin?.before === 'string' && typeof plugin.configure === 'function')) {
-    const found = result instanceof Promise ? 'a promise' : result === undefined ? 'nothing' : 'another value'
+    const found = describeResult(result)
     throw new Error(
       `expected the default export to return the result of definePlugin, or a list of them, but it returns ${found}; write: ${example}`,
     )
@@ -28,4 +28,9 @@ export function createPlugins(extension: unknown): readonly PluginDefinition<unk
   // Called only for its validation: it throws if a name is already used, or `before` names an unknown plugin.
   orderPlugins(plugins)
   return plugins
+}
+
+function describeResult(result: unknown): string {
+  if (result instanceof Promise) return 'a promise'
+  return result === undefined ? 'nothing' : 'another value'
 }

@@ -1,6 +1,6 @@
 // Merges custom plugins into the built-in plugin order, for `serverPlans` and `createPlugins`.
 
-import type { AnyPluginDefinition } from '../chain/plugin.ts'
+import type { AnyPluginDefinition } from '../chain/plugin-definition.ts'
 import { pluginRegistry } from '../plugins/registry.ts'
 
 /**
@@ -10,9 +10,8 @@ import { pluginRegistry } from '../plugins/registry.ts'
 export function orderPlugins(customPlugins: readonly AnyPluginDefinition[]): readonly AnyPluginDefinition[] {
   // k8s_gateway is the only built-in plugin that a custom plugin may replace. Users may have written their own before
   // it was built in, and those must keep working.
-  const ordered = pluginRegistry.filter(
-    ({ name }) => name !== 'k8s_gateway' || !customPlugins.some((custom) => custom.name === name),
-  )
+  const replacesGateway = customPlugins.some(({ name }) => name === 'k8s_gateway')
+  const ordered = pluginRegistry.filter(({ name }) => !(replacesGateway && name === 'k8s_gateway'))
   for (const plugin of customPlugins) {
     const { name, before = 'cache' } = plugin
     if (plugin.args === undefined || typeof plugin.configure !== 'function')

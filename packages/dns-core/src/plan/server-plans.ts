@@ -2,7 +2,7 @@
 // their parsed configuration. `createDnsServer` starts the plans. The CLI also uses them to validate a Corefile.
 
 import { nearestWord, type Problem } from '@kubewire/kube-model'
-import type { AnyPluginDefinition } from '../chain/plugin.ts'
+import type { AnyPluginDefinition } from '../chain/plugin-definition.ts'
 import { corefileProblem, pluginProblem } from '../corefile/corefile-problem.ts'
 import type { BlockFacts, BlockKey, CorefileBlock, Directive } from '../corefile/directive.ts'
 import { type Corefile, type CorefileSurroundings, parseCorefile } from '../corefile/parse.ts'
@@ -145,6 +145,12 @@ function bindOf(plugins: readonly PlannedPlugin[]): readonly string[] {
   return (config as { readonly addresses?: readonly string[] } | undefined)?.addresses ?? []
 }
 
+/** An empty `bind` list means all addresses, and so overlaps with any other. */
+function bindsOverlap(a: readonly string[], b: readonly string[]): boolean {
+  if (a.length === 0 || b.length === 0) return true
+  return a.some((address) => b.includes(address))
+}
+
 /** Reports each zone that is defined twice with the same port and transport on overlapping addresses. */
 function overlapProblems(plans: readonly ServerPlan[]): Problem[] {
   const bindsByKey = new Map<string, readonly string[][]>()
@@ -155,12 +161,8 @@ function overlapProblems(plans: readonly ServerPlan[]): Problem[] {
     for (const { scheme, zone, port } of plan.facts.keys) {
       const key = `${scheme}://${zone}:${port}`
       const earlierBinds = bindsByKey.get(key) ?? []
-      // An empty `bind` list means all addresses, and so overlaps with any other.
-      const overlaps = earlierBinds.some(
-        (earlierBind) =>
-          earlierBind.length === 0 || plan.bind.length === 0 || earlierBind.some((a) => plan.bind.includes(a)),
-      )
-      if (!hasView && (overlaps || blockKeys.has(key))) {
+      const isAlreadyDefined = blockKeys.has(key) || earlierBinds.some((bind) => bindsOverlap(bind, plan.bind))
+      if (isAlreadyDefined && !hasView) {
         const object = { kind: 'Corefile', name: key }
         const message = `cannot serve ${key} - it is already defined`
         const fallback = 'the configuration is not used'

@@ -2,13 +2,9 @@
 // decides, and a query that matches none is allowed.
 
 import { type Cidr, contains, parseCidr, parseIp } from '@kubewire/kube-model'
-import {
-  type ConfigureInput,
-  definePlugin,
-  type PluginDefinition,
-  type Ports,
-  type ServerFacts,
-} from '../chain/plugin.ts'
+import type { ServerFacts } from '../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
+import type { Ports } from '../chain/ports.ts'
 import type { Directive, DirectiveToken } from '../corefile/directive.ts'
 import { foldName, longestZone, type Name } from '../message/name.ts'
 import { drop, next, type Outcome, replied } from '../message/outcome.ts'
@@ -78,8 +74,8 @@ function policyOf(input: ConfigureInput, line: Directive): Policy {
     else section.push(token)
   }
   for (const [i, { text }] of line.args.entries()) {
-    const next = line.args[i + 1]?.text.toLowerCase()
-    const isEmpty = /^(?:type|net)$/i.test(text) && (next === undefined || next === 'type' || next === 'net')
+    const following = line.args[i + 1]?.text
+    const isEmpty = isSectionKeyword(text) && (following === undefined || isSectionKeyword(following))
     if (isEmpty) input.fail(`no token specified in ${JSON.stringify(text.toLowerCase())} section`, line.end)
   }
   return {
@@ -87,6 +83,10 @@ function policyOf(input: ConfigureInput, line: Directive): Policy {
     types: types.some(({ text }) => text === '*') ? [] : types.flatMap((token) => typeOf(input, token)),
     nets: nets.some(({ text }) => text === '*') ? [] : nets.flatMap((token) => netOf(input, token)),
   }
+}
+
+function isSectionKeyword(text: string): boolean {
+  return /^(?:type|net)$/i.test(text)
 }
 
 function typeOf(input: ConfigureInput, token: DirectiveToken): number[] {

@@ -1,6 +1,6 @@
 // The `any` plugin: answers ANY queries with a single HINFO record instead of all records (RFC 8482).
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { next, replied } from '../message/outcome.ts'
 import { rrClass, rrType } from '../message/record-types.ts'
 import { emptyReply } from '../message/reply.ts'

@@ -1,9 +1,11 @@
 // The `bufsize` plugin: caps the UDP size that clients advertise (RFC 6891), to avoid IP fragmentation.
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { editReply, whenReady } from '../message/outcome.ts'
 import { withMaxUdpSize } from '../message/query.ts'
 import { parseIntegerOrError } from './shared/zone-arguments.ts'
+
+const defaultBytes = 1232
 
 export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugin({
   name: 'bufsize',
@@ -13,11 +15,11 @@ export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugi
   properties: {},
   configure(input) {
     const token = input.directives[0]?.args[0]
-    // For an invalid integer the parser returns a message. `Number` turns it into NaN, which fails the range check.
-    const bytes = token === undefined ? 1232 : Number(parseIntegerOrError(token.text, 'Atoi'))
-    if (bytes >= 512 && bytes <= 4096) return { bytes }
-    if (token !== undefined) input.fail(`Wrong argument count or unexpected line ending after '${token.text}'`, token)
-    return { bytes: 1232 }
+    if (token === undefined) return { bytes: defaultBytes }
+    const bytes = parseIntegerOrError(token.text, 'Atoi')
+    if (typeof bytes === 'number' && bytes >= 512 && bytes <= 4096) return { bytes }
+    input.fail(`Wrong argument count or unexpected line ending after '${token.text}'`, token)
+    return { bytes: defaultBytes }
   },
   create: ({ bytes }) => ({
     handle(query, context) {

@@ -1,9 +1,12 @@
 // The `cancel` plugin: answers SERVFAIL if the later plugins do not finish within a timeout.
 
 import { parseGoDuration } from '@kubewire/kube-model'
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { failed, type Outcome } from '../message/outcome.ts'
 import { rcode } from '../message/record-types.ts'
+
+/** CoreDNS's default, just above the 5 s after which a client's resolver usually gives up. */
+const defaultTimeoutMs = 5001
 
 export const cancel: PluginDefinition<{ readonly timeoutMs: number }> = definePlugin({
   name: 'cancel',
@@ -13,14 +16,11 @@ export const cancel: PluginDefinition<{ readonly timeoutMs: number }> = definePl
   properties: {},
   configure(input) {
     const token = input.directives[0]?.args[0]
-    // CoreDNS's default, just above the 5 s after which a client's resolver usually gives up.
-    const timeoutMs = parseGoDuration(token?.text ?? '5001ms')
-    if (token !== undefined && timeoutMs === undefined)
-      input.failPlain(`invalid duration: ${JSON.stringify(token.text)}`)
-    if (token !== undefined && timeoutMs !== undefined && timeoutMs <= 0) {
-      input.failPlain(`invalid negative duration: ${JSON.stringify(token.text)}`)
-    }
-    return { timeoutMs: timeoutMs ?? 5001 }
+    if (token === undefined) return { timeoutMs: defaultTimeoutMs }
+    const timeoutMs = parseGoDuration(token.text)
+    if (timeoutMs === undefined) input.failPlain(`invalid duration: ${JSON.stringify(token.text)}`)
+    else if (timeoutMs <= 0) input.failPlain(`invalid negative duration: ${JSON.stringify(token.text)}`)
+    return { timeoutMs: timeoutMs ?? defaultTimeoutMs }
   },
   create: ({ timeoutMs }, ports) => ({
     // This plugin never edits a reply and treats all names alike, so the server may answer repeated queries from stored

@@ -1,6 +1,6 @@
 // The `chaos` plugin: answers CH-class TXT queries for the server's version, authors and host name (RFC 4892).
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { foldName } from '../message/name.ts'
 import { next, replied } from '../message/outcome.ts'
 import { rrClass, rrType } from '../message/record-types.ts'

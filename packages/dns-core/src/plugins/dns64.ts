@@ -2,7 +2,7 @@
 // of RFC 6052).
 
 import { type Cidr, contains, ipOf, parseCidr, parseIp } from '@kubewire/kube-model'
-import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { DirectiveToken } from '../corefile/directive.ts'
 import { foldName } from '../message/name.ts'
 import { failed, replied, whenReady } from '../message/outcome.ts'
@@ -29,11 +29,17 @@ export const dns64: PluginDefinition<Dns64Config> = definePlugin({
     translate_all: {
       min: 0,
       max: 0,
-      readsOn: true,
+      readsExtraArgumentAsProperty: true,
       syntax: '',
       summary: 'Synthesizes records even where AAAA records exist.',
     },
-    allow_ipv4: { min: 0, max: 0, readsOn: true, syntax: '', summary: 'Synthesizes records for IPv4 clients too.' },
+    allow_ipv4: {
+      min: 0,
+      max: 0,
+      readsExtraArgumentAsProperty: true,
+      syntax: '',
+      summary: 'Synthesizes records for IPv4 clients too.',
+    },
   },
   configure(input) {
     const [directive] = input.directives
@@ -50,8 +56,8 @@ export const dns64: PluginDefinition<Dns64Config> = definePlugin({
       if (!isEligibleClient || query.type !== rrType.AAAA || query.class !== rrClass.IN) return context.next(query)
       return whenReady(context.next(query), (outcome) => {
         if (outcome.kind !== 'reply' || !needsSynthesis(config, outcome.reply)) return outcome
-        const inner = withQuestion(query, foldName(query.name), rrType.A)
-        return whenReady(context.lookup(inner), (reply) => {
+        const aQuery = withQuestion(query, foldName(query.name), rrType.A)
+        return whenReady(context.lookup(aQuery), (reply) => {
           if (reply === undefined) return failed(rcode.SERVFAIL, 'dns64: upstream returned no response')
           ports.metrics.add('coredns_dns64_requests_translated_total', [context.server.server])
           return replied(translate(config, query, outcome.reply, reply))
@@ -86,26 +92,26 @@ function needsSynthesis(config: Dns64Config, reply: Reply): boolean {
 }
 
 /**
- * Builds the synthesized reply from `aaaaReply`, the reply to the client's query, and `inner`, the reply to the
+ * Builds the synthesized reply from `aaaaReply`, the reply to the client's query, and `aReply`, the reply to the
  * internal A query.
  */
-function translate(config: Dns64Config, { edns }: Query, aaaaReply: Reply, inner: Reply): Reply {
-  const soa = [...aaaaReply.authority].reverse().find((record) => record.type === rrType.SOA)
+function translate(config: Dns64Config, { edns }: Query, aaaaReply: Reply, aReply: Reply): Reply {
+  const soa = aaaaReply.authority.findLast((record) => record.type === rrType.SOA)
   // The TTL is capped by that of the negative AAAA response, or at 600 s if it has no SOA (RFC 6147 §5.1.7).
   const maxTtl = soa?.ttlSeconds ?? 600
   return {
     ...emptyReply,
-    rcode: inner.rcode,
-    truncated: inner.truncated,
-    answer: inner.answer.map((record) => translateRecord(config.prefix, record, maxTtl)),
-    authority: inner.authority,
-    additional: inner.additional,
+    rcode: aReply.rcode,
+    truncated: aReply.truncated,
+    answer: aReply.answer.map((record) => translateRecord(config.prefix, record, maxTtl)),
+    authority: aReply.authority,
+    additional: aReply.additional,
     // COMPAT: in CoreDNS the A reply already has an OPT record, so the synthesized reply gets one of its own.
     ...(edns === undefined
       ? {}
       : {
-          ednsOptions: inner.ednsOptions ?? inner.repeatedOptions ?? [],
-          saysDnssecOk: edns.dnssecOk || inner.saysDnssecOk === true,
+          ednsOptions: aReply.ednsOptions ?? aReply.repeatedOptions ?? [],
+          saysDnssecOk: edns.dnssecOk || aReply.saysDnssecOk === true,
         }),
     // Keep a later plugin's change to RD, because CoreDNS shares one query message between both lookups.
     ...(aaaaReply.recursionDesired === undefined ? {} : { recursionDesired: aaaaReply.recursionDesired }),
@@ -131,7 +137,8 @@ function embed(prefix: Cidr, address: string): string {
   for (let i = 0; i < 4; i++) {
     const octet = (ip.value >> BigInt(24 - 8 * i)) & 255n
     // The bit offset of this octet in the IPv6 address, skipping bits 64 to 71.
-    const position = prefix.bits === 96 ? 96 + 8 * i : prefix.bits + 8 * i + (prefix.bits + 8 * i >= 64 ? 8 : 0)
+    let position = prefix.bits + 8 * i
+    if (prefix.bits <= 64 && position >= 64) position += 8
     value |= octet << BigInt(120 - position)
   }
   return ipOf(6, value).text

@@ -1,7 +1,7 @@
 // The `health`, `ready`, `prometheus` and `reload` plugins. They handle no queries, and only parse their directives
 // here. The daemon reads their settings from the parsed Corefile, and opens the HTTP endpoints or polls for changes.
 
-import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
 import { durationArgument, parseDurationOrError, pathAtRoot } from './shared/zone-arguments.ts'
 
@@ -55,7 +55,7 @@ export const ready: PluginDefinition<ReadyConfig> = definePlugin({
     },
   },
   configure(input) {
-    const line = lines(input, 'monitor')[0]
+    const line = propertyLines(input, 'monitor')[0]
     const monitor = line?.args[0]?.text ?? 'until-ready'
     if (line !== undefined && monitor !== 'until-ready' && monitor !== 'continuously') {
       input.fail(`monitor type '${monitor}' not supported`, line.end)
@@ -85,7 +85,7 @@ export const prometheus: PluginDefinition<PrometheusConfig> = definePlugin({
   },
   unknownProperty: 'unknown option: %',
   configure(input) {
-    const files = lines(input, 'tls')
+    const files = propertyLines(input, 'tls')
     if (files[1] !== undefined) input.fail('tls block already specified', files[1].end)
     const file = files[0]?.args[0]?.text
     const address = addressOf(input, 'localhost:9153')
@@ -115,17 +115,19 @@ export const reload: PluginDefinition<ReloadConfig> = definePlugin({
   create: () => ({ isTransparent: true }),
 })
 
-/** Returns the directive's `HOST:PORT` argument, or `otherwise` if it has none. */
-function addressOf(input: ConfigureInput, otherwise: string): string {
+/** Returns the directive's `HOST:PORT` argument, or `defaultAddress` if it has none. */
+function addressOf(input: ConfigureInput, defaultAddress: string): string {
   const text = input.directives[0]?.args[0]?.text
-  if (text === undefined) return otherwise
-  if (!/:[^:\]]*$/.test(text)) input.failPlain(`address ${text}: missing port in address`)
-  else if (/^[^[]*:[^:]*:/.test(text)) input.failPlain(`address ${text}: too many colons in address`)
+  if (text === undefined) return defaultAddress
+  const hasPort = /:[^:\]]*$/.test(text)
+  const hasUnbracketedColons = /^[^[]*:[^:]*:/.test(text)
+  if (!hasPort) input.failPlain(`address ${text}: missing port in address`)
+  else if (hasUnbracketedColons) input.failPlain(`address ${text}: too many colons in address`)
   return text
 }
 
 function lameduckOf(input: ConfigureInput): number {
-  const text = lines(input, 'lameduck')[0]?.args[0]?.text
+  const text = propertyLines(input, 'lameduck')[0]?.args[0]?.text
   if (text === undefined) return 0
   const parsed = parseDurationOrError(text)
   if (typeof parsed === 'number') return parsed
@@ -133,6 +135,6 @@ function lameduckOf(input: ConfigureInput): number {
   return 0
 }
 
-function lines(input: ConfigureInput, name: string): Directive[] {
+function propertyLines(input: ConfigureInput, name: string): Directive[] {
   return input.directives.flatMap((directive) => (directive.block ?? []).filter((line) => line.name.text === name))
 }

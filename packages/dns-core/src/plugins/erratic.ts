@@ -1,7 +1,7 @@
 // The `erratic` plugin: simulates an unreliable server for testing clients, by dropping, delaying and truncating
 // replies (CoreDNS plugin/erratic).
 
-import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
 import { drop, type Eventually, failed, type Outcome, replied, whenReady } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
@@ -31,7 +31,13 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
     drop: { min: 0, max: 1, syntax: '[AMOUNT]', summary: 'Drops one of this many queries, default 2.' },
     delay: { min: 0, max: 2, syntax: '[AMOUNT [DURATION]]', summary: 'Delays one of this many, default 2 by 100ms.' },
     truncate: { min: 0, max: 1, syntax: '[AMOUNT]', summary: 'Truncates one of this many, default 2.' },
-    large: { min: 0, max: 0, readsOn: true, syntax: '', summary: 'Repeats the address in answers to A, 30 times.' },
+    large: {
+      min: 0,
+      max: 0,
+      readsExtraArgumentAsProperty: true,
+      syntax: '',
+      summary: 'Repeats the address in answers to A, 30 times.',
+    },
   },
   configure(input) {
     const lines = input.directives.flatMap(({ block = [] }) => block)
@@ -40,20 +46,21 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
     const dropLine = last('drop')
     const hasDropAmount = dropLine !== undefined && dropLine.args.length > 0
     // Without an explicit amount, every second query is dropped, unless `delay` or `truncate` is set.
-    const dropEvery = hasDropAmount ? amountOf(input, dropLine) : delayEvery > 0 || truncateEvery > 0 ? 0 : 2
+    const defaultDropEvery = delayEvery > 0 || truncateEvery > 0 ? 0 : 2
+    const dropEvery = hasDropAmount ? amountOf(input, dropLine) : defaultDropEvery
     const delayMs = plainDuration(input, last('delay')?.args[1]) ?? 100
     return { dropEvery, delayEvery, delayMs, truncateEvery, isLarge: last('large') !== undefined }
   },
   create(config, ports) {
     let count = 0
-    const isTurn = (queryNumber: number, every: number): boolean => every > 0 && queryNumber % every === 0
+    const isEveryNth = (queryNumber: number, every: number): boolean => every > 0 && queryNumber % every === 0
     return {
       // A fixed search path, for testing `autopath @erratic`.
       searchPath: () => ['a.example.org.', 'b.example.org.', ''],
       handle(query): Eventually<Outcome> {
         const queryNumber = count++
-        if (isTurn(queryNumber, config.dropEvery)) return drop
-        const wait: Eventually<void> = isTurn(queryNumber, config.delayEvery)
+        if (isEveryNth(queryNumber, config.dropEvery)) return drop
+        const wait: Eventually<void> = isEveryNth(queryNumber, config.delayEvery)
           ? new Promise((resolve) => ports.schedule(config.delayMs, resolve))
           : undefined
         // COMPAT: CoreDNS uses a bitwise AND here, not the remainder (plugin/erratic).

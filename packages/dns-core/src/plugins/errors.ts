@@ -2,7 +2,9 @@
 // logged as one summary for each period.
 
 import { printGoDuration as goDuration } from '@kubewire/kube-model'
-import { type ConfigureInput, definePlugin, type Plugin, type PluginDefinition, type Ports } from '../chain/plugin.ts'
+import type { Plugin } from '../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
+import type { Ports } from '../chain/ports.ts'
 import type { Directive } from '../corefile/directive.ts'
 import { compileGoRegexp, type GoRegexp, mustCompile } from '../go/regexp/go-regexp.ts'
 import { foldName } from '../message/name.ts'
@@ -48,10 +50,13 @@ export const errors: PluginDefinition<ErrorsConfig> = definePlugin({
         input.fail(`invalid log file: ${target.text}`, target)
       }
       for (const line of directive.block ?? []) {
-        if (line.name.text === 'consolidate') consolidations.push(consolidationOf(input, line))
+        if (line.name.text === 'consolidate') {
+          consolidations.push(consolidationOf(input, line))
+          continue
+        }
         // `stacktrace` takes no argument, so an argument after it is reported as an unknown property.
         const unknownToken = line.name.text === 'stacktrace' ? line.args[0] : line.name
-        if (line.name.text === 'consolidate' || unknownToken === undefined) continue
+        if (unknownToken === undefined) continue
         // COMPAT: CoreDNS reports an unknown property in the format of a syntax error (plugin/errors/setup.go).
         input.fail(
           `Syntax error: Unexpected token '${unknownToken.text}', expecting 'Unknown field ${unknownToken.text}'`,
@@ -99,14 +104,16 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
     const rule = consolidations[index]
     const count = counts[index] ?? 0
     counts[index] = 0
-    if (rule === undefined || count === 0 || (count === 1 && rule.showsFirst)) return
+    if (rule === undefined) return
+    const loggedCount = rule.showsFirst ? 1 : 0
+    if (count <= loggedCount) return
     ports.log(
       rule.level,
       `plugin/errors: ${count} errors like '${rule.text}' occurred in last ${goDuration(rule.periodMs)}`,
     )
   }
   /** Counts an error, and returns the level to log it at, or `undefined` if it will only appear in a summary. */
-  const levelOf = (error: string): Consolidation['level'] | undefined => {
+  const countError = (error: string): Consolidation['level'] | undefined => {
     const index = consolidations.findIndex(({ pattern }) => pattern.test(error))
     const rule = consolidations[index]
     if (rule === undefined) return 'error'
@@ -124,11 +131,12 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
       return whenReady(context.next(query), (outcome) => {
         const error = outcome.kind === 'fail' ? outcome.error : context.answeredBy.error
         if (error === undefined) return outcome
-        const level = levelOf(error)
+        const level = countError(error)
         // COMPAT: log the rewritten question. A failure that `rewrite` turned into a reply is logged with code 0
         // (NOERROR).
         const { name, type } = context.answeredBy.rewritten ?? query
-        const queryText = `${outcome.kind === 'fail' ? outcome.rcode : rcode.NOERROR} ${foldName(name)} ${typeName(type)}`
+        const code = outcome.kind === 'fail' ? outcome.rcode : rcode.NOERROR
+        const queryText = `${code} ${foldName(name)} ${typeName(type)}`
         if (level !== undefined) ports.log(level, `plugin/errors: ${queryText}: ${error}`)
         return outcome
       })

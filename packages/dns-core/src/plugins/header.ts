@@ -1,6 +1,6 @@
 // The `header` plugin: sets or clears the AA, RA and RD flags of queries and replies.
 
-import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
 import { editReply, whenReady } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
@@ -9,7 +9,7 @@ import type { Reply } from '../message/reply.ts'
 type Flag = 'aa' | 'ra' | 'rd'
 
 interface FlagRule {
-  readonly on: 'query' | 'response'
+  readonly appliesTo: 'query' | 'response'
   readonly flag: Flag
   readonly value: boolean
 }
@@ -36,15 +36,15 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
   },
   create: (rules) => ({
     handle(query, context) {
-      const queryRules = rules.filter((rule) => rule.on === 'query')
-      const responseRules = rules.filter((rule) => rule.on === 'response')
+      const queryRules = rules.filter((rule) => rule.appliesTo === 'query')
+      const responseRules = rules.filter((rule) => rule.appliesTo === 'response')
       const modified = queryRules.reduce(applyToQuery, query)
       // The reply copies RD from the modified query, which is the one that later plugins saw.
-      const rd =
+      const rdOverride =
         modified.recursionDesired === query.recursionDesired ? {} : { recursionDesired: modified.recursionDesired }
       return whenReady(context.next(modified), (outcome) => {
-        if (outcome.kind === 'fail') return { ...outcome, ...rd }
-        return editReply(outcome, (reply) => responseRules.reduce(applyToReply, { ...reply, ...rd }))
+        if (outcome.kind === 'fail') return { ...outcome, ...rdOverride }
+        return editReply(outcome, (reply) => responseRules.reduce(applyToReply, { ...reply, ...rdOverride }))
       })
     },
   }),
@@ -55,8 +55,9 @@ function rulesOfLine(input: ConfigureInput, { name, args }: Directive): FlagRule
     input.failPlain(`setting up rule: ${text}`)
     return []
   }
-  const on = name.text.toLowerCase()
-  if (on !== 'query' && on !== 'response') return fail(`invalid selector=${on} should be query or response`)
+  const appliesTo = name.text.toLowerCase()
+  if (appliesTo !== 'query' && appliesTo !== 'response')
+    return fail(`invalid selector=${appliesTo} should be query or response`)
   const [action, ...flags] = args
   if (action === undefined) return fail('no flag action provided')
   if (flags.length === 0) return fail('invalid length for flags, at least one should be provided')
@@ -64,7 +65,7 @@ function rulesOfLine(input: ConfigureInput, { name, args }: Directive): FlagRule
   if (verb !== 'set' && verb !== 'clear') return fail(`unknown flag action=${verb}, should be set or clear`)
   return flags.flatMap(({ text }): FlagRule[] => {
     const flag = text.toLowerCase()
-    if (flag === 'aa' || flag === 'ra' || flag === 'rd') return [{ on, flag, value: verb === 'set' }]
+    if (flag === 'aa' || flag === 'ra' || flag === 'rd') return [{ appliesTo, flag, value: verb === 'set' }]
     return fail(`unknown/unsupported flag=${flag}`)
   })
 }

@@ -1,7 +1,7 @@
 // The `https` plugin: parses the connection and stream limits of an https:// listener, which the daemon enforces
 // (CoreDNS plugin/https).
 
-import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { parseIntegerOrError } from './shared/zone-arguments.ts'
 
 /**

@@ -1,14 +1,9 @@
 // The `k8s_external` plugin: resolves `SERVICE.NAMESPACE.ZONE` to a Service's external and load balancer addresses
 // (CoreDNS plugin/k8s_external). It reads the index of the kubernetes plugin in the same server block.
 
-import {
-  type ConfigureInput,
-  type Context,
-  definePlugin,
-  type Plugin,
-  type PluginDefinition,
-  type Ports,
-} from '../chain/plugin.ts'
+import type { Context, Plugin } from '../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
+import type { Ports } from '../chain/ports.ts'
 import type { Directive } from '../corefile/directive.ts'
 import {
   type ExternalEntry,
@@ -33,8 +28,8 @@ import { fallsThrough, fallthroughZones, plainInteger, zonesOrBlock } from './sh
 
 interface ExternalConfig {
   readonly zones: readonly Name[]
-  /** The label below each zone under which its name server lives, as in `ns1.dns.ZONE`. It is not the zone's apex. */
-  readonly apex: string
+  /** The `apex` option: the label under which each zone's name server lives, such as `dns` in `ns1.dns.ZONE`. */
+  readonly nameServerLabel: string
   readonly ttlSeconds: number
   readonly hasHeadless: boolean
   readonly fallthrough: readonly Name[]
@@ -48,7 +43,13 @@ export const k8sExternal: PluginDefinition<ExternalConfig> = definePlugin({
   properties: {
     apex: { min: 1, max: 99, syntax: 'NAME', summary: 'Label of the name servers, default dns.' },
     ttl: { min: 1, max: 99, syntax: 'TTL', summary: 'TTL of address records in seconds, default 5.' },
-    headless: { min: 0, max: 0, readsOn: true, syntax: '', summary: 'Also resolves headless Services.' },
+    headless: {
+      min: 0,
+      max: 0,
+      readsExtraArgumentAsProperty: true,
+      syntax: '',
+      summary: 'Also resolves headless Services.',
+    },
     fallthrough: {
       min: 0,
       max: 99,
@@ -70,12 +71,10 @@ function configureExternal(input: ConfigureInput): ExternalConfig {
   }
   return {
     zones: zonesOrBlock(input, input.directives[input.directives.length - 1]?.args ?? []),
-    apex: last('apex')?.args[0]?.text ?? 'dns',
+    nameServerLabel: last('apex')?.args[0]?.text ?? 'dns',
     ttlSeconds,
     hasHeadless: last('headless') !== undefined,
-    fallthrough: lines
-      .filter((line) => line.name.text === 'fallthrough')
-      .flatMap((line) => fallthroughZones(input, line)),
+    fallthrough: lines.filter((line) => line.name.text === 'fallthrough').flatMap((line) => fallthroughZones(line)),
   }
 }
 
@@ -110,7 +109,7 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
       if (zone === undefined || source === undefined) return next
       const soa = soaOf(source, config, zone)
       if (config.zones.includes(name)) return apexReply(config, query, zone, soa, serverAddresses(source))
-      if (isUnder(`${config.apex}.${zone}`, name))
+      if (isUnder(`${config.nameServerLabel}.${zone}`, name))
         return nameServerReply(config, query, name, zone, soa, serverAddresses(source))
       return serviceReply(source, config, query, name, zone, soa, context)
     },
@@ -118,7 +117,7 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
     takesLaterSerials: true,
     transfer(zone) {
       if (source === undefined || !config.zones.includes(zone)) return undefined
-      const server = joinName(`ns1.${config.apex}`, zone)
+      const server = joinName(`ns1.${config.nameServerLabel}`, zone)
       return [
         soaOf(source, config, zone),
         nameRecord(zone, rrType.NS, config.ttlSeconds, server),
@@ -129,11 +128,11 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
   }
 }
 
-function soaOf({ index }: ExternalSource, { apex, ttlSeconds }: ExternalConfig, zone: Name): DnsRecord {
+function soaOf({ index }: ExternalSource, { nameServerLabel, ttlSeconds }: ExternalConfig, zone: Name): DnsRecord {
   const data = {
     kind: 'soa',
-    mname: joinName(`ns1.${apex}`, zone),
-    rname: joinName(`hostmaster.${apex}`, zone),
+    mname: joinName(`ns1.${nameServerLabel}`, zone),
+    rname: joinName(`hostmaster.${nameServerLabel}`, zone),
     serial: index.serials.external,
     refreshSeconds: 7200,
     retrySeconds: 1800,
@@ -151,16 +150,18 @@ function apexReply(
   soa: DnsRecord,
   addresses: readonly string[],
 ): Outcome {
-  const { apex, ttlSeconds } = config
+  const { nameServerLabel, ttlSeconds } = config
   if (query.type === rrType.SOA) return replied(authoritativeReply([soa]))
   if (query.type !== rrType.NS) return replied(authoritativeReply([], [], [soa]))
-  const server = joinName(`ns1.${apex}`, zone)
-  const glue = addresses.map((address) => addressRecord(joinName(`ns1.${apex}`, query.name), ttlSeconds, address))
+  const server = joinName(`ns1.${nameServerLabel}`, zone)
+  const glue = addresses.map((address) =>
+    addressRecord(joinName(`ns1.${nameServerLabel}`, query.name), ttlSeconds, address),
+  )
   return replied(authoritativeReply([nameRecord(zone, rrType.NS, ttlSeconds, server)], glue))
 }
 
 /**
- * Answers names at or below `dns.ZONE`, where `dns` is the `apex` label. `dns.ZONE` exists but has no records,
+ * Answers names at or below `dns.ZONE`, where `dns` is `nameServerLabel`. `dns.ZONE` exists but has no records,
  * `ns1.dns.ZONE` has the server's addresses, and all others get NXDOMAIN.
  */
 function nameServerReply(
@@ -236,11 +237,13 @@ function lookUpAll(
   context: Context,
 ): Eventually<readonly (Reply | undefined)[]> {
   const queries = names.flatMap((name) => types.map((type) => withQuestion(query, name, type)))
-  return queries.reduce<Eventually<readonly (Reply | undefined)[]>>(
-    (before, nextQuery) =>
-      whenReady(before, (replies) => whenReady(context.lookup(nextQuery), (reply) => replies.concat([reply]))),
-    [],
-  )
+  let pending: Eventually<readonly (Reply | undefined)[]> = []
+  for (const nextQuery of queries) {
+    pending = whenReady(pending, (replies: readonly (Reply | undefined)[]) =>
+      whenReady(context.lookup(nextQuery), (reply) => replies.concat([reply])),
+    )
+  }
+  return pending
 }
 
 /**

@@ -1,6 +1,6 @@
 // The `local` plugin: answers `localhost` names and the reverse zones of 0/8, 127/8 and 255/8 (RFC 6761, RFC 6303).
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { foldName, isUnder, type Name } from '../message/name.ts'
 import { next, replied } from '../message/outcome.ts'
 import { addressRecord, type DnsRecord, nameRecord } from '../message/record.ts'
@@ -8,7 +8,7 @@ import { rcode, rrClass, rrType, typeName } from '../message/record-types.ts'
 import { emptyReply, type Reply } from '../message/reply.ts'
 
 const ttlSeconds = 604_800
-const zones = ['localhost.', '0.in-addr.arpa.', '127.in-addr.arpa.', '255.in-addr.arpa.']
+const localZones = ['localhost.', '0.in-addr.arpa.', '127.in-addr.arpa.', '255.in-addr.arpa.']
 
 export const local: PluginDefinition<{ readonly usesPrefix: boolean }> = definePlugin({
   name: 'local',
@@ -34,9 +34,9 @@ export const local: PluginDefinition<{ readonly usesPrefix: boolean }> = defineP
   create: ({ usesPrefix }, ports) => ({
     handle(query) {
       const name = foldName(query.name)
-      const isBelow = name !== 'localhost.' && isUnder('localhost.', name)
+      const isBelowLocalhost = name !== 'localhost.' && isUnder('localhost.', name)
       const isPrefixed = usesPrefix && name !== 'localhost.' && name.startsWith('localhost.')
-      if (isBelow || isPrefixed) {
+      if (isBelowLocalhost || isPrefixed) {
         ports.metrics.add('coredns_local_localhost_requests_total', [])
         const { address } = query.client
         ports.log(
@@ -45,7 +45,7 @@ export const local: PluginDefinition<{ readonly usesPrefix: boolean }> = defineP
         )
         return replied(localhostReply(query.name, query.type))
       }
-      const zone = zones.find((candidate) => isUnder(candidate, name))
+      const zone = localZones.find((candidate) => isUnder(candidate, name))
       if (zone === undefined) return next
       const queryZone = query.name.slice(query.name.length - zone.length)
       return replied(zoneReply(query.name, name, zone, queryZone, query.type))

@@ -1,7 +1,7 @@
 // The `loop` plugin: at startup, sends a query for a random name to this server, and exits the process if forwarding
 // brings it back repeatedly.
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { foldName, joinName } from '../message/name.ts'
 import { next } from '../message/outcome.ts'
 import { rrType } from '../message/record-types.ts'

@@ -1,7 +1,8 @@
 // The `metadata` plugin: collects the labels that other plugins provide for each query, such as
 // `kubernetes/client-namespace`, so that `log`, `rewrite`, `template` and `view` can read them.
 
-import { definePlugin, type MetadataLabels, type Plugin, type PluginDefinition } from '../chain/plugin.ts'
+import type { MetadataLabels, Plugin } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { foldName, longestZone, type Name } from '../message/name.ts'
 import type { Query } from '../message/query.ts'
 import { zonesOrBlock } from './shared/zone-arguments.ts'

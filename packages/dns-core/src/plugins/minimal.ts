@@ -1,6 +1,6 @@
 // The `minimal` plugin: removes the authority and additional sections from positive answers.
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { replied, whenReady } from '../message/outcome.ts'
 import { classifyReply } from './cache/cache-item.ts'
 

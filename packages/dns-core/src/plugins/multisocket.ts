@@ -2,7 +2,7 @@
 // several sockets on one port to use more cores (plugin/multisocket). coredns-ts uses several processes instead, set by
 // its `-workers` flag.
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { parseIntegerOrError } from './shared/zone-arguments.ts'
 
 /** The limit that CoreDNS enforces. */

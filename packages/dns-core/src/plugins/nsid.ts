@@ -1,6 +1,6 @@
 // The `nsid` plugin: adds the server's identifier to the reply if the query has the EDNS NSID option (RFC 5001).
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { editReply } from '../message/outcome.ts'
 
 const nsidOption = 3

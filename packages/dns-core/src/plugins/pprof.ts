@@ -1,7 +1,7 @@
 // The `pprof` directive is accepted and ignored, so that Corefiles that use it still load. Go's profiling endpoint has
 // no equivalent in Node.js.
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 
 export const pprof: PluginDefinition<null> = definePlugin({
   name: 'pprof',

@@ -1,7 +1,7 @@
 // The list of built-in plugins, from which `serverPlans` builds each chain. Plugins run in this order regardless of
 // their order in the Corefile, as with CoreDNS's plugin.cfg. Changing the order changes behaviour.
 
-import type { AnyPluginDefinition, PluginDefinition } from '../chain/plugin.ts'
+import type { AnyPluginDefinition, PluginDefinition } from '../chain/plugin-definition.ts'
 import { acl } from './acl.ts'
 import { any } from './any.ts'
 import { autopath } from './autopath.ts'
@@ -40,48 +40,48 @@ import { whoami } from './whoami.ts'
 
 /** The built-in plugins, in the order in which they run. */
 export const pluginRegistry: readonly AnyPluginDefinition[] = [
-  entry(root),
-  entry(metadata), // early, so that every later plugin can read labels
-  entry(cancel),
-  entry(https),
-  entry(timeouts),
-  entry(multisocket),
-  entry(reload),
-  entry(nsid),
-  entry(bufsize), // before all plugins that depend on the size of replies
-  entry(bind),
-  entry(debug),
-  entry(ready),
-  entry(health),
-  entry(pprof),
-  entry(prometheus),
-  entry(errors), // logs the failures of all later plugins
-  entry(log),
-  entry(local),
-  entry(dns64),
-  entry(any),
-  entry(chaos),
-  entry(loadbalance), // before the cache, so that cached replies are shuffled too
-  entry(rewrite), // before the cache, so that cache keys use the rewritten name
-  entry(autopath),
-  entry(acl),
-  entry(cache), // caches the replies of template, hosts and kubernetes
-  entry(header),
-  entry(tls),
-  entry(minimal),
-  entry(template),
-  entry(transfer), // before the plugins that refuse transfers
-  entry(hosts), // can override names of the kubernetes plugin
-  entry(k8sExternal), // serves zones other than the cluster's
-  entry(kubernetes),
-  entry(k8sGateway), // after kubernetes, so that a hostname cannot shadow a cluster name
-  entry(file),
-  entry(auto),
-  entry(loop),
-  entry(forward),
-  entry(erratic),
-  entry(whoami),
-  entry(view), // only selects the server block, and handles no queries
+  eraseConfigType(root),
+  eraseConfigType(metadata), // early, so that every later plugin can read labels
+  eraseConfigType(cancel),
+  eraseConfigType(https),
+  eraseConfigType(timeouts),
+  eraseConfigType(multisocket),
+  eraseConfigType(reload),
+  eraseConfigType(nsid),
+  eraseConfigType(bufsize), // before all plugins that depend on the size of replies
+  eraseConfigType(bind),
+  eraseConfigType(debug),
+  eraseConfigType(ready),
+  eraseConfigType(health),
+  eraseConfigType(pprof),
+  eraseConfigType(prometheus),
+  eraseConfigType(errors), // logs the failures of all later plugins
+  eraseConfigType(log),
+  eraseConfigType(local),
+  eraseConfigType(dns64),
+  eraseConfigType(any),
+  eraseConfigType(chaos),
+  eraseConfigType(loadbalance), // before the cache, so that cached replies are shuffled too
+  eraseConfigType(rewrite), // before the cache, so that cache keys use the rewritten name
+  eraseConfigType(autopath),
+  eraseConfigType(acl),
+  eraseConfigType(cache), // caches the replies of template, hosts and kubernetes
+  eraseConfigType(header),
+  eraseConfigType(tls),
+  eraseConfigType(minimal),
+  eraseConfigType(template),
+  eraseConfigType(transfer), // before the plugins that refuse transfers
+  eraseConfigType(hosts), // can override names of the kubernetes plugin
+  eraseConfigType(k8sExternal), // serves zones other than the cluster's
+  eraseConfigType(kubernetes),
+  eraseConfigType(k8sGateway), // after kubernetes, so that a hostname cannot shadow a cluster name
+  eraseConfigType(file),
+  eraseConfigType(auto),
+  eraseConfigType(loop),
+  eraseConfigType(forward),
+  eraseConfigType(erratic),
+  eraseConfigType(whoami),
+  eraseConfigType(view), // only selects the server block, and handles no queries
 ]
 
 // biome-ignore format: a list of words
@@ -92,6 +92,6 @@ export const unsupportedPlugins: readonly string[] = [
   'grpc', 'on', 'sign', 'nomad',
 ]
 
-function entry<C>(definition: PluginDefinition<C>): AnyPluginDefinition {
+function eraseConfigType<C>(definition: PluginDefinition<C>): AnyPluginDefinition {
   return definition as unknown as AnyPluginDefinition
 }

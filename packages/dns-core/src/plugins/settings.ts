@@ -2,7 +2,7 @@
 // daemon or other plugins read.
 
 import { parseGoDuration, printGoDuration } from '@kubewire/kube-model'
-import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
 import { parseIntegerOrError, pathAtRoot } from './shared/zone-arguments.ts'
 
@@ -158,12 +158,10 @@ export const timeouts: PluginDefinition<TimeoutsConfig> = definePlugin({
     if (lines.length === 0 && directive !== undefined) {
       input.fail('timeouts block with no timeouts specified', directive.end)
     }
-    const value = (name: string): number | undefined =>
-      timeoutOf(
-        input,
-        lines.find((line) => line.name.text === name),
-      )
-    const [readMs, writeMs, idleMs] = [value('read'), value('write'), value('idle')]
+    const firstLine = (name: string): Directive | undefined => lines.find((line) => line.name.text === name)
+    const readMs = timeoutOf(input, firstLine('read'))
+    const writeMs = timeoutOf(input, firstLine('write'))
+    const idleMs = timeoutOf(input, firstLine('idle'))
     return {
       ...(readMs === undefined ? {} : { readMs }),
       ...(writeMs === undefined ? {} : { writeMs }),

@@ -1,7 +1,9 @@
 // The `transfer` plugin: serves AXFR and IXFR for the zones of the other plugins in its server block (RFC 5936; CoreDNS
 // plugin/transfer).
 
-import { type ConfigureInput, definePlugin, type Plugin, type PluginDefinition, type Ports } from '../chain/plugin.ts'
+import type { Plugin } from '../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
+import type { Ports } from '../chain/ports.ts'
 import type { Directive } from '../corefile/directive.ts'
 import { parseGoIp } from '../kube/go-ip.ts'
 import { foldName, longestZone, type Name } from '../message/name.ts'
@@ -100,11 +102,9 @@ function sendZone(records: readonly DnsRecord[], query: Query, ports: Ports, tak
   const { ixfrSerial: clientSerial = 0 } = query
   // An up-to-date IXFR client gets only the SOA. COMPAT: a client with serial 0 always gets the full zone, even if the
   // zone's serial is 0.
-  if (
-    query.type === rrType.IXFR &&
-    clientSerial !== 0 &&
-    (clientSerial === serial || (takesLaterSerials && clientSerial > serial))
-  ) {
+  const isUpToDate = takesLaterSerials ? clientSerial >= serial : clientSerial === serial
+  const isIncremental = query.type === rrType.IXFR && clientSerial !== 0
+  if (isIncremental && isUpToDate) {
     ports.log(
       'info',
       `Outgoing noop, incremental transfer for up to date zone "${query.name}" to ${query.client.address} for ${serial} SOA serial`,

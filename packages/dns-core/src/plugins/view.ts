@@ -1,7 +1,7 @@
 // The `view` plugin: restricts a server block to the queries that satisfy its expressions. The server calls `admits`
 // when it chooses a block.
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Expression } from '../go/expression/parse-expression.ts'
 import { compileExpression, evaluatesToTrue, queryFunctions } from './shared/query-functions.ts'
 

@@ -1,6 +1,6 @@
 // The `whoami` plugin: replies with the client's own address, port and protocol in the additional section.
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { replied } from '../message/outcome.ts'
 import { addressRecord, srvRecord } from '../message/record.ts'
 import { authoritativeReply } from '../message/reply.ts'

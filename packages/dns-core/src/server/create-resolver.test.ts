@@ -61,7 +61,7 @@ it('reports a problem for each object that gets no records', async () => {
 
 it('createDnsServer accepts a name without its final dot, and a port without a protocol', async () => {
   const ports = plainPorts({ snapshot: snapshotOf([tea, namespace('shop')]) })
-  const [reply] = await startOfflineServer('. {\nkubernetes cluster.local\n}', ports).ask(
+  const [reply] = await startOfflineServer('. {\nkubernetes cluster.local\n}', ports).answer(
     queryOf(`_http._tcp.${name}`, rrType.SRV),
   )
   expect(reply.answer).toHaveLength(1)

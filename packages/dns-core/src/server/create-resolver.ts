@@ -16,10 +16,11 @@ import dnsPacket, { type Answer, type DecodedPacket, type OptAnswer, type Packet
 import { type Query, replyLimit } from '../message/query.ts'
 import { Buffer } from '../wire/buffer.ts'
 import { decodeQuery } from '../wire/decode-query.ts'
+import { headerBytes } from '../wire/layout.ts'
 import { encodeReply } from '../wire/writer.ts'
-import { KeptIndexes } from './kept-indexes.ts'
 import { type OfflineOptions, type OfflineServer, startOfflineServer } from './offline-server.ts'
 import { offlinePorts, type PlainWorld } from './plain-ports.ts'
+import { ReusableIndexes } from './reusable-indexes.ts'
 import { findCandidates, type RecordlessCandidates, unansweredServices } from './unanswered.ts'
 
 /** The options of `createResolver`. */
@@ -99,11 +100,11 @@ const optionNames: readonly (keyof ResolverOptions)[] = [
 interface ReusableState {
   readonly input: ReadObjects
   readonly snapshot: ClusterSnapshot
-  readonly indexes: KeptIndexes
+  readonly indexes: ReusableIndexes
   /** The Namespaces that objects refer to but the input lacks, which are assumed to exist. */
   readonly assumed: readonly KubeObject[]
   /** The Services and slices that may get no records. */
-  readonly suspects: RecordlessCandidates
+  readonly recordlessCandidates: RecordlessCandidates
 }
 
 const reusableStates = new WeakMap<Resolver, ReusableState>()
@@ -136,7 +137,7 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
   const assumedNamespaces =
     previousState && input.hasSameNames ? previousState.assumed : assumeNamespaces(input.objects).map(withApiDefaults)
   const snapshot = indexObjects(input.objects.concat(assumedNamespaces), previousState?.snapshot)
-  const indexes = new KeptIndexes(snapshot, previousState?.indexes)
+  const indexes = new ReusableIndexes(snapshot, previousState?.indexes)
   const ports = {
     ...offlinePorts({ localAddresses, snapshot, objects: input.objects.concat(input.others) }),
     sharedIndex: indexes.open.bind(indexes),
@@ -144,7 +145,7 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
     ...(random && { random }),
   }
   const server = startOfflineServer(corefile, ports, options)
-  const candidates = findCandidates(snapshot, previousState?.suspects)
+  const candidates = findCandidates(snapshot, previousState?.recordlessCandidates)
   // Accept a Service without ports. Its name resolves anyway, and programs that only need DNS often omit them.
   const invalid = input.invalid.filter(({ path }) => path !== 'spec.ports')
   const problems = completeProblems({ ...input, invalid }, [
@@ -156,7 +157,13 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
     ...server.unserved,
   ])
   const resolver = resolverOf(server, problems)
-  reusableStates.set(resolver, { input, snapshot, indexes, assumed: assumedNamespaces, suspects: candidates })
+  reusableStates.set(resolver, {
+    input,
+    snapshot,
+    indexes,
+    assumed: assumedNamespaces,
+    recordlessCandidates: candidates,
+  })
   return resolver
 }
 
@@ -173,7 +180,7 @@ function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolv
     })
     if (decoded.kind !== 'query') return { responses: decoded.kind === 'refuse' ? [decoded.bytes] : [] }
     const { query } = decoded
-    return { query, responses: (await server.ask(query)).map((reply) => encodeReply(query, reply)) }
+    return { query, responses: (await server.answer(query)).map((reply) => encodeReply(query, reply)) }
   }
   return {
     problems,
@@ -235,11 +242,11 @@ function truncatePacket(packet: ResponsePacket, limitBytes: number): ResponsePac
     authorities: [],
     additionals: packet.additionals?.filter(({ type }) => type === 'OPT'),
   }
-  const headerBytes = 12
-  let room = limitBytes - dnsPacket.encodingLength(emptied)
+
+  let remainingBytes = limitBytes - dnsPacket.encodingLength(emptied)
   const answers = packet.answers.filter((record) => {
-    room -= dnsPacket.encodingLength({ answers: [record] }) - headerBytes
-    return room >= 0
+    remainingBytes -= dnsPacket.encodingLength({ answers: [record] }) - headerBytes
+    return remainingBytes >= 0
   })
   return { ...emptied, answers }
 }

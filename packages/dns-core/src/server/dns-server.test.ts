@@ -1,7 +1,9 @@
 // Tests the server's own logic: exceptions, the choice of the server block, and views.
 
 import { describe, expect, it } from 'vitest'
-import type { AnyPluginDefinition, MetricsPort, Plugin } from '../chain/plugin.ts'
+import type { Plugin } from '../chain/plugin.ts'
+import type { AnyPluginDefinition } from '../chain/plugin-definition.ts'
+import type { MetricsPort } from '../chain/ports.ts'
 import { queryServer, testServer } from '../testing/ask-corefile.ts'
 import { createDnsServer } from './dns-server.ts'
 import { plainPorts } from './plain-ports.ts'

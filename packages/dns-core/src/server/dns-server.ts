@@ -9,7 +9,8 @@ import {
   type NamedPlugin,
   type PluginChain,
 } from '../chain/chain.ts'
-import type { Context, MetadataLabels, Ports, Repeat, RepeatCondition, ServerFacts } from '../chain/plugin.ts'
+import type { Context, MetadataLabels, ResendCondition, ResendPermit, ServerFacts } from '../chain/plugin.ts'
+import type { Ports } from '../chain/ports.ts'
 import type { BlockKey } from '../corefile/directive.ts'
 import { foldName, isUnder, isValidName, type Name } from '../message/name.ts'
 import { type Eventually, failed, type Outcome, whenReady } from '../message/outcome.ts'
@@ -17,11 +18,12 @@ import type { Query } from '../message/query.ts'
 import { opcode, rcode, rrClass, rrType } from '../message/record-types.ts'
 import { emptyReply, failureReply, type Reply } from '../message/reply.ts'
 import type { ServerPlan } from '../plan/server-plans.ts'
+import type { RewriteRule } from '../plugins/rewrite/rewrite-rules.ts'
 import { negotiateOpt } from '../wire/edns.ts'
 import { truncateReply } from '../wire/writer.ts'
 import { createErrorBoundary, type ErrorBoundary } from './error-boundary.ts'
-import { cacheSourceOf, clusterSourceOf, searchSourceOf } from './hot-sources.ts'
 import { groupByAddress, type ListenerGroup } from './listener-groups.ts'
+import { cacheSourceOf, clusterSourceOf, searchSourceOf } from './pre-encoding.ts'
 
 /** What the server sends for a query: one response, the messages of a zone transfer, or nothing. */
 export type Answer =
@@ -33,9 +35,9 @@ export type Answer =
       /** The plugin that answered, or an empty string if the server built the reply itself. */
       readonly plugin: string
       /** Set if the cache allows resending this reply without running the plugins. */
-      readonly repeat?: Repeat
+      readonly repeat?: ResendPermit
       /** Restricts `repeat` to certain clients. */
-      readonly condition?: RepeatCondition
+      readonly condition?: ResendCondition
       /**
        * Whether the reply may depend on more than the cluster objects of the query name: a plugin looked up another
        * name, such as a CNAME target, or marked the reply as cacheable.
@@ -81,14 +83,14 @@ interface ZoneBlock {
   readonly block: RunningBlock
   readonly chain: PluginChain
   /** Whether any plugin of the block handles queries. If not, queries get REFUSED. */
-  readonly answers: boolean
+  readonly hasHandlers: boolean
   /** The plugins that decide whether this block handles a query. */
   readonly views: readonly NamedPlugin[]
-  readonly facts: ServerFacts
+  readonly serverInfo: ServerFacts
 }
 
 /** The maximum nesting of internal lookups. COMPAT: CoreDNS has no limit, and recurses until it runs out of memory. */
-const maxDepth = 64
+const maxLookupDepth = 64
 
 /**
  * Starts the plugins of the plans from `serverPlans`. Use `plainPorts` to serve manifests offline, and call `close`
@@ -150,9 +152,9 @@ function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string, 
       zone,
       block,
       chain: composeChain(plugins),
-      answers: handlesQueries(plugins),
+      hasHandlers: handlesQueries(plugins),
       views: viewsOf(block),
-      facts: serverInfo,
+      serverInfo,
     }
   })
 }
@@ -165,8 +167,8 @@ function createListener(
 ): Listener {
   const { scheme, port, bind } = group
   const server = `${scheme}://${bind[0] ?? ''}:${port}`
-  const entries = zoneBlocksOf(group, server, ports)
-  const longestFirst = entries.toSorted((a, b) => b.zone.length - a.zone.length)
+  const zoneBlocks = zoneBlocksOf(group, server, ports)
+  const longestFirst = zoneBlocks.toSorted((a, b) => b.zone.length - a.zone.length)
   // The metric labels of queries that reach no server block. CoreDNS counts them under the zone `dropped`.
   const noBlockLabels: ServerFacts = { server, zone: 'dropped', view: '', isMeasured: true }
   const refused: Answer = {
@@ -177,7 +179,7 @@ function createListener(
   }
   // COMPAT: queries of classes other than IN are accepted only if some block of the listener has the `chaos`, `forward`
   // or `proxy` plugin.
-  const acceptsOtherClasses = entries.some(({ block }) =>
+  const acceptsOtherClasses = zoneBlocks.some(({ block }) =>
     block.plugins.some(({ name }) => name === 'chaos' || name === 'forward' || name === 'proxy'),
   )
   const answer = (
@@ -198,18 +200,17 @@ function createListener(
         plugin: '',
       }
     }
-    const entry = chooseBlock(longestFirst, query)
-    if (entry === undefined || !entry.answers) return refused
-    const { facts: serverInfo } = entry
+    const zoneBlock = chooseBlock(longestFirst, query)
+    if (zoneBlock === undefined || !zoneBlock.hasHandlers) return refused
     const context: ChainContext = {
-      server: serverInfo,
+      server: zoneBlock.serverInfo,
       metadata: new Map(),
       answeredBy,
       lookup: (inner) => internalLookup(inner, lookups, answeredBy),
       observe,
       acceptsEncoded,
     }
-    return runGuarded(entry, query, context, boundary)
+    return runGuarded(zoneBlock, query, context, boundary)
   }
   // Runs a plugin's internal lookup. `lookups` are the internal lookups that led to this one, so a query that is
   // already among them is a loop.
@@ -219,33 +220,31 @@ function createListener(
     outer: Context['answeredBy'],
   ): Eventually<Reply | undefined> => {
     const isLoop = lookups.some(({ name, type }) => type === query.type && foldName(name) === foldName(query.name))
-    if (isLoop || lookups.length >= maxDepth || !isValidName(query.name)) return undefined
+    if (isLoop || lookups.length >= maxLookupDepth || !isValidName(query.name)) return undefined
     const inner = { ...query, opcode: opcode.QUERY, class: rrClass.IN }
     const startMs = ports.nowMs()
     const answeredBy: Context['answeredBy'] = { plugin: '' }
     return whenReady(answer(inner, [...lookups, inner], answeredBy), (result) => {
       // Record the looked-up names in the outer query, so that the cache evicts its reply when one of them changes.
       outer.aliases = [...(outer.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
-      const { reply, plugin } = result.kind === 'reply' ? result : { reply: undefined, plugin: '' }
-      const lookupResult = reply === undefined ? { plugin } : { reply, plugin }
+      const lookupResult = result.kind === 'reply' ? { reply: result.reply, plugin: result.plugin } : { plugin: '' }
       ports.askedItself?.(inner, result.facts, lookupResult, ports.nowMs() - startMs)
-      return reply && truncateReply(inner, reply)
+      return result.kind === 'reply' ? truncateReply(inner, result.reply) : undefined
     })
   }
-  const zones = [...new Set(entries.map(({ zone }) => zone))]
-  const blocks = [...new Set(entries.map(({ block }) => block))]
+  const zones = [...new Set(zoneBlocks.map(({ zone }) => zone))]
+  const blocks = [...new Set(zoneBlocks.map(({ block }) => block))]
   return {
     scheme,
     port,
     bind,
     zones,
     blocks,
-    answer: (query, observe, acceptsEncoded) =>
-      query.edns === undefined || echoedCodes.size === 0
-        ? answer(query, [], { plugin: '' }, observe, acceptsEncoded)
-        : whenReady(answer(query, [], { plugin: '' }, observe, acceptsEncoded), (result) =>
-            echoOptions(result, query, echoedCodes),
-          ),
+    answer(query, observe, acceptsEncoded) {
+      const pending = answer(query, [], { plugin: '' }, observe, acceptsEncoded)
+      if (query.edns === undefined || echoedCodes.size === 0) return pending
+      return whenReady(pending, (result) => echoOptions(result, query, echoedCodes))
+    },
   }
 }
 
@@ -259,8 +258,8 @@ function dropIfRcodeNeedsOpt(answer: Answer, query: Query): Answer {
 /** Returns the codes of the EDNS options that a block's rewrite rules echo. */
 function echoedOptionCodes({ plan }: RunningBlock): number[] {
   const configs = plan.plugins.filter(({ definition }) => definition.name === 'rewrite').map(({ config }) => config)
-  const rules = configs.flatMap((config) => (config as { readonly rules: readonly { repeats?: number }[] }).rules)
-  return rules.flatMap(({ repeats }) => (repeats === undefined ? [] : [repeats]))
+  const rules = configs.flatMap((config) => (config as { readonly rules: readonly RewriteRule[] }).rules)
+  return rules.map((rule) => rule.echoedOptionCode).filter((code) => code !== undefined)
 }
 
 /**
@@ -268,8 +267,8 @@ function echoedOptionCodes({ plan }: RunningBlock): number[] {
  * edns.SetSupportedOption).
  */
 function echoOptions(answer: Answer, query: Query, echoedCodes: ReadonlySet<number>): Answer {
-  if (answer.kind !== 'reply' || answer.reply.ednsOptions || answer.reply.repeatedOptions) return answer
-  if (answer.reply.rcode === rcode.BADVERS) return answer
+  if (answer.kind !== 'reply' || answer.reply.rcode === rcode.BADVERS) return answer
+  if (answer.reply.ednsOptions || answer.reply.repeatedOptions) return answer
   const options = (query.edns?.options ?? []).filter(({ code }) => echoedCodes.has(code))
   return options.length === 0 ? answer : { ...answer, reply: { ...answer.reply, repeatedOptions: options } }
 }
@@ -286,12 +285,12 @@ function viewOf(plan: ServerPlan): string {
  * The root zone is used only for the root name, or if nothing else matches (ServeDNS in CoreDNS
  * core/dnsserver/server.go).
  */
-function chooseBlock(entries: readonly ZoneBlock[], query: Query): ZoneBlock | undefined {
+function chooseBlock(zoneBlocks: readonly ZoneBlock[], query: Query): ZoneBlock | undefined {
   const name = foldName(query.name)
   const matchesQuery = ({ zone, block, views }: ZoneBlock): boolean =>
     isUnder(zone, name) && views.every(({ plugin }) => plugin.admits?.(query, labelsFor(block, query)))
-  if (query.type !== rrType.DS || query.opcode !== opcode.QUERY) return entries.find(matchesQuery)
-  const matching = entries.filter(matchesQuery)
+  if (query.type !== rrType.DS || query.opcode !== opcode.QUERY) return zoneBlocks.find(matchesQuery)
+  const matching = zoneBlocks.filter(matchesQuery)
   const parents = name === '.' ? matching : matching.filter(({ zone }) => zone !== '.')
   return parents[parents.length - 1] ?? matching[0]
 }
@@ -305,21 +304,21 @@ function labelsFor({ plugins }: RunningBlock, query: Query): MetadataLabels {
 
 /** Runs a block's chain, and turns an exception into SERVFAIL. With the `debug` plugin, the exception is rethrown. */
 function runGuarded(
-  entry: ZoneBlock,
+  zoneBlock: ZoneBlock,
   query: Query,
   context: ChainContext,
   boundary: ErrorBoundary,
 ): Eventually<Answer> {
   const finish = (outcome: Outcome): Answer =>
-    dropIfRcodeNeedsOpt(answerOf(outcome, entry.facts, context.answeredBy), query)
+    dropIfRcodeNeedsOpt(answerOf(outcome, zoneBlock.serverInfo, context.answeredBy), query)
   const recover = (cause: unknown): Answer => {
-    if (entry.block.plugins.some(({ name }) => name === 'debug')) throw cause
-    boundary.report(entry.facts.server, cause)
+    if (zoneBlock.block.plugins.some(({ name }) => name === 'debug')) throw cause
+    boundary.report(zoneBlock.serverInfo.server, cause)
     context.observe?.abort?.(cause)
     return finish(failed(rcode.SERVFAIL))
   }
   try {
-    const outcome = entry.chain(query, context)
+    const outcome = zoneBlock.chain(query, context)
     return outcome instanceof Promise ? outcome.then(finish, recover) : finish(outcome)
   } catch (cause) {
     return recover(cause)

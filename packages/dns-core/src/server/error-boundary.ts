@@ -1,7 +1,7 @@
 // Catches unexpected exceptions in plugins and in the daemon's callbacks, so that the server keeps running. Each one is
 // counted, and at most one a second is logged.
 
-import type { Ports } from '../chain/plugin.ts'
+import type { Ports } from '../chain/ports.ts'
 
 /** Catches exceptions of callbacks. `where` names the listener, upstream or object in the log line. @beta */
 export interface ErrorBoundary {

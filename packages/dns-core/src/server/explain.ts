@@ -40,8 +40,8 @@ interface PendingStep extends Pick<Explanation, 'kind' | 'name'> {
  *
  * @example
  * const server = createDnsServer(serverPlans(corefile, options).value, plainPorts({ snapshot }))
- * console.log(printExplanation(await explainQuery(server.listeners[0], queryOf('tea.shop.svc.cluster.local.',
- * rrType.A))))
+ * const query = queryOf('tea.shop.svc.cluster.local.', rrType.A)
+ * console.log(printExplanation(await explainQuery(server.listeners[0], query)))
  */
 export function explainQuery(listener: Listener, query: Query): Eventually<QueryExplanation> {
   const root: PendingStep = { where: `${listener.scheme}://:${listener.port}`, what: '', steps: [] }
@@ -49,7 +49,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
   const queryStack: Query[] = [query]
   // The upstreams that each failing step could not reach. They are not stored in the steps, because those are returned
   // to the caller.
-  const unreached = new Map<PendingStep, readonly string[]>()
+  const unreachedUpstreams = new Map<PendingStep, readonly string[]>()
   const failing = new Set<PendingStep>()
   let exceptionMessage: string | undefined
   const observer: ChainObserver = {
@@ -69,10 +69,10 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
       if (step === undefined) return
       step.result = resultOf(outcome)
       const isFailing = isServerFailure(outcome)
-      const servers = isFailing ? (unreachedBy(outcome) ?? unreachedInside(step)) : undefined
+      const upstreams = isFailing ? (unreachedBy(outcome) ?? unreachedInside(step)) : undefined
       if (isFailing) failing.add(step)
-      if (servers !== undefined) unreached.set(step, servers)
-      step.what = servers === undefined ? outcomeText(outcome) : forwardedText(servers)
+      if (upstreams !== undefined) unreachedUpstreams.set(step, upstreams)
+      step.what = upstreams === undefined ? outcomeText(outcome) : forwardedText(upstreams)
     },
     abort(cause) {
       // The innermost running plugin threw the exception, and the plugins that called it are interrupted.
@@ -86,15 +86,15 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
   // A failing step without upstreams of its own inherits those of its last failing inner step.
   const unreachedInside = ({ steps }: PendingStep): readonly string[] | undefined => {
     const last = steps.findLast((step) => failing.has(step))
-    return last === undefined ? undefined : unreached.get(last)
+    return last === undefined ? undefined : unreachedUpstreams.get(last)
   }
   return whenReady(listener.answer(query, observer), (answer) => {
     const zone = listener.zones.find((candidate) => candidate === answer.facts.zone)
     if (zone !== undefined) root.where = blockName(listener, zone)
-    const servers = isServerFailure(answer) ? unreachedInside(root) : undefined
-    root.what = `${questionText(query)} → ${servers === undefined ? answerText(answer) : forwardedText(servers)}`
+    const upstreams = isServerFailure(answer) ? unreachedInside(root) : undefined
+    root.what = `${questionText(query)} → ${upstreams === undefined ? answerText(answer) : forwardedText(upstreams)}`
     const hasNoBlock = root.steps.length === 0 && answer.kind === 'reply'
-    const outcome = servers === undefined ? outcomeOf(answer) : 'forwarded'
+    const outcome = upstreams === undefined ? outcomeOf(answer) : 'forwarded'
     const why = 'no server block on this port serves this zone, class or EDNS version'
     const openAlias = openAliasOf(query, answer)
     return {
@@ -123,8 +123,8 @@ function unreachedBy(outcome: Outcome): readonly string[] | undefined {
   return outcome.kind === 'fail' ? outcome.unreached : undefined
 }
 
-function forwardedText(servers: readonly string[]): string {
-  return `forwarded to ${servers.join(' or ')}, the response is not known offline`
+function forwardedText(upstreams: readonly string[]): string {
+  return `forwarded to ${upstreams.join(' or ')}, the response is not known offline`
 }
 
 function openAliasOf({ type }: Query, answer: Answer): string | undefined {
@@ -179,5 +179,5 @@ function replyText(reply: Reply): string {
   const records = reply.answer.map((record) => printRecord(record))
   const code = rcodeName(reply.rcode)
   if (records.length > 0) return `${code}, ${records.join(' | ')}`
-  return reply.rcode === 0 ? 'NODATA (the name exists, the type has no records)' : code
+  return reply.rcode === rcode.NOERROR ? 'NODATA (the name exists, the type has no records)' : code
 }

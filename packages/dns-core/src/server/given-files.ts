@@ -1,7 +1,7 @@
 // An in-memory file system over the `files` option of `createResolver` and `queryDns`. It supports reading files,
 // listing directories and the globs of `import`.
 
-import type { Ports } from '../chain/plugin.ts'
+import type { Ports } from '../chain/ports.ts'
 import type { ImportFiles } from '../corefile/expand-imports.ts'
 
 /** The file access that plugins and the Corefile parser need. */

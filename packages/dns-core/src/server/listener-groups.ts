@@ -1,7 +1,7 @@
 // Groups server blocks into listeners for dns-server.ts. As in CoreDNS, an address is served by the blocks that bind
 // it, and blocks without `bind` serve all other addresses.
 
-import type { Ports } from '../chain/plugin.ts'
+import type { Ports } from '../chain/ports.ts'
 import type { BlockKey } from '../corefile/directive.ts'
 import { parseGoIp } from '../kube/go-ip.ts'
 import type { ServerPlan } from '../plan/server-plans.ts'
@@ -44,7 +44,8 @@ export function groupByAddress<B extends { readonly plan: ServerPlan }>(
 /** Returns the addresses that a block binds, with interface names resolved. `''` stands for all addresses. */
 function addressesOf({ plugins, bind }: ServerPlan, ports: Ports): readonly string[] {
   // As in Go, `0.0.0.0` and `::` each mean all addresses of both families.
-  if (bind.length === 0 || bind.some((text) => ['0.0.0.0', '::'].includes(parseGoIp(text) ?? ''))) return ['']
+  const hasWildcard = bind.map(parseGoIp).some((address) => address === '0.0.0.0' || address === '::')
+  if (bind.length === 0 || hasWildcard) return ['']
   const resolve = (name: string): readonly string[] => ports.interfaceAddresses?.(name) ?? [parseGoIp(name) ?? name]
   const config = plugins.find(({ definition }) => definition.name === 'bind')?.config as BindConfig | undefined
   const except = config?.except.flatMap(resolve) ?? []

@@ -3,7 +3,8 @@
 
 import type { Problem } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
-import type { PluginDefinition, Ports } from '../chain/plugin.ts'
+import type { PluginDefinition } from '../chain/plugin-definition.ts'
+import type { Ports } from '../chain/ports.ts'
 import { printCorefileProblem } from '../corefile/corefile-problem.ts'
 import type { Query } from '../message/query.ts'
 import type { Reply } from '../message/reply.ts'
@@ -34,7 +35,7 @@ export interface OfflineOptions {
 /** A running server without sockets. */
 export interface OfflineServer {
   /** Answers a query with one reply, several for a zone transfer, or none if the query is dropped. */
-  ask(query: Query): Promise<readonly Reply[]>
+  answer(query: Query): Promise<readonly Reply[]>
   /** Warnings about files and variables that the Corefile names but the caller did not pass. */
   readonly missing: readonly Problem[]
   /** Warnings about what does not work offline: forwarding, other listeners, and plugins that could not start. */
@@ -106,7 +107,7 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
       ),
     ],
     unserved: [...startWarnings, ...networkWarnings(server, listener)],
-    async ask(query) {
+    async answer(query) {
       const result = await listener.answer(query)
       if (result.kind === 'none') return []
       return result.kind === 'reply' ? [result.reply] : result.replies

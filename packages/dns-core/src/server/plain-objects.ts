@@ -2,7 +2,7 @@
 // passes to `Ports.watchObjects`. `plainPorts` and the test-case runner use it.
 
 import { type ClusterSnapshot, type KubeObject, keyOf, matchesSelector, parseSelector } from '@kubewire/kube-model'
-import type { ObjectSink } from '../chain/plugin.ts'
+import type { ObjectSink } from '../chain/ports.ts'
 import { collectionNameOf } from '../extension/watched-kinds.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 
@@ -17,20 +17,21 @@ export function fillSink(
   otherObjects: Iterable<KubeObject> | undefined,
 ): void {
   const name = collectionNameOf(resource) as keyof ClusterSnapshot | undefined
-  const objects: Iterable<KubeObject> | undefined =
-    name === undefined
-      ? otherObjects && [...otherObjects].filter((object) => isOfResource(resource, object))
-      : (snapshot[name] ?? [])
-  if (objects === undefined) return
+  let objects: Iterable<KubeObject>
+  if (name !== undefined) objects = snapshot[name] ?? []
+  else if (otherObjects !== undefined) objects = [...otherObjects].filter((object) => isOfResource(resource, object))
+  else return
   for (const object of objects) applyToSink(resource, sink, keyOf(object), object)
   sink.markSynced()
 }
 
 /** Reports whether an object has the resource's kind and, if it has an `apiVersion`, its API group. */
 export function isOfResource({ kind, group }: WatchedResource, object: KubeObject): boolean {
-  return (
-    object.kind === kind && (object.apiVersion === undefined || (object.apiVersion.split('/').at(-2) ?? '') === group)
-  )
+  if (object.kind !== kind) return false
+  if (object.apiVersion === undefined) return true
+  // `apiVersion` is `GROUP/VERSION`, or only `VERSION` for the core group.
+  const objectGroup = object.apiVersion.split('/').at(-2) ?? ''
+  return objectGroup === group
 }
 
 /**

@@ -10,7 +10,7 @@ import {
   parseSelector,
 } from '@kubewire/kube-model'
 import { skippedObjects } from '@kubewire/kube-model/internal'
-import type { Ports } from '../chain/plugin.ts'
+import type { Ports } from '../chain/ports.ts'
 import { importedServiceLabel } from '../kube/cluster-objects.ts'
 import type { WatchedKind, WatchRequest } from '../kube/cluster-view.ts'
 import type { ZoneIndex } from '../kube/zone-index.ts'

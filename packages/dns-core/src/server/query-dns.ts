@@ -5,7 +5,7 @@ import type { AnyObject, Problem } from '@kubewire/kube-model'
 import { appliedObjects, manifestSnapshot } from '@kubewire/kube-model/infer'
 import { misspeltOptions, receivedObjects } from '@kubewire/kube-model/internal'
 import { parseManifests } from '@kubewire/kube-model/manifest'
-import type { Ports } from '../chain/plugin.ts'
+import type { Ports } from '../chain/ports.ts'
 import { absoluteName, isValidName } from '../message/name.ts'
 import { type Query, queryOf } from '../message/query.ts'
 import { rcodeName, typeNumber } from '../message/record-types.ts'
@@ -45,8 +45,8 @@ export interface DnsResponse {
 const optionNames = ['name', 'type', 'corefile', 'manifests', 'client', 'files', 'env', 'plugins']
 
 /**
- * Answers one query as the cluster's DNS server would. Nothing is sent to a network, so a name that the Corefile forwards
- * gets SERVFAIL. To answer more than one query, use `createResolver`.
+ * Answers one query as the cluster's DNS server would. Nothing is sent to a network, so a name that the Corefile
+ * forwards gets SERVFAIL. To answer more than one query, use `createResolver`.
  *
  * @throws Error when the Corefile, the manifests or the query are invalid, or when a plugin throws
  * @example
@@ -82,7 +82,7 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
   try {
     // Use TCP, so that a large response is not truncated.
     const query = queryOf(absoluteName(name), typeCode, { transport: 'tcp', client: { address: client, port: 53000 } })
-    const sent = await server.ask(query)
+    const sent = await server.answer(query)
     if (hasThrown) throw new Error(errors.join('\n'))
     const replies = sent.map((reply) => asReceived(query, reply))
     const lines = (section: 'answer' | 'authority' | 'additional'): string[] =>

@@ -37,9 +37,9 @@ export function findCandidates(snapshot: ClusterSnapshot, before?: RecordlessCan
   const gone = new Set([...services.gone, ...slices.gone])
   const kept = <T extends KubeObject>(old: readonly T[] = []): T[] => old.filter((item) => !gone.has(item))
   const lacksAddress = ({ spec }: Service): boolean =>
-    !isAddress(spec?.clusterIP ?? '') || !spec?.clusterIPs?.every(isAddress)
+    !isAddress(spec?.clusterIP ?? '') || isMissingOrInvalid(spec?.clusterIPs)
   const hasInvalidAddress = ({ endpoints = [] }: EndpointSlice): boolean =>
-    !endpoints.every(({ addresses }) => addresses?.every(isAddress))
+    endpoints.some(({ addresses }) => isMissingOrInvalid(addresses))
   return {
     snapshot,
     services: [...kept(before?.services), ...services.added.filter(lacksAddress)],
@@ -56,15 +56,7 @@ export function unansweredServices(
   candidates?: RecordlessCandidates,
 ): readonly Problem[] {
   const servicesToCheck = [...(candidates?.services ?? services)].sort(compareObjects)
-  const headlessNames = new Set(
-    servicesToCheck.filter(({ spec }) => spec?.clusterIP === 'None').map(({ metadata }) => metadata?.name),
-  )
-  const withSlices = new Set<string>()
-  // Find the headless Services that have a slice. The slices are not scanned if there is no headless Service.
-  for (const { metadata } of headlessNames.size > 0 ? endpointSlices : []) {
-    const name = metadata?.labels?.[serviceNameLabel] ?? ''
-    if (headlessNames.has(name)) withSlices.add(objectKey(metadata?.namespace, name))
-  }
+  const headlessWithSlices = headlessKeysWithSlices(servicesToCheck, endpointSlices)
   const serviceProblems = servicesToCheck.flatMap((service): Problem | [] => {
     const unanswered = (path: string, message: string): Problem => ({
       code: 'DNS_SERVICE_NO_RECORDS',
@@ -82,13 +74,26 @@ export function unansweredServices(
       return unanswered('spec.clusterIP', 'no cluster IP is set; the option isPreview of createResolver assumes one')
     const invalid = [spec.clusterIP, ...(spec.clusterIPs ?? [])].find((text) => text !== 'None' && !isAddress(text))
     if (invalid !== undefined) return unanswered('spec.clusterIP', `expected an IP address, got ${quoteFound(invalid)}`)
-    if (spec.clusterIP !== 'None' || withSlices.has(keyOf(service))) return []
+    if (spec.clusterIP !== 'None' || headlessWithSlices.has(keyOf(service))) return []
     return unanswered('spec.clusterIP', 'it is headless, and the objects have none of its EndpointSlices; add them')
   })
   return [
     ...serviceProblems,
     ...[...(candidates?.slices ?? endpointSlices)].sort(compareObjects).flatMap(invalidEndpoints),
   ]
+}
+
+/** Returns the keys of the headless Services that have an EndpointSlice. */
+function headlessKeysWithSlices(services: readonly Service[], slices: Iterable<EndpointSlice>): Set<string> {
+  const headless = services.filter(({ spec }) => spec?.clusterIP === 'None')
+  const headlessNames = new Set(headless.map(({ metadata }) => metadata?.name))
+  const keys = new Set<string>()
+  if (headlessNames.size === 0) return keys
+  for (const { metadata } of slices) {
+    const name = metadata?.labels?.[serviceNameLabel] ?? ''
+    if (headlessNames.has(name)) keys.add(objectKey(metadata?.namespace, name))
+  }
+  return keys
 }
 
 function invalidEndpoints(slice: EndpointSlice): readonly Problem[] {
@@ -103,6 +108,10 @@ function invalidEndpoints(slice: EndpointSlice): readonly Problem[] {
       message: `expected an IP address, got ${quoteFound(text)}`,
       fallback: 'this endpoint has no record',
     }))
+}
+
+function isMissingOrInvalid(addresses: readonly string[] | undefined): boolean {
+  return !addresses?.every(isAddress)
 }
 
 function isAddress(text: string): boolean {

@@ -2,7 +2,8 @@
 // are not published.
 
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
-import type { AnyPluginDefinition, Ports } from '../chain/plugin.ts'
+import type { AnyPluginDefinition } from '../chain/plugin-definition.ts'
+import type { Ports } from '../chain/ports.ts'
 import { printCorefileProblem } from '../corefile/corefile-problem.ts'
 import { noSurroundings } from '../corefile/parse.ts'
 import { type Query, queryOf } from '../message/query.ts'

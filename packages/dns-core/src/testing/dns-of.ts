@@ -46,7 +46,8 @@ function addressesOf(name: string, objects: readonly KubeObject[]): readonly str
     snapshot,
     pods = [],
   } = resolveConnectionEnd(name, { objects, snapshot: snapshotOf(manifestObjects(objects)) })
-  if (pods.length > 0) return pods.flatMap(({ status }) => status?.podIPs?.flatMap(({ ip }) => ip ?? []) ?? [])
+  if (pods.length > 0) return pods.flatMap(({ status }) => status?.podIPs ?? []).flatMap(({ ip }) => ip ?? [])
+  // `text` is the resolved name, such as `service/shop/api:80`.
   const [, namespace, service = ''] = /^service\/([^/]+)\/([^:]+)/.exec(text) ?? []
   const { clusterIP, clusterIPs = [] } = snapshot.services.get(service, namespace)?.spec ?? {}
   if (clusterIP !== 'None') return [...new Set([parsePlace(text, snapshot).ip.text, ...clusterIPs])]

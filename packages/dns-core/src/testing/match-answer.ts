@@ -40,8 +40,8 @@ export const dnsMatchers: { readonly toAnswer: typeof toAnswer } = { toAnswer }
 async function toAnswer(dns: DnsUnderTest, question: string, expected: Expected): Promise<MatchResult> {
   if (typeof dns?.ask !== 'function') throw new Error('expected the result of dnsOf or loadCluster')
   const compare = createComparison(dns, expected)
-  const seen = await dns.ask(question)
-  const differences = compare(seen)
+  const received = await dns.ask(question)
+  const differences = compare(received)
   const uncertainty = await dns.doubtAbout?.(question, {
     isMet: differences.length === 0,
     namesObject: namesObject(expected),
@@ -49,7 +49,9 @@ async function toAnswer(dns: DnsUnderTest, question: string, expected: Expected)
   if (uncertainty !== undefined) throw new Error(`the answer to ${question} is not known: ${uncertainty}`)
 
   const found =
-    seen === undefined ? 'no reply' : [seen.rcode, ...seen.answer.map((record) => printRecord(record))].join('\n  ')
+    received === undefined
+      ? 'no reply'
+      : [received.rcode, ...received.answer.map((record) => printRecord(record))].join('\n  ')
   return {
     pass: differences.length === 0,
     message: () =>
@@ -60,28 +62,36 @@ async function toAnswer(dns: DnsUnderTest, question: string, expected: Expected)
 }
 
 /** Validates an expectation, and returns a function that lists the differences of a reply from it. */
-function createComparison(dns: DnsUnderTest, expected: Expected): (seen: SeenReply | undefined) => readonly string[] {
+function createComparison(
+  dns: DnsUnderTest,
+  expected: Expected,
+): (received: SeenReply | undefined) => readonly string[] {
   if (namesObject(expected) && dns.addressesOf !== undefined) {
     const expectedAddresses = dns.addressesOf(expected)
-    return (seen) => {
-      const records = (seen?.answer ?? []).map((record) => / (?:A|AAAA) (\S+)$/.exec(printRecord(record))?.[1] ?? [])
+    return (received) => {
+      const records = (received?.answer ?? []).map(
+        (record) => / (?:A|AAAA) (\S+)$/.exec(printRecord(record))?.[1] ?? [],
+      )
       const found = records.flat()
       // A reply has addresses of only one IP family, so compare it with the object's addresses of that family.
       const ofFamily = expectedAddresses.filter((address) => address.includes(':') === found[0]?.includes(':'))
-      // The two sets are equal if their union is no larger than the smaller one.
-      const isSame =
-        found.length > 0 && new Set([...found, ...ofFamily]).size === Math.min(found.length, ofFamily.length)
+      const isSame = found.length > 0 && hasSameAddresses(found, ofFamily)
       return isSame ? [] : [`expected the addresses of ${expected} (${expectedAddresses.join(', ')})`]
     }
   }
-  const reply = validateExpected(
-    typeof expected === 'string'
-      ? { rcode: expected }
-      : isRecords(expected)
-        ? { rcode: 'NOERROR', answer: expected }
-        : expected,
-  )
-  return (seen) => compareReply(reply, seen)
+  const reply = validateExpected(toExpectedReply(expected))
+  return (received) => compareReply(reply, received)
+}
+
+function hasSameAddresses(a: readonly string[], b: readonly string[]): boolean {
+  // Two sets are equal if their union is no larger than the smaller one.
+  const union = new Set([...a, ...b])
+  return union.size === Math.min(a.length, b.length)
+}
+
+function toExpectedReply(expected: Expected): ExpectedReply {
+  if (typeof expected === 'string') return { rcode: expected }
+  return isRecords(expected) ? { rcode: 'NOERROR', answer: expected } : expected
 }
 
 const fieldTypes: { readonly [key: string]: string } = {
@@ -107,9 +117,15 @@ function validateExpected(reply: ExpectedReply): ExpectedReply {
       `expected records, or an object with ${Object.keys(fieldTypes).join(', ')}, found ${quoteFound(reply)}`,
     )
   const { rcode } = reply
-  if (rcode !== undefined && rcodeName(rcodeNumber(rcode) ?? -1) !== rcode && !/^RCODE\d+$/.test(rcode))
+  if (rcode !== undefined && !isRcodeName(rcode))
     throw new Error(`expected svc/NAMESPACE/NAME or a response code such as NXDOMAIN, found ${quoteFound(rcode)}`)
   return reply
+}
+
+/** Accepts a name in upper case, such as `NXDOMAIN`, or the form `RCODE12`. */
+function isRcodeName(text: string): boolean {
+  const code = rcodeNumber(text)
+  return code === undefined ? /^RCODE\d+$/.test(text) : rcodeName(code) === text
 }
 
 function isRecords(expected: readonly string[] | ExpectedReply): expected is readonly string[] {

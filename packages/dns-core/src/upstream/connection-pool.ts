@@ -4,10 +4,11 @@
 // Each connection carries one query at a time, so concurrent UDP queries have different source ports as well as random
 // IDs (RFC 5452 §9.2). A connection is closed at its first timeout or error.
 
-import type { ExchangeOptions, ExchangeResult, Ports } from '../chain/plugin.ts'
+import type { ExchangeOptions, ExchangeResult, Ports } from '../chain/ports.ts'
 import { WaitingList, type WaitingListNode } from '../limits/waiting-list.ts'
 import type { PeerAddress, Query } from '../message/query.ts'
 import { writeQuery } from '../wire/encode-query.ts'
+import { flagsOffset, headerBytes, qrFlag } from '../wire/layout.ts'
 import { readUint16 } from '../wire/reader.ts'
 import { writeUint16 } from '../wire/write-record.ts'
 import { exchangeErrorText, type FailedExchange, timeoutText } from './exchange-error.ts'
@@ -49,7 +50,7 @@ export interface PoolPorts extends Pick<Ports, 'nowMs' | 'schedule'>, Pick<Faile
 interface Connection {
   readonly socket: UpstreamSocket
   readonly openedMs: number
-  usedMs: number
+  lastUsedMs: number
   uses: number
   exchange: Exchange | undefined
   isClosed: boolean
@@ -111,7 +112,7 @@ export class ConnectionPool {
         pendingNode: undefined,
       }
       exchange.pendingNode = this.pending.add(exchange)
-      if (this.hasRoom()) this.start(exchange)
+      if (this.hasCapacity()) this.start(exchange)
       else this.waiting.add(exchange)
     })
   }
@@ -134,7 +135,7 @@ export class ConnectionPool {
     for (const connection of this.idle.splice(0)) this.retire(connection)
   }
 
-  private hasRoom(): boolean {
+  private hasCapacity(): boolean {
     const { maxConnections, maxHandshakes = Number.POSITIVE_INFINITY } = this.ports
     return this.idle.length > 0 || (this.openCount < maxConnections && this.handshaking.size < maxHandshakes)
   }
@@ -144,9 +145,11 @@ export class ConnectionPool {
       const message = writeQuery(exchange.query)
       writeUint16(message, 0, exchange.id)
       const connection = this.takeIdle() ?? this.dial()
-      this.ports.countUse(connection.uses++ > 0)
+      const isReused = connection.uses > 0
+      connection.uses++
+      this.ports.countUse(isReused)
       connection.exchange = exchange
-      connection.usedMs = this.ports.nowMs()
+      connection.lastUsedMs = this.ports.nowMs()
       exchange.connection = connection
       if (this.handshaking.has(connection)) this.restartTimer(exchange, this.options.handshakeTimeoutMs)
       connection.socket.send(message)
@@ -158,7 +161,7 @@ export class ConnectionPool {
   private startWaiting(): void {
     if (this.waiting.size === 0) return
     for (const exchange of this.waiting) {
-      if (!this.hasRoom()) return
+      if (!this.hasCapacity()) return
       this.waiting.delete(exchange)
       // The time spent in the queue does not count against the handshake or the response.
       if (this.ports.maxHandshakes !== undefined) this.restartTimer(exchange)
@@ -192,7 +195,14 @@ export class ConnectionPool {
       },
     })
     const openedMs = this.ports.nowMs()
-    const connection: Connection = { socket, openedMs, usedMs: openedMs, uses: 0, exchange: undefined, isClosed: false }
+    const connection: Connection = {
+      socket,
+      openedMs,
+      lastUsedMs: openedMs,
+      uses: 0,
+      exchange: undefined,
+      isClosed: false,
+    }
     this.openCount++
     if (this.ports.maxHandshakes === undefined) return connection
     this.handshaking.add(connection)
@@ -203,8 +213,8 @@ export class ConnectionPool {
   }
 
   private receive({ exchange }: Connection, message: Uint8Array): void {
-    const isResponse = message.length >= 12 && (readUint16(message, 2) & 0x8000) !== 0
-    // Ignore a message that is not a response (the QR bit) or has the wrong ID, and keep waiting.
+    const isResponse = message.length >= headerBytes && (readUint16(message, flagsOffset) & qrFlag) !== 0
+    // Ignore a message that is not a response or has the wrong ID, and keep waiting.
     if (!isResponse || readUint16(message, 0) !== exchange?.id) return
     this.finish(exchange, readResponse(message, this.ports.network === 'udp', exchange.acceptsEncoded))
     this.startWaiting()
@@ -227,7 +237,7 @@ export class ConnectionPool {
     this.finish(exchange, exchangeFailure(timeoutText(this.describe(connection)), true))
     // Close idle connections that have not been used since this query was sent. They may be dead too, for example if a
     // NAT lost its state.
-    while (connection !== undefined && this.idle[0] !== undefined && this.idle[0].usedMs <= connection.usedMs) {
+    while (connection !== undefined && this.idle[0] !== undefined && this.idle[0].lastUsedMs <= connection.lastUsedMs) {
       this.retire(this.idle[0])
       this.idle.shift()
     }
@@ -245,20 +255,23 @@ export class ConnectionPool {
     if (connection === undefined) return
     connection.exchange = undefined
     const { maxIdle } = this.options
-    if (result.kind === 'error' || this.isClosed || (maxIdle > 0 && this.idle.length >= maxIdle)) {
+    const isIdleListFull = maxIdle > 0 && this.idle.length >= maxIdle
+    if (result.kind === 'error' || this.isClosed || isIdleListFull) {
       this.retire(connection)
       return
     }
-    connection.usedMs = this.ports.nowMs()
+    connection.lastUsedMs = this.ports.nowMs()
     this.idle.push(connection)
     this.stopSweep ??= this.ports.schedule(sweepIntervalMs, () => this.sweep())
   }
 
-  private isUsable({ isClosed, uses, usedMs, openedMs }: Connection): boolean {
-    if (isClosed || (this.ports.network === 'udp' && uses >= maxDatagramUses)) return false
+  private isUsable({ isClosed, uses, lastUsedMs, openedMs }: Connection): boolean {
+    const isUsedUp = this.ports.network === 'udp' && uses >= maxDatagramUses
+    if (isClosed || isUsedUp) return false
     const { expireMs, maxAgeMs = 0 } = this.options
     const nowMs = this.ports.nowMs()
-    return nowMs - usedMs <= expireMs && (maxAgeMs === 0 || nowMs - openedMs < maxAgeMs)
+    const isTooOld = maxAgeMs !== 0 && nowMs - openedMs >= maxAgeMs
+    return nowMs - lastUsedMs <= expireMs && !isTooOld
   }
 
   private sweep(): void {

@@ -1,8 +1,9 @@
 // Converts the bytes of an upstream's response to an `ExchangeResult`, for the connection pool and the daemon's other
 // transports.
 
-import type { ExchangeResult } from '../chain/plugin.ts'
+import type { ExchangeResult } from '../chain/ports.ts'
 import { decodeMessage, type Message } from '../wire/decode-message.ts'
+import { headerBytes, recordFieldsBytes, tcFlag, typeAndClassBytes } from '../wire/layout.ts'
 import { readUint16, skipName } from '../wire/reader.ts'
 import { scanResponse } from '../wire/scan-response.ts'
 import { upstreamReply } from '../wire/upstream-reply.ts'
@@ -14,10 +15,9 @@ import { upstreamReply } from '../wire/upstream-reply.ts'
  * @beta
  */
 export function readResponse(bytes: Uint8Array, isDatagram: boolean, acceptsEncoded = false): ExchangeResult {
-  const message =
-    (acceptsEncoded ? scanResponse(bytes) : undefined) ??
-    decodeMessage(bytes) ??
-    (isDatagram ? readTruncatedDatagram(bytes) : undefined)
+  let message: Message | undefined = acceptsEncoded ? scanResponse(bytes) : undefined
+  message ??= decodeMessage(bytes)
+  if (isDatagram) message ??= readTruncatedDatagram(bytes)
   if (message === undefined) return exchangeFailure('malformed response')
   const reply = upstreamReply(message)
   const question = message.questions.length === 1 ? message.questions[0] : undefined
@@ -29,17 +29,15 @@ export function exchangeFailure(error: string, isTimeout = false, wasCached = fa
   return { kind: 'error', error, isTimeout, wasCached }
 }
 
-const truncatedFlag = 0x200
-
 /** Returns the header and question of a datagram that ends inside a record, with TC set. Otherwise `undefined`. */
 function readTruncatedDatagram(bytes: Uint8Array): Message | undefined {
-  const questionEnd = skipName(bytes, 12) + 4
+  const questionEnd = skipName(bytes, headerBytes) + typeAndClassBytes
   let at = questionEnd
   while (at < bytes.length) {
-    // A record's name is followed by 10 bytes, of which the last two are the length of its data.
-    at = skipName(bytes, at) + 10
+    at = skipName(bytes, at) + recordFieldsBytes
+    // The last of those fields is the length of the record's data.
     at += readUint16(bytes, at - 2)
   }
-  const head = at > bytes.length ? decodeMessage(bytes.subarray(0, questionEnd)) : undefined
-  return head && { ...head, flags: head.flags | truncatedFlag }
+  const headerAndQuestion = at > bytes.length ? decodeMessage(bytes.subarray(0, questionEnd)) : undefined
+  return headerAndQuestion && { ...headerAndQuestion, flags: headerAndQuestion.flags | tcFlag }
 }

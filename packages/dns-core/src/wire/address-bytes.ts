@@ -1,17 +1,19 @@
 // Converts IP addresses between text and bytes for the wire codec, without a library because this is on the hot path.
 // The text is not validated, because callers have already done so.
 
+const dotCode = 46
+const zeroCode = 48
+
 /** Writes an IPv4 address at `offset`. */
 export function writeIpv4(bytes: Uint8Array, offset: number, text: string): void {
   let value = 0
   let at = offset
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i)
-    // 46 is the character code of `.`, and 48 that of `0`.
-    if (code === 46) {
+    if (code === dotCode) {
       bytes[at++] = value
       value = 0
-    } else value = value * 10 + code - 48
+    } else value = value * 10 + code - zeroCode
   }
   bytes[at] = value
 }
@@ -30,17 +32,21 @@ export function writeIpv6(bytes: Uint8Array, offset: number, text: string): void
 
 /** Formats the four bytes at `offset` as an IPv4 address. */
 export function readIpv4(bytes: Uint8Array, offset: number): string {
-  return `${octets[bytes[offset] ?? 0]}${octets[bytes[offset + 1] ?? 0]}${octets[bytes[offset + 2] ?? 0]}${bytes[offset + 3]}`
+  const first = octetsWithDot[bytes[offset] ?? 0]
+  const second = octetsWithDot[bytes[offset + 1] ?? 0]
+  const third = octetsWithDot[bytes[offset + 2] ?? 0]
+  return `${first}${second}${third}${bytes[offset + 3]}`
 }
 
 /** The text of each octet followed by a dot. */
-const octets: readonly string[] = Array.from({ length: 256 }, (_, value) => `${value}.`)
+const octetsWithDot: readonly string[] = Array.from({ length: 256 }, (_, value) => `${value}.`)
 
 /** Formats the 16 bytes at `offset` as an IPv6 address (RFC 5952). An IPv4-mapped address ends in dotted notation. */
 export function readIpv6(bytes: Uint8Array, offset: number): string {
   const groups: number[] = []
   for (let i = 0; i < 16; i += 2) groups.push(((bytes[offset + i] ?? 0) << 8) | (bytes[offset + i + 1] ?? 0))
-  if (groups.slice(0, 5).every((g) => g === 0) && groups[5] === 0xffff) return `::ffff:${readIpv4(bytes, offset + 12)}`
+  const isIpv4Mapped = groups[5] === 0xffff && groups.slice(0, 5).every((group) => group === 0)
+  if (isIpv4Mapped) return `::ffff:${readIpv4(bytes, offset + 12)}`
   const { start, length } = longestZeros(groups)
   if (length < 2) return groups.map((g) => g.toString(16)).join(':')
   const print = (part: readonly number[]): string => part.map((g) => g.toString(16)).join(':')

@@ -2,11 +2,16 @@
 // it is case-sensitive, and names in SRV and NAPTR data are written in full but can be pointer targets. Matching this
 // exactly keeps response sizes, and so truncation, identical.
 
+import { maxLabelBytes } from './layout.ts'
+
 /** The offset of each name suffix that has been written, for compression pointers. */
 export type NameOffsets = Map<string, number>
 
 /** A pointer can address only the first 16 KiB of a message (RFC 1035 §4.1.4). */
 const maxPointer = 16384
+
+const dotCode = 46
+const backslashCode = 92
 
 /**
  * Writes an absolute name and returns the offset after it. Returns -1 if it would exceed `limit`, or a label is empty
@@ -23,11 +28,7 @@ export function writeName(
   offsets: NameOffsets | undefined,
   mayCompress: boolean,
 ): number {
-  // Without compression, take the fast path for a name other than the root that ends with a dot (code 46) and has no
-  // escapes.
-  if (offsets === undefined && name.length > 1 && name.charCodeAt(name.length - 1) === 46 && !name.includes('\\')) {
-    return writePlainName(bytes, start, limit, name)
-  }
+  if (offsets === undefined && isPlainName(name)) return writePlainName(bytes, start, limit, name)
   let at = start
   let rest = name
   while (rest !== '.' && rest !== '') {
@@ -54,6 +55,11 @@ export function writeName(
   return at + 1
 }
 
+/** Reports whether a name is absolute, is not the root, and has no escapes. */
+function isPlainName(name: string): boolean {
+  return name.length > 1 && name.charCodeAt(name.length - 1) === dotCode && !name.includes('\\')
+}
+
 /**
  * The fast path for a name without escapes or compression: copies it in one pass, replacing each dot with the next
  * label's length.
@@ -63,12 +69,12 @@ function writePlainName(bytes: Uint8Array, start: number, limit: number, name: s
   let lengthAt = start
   for (let i = 0; i < name.length; i++) {
     const code = name.charCodeAt(i)
-    if (code !== 46) {
+    if (code !== dotCode) {
       bytes[start + i + 1] = code
       continue
     }
     const length = start + i - lengthAt
-    if (length === 0 || length > 63) return -1
+    if (length === 0 || length > maxLabelBytes) return -1
     bytes[lengthAt] = length
     lengthAt = start + i + 1
   }
@@ -80,7 +86,8 @@ function writePlainName(bytes: Uint8Array, start: number, limit: number, name: s
 function labelEnd(name: string): number {
   const dot = name.indexOf('.')
   const backslash = name.indexOf('\\')
-  if (backslash < 0 || (dot >= 0 && dot < backslash)) return dot < 0 ? name.length : dot
+  const firstDotOrEnd = dot < 0 ? name.length : dot
+  if (backslash < 0 || firstDotOrEnd < backslash) return firstDotOrEnd
   for (let i = backslash; i < name.length; i++) {
     if (name[i] === '\\') i++
     else if (name[i] === '.') return i
@@ -94,8 +101,8 @@ function writeLabel(bytes: Uint8Array, start: number, limit: number, name: strin
   for (let i = 0; i < end; i++) {
     if (at >= limit) return -1
     let code = name.charCodeAt(i)
-    // A backslash (code 92) escapes the next character, or starts a three-digit decimal byte.
-    if (code === 92) {
+    // A backslash escapes the next character, or starts a three-digit decimal byte.
+    if (code === backslashCode) {
       const digits = name.slice(i + 1, i + 4)
       if (/^[0-9]{3}$/.test(digits)) {
         code = Number(digits)
@@ -105,7 +112,7 @@ function writeLabel(bytes: Uint8Array, start: number, limit: number, name: strin
     bytes[at++] = code
   }
   const length = at - start - 1
-  if (length === 0 || length > 63 || at > limit) return -1
+  if (length === 0 || length > maxLabelBytes || at > limit) return -1
   bytes[start] = length
   return at
 }

@@ -6,6 +6,18 @@ import type { DnsRecord, RecordData } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import { readIpv4, readIpv6 } from './address-bytes.ts'
 import { copyData } from './embedded-names.ts'
+import {
+  additionalCountOffset,
+  answerCountOffset,
+  authorityCountOffset,
+  doFlag,
+  flagsOffset,
+  headerBytes,
+  pointerTag,
+  questionCountOffset,
+  recordFieldsBytes,
+  typeAndClassBytes,
+} from './layout.ts'
 import { hasWholeOptions, readName, readUint16, readUint32 } from './reader.ts'
 
 /** A decoded DNS message. `flags` is the second 16-bit word of its header. */
@@ -22,32 +34,33 @@ export interface Message {
 
 /** Decodes a message, or returns `undefined` if it is malformed. Bytes after the last record are ignored. */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
-  if (bytes.length < 12) return undefined
-  let at = 12
+  if (bytes.length < headerBytes) return undefined
+  let at = headerBytes
   const questions: { name: string; type: number; class: number }[] = []
-  for (let i = readUint16(bytes, 4); i > 0; i--) {
-    const read = readName(bytes, at)
-    if (!read || read.end + 4 > bytes.length) return undefined
-    questions.push({ name: read.name, type: readUint16(bytes, read.end), class: readUint16(bytes, read.end + 2) })
-    at = read.end + 4
+  for (let i = readUint16(bytes, questionCountOffset); i > 0; i--) {
+    const qname = readName(bytes, at)
+    if (!qname || qname.end + typeAndClassBytes > bytes.length) return undefined
+    questions.push({ name: qname.name, type: readUint16(bytes, qname.end), class: readUint16(bytes, qname.end + 2) })
+    at = qname.end + typeAndClassBytes
   }
   const message: { -readonly [K in keyof Message]: Message[K] } & Record<Section, DnsRecord[]> = {
     id: readUint16(bytes, 0),
-    flags: readUint16(bytes, 2),
+    flags: readUint16(bytes, flagsOffset),
     questions,
     answer: [],
     authority: [],
     additional: [],
   }
-  for (let index = 0; index < 3; index++) {
-    const section = index === 0 ? message.answer : index === 1 ? message.authority : message.additional
+  // The header counts the records of each section in consecutive 16-bit fields.
+  for (let countOffset = answerCountOffset; countOffset <= additionalCountOffset; countOffset += 2) {
+    const section = sectionCountedAt(message, countOffset)
     // A message that ends before all the records that its header counts is accepted (miekg/dns unpackRRslice).
-    for (let i = readUint16(bytes, 6 + 2 * index); i > 0 && at < bytes.length; i--) {
-      const read = readRecord(bytes, at, questions[0]?.name)
-      if (!read) return undefined
-      at = read.end
-      if (read.record.type === rrType.OPT && index === 2) message.edns = ednsOf(read.record)
-      else section.push(read.record)
+    for (let i = readUint16(bytes, countOffset); i > 0 && at < bytes.length; i--) {
+      const parsed = readRecord(bytes, at, questions[0]?.name)
+      if (!parsed) return undefined
+      at = parsed.end
+      if (parsed.record.type === rrType.OPT && section === message.additional) message.edns = ednsOf(parsed.record)
+      else section.push(parsed.record)
     }
   }
   return message
@@ -55,8 +68,13 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
 
 type Section = 'answer' | 'authority' | 'additional'
 
+function sectionCountedAt(message: Record<Section, DnsRecord[]>, countOffset: number): DnsRecord[] {
+  if (countOffset === answerCountOffset) return message.answer
+  return countOffset === authorityCountOffset ? message.authority : message.additional
+}
+
 /** The compression pointer to the question's name, which is the owner name of most records. */
-const questionPointer = 0xc00c
+const questionPointer = pointerTag | headerBytes
 
 function readRecord(
   bytes: Uint8Array,
@@ -65,12 +83,13 @@ function readRecord(
 ): { record: DnsRecord; end: number } | undefined {
   const isQuestionName = questionName !== undefined && readUint16(bytes, start) === questionPointer
   const owner = isQuestionName ? { name: questionName, end: start + 2 } : readName(bytes, start)
-  // The owner name is followed by 10 bytes: the type, class, TTL and data length.
-  if (!owner || owner.end + 10 > bytes.length) return undefined
+  // The owner name is followed by the type (2 bytes), class (2), TTL (4) and data length (2).
+  if (!owner || owner.end + recordFieldsBytes > bytes.length) return undefined
   const type = readUint16(bytes, owner.end)
-  const at = owner.end + 10
+  const at = owner.end + recordFieldsBytes
   const end = at + readUint16(bytes, owner.end + 8)
-  if (end > bytes.length || (type === rrType.OPT && !hasWholeOptions(bytes, at, end))) return undefined
+  if (end > bytes.length) return undefined
+  if (type === rrType.OPT && !hasWholeOptions(bytes, at, end)) return undefined
   const data = readData(bytes, at, end, type)
   if (!data) return undefined
   const ttlSeconds = readUint32(bytes, owner.end + 4)
@@ -89,18 +108,20 @@ function readData(bytes: Uint8Array, at: number, end: number, type: number): Rec
     case rrType.CNAME:
     case rrType.PTR:
     case rrType.DNAME: {
-      const read = readName(bytes, at)
-      return read && read.end === end ? { kind: 'name', target: read.name } : undefined
+      const target = readName(bytes, at)
+      return target && target.end === end ? { kind: 'name', target: target.name } : undefined
     }
     case rrType.SRV: {
-      const read = readName(bytes, at + 6)
-      if (!read || read.end !== end) return undefined
+      const target = readName(bytes, at + 6)
+      if (!target || target.end !== end) return undefined
       const [priority, weight, port] = [readUint16(bytes, at), readUint16(bytes, at + 2), readUint16(bytes, at + 4)]
-      return { kind: 'srv', priority, weight, port, target: read.name }
+      return { kind: 'srv', priority, weight, port, target: target.name }
     }
     case rrType.MX: {
-      const read = readName(bytes, at + 2)
-      return read && read.end === end ? { kind: 'mx', preference: readUint16(bytes, at), target: read.name } : undefined
+      const target = readName(bytes, at + 2)
+      return target && target.end === end
+        ? { kind: 'mx', preference: readUint16(bytes, at), target: target.name }
+        : undefined
     }
     case rrType.TXT:
     case rrType.SPF:
@@ -145,11 +166,11 @@ function readNaptr(bytes: Uint8Array, start: number, end: number): RecordData | 
     texts.push(String.fromCharCode(...bytes.subarray(at + 1, at + 1 + length)))
     at += 1 + length
   }
-  const read = readName(bytes, at)
-  if (!read || read.end !== end) return undefined
+  const target = readName(bytes, at)
+  if (!target || target.end !== end) return undefined
   const [flags = '', service = '', regexp = ''] = texts
   const [order, preference] = [readUint16(bytes, start), readUint16(bytes, start + 2)]
-  return { kind: 'naptr', order, preference, flags, service, regexp, target: read.name }
+  return { kind: 'naptr', order, preference, flags, service, regexp, target: target.name }
 }
 
 function readStrings(bytes: Uint8Array, start: number, end: number): string[] | undefined {
@@ -175,5 +196,5 @@ function ednsOf(record: DnsRecord): NonNullable<Message['edns']> {
   }
   const extendedRcode = (ttl >>> 24) & 0xff
   const version = (ttl >>> 16) & 0xff
-  return { udpSize: record.class, version, dnssecOk: (ttl & 0x8000) !== 0, options, extendedRcode }
+  return { udpSize: record.class, version, dnssecOk: (ttl & doFlag) !== 0, options, extendedRcode }
 }

@@ -4,8 +4,23 @@
 import { type PeerAddress, type Query, questionBytes, type Transport } from '../message/query.ts'
 import { opcode, rcode, rrType } from '../message/record-types.ts'
 import { decodeMessage, type Message } from './decode-message.ts'
+import {
+  additionalCountOffset,
+  adFlag,
+  answerCountOffset,
+  authorityCountOffset,
+  cdFlag,
+  flagsOffset,
+  headerBytes,
+  opcodeMask,
+  opcodeShift,
+  qrFlag,
+  questionCountOffset,
+  rdFlag,
+  typeAndClassBytes,
+} from './layout.ts'
 import { readName, readUint16 } from './reader.ts'
-import { writeRecord } from './write-record.ts'
+import { writeRecord, writeUint16 } from './write-record.ts'
 import { encodeHeaderOnly } from './writer.ts'
 
 /** A received message: a query, an error response to send at once, or something to ignore. */
@@ -25,29 +40,31 @@ const ignore: DecodedQuery = { kind: 'ignore' }
 
 /** Decodes a message received from a client. */
 export function decodeQuery(bytes: Uint8Array, arrival: Arrival): DecodedQuery {
-  if (bytes.length < 12) return ignore
-  const flags = readUint16(bytes, 2)
-  // Never answer a response (the QR bit).
-  if (flags & 0x8000) return ignore
-  const code = (flags >> 11) & 15
+  if (bytes.length < headerBytes) return ignore
+  const flags = readUint16(bytes, flagsOffset)
+  const isResponse = (flags & qrFlag) !== 0
+  if (isResponse) return ignore
+  const code = (flags & opcodeMask) >> opcodeShift
   if (code !== opcode.QUERY && code !== opcode.NOTIFY) return reject(bytes, rcode.NOTIMP)
-  const [answers, authorities, additionals] = [readUint16(bytes, 6), readUint16(bytes, 8), readUint16(bytes, 10)]
+  const answers = readUint16(bytes, answerCountOffset)
+  const authorities = readUint16(bytes, authorityCountOffset)
+  const additionals = readUint16(bytes, additionalCountOffset)
   // A NOTIFY may have one answer, and an IXFR one authority record. The additional section may have OPT and TSIG.
-  if (readUint16(bytes, 4) !== 1 || answers > 1 || authorities > 1 || additionals > 2) {
-    return reject(bytes, rcode.FORMERR)
-  }
+  const hasTooManyRecords = answers > 1 || authorities > 1 || additionals > 2
+  if (readUint16(bytes, questionCountOffset) !== 1 || hasTooManyRecords) return reject(bytes, rcode.FORMERR)
   // COMPAT: a message that counts one question but ends after the header gets SERVFAIL (miekg/dns Unpack).
-  if (bytes.length === 12) return reject(bytes, rcode.SERVFAIL)
+  if (bytes.length === headerBytes) return reject(bytes, rcode.SERVFAIL)
   if (answers + authorities + additionals > 0) return decodeQueryWithRecords(bytes, flags, arrival)
-  const read = readName(bytes, 12)
-  if (!read) return reject(bytes, rcode.FORMERR)
+  const qname = readName(bytes, headerBytes)
+  if (!qname) return reject(bytes, rcode.FORMERR)
   // COMPAT: a question may end after its name or its type, and the missing fields are 0 (miekg/dns unpackQuestion).
-  const length = bytes.length - read.end
-  if (length === 1 || length === 3) return reject(bytes, rcode.FORMERR)
-  const type = length === 0 ? 0 : readUint16(bytes, read.end)
-  const recordClass = length <= 2 ? 0 : readUint16(bytes, read.end + 2)
-  const question = { name: read.name, type, class: recordClass }
-  return { kind: 'query', query: queryFrom(bytes, flags, arrival, question, read.end + 4) }
+  const bytesAfterName = bytes.length - qname.end
+  const endsInsideField = bytesAfterName === 1 || bytesAfterName === 3
+  if (endsInsideField) return reject(bytes, rcode.FORMERR)
+  const type = bytesAfterName === 0 ? 0 : readUint16(bytes, qname.end)
+  const recordClass = bytesAfterName <= 2 ? 0 : readUint16(bytes, qname.end + 2)
+  const question = { name: qname.name, type, class: recordClass }
+  return { kind: 'query', query: queryFrom(bytes, flags, arrival, question, qname.end + typeAndClassBytes) }
 }
 
 /** Decodes a query that has records in addition to its question, usually an OPT record. */
@@ -72,14 +89,14 @@ function queryFrom(
   question: Message['questions'][number],
   sizeBytes: number,
 ): Query {
-  const code = (flags >> 11) & 15
+  const code = (flags & opcodeMask) >> opcodeShift
   return {
     id: readUint16(bytes, 0),
     opcode: code,
     // COMPAT: a NOTIFY is answered like a query, but with RD and CD cleared (miekg/dns SetReply).
-    recursionDesired: code === opcode.QUERY && (flags & 0x100) !== 0,
-    checkingDisabled: code === opcode.QUERY && (flags & 0x10) !== 0,
-    authenticData: (flags & 0x20) !== 0,
+    recursionDesired: code === opcode.QUERY && (flags & rdFlag) !== 0,
+    checkingDisabled: code === opcode.QUERY && (flags & cdFlag) !== 0,
+    authenticData: (flags & adFlag) !== 0,
     name: question.name,
     type: question.type,
     class: question.class,
@@ -103,11 +120,10 @@ function recordBytes({ answer, authority, additional }: Message): number {
  */
 function rejectWithQuestion(bytes: Uint8Array): DecodedQuery {
   const header = encodeHeaderOnly(bytes, rcode.FORMERR)
-  const end = (readName(bytes, 12)?.end ?? bytes.length) + 4
+  const end = (readName(bytes, headerBytes)?.end ?? bytes.length) + typeAndClassBytes
   if (end > bytes.length) return { kind: 'refuse', rcode: rcode.FORMERR, bytes: header }
-  const reply = Uint8Array.from([...header, ...bytes.subarray(12, end)])
-  // Set the question count to 1.
-  reply[5] = 1
+  const reply = Uint8Array.from([...header, ...bytes.subarray(headerBytes, end)])
+  writeUint16(reply, questionCountOffset, 1)
   return { kind: 'refuse', rcode: rcode.FORMERR, bytes: reply }
 }
 

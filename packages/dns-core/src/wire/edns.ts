@@ -5,6 +5,7 @@
 import type { Query } from '../message/query.ts'
 import { rcode, rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
+import { doFlag, emptyOptBytes } from './layout.ts'
 import { writeUint16 } from './write-record.ts'
 
 /** The fields of an outgoing OPT record. */
@@ -23,30 +24,31 @@ export function negotiateOpt(query: Query, reply: Reply): ReplyOpt | undefined {
   const { edns } = query
   const options = reply.ednsOptions ?? reply.repeatedOptions
   if (edns === undefined && options === undefined) return undefined
+  const wantsDnssecOk = edns?.dnssecOk === true || reply.saysDnssecOk === true
   return {
     udpSize: reply.udpSize ?? edns?.udpSize ?? reply.ednsSize ?? defaultUdpSize,
     extendedRcode: reply.rcode >> 4,
     // COMPAT: a BADVERS response gets a new OPT record, which does not copy the query's DO bit.
-    dnssecOk: reply.rcode !== rcode.BADVERS && (edns?.dnssecOk === true || reply.saysDnssecOk === true),
+    dnssecOk: reply.rcode !== rcode.BADVERS && wantsDnssecOk,
     options: options ?? [],
   }
 }
 
-/** Returns the size of an OPT record: 11 bytes plus its options. */
+/** Returns the size of an OPT record. Each option has 4 bytes of code and length before its data. */
 export function optLength(opt: ReplyOpt | undefined): number {
-  return opt === undefined ? 0 : opt.options.reduce((sum, option) => sum + 4 + option.data.length, 11)
+  return opt === undefined ? 0 : opt.options.reduce((sum, option) => sum + 4 + option.data.length, emptyOptBytes)
 }
 
 /** Writes an OPT record and returns the offset after it. The caller must have reserved `optLength` bytes. */
 export function writeOpt(bytes: Uint8Array, start: number, opt: ReplyOpt): number {
-  bytes[start] = 0
+  bytes[start] = 0 // the root name
   writeUint16(bytes, start + 1, rrType.OPT)
   writeUint16(bytes, start + 3, opt.udpSize)
   bytes[start + 5] = opt.extendedRcode
-  bytes[start + 6] = 0
-  writeUint16(bytes, start + 7, opt.dnssecOk ? 0x8000 : 0)
-  writeUint16(bytes, start + 9, optLength(opt) - 11)
-  let at = start + 11
+  bytes[start + 6] = 0 // the EDNS version
+  writeUint16(bytes, start + 7, opt.dnssecOk ? doFlag : 0)
+  writeUint16(bytes, start + 9, optLength(opt) - emptyOptBytes)
+  let at = start + emptyOptBytes
   for (const { code, data } of opt.options) {
     writeUint16(bytes, at, code)
     writeUint16(bytes, at + 2, data.length)

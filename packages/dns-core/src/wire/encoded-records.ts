@@ -3,13 +3,14 @@
 
 import type { EncodedRecords, Reply } from '../message/reply.ts'
 import { decodeMessage } from './decode-message.ts'
+import { headerBytes, recordFieldsBytes, typeAndClassBytes } from './layout.ts'
 import { readUint16, skipName } from './reader.ts'
 import { writeUint32 } from './write-record.ts'
 
 /** Copies the message to the start of `out`, with its TTLs replaced and its addresses rotated. */
 export function writeEncodedRecords(out: Uint8Array, encoded: EncodedRecords): void {
   const { message, end, addressCount, firstAddress, ttlSeconds } = encoded
-  const questionEnd = skipName(message, 12) + 4
+  const questionEnd = skipName(message, headerBytes) + typeAndClassBytes
   out.set(message)
   if (firstAddress > 0) {
     let start = questionEnd
@@ -20,7 +21,10 @@ export function writeEncodedRecords(out: Uint8Array, encoded: EncodedRecords): v
     for (let i = 0; i < length; i++) out[start + i] = message[start + ((i + shift) % length)] as number
   }
   if (ttlSeconds === undefined) return
-  for (let at = questionEnd; at < end; at = skipRecord(out, at)) writeUint32(out, skipName(out, at) + 4, ttlSeconds)
+  for (let at = questionEnd; at < end; at = skipRecord(out, at)) {
+    const ttlOffset = skipName(out, at) + typeAndClassBytes
+    writeUint32(out, ttlOffset, ttlSeconds)
+  }
 }
 
 /** Returns the reply with its `encoded` records decoded into its sections. */
@@ -35,6 +39,7 @@ export function withDecodedRecords(reply: Reply): Reply {
 }
 
 function skipRecord(bytes: Uint8Array, start: number): number {
-  const data = skipName(bytes, start) + 10
-  return data + readUint16(bytes, data - 2)
+  const dataStart = skipName(bytes, start) + recordFieldsBytes
+  const dataLength = readUint16(bytes, dataStart - 2)
+  return dataStart + dataLength
 }

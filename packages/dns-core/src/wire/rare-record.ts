@@ -3,8 +3,9 @@
 // unless it survives a round trip.
 
 import { type Answer, decode, encode } from 'dns-packet'
-import { typeName } from '../message/record-types.ts'
+import { rrClass, typeName } from '../message/record-types.ts'
 import { Buffer } from './buffer.ts'
+import { answerCountOffset, flagsOffset, headerBytes, qrFlag, recordFieldsBytes } from './layout.ts'
 
 /**
  * Maps each type to the dns-packet type with the same layout, such as CDS to DS and SMIMEA to TLSA (RFC 7344, RFC 8162,
@@ -35,11 +36,9 @@ export type RareData = { readonly [K in RareKind]: { readonly kind: K; readonly 
 
 type DataOf<K extends RareKind> = Extract<Answer, { readonly type: K }>['data']
 
-/**
- * The offset of the record data in a message with a single record whose owner is the root. The data follows the header
- * (12 bytes), the owner name (1), and the type, class, TTL and data length (10).
- */
-const dataOffset = 12 + 1 + 10
+/** The offset of the record's type in a message with a single record, whose owner is the 1-byte root name. */
+const typeOffset = headerBytes + 1
+const dataOffset = typeOffset + recordFieldsBytes
 
 const maxDataBytes = 65_535
 
@@ -56,9 +55,9 @@ export function rareKind(type: number): RareKind | undefined {
 export function encodeRareData({ kind, data }: RareData): Uint8Array | undefined {
   const bytes = encodeOnce(kind, data)
   if (bytes === undefined) return undefined
-  const again = decodeOnce(kind, bytes)
-  const second = again === undefined ? undefined : encodeOnce(kind, again)
-  return second !== undefined && equalBytes(bytes, second) ? bytes : undefined
+  const decoded = decodeOnce(kind, bytes)
+  const reencoded = decoded === undefined ? undefined : encodeOnce(kind, decoded)
+  return reencoded !== undefined && equalBytes(bytes, reencoded) ? bytes : undefined
 }
 
 /**
@@ -68,8 +67,8 @@ export function encodeRareData({ kind, data }: RareData): Uint8Array | undefined
 export function decodeRareData(kind: RareKind, bytes: Uint8Array): RareData | undefined {
   const data = decodeOnce(kind, bytes)
   if (data === undefined) return undefined
-  const again = encodeOnce(kind, data)
-  return again !== undefined && equalBytes(bytes, again) ? ({ kind, data } as RareData) : undefined
+  const reencoded = encodeOnce(kind, data)
+  return reencoded !== undefined && equalBytes(bytes, reencoded) ? ({ kind, data } as RareData) : undefined
 }
 
 function encodeOnce(kind: RareKind, data: unknown): Uint8Array | undefined {
@@ -98,11 +97,11 @@ const kindNumbers: { readonly [K in RareKind]: number } = {
 /** Decodes record data by wrapping it in a response with one answer of class IN, whose owner is the root. */
 function decodeOnce(kind: RareKind, data: Uint8Array): unknown {
   const message = Buffer.alloc(dataOffset + data.length)
-  message.writeUInt16BE(0x8000, 2)
-  message.writeUInt16BE(1, 6)
-  message.writeUInt16BE(kindNumbers[kind], 13)
-  message.writeUInt16BE(1, 15)
-  message.writeUInt16BE(data.length, 21)
+  message.writeUInt16BE(qrFlag, flagsOffset)
+  message.writeUInt16BE(1, answerCountOffset)
+  message.writeUInt16BE(kindNumbers[kind], typeOffset)
+  message.writeUInt16BE(rrClass.IN, typeOffset + 2)
+  message.writeUInt16BE(data.length, dataOffset - 2)
   message.set(data, dataOffset)
   try {
     const [answer] = decode(message).answers ?? []

@@ -1,43 +1,51 @@
 // The low-level readers of names and numbers that the wire decoders share. None of them throws on malformed input, and
 // `readName` enforces the limits of RFC 1035.
 
+import { maxLabelBytes, maxNameBytes } from './layout.ts'
+
 /** A decoded name, and the offset after it. */
 export interface ReadName {
   readonly name: string
   readonly end: number
 }
 
+const maxPointerHops = 126
+
+const dotCode = 46
+const zeroCode = 48
+const backslashCode = 92
+
 /**
  * Reads a name at `start`, or returns `undefined` if it is malformed. Compression pointers are followed only if
- * `allowsPointers` is set, and at most 126 times.
+ * `allowsPointers` is set.
  */
 export function readName(bytes: Uint8Array, start: number, allowsPointers = true): ReadName | undefined {
   let at = start
-  // `end` is set at the first pointer, where the name ends in the message. `total` counts the name's bytes in wire
-  // format, and `count` the characters of its text.
+  // Set at the first pointer, which is where the name ends in the message.
   let end = -1
-  let total = 1
-  let count = 0
-  for (let hops = 0; ; ) {
+  let wireLength = 1
+  let textLength = 0
+  let hops = 0
+  for (;;) {
     const length = bytes[at]
     if (length === undefined) return undefined
     if (length === 0) break
+    // A compression pointer has the two high bits set, followed by a 14-bit offset.
     if (length >= 0xc0) {
       const low = bytes[at + 1]
-      if (!allowsPointers || low === undefined || ++hops > 126) return undefined
+      if (!allowsPointers || low === undefined || ++hops > maxPointerHops) return undefined
       if (end < 0) end = at + 2
       at = ((length & 0x3f) << 8) | low
       continue
     }
-    if (length > 63 || at + 1 + length > bytes.length) return undefined
-    total += length + 1
-    if (total > 255) return undefined
-    count = readLabel(bytes, at + 1, length, count)
-    // A dot ends each label.
-    codes[count++] = 46
+    if (length > maxLabelBytes || at + 1 + length > bytes.length) return undefined
+    wireLength += length + 1
+    if (wireLength > maxNameBytes) return undefined
+    textLength = readLabel(bytes, at + 1, length, textLength)
+    charCodes[textLength++] = dotCode
     at += length + 1
   }
-  const name = count === 0 ? '.' : String.fromCharCode.apply(null, codes.slice(0, count))
+  const name = textLength === 0 ? '.' : String.fromCharCode.apply(null, charCodes.slice(0, textLength))
   return { name, end: end < 0 ? at + 1 : end }
 }
 
@@ -47,7 +55,8 @@ export function skipName(bytes: Uint8Array, start: number): number {
   for (;;) {
     const size = bytes[at] ?? 0
     if (size === 0) return at + 1
-    if (size > 63) return at + 2
+    const isPointer = size > maxLabelBytes
+    if (isPointer) return at + 2
     at += size + 1
   }
 }
@@ -76,24 +85,24 @@ const plainBytes: readonly boolean[] = Array.from({ length: 256 }, (_, code) => 
 })
 
 /** A reusable buffer for the characters of a name. An escaped byte takes up to four. */
-const codes: number[] = Array.from({ length: 1024 }, () => 0)
+const charCodes: number[] = Array.from({ length: 1024 }, () => 0)
 
-/** Appends a label's text to `codes` at index `from`, and returns the new length. */
+/** Appends a label's text to `charCodes` at index `from`, and returns the new length. */
 function readLabel(bytes: Uint8Array, start: number, length: number, from: number): number {
-  let count = from
+  let textLength = from
   for (let i = start; i < start + length; i++) {
     const code = bytes[i] ?? 0
     if (!plainBytes[code]) {
-      // Write a backslash (92), followed by three decimal digits if the byte is not printable.
-      codes[count++] = 92
+      // Write a backslash, followed by three decimal digits if the byte is not printable.
+      charCodes[textLength++] = backslashCode
       if (code < 32 || code > 126) {
-        codes[count++] = 48 + Math.floor(code / 100)
-        codes[count++] = 48 + (Math.floor(code / 10) % 10)
-        codes[count++] = 48 + (code % 10)
+        charCodes[textLength++] = zeroCode + Math.floor(code / 100)
+        charCodes[textLength++] = zeroCode + (Math.floor(code / 10) % 10)
+        charCodes[textLength++] = zeroCode + (code % 10)
         continue
       }
     }
-    codes[count++] = code
+    charCodes[textLength++] = code
   }
-  return count
+  return textLength
 }

@@ -6,6 +6,23 @@ import type { Name } from '../message/name.ts'
 import { rcode, rrType } from '../message/record-types.ts'
 import type { EncodedRecords } from '../message/reply.ts'
 import type { Message } from './decode-message.ts'
+import {
+  additionalCountOffset,
+  answerCountOffset,
+  authorityCountOffset,
+  doFlag,
+  emptyOptBytes,
+  flagsOffset,
+  headerBytes,
+  maxLabelBytes,
+  maxNameBytes,
+  pointerTag,
+  questionCountOffset,
+  rcodeMask,
+  recordFieldsBytes,
+  tcFlag,
+  typeAndClassBytes,
+} from './layout.ts'
 import { readName, readUint16, readUint32 } from './reader.ts'
 
 /** A message whose records are in `encoded` instead of its sections. */
@@ -15,10 +32,7 @@ export interface ScannedResponse extends Message {
 
 /** Larger responses go to the full decoder. */
 const maxMessageBytes = 1232
-/** The two high bits that mark a compression pointer. */
-const pointerTag = 0xc000
-const truncatedFlag = 0x200
-const emptyOptBytes = 11
+/** The five 32-bit numbers that end a SOA record. */
 const soaNumberBytes = 20
 const emptyList: readonly never[] = []
 
@@ -27,18 +41,20 @@ const nameLengths = new Uint8Array(maxMessageBytes)
 
 /** Validates a response and locates its records. Returns `undefined` if it needs the full decoder. */
 export function scanResponse(bytes: Uint8Array): ScannedResponse | undefined {
-  const flags = readUint16(bytes, 2)
-  // The header's counts are at offsets 4 (questions), 6 (answers), 8 (authority) and 10 (additional).
-  if (bytes.length > maxMessageBytes || readUint16(bytes, 4) !== 1 || (flags & truncatedFlag) !== 0) return undefined
+  const flags = readUint16(bytes, flagsOffset)
+  if (bytes.length > maxMessageBytes || (flags & tcFlag) !== 0) return undefined
+  if (readUint16(bytes, questionCountOffset) !== 1) return undefined
   nameLengths.fill(0, 0, bytes.length)
-  const nameEnd = scanName(bytes, 12)
-  const name = readName(bytes, 12)?.name
+  const nameEnd = scanName(bytes, headerBytes)
+  const name = readName(bytes, headerBytes)?.name
   if (nameEnd < 0 || name === undefined) return undefined
   const question = { name, type: readUint16(bytes, nameEnd), class: readUint16(bytes, nameEnd + 2) }
   if (question.type !== rrType.A && question.type !== rrType.AAAA) return undefined
-  const encoded = scanRecords(bytes, nameEnd + 4, question.type)
-  const isPlainNxdomain = (flags & 15) === rcode.NXDOMAIN && readUint16(bytes, 6) === 0
-  if (encoded === undefined || ((flags & 15) !== rcode.NOERROR && !isPlainNxdomain)) return undefined
+  const code = flags & rcodeMask
+  const isPlainNxdomain = code === rcode.NXDOMAIN && readUint16(bytes, answerCountOffset) === 0
+  if (code !== rcode.NOERROR && !isPlainNxdomain) return undefined
+  const encoded = scanRecords(bytes, nameEnd + typeAndClassBytes, question.type)
+  if (encoded === undefined) return undefined
   const message: { -readonly [K in keyof ScannedResponse]: ScannedResponse[K] } = {
     id: readUint16(bytes, 0),
     flags,
@@ -48,8 +64,9 @@ export function scanResponse(bytes: Uint8Array): ScannedResponse | undefined {
     additional: emptyList,
     encoded,
   }
-  if (readUint16(bytes, 10) === 0) return message
-  const edns = readUint16(bytes, 10) === 1 ? readEmptyOpt(bytes, encoded.end) : undefined
+  const additionalCount = readUint16(bytes, additionalCountOffset)
+  if (additionalCount === 0) return message
+  const edns = additionalCount === 1 ? readEmptyOpt(bytes, encoded.end) : undefined
   if (edns === undefined) return undefined
   message.edns = edns
   return message
@@ -57,41 +74,44 @@ export function scanResponse(bytes: Uint8Array): ScannedResponse | undefined {
 
 /** Accepts a CNAME chain from the question's name that ends either in addresses or in one SOA record. */
 function scanRecords(bytes: Uint8Array, start: number, addressType: number): EncodedRecords | undefined {
-  const answerCount = readUint16(bytes, 6)
+  const answerCount = readUint16(bytes, answerCountOffset)
   const addressBytes = addressType === rrType.A ? 4 : 16
   const aliases: Name[] = []
   let addressCount = 0
   let leastTtlSeconds = 2 ** 31 - 1
   // Each owner must be a pointer to the current name of the chain, which is at first the question's name.
-  let ownerPointer = pointerTag | 12
+  let ownerPointer = pointerTag | headerBytes
   let end = start
   for (let i = 0; i < answerCount; i++) {
     if (readUint16(bytes, end) !== ownerPointer) return undefined
     const type = readUint16(bytes, end + 2)
-    // The 2-byte pointer is followed by 10 bytes: the type, class, TTL and data length.
-    const data = end + 12
-    leastTtlSeconds = Math.min(leastTtlSeconds, readUint32(bytes, data - 6))
-    end = data + readUint16(bytes, data - 2)
-    if (type === addressType && end - data === addressBytes) {
+    // The 2-byte pointer is followed by the type (2 bytes), class (2), TTL (4) and data length (2).
+    const dataStart = end + 2 + recordFieldsBytes
+    leastTtlSeconds = Math.min(leastTtlSeconds, readUint32(bytes, dataStart - 6))
+    end = dataStart + readUint16(bytes, dataStart - 2)
+    if (type === addressType && end - dataStart === addressBytes) {
       addressCount++
       continue
     }
-    if (type !== rrType.CNAME || addressCount > 0 || scanName(bytes, data) !== end) return undefined
-    const target = readName(bytes, data)?.name
+    if (type !== rrType.CNAME || addressCount > 0 || scanName(bytes, dataStart) !== end) return undefined
+    const target = readName(bytes, dataStart)?.name
     if (target === undefined) return undefined
     aliases.push(target)
     // The owners of later records must point to this CNAME's target. If the target is itself only a pointer (2 bytes),
     // they must repeat that pointer.
-    ownerPointer = end - data === 2 ? readUint16(bytes, data) : pointerTag | data
+    ownerPointer = end - dataStart === 2 ? readUint16(bytes, dataStart) : pointerTag | dataStart
   }
   // The authority section must have one record in a negative response, and none otherwise.
-  if (readUint16(bytes, 8) !== (addressCount === 0 ? 1 : 0)) return undefined
+  if (readUint16(bytes, authorityCountOffset) !== (addressCount === 0 ? 1 : 0)) return undefined
   if (addressCount === 0) {
     const ownerEnd = scanName(bytes, end)
     if (ownerEnd < 0 || readUint16(bytes, ownerEnd) !== rrType.SOA) return undefined
     leastTtlSeconds = Math.min(leastTtlSeconds, readUint32(bytes, ownerEnd + 4))
-    end = ownerEnd + 10 + readUint16(bytes, ownerEnd + 8)
-    if (scanName(bytes, scanName(bytes, ownerEnd + 10)) !== end - soaNumberBytes) return undefined
+    const soaDataStart = ownerEnd + recordFieldsBytes
+    end = soaDataStart + readUint16(bytes, soaDataStart - 2)
+    const mnameEnd = scanName(bytes, soaDataStart)
+    const rnameEnd = scanName(bytes, mnameEnd)
+    if (rnameEnd !== end - soaNumberBytes) return undefined
   }
   if (end > bytes.length) return undefined
   return { message: bytes, end, aliases, addressCount, leastTtlSeconds, ttlSeconds: undefined, firstAddress: 0 }
@@ -104,20 +124,32 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
 function scanName(bytes: Uint8Array, start: number): number {
   let at = start
   let size = bytes[at]
-  for (; size !== undefined && size > 0 && size < 64; size = bytes[at]) at += size + 1
-  const target = readUint16(bytes, at) - pointerTag
-  // The name ends with the root (1 byte) or with a pointer to a known name. 0 means that it is invalid.
-  const tailLength = size === 0 ? 1 : target >= 0 && target < start ? (nameLengths[target] as number) : 0
-  if (tailLength === 0 || at - start + tailLength > 255) return -1
+  while (size !== undefined && size > 0 && size <= maxLabelBytes) {
+    at += size + 1
+    size = bytes[at]
+  }
+  // The name ends with the root (1 byte) or with a pointer.
+  const tailLength = size === 0 ? 1 : pointedNameLength(bytes, at, start)
+  if (tailLength === 0 || at - start + tailLength > maxNameBytes) return -1
   for (let label = start; label < at; label += (bytes[label] as number) + 1)
     nameLengths[label] = at - label + tailLength
   return at + (size === 0 ? 1 : 2)
 }
 
+/** Returns the length of the name that the pointer at `at` leads to, or 0 unless that is a label before `limit`. */
+function pointedNameLength(bytes: Uint8Array, at: number, limit: number): number {
+  const target = readUint16(bytes, at) - pointerTag
+  return target >= 0 && target < limit ? (nameLengths[target] as number) : 0
+}
+
 /** Reads an OPT record, but only if it has version 0, no options and no extended response code. */
 function readEmptyOpt(bytes: Uint8Array, at: number): Message['edns'] {
-  if (at + emptyOptBytes > bytes.length || bytes[at] !== 0 || readUint16(bytes, at + 1) !== rrType.OPT) return undefined
-  if (readUint16(bytes, at + 5) !== 0 || readUint16(bytes, at + 9) !== 0) return undefined
-  const dnssecOk = (readUint16(bytes, at + 7) & 0x8000) !== 0
+  if (at + emptyOptBytes > bytes.length) return undefined
+  const hasRootName = bytes[at] === 0
+  if (!hasRootName || readUint16(bytes, at + 1) !== rrType.OPT) return undefined
+  const extendedRcodeAndVersion = readUint16(bytes, at + 5)
+  const optionsLength = readUint16(bytes, at + 9)
+  if (extendedRcodeAndVersion !== 0 || optionsLength !== 0) return undefined
+  const dnssecOk = (readUint16(bytes, at + 7) & doFlag) !== 0
   return { udpSize: readUint16(bytes, at + 3), version: 0, dnssecOk, options: emptyList, extendedRcode: 0 }
 }

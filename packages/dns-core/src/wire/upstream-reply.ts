@@ -2,6 +2,7 @@
 
 import type { Reply } from '../message/reply.ts'
 import type { Message } from './decode-message.ts'
+import { aaFlag, adFlag, raFlag, rcodeMask, tcFlag } from './layout.ts'
 
 /** Converts an upstream's decoded message to a `Reply`. The caller must check its ID and question. */
 export function upstreamReply({
@@ -13,11 +14,12 @@ export function upstreamReply({
   encoded,
 }: Message & Pick<Reply, 'encoded'>): Reply {
   const reply: { -readonly [K in keyof Reply]: Reply[K] } = {
-    rcode: (flags & 15) | ((edns?.extendedRcode ?? 0) << 4),
-    authoritative: (flags & 0x400) !== 0,
-    truncated: (flags & 0x200) !== 0,
-    recursionAvailable: (flags & 0x80) !== 0,
-    authenticData: (flags & 0x20) !== 0,
+    // The OPT record has the high bits of the response code (RFC 6891 §6.1.3).
+    rcode: (flags & rcodeMask) | ((edns?.extendedRcode ?? 0) << 4),
+    authoritative: (flags & aaFlag) !== 0,
+    truncated: (flags & tcFlag) !== 0,
+    recursionAvailable: (flags & raFlag) !== 0,
+    authenticData: (flags & adFlag) !== 0,
     answer,
     authority,
     additional,

@@ -5,6 +5,7 @@ import type { DnsRecord, RecordData, SoaData } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import { writeIpv4, writeIpv6 } from './address-bytes.ts'
 import { type NameOffsets, writeName } from './compress.ts'
+import { recordFieldsBytes } from './layout.ts'
 
 /** The buffer to write to, the offset at which writing must stop, and the names available for compression. */
 export interface WriteTarget {
@@ -17,13 +18,14 @@ export interface WriteTarget {
 export function writeRecord(target: WriteTarget, start: number, record: DnsRecord): number {
   const { bytes, limit, offsets } = target
   const at = writeName(bytes, start, limit, record.name, offsets, true)
-  if (at < 0 || at + 10 > limit) return -1
+  if (at < 0 || at + recordFieldsBytes > limit) return -1
   writeUint16(bytes, at, record.type)
   writeUint16(bytes, at + 2, record.class)
   writeUint32(bytes, at + 4, record.ttlSeconds)
-  const end = writeData(target, at + 10, record.type, record.data)
+  const dataStart = at + recordFieldsBytes
+  const end = writeData(target, dataStart, record.type, record.data)
   if (end < 0) return -1
-  writeUint16(bytes, at + 8, end - at - 10)
+  writeUint16(bytes, at + 8, end - dataStart)
   return end
 }
 

@@ -8,6 +8,26 @@ import type { NameOffsets } from './compress.ts'
 import { writeName } from './compress.ts'
 import { negotiateOpt, optLength, writeOpt } from './edns.ts'
 import { withDecodedRecords, writeEncodedRecords } from './encoded-records.ts'
+import {
+  aaFlag,
+  additionalCountOffset,
+  adFlag,
+  answerCountOffset,
+  authorityCountOffset,
+  cdFlag,
+  flagsOffset,
+  headerBytes,
+  opcodeMask,
+  opcodeShift,
+  qrFlag,
+  questionCountOffset,
+  raFlag,
+  rcodeMask,
+  rdFlag,
+  tcFlag,
+  typeAndClassBytes,
+} from './layout.ts'
+import { readUint16 } from './reader.ts'
 import { writeRecord, writeUint16 } from './write-record.ts'
 
 /**
@@ -74,7 +94,8 @@ function writeReply(query: Query, reply: Reply): Written {
   const uncompressed = writeSections(query, reply, scratch.length, undefined)
   const family = query.client.address.includes(':') ? 6 : 4
   const fits = !uncompressed.truncated && uncompressed.length <= limit
-  if (fits && !(query.transport === 'udp' && uncompressed.length > fragmentBytes[family])) return uncompressed
+  const wouldFragment = query.transport === 'udp' && uncompressed.length > fragmentBytes[family]
+  if (fits && !wouldFragment) return uncompressed
   return writeSections(query, reply, limit, new Map())
 }
 
@@ -97,20 +118,19 @@ function writeEncoded(query: Query, reply: Reply, encoded: EncodedRecords, limit
 function writeSections(query: Query, reply: Reply, limit: number, offsets: NameOffsets | undefined): Written {
   const opt = negotiateOpt(query, reply)
   const budget = limit - optLength(opt)
-  let at = 12
+  let at = headerBytes
   if (reply.hasQuestion !== false) {
-    at = writeName(scratch, 12, scratch.length, query.name, offsets, true)
+    at = writeName(scratch, headerBytes, scratch.length, query.name, offsets, true)
     if (at < 0) throw new Error(`a question that came from the wire must fit: ${query.name}`)
     writeUint16(scratch, at, query.type)
     writeUint16(scratch, at + 2, query.class)
-    at += 4
+    at += typeAndClassBytes
   }
   const target = { bytes: scratch, limit: budget, offsets }
   const counts = [0, 0, 0]
   let isFull = at >= budget
   for (let section = 0; section < 3; section++) {
-    const records = section === 0 ? reply.answer : section === 1 ? reply.authority : reply.additional
-    for (const record of records) {
+    for (const record of recordsOfSection(reply, section)) {
       if (isFull) break
       const end = writeRecord(target, at, record)
       if (end < 0) isFull = true
@@ -129,29 +149,34 @@ function writeSections(query: Query, reply: Reply, limit: number, offsets: NameO
   return { length: at, answers, authorities, additionals, truncated: hasDroppedRecords }
 }
 
+/** Returns the answer (0), authority (1) or additional (2) section. */
+function recordsOfSection(reply: Reply, section: number): Reply['answer'] {
+  if (section === 0) return reply.answer
+  return section === 1 ? reply.authority : reply.additional
+}
+
 function writeHeader(query: Query, reply: Reply, truncated: boolean, counts: readonly [number, number, number]): void {
   writeUint16(scratch, 0, query.id)
-  const recursionDesired = reply.recursionDesired ?? query.recursionDesired
-  // Byte 2 has QR, the opcode, AA, TC and RD. Byte 3 has RA, AD, CD and the low bits of the response code.
-  scratch[2] =
-    0x80 | (query.opcode << 3) | (reply.authoritative ? 4 : 0) | (truncated ? 2 : 0) | (recursionDesired ? 1 : 0)
-  scratch[3] =
-    (reply.recursionAvailable ? 0x80 : 0) |
-    (reply.authenticData ? 0x20 : 0) |
-    (query.checkingDisabled ? 0x10 : 0) |
-    (reply.rcode & 15)
-  writeUint16(scratch, 4, reply.hasQuestion === false ? 0 : 1)
-  writeUint16(scratch, 6, counts[0])
-  writeUint16(scratch, 8, counts[1])
-  writeUint16(scratch, 10, counts[2])
+  let flags = qrFlag | (query.opcode << opcodeShift) | (reply.rcode & rcodeMask)
+  if (reply.authoritative) flags |= aaFlag
+  if (truncated) flags |= tcFlag
+  if (reply.recursionDesired ?? query.recursionDesired) flags |= rdFlag
+  if (reply.recursionAvailable) flags |= raFlag
+  if (reply.authenticData) flags |= adFlag
+  if (query.checkingDisabled) flags |= cdFlag
+  writeUint16(scratch, flagsOffset, flags)
+  writeUint16(scratch, questionCountOffset, reply.hasQuestion === false ? 0 : 1)
+  writeUint16(scratch, answerCountOffset, counts[0])
+  writeUint16(scratch, authorityCountOffset, counts[1])
+  writeUint16(scratch, additionalCountOffset, counts[2])
 }
 
 /** Encodes a 12-byte error response to a message that could not be decoded. It repeats the ID, opcode and RD bit. */
 export function encodeHeaderOnly(bytes: Uint8Array, responseCode: number): Uint8Array {
-  const header = new Uint8Array(12)
-  header[0] = bytes[0] ?? 0
-  header[1] = bytes[1] ?? 0
-  header[2] = 0x80 | ((bytes[2] ?? 0) & 0x79)
-  header[3] = responseCode & 15
+  const header = new Uint8Array(headerBytes)
+  const id = readUint16(bytes, 0)
+  const echoedFlags = readUint16(bytes, flagsOffset) & (opcodeMask | rdFlag)
+  writeUint16(header, 0, id)
+  writeUint16(header, flagsOffset, qrFlag | echoedFlags | (responseCode & rcodeMask))
   return header
 }

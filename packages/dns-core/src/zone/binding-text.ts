@@ -8,10 +8,10 @@ import { readIpv4, readIpv6, writeIpv4, writeIpv6 } from '../wire/address-bytes.
 import { Buffer } from '../wire/buffer.ts'
 import { writeName } from '../wire/compress.ts'
 import { readName, readUint16 } from '../wire/reader.ts'
-import { unescapeText } from './split-zone-text.ts'
+import { escapeText, unescapeText } from './split-zone-text.ts'
 
 /** The parameter names, indexed by key number. Other keys are written as `keyNNNNN`. */
-const keys = [
+const parameterNames = [
   'mandatory',
   'alpn',
   'no-default-alpn',
@@ -33,21 +33,21 @@ export function parseBindingText(
   if (!/^[0-9]{1,5}$/.test(priority) || Number(priority) > 65_535 || name === undefined) return undefined
   const parameters = new Map<number, Uint8Array>()
   for (const token of joinQuoted(parameterTokens)) {
-    const [, key = '', , value] = /^([^=]+)(=(.*))?$/s.exec(token) ?? []
+    const [, key = '', value] = /^([^=]+)(?:=(.*))?$/s.exec(token) ?? []
     const number = keyNumber(key)
     const bytes = number === undefined ? undefined : encodeParameter(number, value)
     if (number === undefined || bytes === undefined || parameters.has(number)) return undefined
     parameters.set(number, bytes)
   }
   // Room for the 2-byte priority and the longest target name.
-  const head = new Uint8Array(258)
-  head[0] = Number(priority) >> 8
-  head[1] = Number(priority) & 255
-  const end = writeName(head, 2, head.length, name, undefined, false)
+  const priorityAndTarget = new Uint8Array(258)
+  priorityAndTarget[0] = Number(priority) >> 8
+  priorityAndTarget[1] = Number(priority) & 255
+  const end = writeName(priorityAndTarget, 2, priorityAndTarget.length, name, undefined, false)
   // The wire format requires parameters in ascending order of their keys.
   const sortedParameters = [...parameters].sort(([a], [b]) => a - b)
   return Uint8Array.from([
-    ...head.subarray(0, end),
+    ...priorityAndTarget.subarray(0, end),
     ...sortedParameters.flatMap(([key, bytes]) => [...uint16(key), ...uint16(bytes.length), ...bytes]),
   ])
 }
@@ -63,7 +63,7 @@ function joinQuoted(tokens: readonly string[]): string[] {
 }
 
 function keyNumber(key: string): number | undefined {
-  const known = keys.indexOf(key as (typeof keys)[number])
+  const known = parameterNames.indexOf(key as (typeof parameterNames)[number])
   if (known >= 0) return known
   const number = /^key([0-9]{1,5})$/.exec(key)?.[1]
   return number === undefined || Number(number) > 65_534 ? undefined : Number(number)
@@ -71,7 +71,7 @@ function keyNumber(key: string): number | undefined {
 
 function encodeParameter(key: number, value: string | undefined): Uint8Array | undefined {
   const items = (value ?? '').split(',')
-  switch (keys[key]) {
+  switch (parameterNames[key]) {
     case 'mandatory': {
       const numbers = items.map(keyNumber)
       if (numbers.includes(undefined)) return undefined
@@ -110,7 +110,9 @@ function encodeAddresses(items: readonly string[], size: 4 | 16): Uint8Array | u
   const out = new Uint8Array(items.length * size)
   for (const [i, item] of items.entries()) {
     const address = parseGoIp(item)
-    if (address === undefined || address.includes(':') !== (size === 16)) return undefined
+    if (address === undefined) return undefined
+    const addressSize = address.includes(':') ? 16 : 4
+    if (addressSize !== size) return undefined
     if (size === 4) writeIpv4(out, i * size, address)
     else writeIpv6(out, i * size, address)
   }
@@ -133,7 +135,7 @@ export function printBindingText(bytes: Uint8Array): string | undefined {
 }
 
 function printParameter(key: number, data: Uint8Array): string {
-  const name = keys[key] ?? `key${key}`
+  const name = parameterNames[key] ?? `key${key}`
   if (name === 'no-default-alpn' || name === 'ohttp') return name
   return `${name}="${parameterText(name, data)}"`
 }
@@ -142,51 +144,50 @@ function parameterText(name: string, data: Uint8Array): string {
   const bytes = Buffer.from(data)
   switch (name) {
     case 'mandatory':
-      return pieces(data, 2)
-        .map((piece) => keyName(readUint16(piece, 0)))
+      return chunksOf(data, 2)
+        .map((chunk) => keyName(readUint16(chunk, 0)))
         .join(',')
     case 'alpn':
-      return identifiers(bytes).join(',')
+      return alpnIdentifiers(bytes).join(',')
     case 'port':
       return data.length === 2 ? String(readUint16(data, 0)) : ''
     case 'ipv4hint':
-      return pieces(data, 4)
-        .map((piece) => readIpv4(piece, 0))
+      return chunksOf(data, 4)
+        .map((chunk) => readIpv4(chunk, 0))
         .join(',')
     case 'ipv6hint':
-      return pieces(data, 16)
-        .map((piece) => addressText(readIpv6(piece, 0)))
+      return chunksOf(data, 16)
+        .map((chunk) => addressText(readIpv6(chunk, 0)))
         .join(',')
     case 'ech':
       return bytes.toString('base64')
     default:
-      return escaped(bytes.toString('latin1'))
+      return escapeText(bytes.toString('latin1'))
   }
 }
 
 function keyName(key: number): string {
-  return keys[key] ?? `key${key}`
+  return parameterNames[key] ?? `key${key}`
 }
 
 function addressText(address: string): string {
   return parseIp(address) === undefined ? '' : address
 }
 
-function identifiers(bytes: Buffer): string[] {
+function alpnIdentifiers(bytes: Buffer): string[] {
   const ids: string[] = []
-  for (let at = 0; at < bytes.length; at += 1 + (bytes[at] ?? 0)) {
-    ids.push(escaped(bytes.subarray(at + 1, at + 1 + (bytes[at] ?? 0)).toString('latin1')).replaceAll(',', '\\,'))
+  let at = 0
+  while (at < bytes.length) {
+    const end = at + 1 + (bytes[at] ?? 0)
+    const id = bytes.subarray(at + 1, end).toString('latin1')
+    ids.push(escapeText(id).replaceAll(',', '\\,'))
+    at = end
   }
   return ids
 }
 
-function pieces(data: Uint8Array, size: number): Uint8Array[] {
+function chunksOf(data: Uint8Array, size: number): Uint8Array[] {
   return Array.from({ length: Math.floor(data.length / size) }, (_, i) => data.subarray(i * size, (i + 1) * size))
-}
-
-function escaped(text: string): string {
-  const quoted = text.replaceAll(/["\\]/g, (c) => `\\${c}`)
-  return quoted.replaceAll(/[^ -~]/g, (c) => `\\${String(c.charCodeAt(0)).padStart(3, '0')}`)
 }
 
 function uint16(value: number): number[] {

@@ -7,7 +7,7 @@ import { rrType, typeNumber } from '../message/record-types.ts'
 import { Buffer } from '../wire/buffer.ts'
 import { writeName } from '../wire/compress.ts'
 import { readName } from '../wire/reader.ts'
-import { unescapeText } from './split-zone-text.ts'
+import { escapeText, unescapeText } from './split-zone-text.ts'
 
 /**
  * The kind of a field. `u8` and `u16` are unsigned numbers, and `salt` is hex with a length byte. `base64` and `text`
@@ -68,8 +68,9 @@ function encodeField(
   switch (field) {
     case 'u8':
     case 'u16': {
-      const value = /^[0-9]{1,5}$/.test(token) ? Number(token) : Number.NaN
-      if (!(value < (field === 'u8' ? 256 : 65_536))) return undefined
+      const value = Number(token)
+      const max = field === 'u8' ? 255 : 65_535
+      if (!/^[0-9]{1,5}$/.test(token) || value > max) return undefined
       return field === 'u8' ? [value] : [value >> 8, value & 255]
     }
     case 'name': {
@@ -99,10 +100,10 @@ export function printFieldText(type: number, bytes: Uint8Array): string | undefi
   const tokens: string[] = []
   let at = 0
   for (const field of fields) {
-    const read = decodeField(field, bytes, at)
-    if (read === undefined) return undefined
-    tokens.push(read.text)
-    at = read.end
+    const decoded = decodeField(field, bytes, at)
+    if (decoded === undefined) return undefined
+    tokens.push(decoded.text)
+    at = decoded.end
   }
   return at === bytes.length ? tokens.join(' ') : undefined
 }
@@ -115,13 +116,13 @@ function decodeField(field: Field, bytes: Uint8Array, at: number): { text: strin
     case 'u16':
       return rest.length < 2 ? undefined : { text: String(rest.readUInt16BE(0)), end: at + 2 }
     case 'name': {
-      const read = readName(bytes, at)
-      return read && { text: read.name, end: read.end }
+      const decoded = readName(bytes, at)
+      return decoded && { text: decoded.name, end: decoded.end }
     }
     case 'base64':
       return { text: rest.toString('base64'), end: bytes.length }
     case 'text':
-      return { text: quoted(rest.toString('latin1')), end: bytes.length }
+      return { text: `"${escapeText(rest.toString('latin1'))}"`, end: bytes.length }
     case 'salt': {
       const length = rest[0] ?? 0
       const salt = rest.subarray(1, 1 + length)
@@ -129,9 +130,4 @@ function decodeField(field: Field, bytes: Uint8Array, at: number): { text: strin
       return { text: length === 0 ? '-' : salt.toString('hex').toUpperCase(), end: at + 1 + length }
     }
   }
-}
-
-function quoted(text: string): string {
-  const escaped = text.replaceAll(/["\\]/g, (c) => `\\${c}`)
-  return `"${escaped.replaceAll(/[^ -~]/g, (c) => `\\${String(c.charCodeAt(0)).padStart(3, '0')}`)}"`
 }

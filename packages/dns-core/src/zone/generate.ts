@@ -36,8 +36,10 @@ export function generateLines(range: string, template: string): GeneratedLines {
 /** Estimates how many lines the `$GENERATE` directives of a text produce, without expanding them. */
 export function countGenerated(text: string): number {
   let count = 0
-  for (const [, start, stop, step] of text.matchAll(/^[ \t]*\$GENERATE[\s("]+(\d+)-(\d+)(?:\/(\d+))?/gm))
-    count += Math.min(Math.abs(Number(stop) - Number(start)) / Number(step ?? 1) || 0, maxSteps)
+  for (const [, start, stop, step = '1'] of text.matchAll(/^[ \t]*\$GENERATE[\s("]+(\d+)-(\d+)(?:\/(\d+))?/gm)) {
+    const steps = Math.abs(Number(stop) - Number(start)) / Number(step)
+    if (!Number.isNaN(steps)) count += Math.min(steps, maxSteps)
+  }
   return count
 }
 
@@ -62,15 +64,18 @@ function fillTemplate(template: string, value: bigint): string | { readonly erro
   return failure ?? text
 }
 
+const radixByBase: ReadonlyMap<string, number> = new Map(Object.entries({ d: 10, o: 8, x: 16, X: 16 }))
+
 /** Formats a number according to `OFFSET[,WIDTH[,BASE]]`. */
 function fillModifier(modifier: string, value: number): string | { readonly error: string } {
   const [offset = '', width = '0', base = 'd', extraPart] = modifier.split(',')
   if (extraPart !== undefined) return { error: 'modifier' }
-  if (!['d', 'o', 'x', 'X'].includes(base)) return { error: 'base' }
+  const radix = radixByBase.get(base)
+  if (radix === undefined) return { error: 'base' }
   if (!/^-?[0-9]{1,10}$/.test(offset)) return { error: 'offset' }
   if (!/^[0-9]{1,3}$/.test(width) || Number(width) > 255) return { error: 'width' }
   const number = value + Number(offset)
   if (number < 0 || number >= 2 ** 31) return { error: 'offset' }
-  const digits = number.toString(base === 'd' ? 10 : base === 'o' ? 8 : 16)
+  const digits = number.toString(radix)
   return (base === 'X' ? digits.toUpperCase() : digits).padStart(Number(width), '0')
 }

@@ -8,18 +8,17 @@ export function parseLocationText(tokens: readonly string[]): Uint8Array | undef
   const latitude = readAngle(reader, 90, 'NS')
   const longitude = readAngle(reader, 180, 'EW')
   const [altitude, size = '1m', horizontal = '10000m', vertical = '10m', extraToken] = tokens.slice(reader.at)
-  // The altitude, in centimeters.
-  const altitudeValue = altitude === undefined ? undefined : centimeters(altitude)
-  const sizes = [size, horizontal, vertical].map((text) => precision(centimeters(text)))
-  if (latitude === undefined || longitude === undefined || altitudeValue === undefined || extraToken !== undefined)
-    return undefined
-  const height = altitudeValue + altitudeBaseCm
-  if (sizes.includes(undefined) || height < 0 || height >= 2 ** 32) return undefined
+  const altitudeCm = altitude === undefined ? undefined : centimeters(altitude)
+  const sizes = [size, horizontal, vertical].map((text) => encodeSize(centimeters(text)))
+  if (latitude === undefined || longitude === undefined) return undefined
+  if (altitudeCm === undefined || extraToken !== undefined) return undefined
+  const encodedAltitude = altitudeCm + altitudeBaseCm
+  if (sizes.includes(undefined) || encodedAltitude < 0 || encodedAltitude >= 2 ** 32) return undefined
   const out = Buffer.alloc(16)
   for (const [i, value] of sizes.entries()) out.writeUInt8(value ?? 0, 1 + i)
   out.writeUInt32BE(latitude, 4)
   out.writeUInt32BE(longitude, 8)
-  out.writeUInt32BE(height, 12)
+  out.writeUInt32BE(encodedAltitude, 12)
   return Uint8Array.from(out)
 }
 
@@ -30,10 +29,10 @@ const altitudeBaseCm = 10_000_000
 const maxCentimeters = 9e9
 
 /** The encoding of 0 degrees latitude or longitude. */
-const equator = 2 ** 31
+const zeroDegrees = 2 ** 31
 
 /**
- * Reads `DEGREES [MINUTES [SECONDS]] HEMISPHERE`, and encodes it in thousandths of an arc second from `equator`.
+ * Reads `DEGREES [MINUTES [SECONDS]] HEMISPHERE`, and encodes it in thousandths of an arc second from `zeroDegrees`.
  * `hemispheres` lists the positive hemisphere and then the negative one.
  */
 function readAngle(
@@ -46,10 +45,11 @@ function readAngle(
     const token = reader.tokens[reader.at] ?? ''
     if (hemispheres.includes(token.toUpperCase()) && token.length === 1) {
       reader.at++
-      const [degrees = Number.NaN, minutes = 0, seconds = 0] = numbers
-      if (!(degrees <= maxDegrees && minutes < 60 && seconds < 60)) return undefined
+      const [degrees, minutes = 0, seconds = 0] = numbers
+      if (degrees === undefined || degrees > maxDegrees) return undefined
+      if (minutes >= 60 || seconds >= 60) return undefined
       const milliseconds = Math.round(((degrees * 60 + minutes) * 60 + seconds) * 1000)
-      return token.toUpperCase() === hemispheres[0] ? equator + milliseconds : equator - milliseconds
+      return token.toUpperCase() === hemispheres[0] ? zeroDegrees + milliseconds : zeroDegrees - milliseconds
     }
     if (!/^[0-9]+(?:\.[0-9]+)?$/.test(token)) return undefined
     numbers.push(Number(token))
@@ -64,7 +64,7 @@ function centimeters(text: string): number | undefined {
 }
 
 /** Encodes a size as one digit and a power of ten, in four bits each. */
-function precision(value: number | undefined): number | undefined {
+function encodeSize(value: number | undefined): number | undefined {
   if (value === undefined || value < 0) return undefined
   let [digit, power] = [value, 0]
   for (; digit >= 10; power++) digit = Math.floor(digit / 10)
@@ -76,22 +76,23 @@ export function printLocationText(bytes: Uint8Array): string | undefined {
   const data = Buffer.from(bytes)
   if (data.length !== 16 || data[0] !== 0) return undefined
   const [latitude, longitude] = [angleText(data.readUInt32BE(4), 'NS'), angleText(data.readUInt32BE(8), 'EW')]
-  const altitudeValue = (data.readUInt32BE(12) - altitudeBaseCm) / 100
+  const altitudeMeters = (data.readUInt32BE(12) - altitudeBaseCm) / 100
   const sizes = [1, 2, 3].map((at) => `${sizeText(data.readUInt8(at))}m`)
   return [
     latitude,
     longitude,
-    `${Number.isInteger(altitudeValue) ? altitudeValue : altitudeValue.toFixed(2)}m`,
+    `${Number.isInteger(altitudeMeters) ? altitudeMeters : altitudeMeters.toFixed(2)}m`,
     ...sizes,
   ].join(' ')
 }
 
 function angleText(value: number, hemispheres: string): string {
-  const distance = Math.abs(value - equator)
+  const distance = Math.abs(value - zeroDegrees)
   const seconds = ((distance % 60_000) / 1000).toFixed(3)
   const [degrees, minutes] = [Math.floor(distance / 3_600_000), Math.floor(distance / 60_000) % 60]
   const twoDigits = (part: number): string => String(part).padStart(2, '0')
-  return `${twoDigits(degrees)} ${twoDigits(minutes)} ${seconds} ${value >= equator ? hemispheres[0] : hemispheres[1]}`
+  const hemisphere = value >= zeroDegrees ? hemispheres[0] : hemispheres[1]
+  return `${twoDigits(degrees)} ${twoDigits(minutes)} ${seconds} ${hemisphere}`
 }
 
 function sizeText(byte: number): string {

@@ -36,7 +36,7 @@ export function parseRecordLine(
   defaults: RecordDefaults,
 ): ParsedRecord {
   let at = 0
-  const owner = isIndented ? defaults.owner : absolute(tokens[at++]?.text ?? '', defaults.origin)
+  const owner = isIndented ? defaults.owner : resolveName(tokens[at++]?.text ?? '', defaults.origin)
   let ttlSeconds = defaults.ttlSeconds
   let recordClass: number | undefined
   let hasTtl = false
@@ -44,10 +44,14 @@ export function parseRecordLine(
     const text = tokens[at]?.text ?? ''
     const ttl: number | undefined = hasTtl ? undefined : parseTtl(text)
     const parsedClass = recordClass === undefined ? classNumber(text) : undefined
-    if (ttl !== undefined) [ttlSeconds, hasTtl] = [ttl, true]
+    if (ttl !== undefined) {
+      ttlSeconds = ttl
+      hasTtl = true
+      continue
+    }
     // `ANY` is also the name of a type, and is read as one here.
-    else if (parsedClass !== undefined && parsedClass !== rrClass.ANY) recordClass = parsedClass
-    else break
+    if (parsedClass === undefined || parsedClass === rrClass.ANY) break
+    recordClass = parsedClass
   }
   const typeText = tokens[at]?.text ?? ''
   const type = typeNumber(typeText)
@@ -60,11 +64,12 @@ export function parseRecordLine(
   if (recordClass !== undefined || isIndented) ttlSeconds ??= 0
   if (ttlSeconds === undefined) return fail('missing TTL with no previous value', tokens[at])
   const dataTokens = tokens.slice(at + 1)
-  const unclosedToken = dataTokens.find(({ isOpen }) => isOpen)
+  const unclosedToken = dataTokens.find(({ isUnclosed }) => isUnclosed)
   if (unclosedToken !== undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, unclosedToken)
   // `\#` starts the generic form, which may have any number of tokens.
-  const extra = dataTokens[0]?.text === '\\#' ? undefined : dataTokens[maxTokenCounts.get(type) ?? dataTokens.length]
-  if (extra !== undefined) return fail('garbage after rdata', extra)
+  const maxTokens = dataTokens[0]?.text === '\\#' ? undefined : maxTokenCounts.get(type)
+  if (maxTokens !== undefined && dataTokens.length > maxTokens)
+    return fail('garbage after rdata', dataTokens[maxTokens])
   const data = parseData(type, dataTokens, defaults.origin)
   if (data === undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, tokens[at + 1])
   return { record: { name: owner, type, class: recordClass ?? rrClass.IN, ttlSeconds, data } }
@@ -117,7 +122,7 @@ function secondsOfUnits(text: string): number | undefined {
 }
 
 /** Resolves a zone-file name against `origin`. Returns `undefined` if the name is invalid. */
-export function absolute(text: string, origin: Name): Name | undefined {
+export function resolveName(text: string, origin: Name): Name | undefined {
   if (text === '') return undefined
   if (text === '@') return origin
   if (text === '.') return '.'
@@ -125,13 +130,15 @@ export function absolute(text: string, origin: Name): Name | undefined {
   if (/(?<!\\)(?:\\\\)*\\$/.test(text)) return undefined
   // Reject unescaped whitespace, quotes, parentheses and semicolons, which can get here inside a quoted token.
   if (/(?<!\\)(?:\\\\)*[\s"();]/.test(text)) return undefined
-  const name = absoluteName(text) === text ? text : origin === '.' ? `${text}.` : `${text}.${origin}`
+  const isAbsolute = absoluteName(text) === text
+  const suffix = origin === '.' ? '.' : `.${origin}`
+  const name = isAbsolute ? text : text + suffix
   return isValidName(name) ? name : undefined
 }
 
 function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): RecordData | undefined {
   const texts = tokens.map((token) => token.text)
-  const nameAt = (index: number): Name | undefined => absolute(texts[index] ?? '', origin)
+  const nameAt = (index: number): Name | undefined => resolveName(texts[index] ?? '', origin)
   const numbers = (count: number): number[] | undefined => {
     const values = texts.slice(0, count).map(Number)
     return values.length === count && values.every((n) => Number.isInteger(n) && n >= 0) ? values : undefined
@@ -142,9 +149,11 @@ function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): Re
     case rrType.AAAA: {
       const [text = '', ...rest] = texts
       const address = parseGoIp(text)
-      if (address === undefined || rest.length > 0 || text.includes(':') !== (type === rrType.AAAA)) return undefined
+      const typeOfText = text.includes(':') ? rrType.AAAA : rrType.A
+      if (address === undefined || rest.length > 0 || typeOfText !== type) return undefined
       // `parseGoIp` turns an IPv4-mapped address into IPv4, but an AAAA record must keep it as IPv6.
-      return { kind: 'address', address: text.includes(':') && !address.includes(':') ? `::ffff:${address}` : address }
+      const isIpv4Mapped = type === rrType.AAAA && !address.includes(':')
+      return { kind: 'address', address: isIpv4Mapped ? `::ffff:${address}` : address }
     }
     case rrType.NS:
     case rrType.CNAME:
@@ -176,7 +185,7 @@ function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): Re
       return target === undefined ? undefined : { kind: 'naptr', order, preference, flags, service, regexp, target }
     }
     default: {
-      const bytes = otherBytes(type, texts, (text) => absolute(text, origin))
+      const bytes = otherBytes(type, texts, (text) => resolveName(text, origin))
       return bytes === undefined ? undefined : { kind: 'opaque', bytes }
     }
   }
@@ -202,7 +211,8 @@ function soaData(texts: readonly string[], nameAt: (index: number) => Name | und
   const [mname, rname] = [nameAt(0), nameAt(1)]
   const times = texts.slice(2).map(parseTtl)
   // COMPAT: missing times default to 0 (miekg/dns scan_rr.go, SOA).
-  if (mname === undefined || rname === undefined || times.length === 0 || times.includes(undefined)) return undefined
+  if (mname === undefined || rname === undefined) return undefined
+  if (times.length === 0 || times.includes(undefined)) return undefined
   const [serial = 0, refreshSeconds = 0, retrySeconds = 0, expireSeconds = 0, minimumSeconds = 0] = times
   return { kind: 'soa', mname, rname, serial, refreshSeconds, retrySeconds, expireSeconds, minimumSeconds }
 }

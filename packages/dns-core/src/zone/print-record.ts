@@ -7,6 +7,7 @@ import { printBindingText } from './binding-text.ts'
 import { printFieldText } from './field-text.ts'
 import { printLocationText } from './location-text.ts'
 import { printRareText } from './rare-text.ts'
+import { escapeText } from './split-zone-text.ts'
 
 /** Prints a record as a line of a zone file, such as `tea.shop.svc.cluster.local. 5 IN A 10.96.4.4`. */
 export function printRecord(record: DnsRecord, separator = ' '): string {
@@ -57,8 +58,5 @@ function otherText(type: number, bytes: Uint8Array): string | undefined {
 }
 
 function printText(text: string): string {
-  const escaped = text
-    .replaceAll(/["\\]/g, (c) => `\\${c}`)
-    .replaceAll(/[^ -~]/g, (c) => `\\${String(c.charCodeAt(0)).padStart(3, '0')}`)
-  return `"${escaped}"`
+  return `"${escapeText(text)}"`
 }

@@ -6,7 +6,7 @@ import type { Name } from '../message/name.ts'
 import { typeName, typeNumber } from '../message/record-types.ts'
 import { Buffer } from '../wire/buffer.ts'
 import { decodeRareData, encodeRareData, type RareData, type RareKind, rareKind } from '../wire/rare-record.ts'
-import { unescapeText } from './split-zone-text.ts'
+import { escapeText, unescapeText } from './split-zone-text.ts'
 
 /**
  * Converts the tokens after the record type to record data. Returns `undefined` if they are invalid or the type is
@@ -15,10 +15,10 @@ import { unescapeText } from './split-zone-text.ts'
 export function parseRareText(
   type: number,
   tokens: readonly string[],
-  absolute: (text: string) => Name | undefined,
+  toAbsolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
   const kind = rareKind(type)
-  const data = kind === undefined ? undefined : parsers[kind]({ tokens: tokens, absolute })
+  const data = kind === undefined ? undefined : parsers[kind]({ tokens, toAbsolute })
   return data === undefined ? undefined : encodeRareData(data)
 }
 
@@ -32,7 +32,7 @@ export function printRareText(type: number, bytes: Uint8Array): string | undefin
 /** The input of a parser: the data tokens, and a function that resolves relative names. */
 interface RareInput {
   readonly tokens: readonly string[]
-  absolute(text: string): Name | undefined
+  toAbsolute(text: string): Name | undefined
 }
 
 const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | undefined } = {
@@ -57,8 +57,8 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
     if (flags === undefined || protocol !== 3 || algorithm === undefined || key === undefined) return
     return { kind: 'DNSKEY', data: { flags, algorithm, key } }
   },
-  NSEC({ tokens, absolute }) {
-    const nextDomain = plainName(absolute(tokens[0] ?? ''))
+  NSEC({ tokens, toAbsolute }) {
+    const nextDomain = plainName(toAbsolute(tokens[0] ?? ''))
     const rrtypes = typesOf(tokens.slice(1))
     return nextDomain === undefined || rrtypes === undefined
       ? undefined
@@ -73,18 +73,18 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
     if (salt === undefined || salt.length > 255 || nextDomain === undefined || rrtypes === undefined) return
     return { kind: 'NSEC3', data: { algorithm, flags, iterations, salt, nextDomain, rrtypes } }
   },
-  RP({ tokens, absolute }) {
-    const [mbox, txt] = [absolute(tokens[0] ?? ''), plainName(absolute(tokens[1] ?? ''))]
+  RP({ tokens, toAbsolute }) {
+    const [mbox, txt] = [toAbsolute(tokens[0] ?? ''), plainName(toAbsolute(tokens[1] ?? ''))]
     // dns-packet supports an escaped dot in the mailbox, but no other escapes.
     if (mbox === undefined || /\\[^.]/.test(mbox) || txt === undefined || tokens.length !== 2) return
     return { kind: 'RP', data: { mbox, txt } }
   },
-  RRSIG({ tokens, absolute }) {
+  RRSIG({ tokens, toAbsolute }) {
     const covered = typeNumber(tokens[0] ?? '')
     const [algorithm, labels, originalTTL] = numbersOf(tokens.slice(1), [8, 8, 32]) ?? []
     const [expiration, inception] = [timeOf(tokens[4] ?? ''), timeOf(tokens[5] ?? '')]
     const [keyTag] = numbersOf(tokens.slice(6), [16]) ?? []
-    const signersName = plainName(absolute(tokens[7] ?? ''))
+    const signersName = plainName(toAbsolute(tokens[7] ?? ''))
     const signature = base64Of(tokens.slice(8))
     if (covered === undefined || algorithm === undefined || labels === undefined || originalTTL === undefined) return
     if (expiration === undefined || inception === undefined || keyTag === undefined) return
@@ -222,6 +222,5 @@ function timeText(seconds: number): string {
 
 function quoted(text: string): string {
   const bytes = Buffer.from(text, 'utf8').toString('latin1')
-  const escaped = bytes.replaceAll(/["\\]/g, (c) => `\\${c}`)
-  return `"${escaped.replaceAll(/[^ -~]/g, (c) => `\\${String(c.charCodeAt(0)).padStart(3, '0')}`)}"`
+  return `"${escapeText(bytes)}"`
 }

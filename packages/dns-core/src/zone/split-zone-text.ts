@@ -8,7 +8,7 @@ export interface ZoneToken {
   readonly text: string
   readonly isQuoted: boolean
   /** Whether the closing quote is missing. */
-  readonly isOpen: boolean
+  readonly isUnclosed: boolean
   readonly position: string
 }
 
@@ -44,11 +44,11 @@ export function splitZoneText(whole: string): ZoneLine[] {
   let tokens: ZoneToken[] = []
   let depth = 0
   let line = 1
-  let start = 1
+  let startLine = 1
   let lineStart = 0
   let isIndented = false
   const finish = (): void => {
-    if (tokens.length > 0) lines.push({ line: start, isIndented, tokens: tokens })
+    if (tokens.length > 0) lines.push({ line: startLine, isIndented, tokens })
     tokens = []
   }
   for (let i = 0; i < text.length; ) {
@@ -59,7 +59,7 @@ export function splitZoneText(whole: string): ZoneLine[] {
       lineStart = i
       if (depth === 0) {
         finish()
-        start = line
+        startLine = line
         isIndented = /[ \t]/.test(text[i] ?? '')
       }
     } else if (c === ';') while (i < text.length && text[i] !== '\n') i++
@@ -76,7 +76,7 @@ export function splitZoneText(whole: string): ZoneLine[] {
       // scan.go).
       const column = end - lineStart + (end >= text.length || text[end] === '\n' ? 0 : 1)
       // `readQuoted` ends past the text if the closing quote is missing.
-      tokens.push({ text: tokenText, isQuoted, isOpen: end > text.length, position: `${line}:${column}` })
+      tokens.push({ text: tokenText, isQuoted, isUnclosed: end > text.length, position: `${line}:${column}` })
       line += text.slice(i, end).split('\n').length - 1
       i = end
     }
@@ -110,10 +110,14 @@ function unescapeOne(_whole: string, digits: string | undefined, character: stri
   return digits === undefined ? (character ?? '') : String.fromCharCode(Number(digits) & 255)
 }
 
-function utf8Text(text: string): string {
-  return String.fromCharCode(...[...encodeURIComponent(text).matchAll(/%([0-9A-F]{2})|(.)/gs)].map(utf8Byte))
+/** The inverse of `unescapeText`: escapes quotes, backslashes and bytes outside printable ASCII. */
+export function escapeText(bytes: string): string {
+  const escaped = bytes.replaceAll(/["\\]/g, (c) => `\\${c}`)
+  return escaped.replaceAll(/[^ -~]/g, (c) => `\\${String(c.charCodeAt(0)).padStart(3, '0')}`)
 }
 
-function utf8Byte([, hex, character]: RegExpMatchArray): number {
-  return hex === undefined ? (character ?? '').charCodeAt(0) : Number.parseInt(hex, 16)
+function utf8Text(text: string): string {
+  // `encodeURIComponent` writes each UTF-8 byte that is not a plain character as `%XX`.
+  const decodeByte = (_whole: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16))
+  return encodeURIComponent(text).replaceAll(/%([0-9A-F]{2})/g, decodeByte)
 }

@@ -17,20 +17,20 @@ export interface ZoneData {
   /** The lower-case names that exist, including empty non-terminals. */
   readonly existing: ReadonlySet<Name>
   /** The owner names of `records` in canonical order (RFC 4034 §6.1), for NSEC proofs that a name does not exist. */
-  readonly order: readonly Name[]
+  readonly sortedOwners: readonly Name[]
 }
 
 /** A zone, or the reason why the file is invalid. */
 export type ParsedZone = { readonly zone: ZoneData } | { readonly error: string }
 
-/** Parses and validates a zone file. `read` returns the text of an included file. */
+/** Parses and validates a zone file. `readFile` returns the text of an included file. */
 export function parseZoneFile(
   text: string,
   fileName: string,
   zoneName: Name,
-  read: ReadZoneFile = () => undefined,
+  readFile: ReadZoneFile = () => undefined,
 ): ParsedZone {
-  const parsed = readZoneRecords(text, fileName, zoneName, read)
+  const parsed = readZoneRecords(text, fileName, zoneName, readFile)
   if ('error' in parsed) {
     return { error: `failed to parse file "${fileName}" for origin ${zoneName} with error ${parsed.error}` }
   }
@@ -73,8 +73,8 @@ function zoneOf(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneD
       for (let at = name; isUnder(origin, at) && at !== origin; at = parentName(at)) existing.add(at)
     }
   }
-  const order = [...records.keys()].sort(compareNames)
-  return { origin, soa, soaSignatures, apexNs, apexNsSignatures, records, existing, order }
+  const sortedOwners = [...records.keys()].sort(compareNames)
+  return { origin, soa, soaSignatures, apexNs, apexNsSignatures, records, existing, sortedOwners }
 }
 
 /**
@@ -84,12 +84,12 @@ function zoneOf(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneD
 function foldRecord(record: DnsRecord): DnsRecord {
   const { type, data } = record
   if (type === rrType.SRV) return record
-  const named = { ...record, name: foldName(record.name) }
+  const folded = { ...record, name: foldName(record.name) }
   if (data.kind === 'soa') {
-    return { ...named, data: { ...data, mname: foldName(data.mname), rname: foldName(data.rname) } }
+    return { ...folded, data: { ...data, mname: foldName(data.mname), rname: foldName(data.rname) } }
   }
-  const isFolded = type === rrType.NS || type === rrType.CNAME || type === rrType.MX
-  return isFolded && 'target' in data ? { ...named, data: { ...data, target: foldName(data.target) } } : named
+  const foldsTarget = type === rrType.NS || type === rrType.CNAME || type === rrType.MX
+  return foldsTarget && 'target' in data ? { ...folded, data: { ...data, target: foldName(data.target) } } : folded
 }
 
 /** Returns the type that an RRSIG covers, or `undefined` for other records. */
@@ -110,14 +110,14 @@ export function signaturesOf(zone: ZoneData, name: Name, type: number): readonly
 }
 
 /** Returns the last owner name that is at or before `name` in canonical order. */
-export function ownerBefore({ order }: ZoneData, name: Name): Name | undefined {
-  let [low, high] = [0, order.length]
+export function ownerBefore({ sortedOwners }: ZoneData, name: Name): Name | undefined {
+  let [low, high] = [0, sortedOwners.length]
   while (low < high) {
     const middle = (low + high) >> 1
-    if (compareNames(order[middle] ?? '', name) <= 0) low = middle + 1
+    if (compareNames(sortedOwners[middle] ?? '', name) <= 0) low = middle + 1
     else high = middle
   }
-  return order[low - 1]
+  return sortedOwners[low - 1]
 }
 
 export function zoneSerial({ soa }: ZoneData): number {

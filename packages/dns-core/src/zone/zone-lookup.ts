@@ -21,102 +21,98 @@ export interface ZoneResult {
   readonly additional: readonly DnsRecord[]
 }
 
-/**
- * The zone, query type and DO bit of a lookup, which the functions below receive as `at`. `external` resolves a CNAME
- * target through the whole server.
- */
+/** The zone, query type and DO bit of a lookup. */
 export interface ZoneQuery {
   readonly zone: ZoneData
   readonly type: number
   readonly dnssecOk: boolean
+  /** Resolves a CNAME target through the whole server. */
   readonly external: (name: Name) => Eventually<Reply | undefined>
 }
 
 const failure: ZoneResult = { kind: 'servfail', answer: [], authority: [], additional: [] }
 
 /** Looks up a name, which must be in lower case and inside the zone. */
-export function lookupZoneData(at: ZoneQuery, name: Name): Eventually<ZoneResult> {
-  const { zone, type } = at
+export function lookupZoneData(query: ZoneQuery, name: Name): Eventually<ZoneResult> {
+  const { zone, type } = query
   if (name === zone.origin) {
-    if (type === rrType.SOA) return result('success', soaOf(at), nsOf(at))
-    if (type === rrType.NS) return result('success', nsOf(at), [], glueOf(at, zone.apexNs))
+    if (type === rrType.SOA) return result('success', soaOf(query), nsOf(query))
+    if (type === rrType.NS) return result('success', nsOf(query), [], glueOf(query, zone.apexNs))
   }
   // Going down from the apex, a DNAME or a delegation takes precedence over all names below it.
   for (const ancestor of ancestorsOf(zone, name)) {
     const dname = recordsOf(zone, ancestor, rrType.DNAME)[0]
-    if (dname !== undefined && ancestor !== name) return followDname(at, name, ancestor, dname)
-    const referral = delegationAt(at, ancestor, name)
+    if (dname !== undefined && ancestor !== name) return followDname(query, name, ancestor, dname)
+    const referral = delegationAt(query, ancestor, name)
     if (referral !== undefined) return referral
   }
-  if (zone.records.has(name)) return answerOwner(at, name, name)
+  if (zone.records.has(name)) return answerOwner(query, name, name)
   // COMPAT: a wildcard also answers for an empty non-terminal at its level, contrary to RFC 4592 §2.2.2 (CoreDNS
   // plugin/file).
   const wildcard = `*.${closestEncloser(zone, name)}`
-  if (zone.records.has(wildcard)) return answerOwner(at, name, wildcard)
-  if (zone.existing.has(wildcard)) return result('nodata', [], soaOf(at))
+  if (zone.records.has(wildcard)) return answerOwner(query, name, wildcard)
+  if (zone.existing.has(wildcard)) return result('nodata', [], soaOf(query))
   // COMPAT: an empty non-terminal is a success without records, so `fallthrough` applies to it.
-  if (zone.existing.has(name)) return result('success', [], [...soaOf(at), ...denialOf(at, name)])
-  return result('nxdomain', [], [...soaOf(at), ...denialOfName(at, name)])
+  if (zone.existing.has(name)) return result('success', [], [...soaOf(query), ...nsecCovering(query, name)])
+  return result('nxdomain', [], [...soaOf(query), ...nxdomainProof(query, name)])
 }
 
 /** Answers for `name` with the records of `owner`, which is the name itself or a matching wildcard. */
-function answerOwner(at: ZoneQuery, name: Name, owner: Name): Eventually<ZoneResult> {
-  const { zone, type } = at
+function answerOwner(query: ZoneQuery, name: Name, owner: Name): Eventually<ZoneResult> {
+  const { zone, type } = query
   const synthesize = (records: readonly DnsRecord[]): readonly DnsRecord[] =>
     owner === name ? records : records.map((record) => ({ ...record, name }))
   const [alias] = synthesize(recordsOf(zone, owner, rrType.CNAME))
   // COMPAT: the signatures of a wildcard CNAME keep the wildcard as their owner (CoreDNS plugin/file).
-  if (alias !== undefined && type !== rrType.CNAME) return followAlias(at, owner, alias)
+  if (alias !== undefined && type !== rrType.CNAME) return followAlias(query, owner, alias)
   // COMPAT: ANY is looked up like any other type, and so finds no records (CoreDNS plugin/file).
   const found = synthesize(recordsOf(zone, owner, type))
-  if (found.length === 0)
-    return result('nodata', [], [...soaOf(at), ...withSignatures(at, owner, rrType.NSEC, 'only signed')])
-  const signatures = at.dnssecOk ? synthesize(signaturesOf(zone, owner, type)) : []
+  if (found.length === 0) return result('nodata', [], [...soaOf(query), ...dnssecRecords(query, owner, rrType.NSEC)])
+  const signatures = query.dnssecOk ? synthesize(signaturesOf(zone, owner, type)) : []
   // A wildcard answer must prove that there is no closer match (RFC 4035 §3.1.3.3).
-  const denial = owner === name ? [] : denialOf(at, name)
-  return result('success', [...found, ...signatures], [...nsOf(at), ...denial], additionalOf(at, found))
+  const denial = owner === name ? [] : nsecCovering(query, name)
+  return result('success', [...found, ...signatures], [...nsOf(query), ...denial], additionalOf(query, found))
 }
 
-/**
- * Follows a CNAME chain inside the zone for at most nine steps. A target without records here is resolved through
- * `external`.
- */
-function followAlias(at: ZoneQuery, owner: Name, alias: DnsRecord): Eventually<ZoneResult> {
-  const { zone, type } = at
-  const answer = [alias, ...(at.dnssecOk ? signaturesOf(zone, owner, rrType.CNAME) : [])]
+const maxCnameSteps = 9
+
+/** Follows a CNAME chain inside the zone. A target without records here is resolved through `external`. */
+function followAlias(query: ZoneQuery, owner: Name, alias: DnsRecord): Eventually<ZoneResult> {
+  const { zone, type } = query
+  const answer = [alias, ...(query.dnssecOk ? signaturesOf(zone, owner, rrType.CNAME) : [])]
   let target = targetOf(alias) ?? '.'
-  for (let steps = 0; ; steps++) {
+  for (let steps = 0; steps < maxCnameSteps; steps++) {
     const folded = foldName(target)
     if (isUnder(zone.origin, folded)) {
       for (const ancestor of ancestorsOf(zone, folded)) {
-        const referral = delegationAt(at, ancestor, folded)
+        const referral = delegationAt(query, ancestor, folded)
         if (referral !== undefined) return { ...referral, answer }
       }
     }
     // The apex's SOA and NS records are not in `records`. A query for that SOA, and any NS query, is therefore resolved
     // through the whole server too.
     const isApexQuery = type === rrType.NS || (type === rrType.SOA && folded === zone.origin)
-    if (!zone.records.has(folded) || isApexQuery) return resolveExternally(at, answer, target)
-    const next = recordsOf(zone, folded, rrType.CNAME)
-    if (next.length === 0) {
-      answer.push(...withSignatures(at, folded, type))
-      return result('success', answer, nsOf(at), additionalOf(at, answer))
+    if (!zone.records.has(folded) || isApexQuery) return resolveExternally(query, answer, target)
+    const cnames = recordsOf(zone, folded, rrType.CNAME)
+    if (cnames.length === 0) {
+      answer.push(...withSignatures(query, folded, type))
+      break
     }
     // COMPAT: a CNAME that points to itself gives SERVFAIL (CoreDNS 1.15).
-    if (next.some((record) => foldName(targetOf(record) ?? '') === folded)) return failure
-    answer.push(...withSignatures(at, folded, rrType.CNAME))
-    target = (next[0] && targetOf(next[0])) ?? '.'
-    if (steps > 7) return result('success', answer, nsOf(at), additionalOf(at, answer))
+    if (cnames.some((record) => foldName(targetOf(record) ?? '') === folded)) return failure
+    answer.push(...withSignatures(query, folded, rrType.CNAME))
+    target = (cnames[0] && targetOf(cnames[0])) ?? '.'
   }
+  return result('success', answer, nsOf(query), additionalOf(query, answer))
 }
 
 /** Completes a CNAME chain by resolving its last target through the whole server. */
-function resolveExternally(at: ZoneQuery, answer: readonly DnsRecord[], target: Name): Eventually<ZoneResult> {
-  return whenReady(at.external(target), (reply): ZoneResult => {
+function resolveExternally(query: ZoneQuery, answer: readonly DnsRecord[], target: Name): Eventually<ZoneResult> {
+  return whenReady(query.external(target), (reply): ZoneResult => {
     const all = [...answer, ...(reply?.answer ?? [])]
     const kind = externalKind(reply)
-    const authority = kind === 'nxdomain' || kind === 'nodata' ? soaOf(at) : nsOf(at)
-    return { kind, answer: all, authority, additional: additionalOf(at, all) }
+    const authority = kind === 'nxdomain' || kind === 'nodata' ? soaOf(query) : nsOf(query)
+    return { kind, answer: all, authority, additional: additionalOf(query, all) }
   })
 }
 
@@ -128,31 +124,36 @@ function externalKind(reply: Reply | undefined): ZoneResultKind {
 }
 
 /** Answers a name below a DNAME with that record and a synthesized CNAME, which is then followed (RFC 6672). */
-function followDname(at: ZoneQuery, name: Name, owner: Name, dname: DnsRecord): Eventually<ZoneResult> {
+function followDname(query: ZoneQuery, name: Name, owner: Name, dname: DnsRecord): Eventually<ZoneResult> {
   const target = targetOf(dname) ?? '.'
   const cnameTarget = `${name.slice(0, name.length - owner.length)}${target === '.' ? '' : target}`
   if (foldName(cnameTarget) === name) return failure
   const cname = nameRecord(name, rrType.CNAME, dname.ttlSeconds, cnameTarget)
-  const dnameRecords = [dname, ...(at.dnssecOk ? signaturesOf(at.zone, owner, rrType.DNAME) : [])]
-  if (at.type === rrType.CNAME) return result('success', [...dnameRecords, cname], nsOf(at))
-  return whenReady(followAlias(at, owner, cname), (found) => ({ ...found, answer: [...dnameRecords, ...found.answer] }))
+  const dnameRecords = [dname, ...(query.dnssecOk ? signaturesOf(query.zone, owner, rrType.DNAME) : [])]
+  if (query.type === rrType.CNAME) return result('success', [...dnameRecords, cname], nsOf(query))
+  return whenReady(followAlias(query, owner, cname), (found) => ({
+    ...found,
+    answer: [...dnameRecords, ...found.answer],
+  }))
 }
 
 /** Returns a referral if `ancestor` is a zone cut at or above `name`. */
-function delegationAt(at: ZoneQuery, ancestor: Name, name: Name): ZoneResult | undefined {
-  if (ancestor === at.zone.origin) return undefined
-  const servers = recordsOf(at.zone, ancestor, rrType.NS)
+function delegationAt(query: ZoneQuery, ancestor: Name, name: Name): ZoneResult | undefined {
+  if (ancestor === query.zone.origin) return undefined
+  const servers = recordsOf(query.zone, ancestor, rrType.NS)
   // The DS records of a zone cut belong to the parent zone, so they are answered here.
-  if (servers.length === 0 || (at.type === rrType.DS && ancestor === name)) return undefined
-  const authority = [...servers, ...withSignatures(at, ancestor, rrType.DS, 'only signed')]
-  return { kind: 'delegation', answer: [], authority, additional: glueOf(at, servers) }
+  if (servers.length === 0 || (query.type === rrType.DS && ancestor === name)) return undefined
+  const authority = [...servers, ...dnssecRecords(query, ancestor, rrType.DS)]
+  return { kind: 'delegation', answer: [], authority, additional: glueOf(query, servers) }
 }
 
 /** Returns the names from the apex down to `name` that have records. */
 function ancestorsOf(zone: ZoneData, name: Name): Name[] {
   const names: Name[] = []
-  for (let at = name; at !== zone.origin && isUnder(zone.origin, at) && at !== '.'; at = parentName(at)) {
-    if (zone.records.has(at)) names.push(at)
+  let ancestor = name
+  while (ancestor !== zone.origin && ancestor !== '.' && isUnder(zone.origin, ancestor)) {
+    if (zone.records.has(ancestor)) names.push(ancestor)
+    ancestor = parentName(ancestor)
   }
   if (zone.records.has(zone.origin)) names.push(zone.origin)
   return names.reverse()
@@ -160,41 +161,44 @@ function ancestorsOf(zone: ZoneData, name: Name): Name[] {
 
 /** Returns the closest ancestor of `name` that exists, at which a wildcard may apply (RFC 4592 §3.3.1). */
 function closestEncloser(zone: ZoneData, name: Name): Name {
-  let at = parentName(name)
-  while (!zone.existing.has(at) && labelsOf(at).length > labelsOf(zone.origin).length) at = parentName(at)
-  return at
+  let ancestor = parentName(name)
+  while (!zone.existing.has(ancestor) && labelsOf(ancestor).length > labelsOf(zone.origin).length)
+    ancestor = parentName(ancestor)
+  return ancestor
 }
 
-/**
- * Returns the records with this owner and type, plus their signatures if DO is set. With `only signed`, it returns
- * nothing unless DO is set.
- */
-function withSignatures(at: ZoneQuery, owner: Name, type: number, when?: 'only signed'): readonly DnsRecord[] {
-  if (!at.dnssecOk) return when === undefined ? recordsOf(at.zone, owner, type) : []
-  return [...recordsOf(at.zone, owner, type), ...signaturesOf(at.zone, owner, type)]
+/** Returns the records with this owner and type, plus their signatures if DO is set. */
+function withSignatures(query: ZoneQuery, owner: Name, type: number): readonly DnsRecord[] {
+  if (!query.dnssecOk) return recordsOf(query.zone, owner, type)
+  return [...recordsOf(query.zone, owner, type), ...signaturesOf(query.zone, owner, type)]
+}
+
+/** Like `withSignatures`, for NSEC and DS records, which are included only if DO is set. */
+function dnssecRecords(query: ZoneQuery, owner: Name, type: number): readonly DnsRecord[] {
+  return query.dnssecOk ? withSignatures(query, owner, type) : []
 }
 
 /** Returns the NSEC record that proves that a name does not exist, if DO is set. */
-function denialOf(at: ZoneQuery, name: Name): readonly DnsRecord[] {
-  const before = at.dnssecOk ? ownerBefore(at.zone, name) : undefined
-  return before === undefined ? [] : withSignatures(at, before, rrType.NSEC)
+function nsecCovering(query: ZoneQuery, name: Name): readonly DnsRecord[] {
+  const before = query.dnssecOk ? ownerBefore(query.zone, name) : undefined
+  return before === undefined ? [] : withSignatures(query, before, rrType.NSEC)
 }
 
 /** Returns the NSEC records that prove that neither a name nor a matching wildcard exists (RFC 4035 §3.1.3.2). */
-function denialOfName(at: ZoneQuery, name: Name): readonly DnsRecord[] {
-  const before = ownerBefore(at.zone, name)
-  if (!at.dnssecOk || before === undefined) return []
-  const above = ownerAbove(at.zone, name)
-  const wildcard = above === undefined ? undefined : ownerBefore(at.zone, `*.${above}`)
-  const ofWildcard = wildcard === undefined || wildcard === before ? [] : withSignatures(at, wildcard, rrType.NSEC)
-  return [...withSignatures(at, before, rrType.NSEC), ...ofWildcard]
+function nxdomainProof(query: ZoneQuery, name: Name): readonly DnsRecord[] {
+  const before = ownerBefore(query.zone, name)
+  if (!query.dnssecOk || before === undefined) return []
+  const above = ownerAbove(query.zone, name)
+  const wildcard = above === undefined ? undefined : ownerBefore(query.zone, `*.${above}`)
+  const ofWildcard = wildcard === undefined || wildcard === before ? [] : withSignatures(query, wildcard, rrType.NSEC)
+  return [...withSignatures(query, before, rrType.NSEC), ...ofWildcard]
 }
 
 /** Returns the closest name at or above `name` that has records. */
 function ownerAbove(zone: ZoneData, name: Name): Name | undefined {
-  let at = name
-  while (at !== zone.origin && !zone.records.has(at)) at = parentName(at)
-  return zone.records.has(at) ? at : undefined
+  let ancestor = name
+  while (ancestor !== zone.origin && !zone.records.has(ancestor)) ancestor = parentName(ancestor)
+  return zone.records.has(ancestor) ? ancestor : undefined
 }
 
 function soaOf({ zone, dnssecOk }: ZoneQuery): readonly DnsRecord[] {
@@ -209,19 +213,19 @@ function nsOf({ zone, dnssecOk }: ZoneQuery): readonly DnsRecord[] {
  * Returns the glue for NS records. COMPAT: only name servers below the zone cut get glue (CoreDNS
  * plugin/file/tree/glue.go).
  */
-function glueOf(at: ZoneQuery, servers: readonly DnsRecord[]): DnsRecord[] {
+function glueOf(query: ZoneQuery, servers: readonly DnsRecord[]): DnsRecord[] {
   return servers.flatMap((server) => {
     const target = foldName(targetOf(server) ?? '')
-    return isUnder(foldName(server.name), target) ? addressesAt(at, target) : []
+    return isUnder(foldName(server.name), target) ? addressesAt(query, target) : []
   })
 }
 
-function additionalOf(at: ZoneQuery, answer: readonly DnsRecord[]): DnsRecord[] {
+function additionalOf(query: ZoneQuery, answer: readonly DnsRecord[]): DnsRecord[] {
   const targets = answer.flatMap((record) => {
     const target = foldName(additionalTarget(record) ?? '')
-    return target !== '' && isUnder(at.zone.origin, target) ? [target] : []
+    return target !== '' && isUnder(query.zone.origin, target) ? [target] : []
   })
-  return [...new Set(targets)].flatMap((target) => addressesAt(at, target))
+  return [...new Set(targets)].flatMap((target) => addressesAt(query, target))
 }
 
 /** Returns the target of an SRV, MX, SVCB or HTTPS record, whose addresses belong in the additional section. */
@@ -232,8 +236,8 @@ function additionalTarget(record: DnsRecord): Name | undefined {
   return isBinding && data.kind === 'opaque' ? readName(data.bytes, 2)?.name : undefined
 }
 
-function addressesAt(at: ZoneQuery, name: Name): DnsRecord[] {
-  return [...withSignatures(at, name, rrType.A), ...withSignatures(at, name, rrType.AAAA)]
+function addressesAt(query: ZoneQuery, name: Name): DnsRecord[] {
+  return [...withSignatures(query, name, rrType.A), ...withSignatures(query, name, rrType.AAAA)]
 }
 
 function result(

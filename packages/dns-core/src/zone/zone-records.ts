@@ -4,7 +4,7 @@
 import { foldName, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
 import { countGenerated, generateLines } from './generate.ts'
-import { absolute, parseRecordLine, parseTtl } from './parse-record.ts'
+import { parseRecordLine, parseTtl, resolveName } from './parse-record.ts'
 import { splitZoneText, type ZoneLine } from './split-zone-text.ts'
 
 /** The records of a file, or its first error. */
@@ -32,20 +32,20 @@ const [maxIncludes, maxGenerated] = [100_000, 5_000_000]
 const generatedTtl = 3600
 
 /** Reads all records of a zone file. */
-export function readZoneRecords(text: string, fileName: string, origin: Name, read: ReadZoneFile): ZoneRecords {
+export function readZoneRecords(text: string, fileName: string, origin: Name, readFile: ReadZoneFile): ZoneRecords {
   return readText(
     text,
     { fileName, origin, ttlSeconds: undefined, depth: 0, counts: { includes: 0, generated: 0 } },
-    read,
+    readFile,
   )
 }
 
-function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRecords {
-  const { fileName, counts } = start
+function readText(text: string, state: ParserState, readFile: ReadZoneFile): ZoneRecords {
+  const { fileName, counts } = state
   counts.generated += countGenerated(text)
   if (counts.generated > maxGenerated)
     return { error: `${fileName}: dns: $GENERATE makes more than ${maxGenerated} records` }
-  let { origin, ttlSeconds } = start
+  let { origin, ttlSeconds } = state
   let hasTtlDirective = false
   let owner = origin
   const records: DnsRecord[] = []
@@ -58,7 +58,7 @@ function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRec
     }
     switch (tokens[0]?.text) {
       case '$ORIGIN': {
-        const name = argument === undefined ? undefined : absolute(argument.text, origin)
+        const name = argument === undefined ? undefined : resolveName(argument.text, origin)
         if (name === undefined) return fail('bad origin name')
         origin = foldName(name)
         continue
@@ -73,10 +73,11 @@ function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRec
       case '$GENERATE': {
         const inner =
           tokens[0].text === '$INCLUDE'
-            ? includedRecords(line, { ...start, origin, ttlSeconds }, read)
-            : generatedRecords(line, { ...start, origin }, read)
-        // A `failure` is in the directive itself, and needs this line's position. An `error` already has its own.
-        if ('failure' in inner) return fail(inner.failure)
+            ? includedRecords(line, { ...state, origin, ttlSeconds }, readFile)
+            : generatedRecords(line, { ...state, origin }, readFile)
+        // An error in the directive itself needs this line's position. One in the resulting records already has its
+        // own.
+        if ('directiveError' in inner) return fail(inner.directiveError)
         if ('error' in inner) return inner
         for (const record of inner.records) records.push(record)
         continue
@@ -94,29 +95,30 @@ function readText(text: string, start: ParserState, read: ReadZoneFile): ZoneRec
 
 function includedRecords(
   { tokens }: ZoneLine,
-  start: ParserState,
-  read: ReadZoneFile,
-): ZoneRecords | { failure: string } {
+  state: ParserState,
+  readFile: ReadZoneFile,
+): ZoneRecords | { directiveError: string } {
   const [, target, origin] = tokens.map((token) => token.text)
-  if (target === undefined) return { failure: 'expecting $INCLUDE value, not this...' }
-  const name = origin === undefined ? start.origin : absolute(origin, start.origin)
-  if (name === undefined) return { failure: 'bad origin name' }
-  if (start.depth >= maxDepth) return { failure: 'too deeply nested $INCLUDE' }
-  if (++start.counts.includes > maxIncludes) return { failure: `more than ${maxIncludes} uses of $INCLUDE` }
-  const baseDirectory = start.fileName.includes('/') ? start.fileName.slice(0, start.fileName.lastIndexOf('/') + 1) : ''
+  if (target === undefined) return { directiveError: 'expecting $INCLUDE value, not this...' }
+  const name = origin === undefined ? state.origin : resolveName(origin, state.origin)
+  if (name === undefined) return { directiveError: 'bad origin name' }
+  if (state.depth >= maxDepth) return { directiveError: 'too deeply nested $INCLUDE' }
+  if (++state.counts.includes > maxIncludes) return { directiveError: `more than ${maxIncludes} uses of $INCLUDE` }
+  const baseDirectory = state.fileName.includes('/') ? state.fileName.slice(0, state.fileName.lastIndexOf('/') + 1) : ''
   const path = target.startsWith('/') ? target : `${baseDirectory}${target}`
-  const text = read(path)
-  if (text === undefined) return { failure: `failed to open \`${target}': open ${path}: no such file or directory` }
-  return readText(text, { ...start, fileName: path, origin: foldName(name), depth: start.depth + 1 }, read)
+  const text = readFile(path)
+  if (text === undefined)
+    return { directiveError: `failed to open \`${target}': open ${path}: no such file or directory` }
+  return readText(text, { ...state, fileName: path, origin: foldName(name), depth: state.depth + 1 }, readFile)
 }
 
 function generatedRecords(
   { tokens }: ZoneLine,
-  start: ParserState,
-  read: ReadZoneFile,
-): ZoneRecords | { failure: string } {
+  state: ParserState,
+  readFile: ReadZoneFile,
+): ZoneRecords | { directiveError: string } {
   const template = tokens.slice(2).map(({ text, isQuoted }) => (isQuoted ? `"${text}"` : text))
   const generated = generateLines(tokens[1]?.text ?? '', template.join(' '))
-  if ('error' in generated) return { failure: generated.error }
-  return readText(generated.lines.join('\n'), { ...start, ttlSeconds: generatedTtl }, read)
+  if ('error' in generated) return { directiveError: generated.error }
+  return readText(generated.lines.join('\n'), { ...state, ttlSeconds: generatedTtl }, readFile)
 }

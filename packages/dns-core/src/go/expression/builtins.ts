@@ -16,17 +16,15 @@ export function isMap(value: ExpressionValue): value is { readonly [key: string]
 
 /** The built-in functions by name. Each throws if an argument has the wrong type. */
 export const builtins: { readonly [name: string]: (...args: readonly ExpressionValue[]) => ExpressionValue } = {
-  len: (value = null) =>
-    typeof value === 'string' ? [...value].length : isMap(value) ? Object.keys(value).length : asList(value).length,
+  len(value = null) {
+    if (typeof value === 'string') return [...value].length
+    return isMap(value) ? Object.keys(value).length : asList(value).length
+  },
   lower: (value) => asString(value).toLowerCase(),
   upper: (value) => asString(value).toUpperCase(),
-  trim: (value, characters) => trimmed(asString(value), characters, true, true),
-  trimPrefix: (value, prefix = ' ') =>
-    asString(value).startsWith(asString(prefix)) ? asString(value).slice(asString(prefix).length) : asString(value),
-  trimSuffix: (value, suffix = ' ') =>
-    asString(suffix) !== '' && asString(value).endsWith(asString(suffix))
-      ? asString(value).slice(0, -asString(suffix).length)
-      : asString(value),
+  trim: (value, characters) => trim(asString(value), characters),
+  trimPrefix: (value, prefix = ' ') => trimPrefix(asString(value), asString(prefix)),
+  trimSuffix: (value, suffix = ' ') => trimSuffix(asString(value), asString(suffix)),
   split: (value, separator, limit = -1) => splitText(asString(value), asString(separator), asNumber(limit)),
   splitAfter: (value, separator) =>
     asString(value)
@@ -40,10 +38,9 @@ export const builtins: { readonly [name: string]: (...args: readonly ExpressionV
   lastIndexOf: (value, part) => asString(value).lastIndexOf(asString(part)),
   hasPrefix: (value, prefix) => asString(value).startsWith(asString(prefix)),
   hasSuffix: (value, suffix) => asString(value).endsWith(asString(suffix)),
-  int: (value) => wholeNumber(value),
-  float: (value) => (typeof value === 'number' ? value : floatOf(asString(value))),
-  string: (value = null) =>
-    typeof value === 'string' ? value : typeof value === 'object' ? JSON.stringify(value) : String(value),
+  int: (value) => toInt(value),
+  float: (value) => (typeof value === 'number' ? value : parseFloatStrictly(asString(value))),
+  string: (value = null) => (typeof value === 'object' ? JSON.stringify(value) : String(value)),
   abs: (value) => Math.abs(asNumber(value)),
   ceil: (value) => Math.ceil(asNumber(value)),
   floor: (value) => Math.floor(asNumber(value)),
@@ -94,14 +91,14 @@ function asList(value: ExpressionValue): readonly ExpressionValue[] {
   return Array.isArray(value) ? value : throwTypeError('array')
 }
 
-function wholeNumber(value: ExpressionValue | undefined): number {
+function toInt(value: ExpressionValue | undefined): number {
   if (typeof value === 'number') return Math.trunc(value)
   const digits = asString(value)
   if (!/^[+-]?[0-9]+$/.test(digits)) throw new Error(`invalid operation: int(${digits})`)
   return Number(digits)
 }
 
-function floatOf(digits: string): number {
+function parseFloatStrictly(digits: string): number {
   const value = Number(digits)
   if (digits === '' || Number.isNaN(value)) throw new Error(`invalid operation: float(${digits})`)
   return value
@@ -117,11 +114,21 @@ function splitText(value: string, separator: string, limit: number): string[] {
     : [...parts.slice(0, limit - 1), parts.slice(limit - 1).join(separator)]
 }
 
-function trimmed(value: string, characters: ExpressionValue | undefined, atStart: boolean, atEnd: boolean): string {
+function trimPrefix(value: string, prefix: string): string {
+  return value.startsWith(prefix) ? value.slice(prefix.length) : value
+}
+
+function trimSuffix(value: string, suffix: string): string {
+  return value.endsWith(suffix) ? value.slice(0, value.length - suffix.length) : value
+}
+
+/** Removes any of the `characters` from both ends. The default is white space. */
+function trim(value: string, characters: ExpressionValue | undefined): string {
   if (characters === undefined) return value.trim()
-  const set = asString(characters)
-  let [from, to] = [0, value.length]
-  while (atStart && from < to && set.includes(value[from] ?? '')) from++
-  while (atEnd && to > from && set.includes(value[to - 1] ?? '')) to--
+  const cutset = asString(characters)
+  let from = 0
+  let to = value.length
+  while (from < to && cutset.includes(value.charAt(from))) from++
+  while (to > from && cutset.includes(value.charAt(to - 1))) to--
   return value.slice(from, to)
 }

@@ -180,6 +180,8 @@ function compiledPattern(text: string): ReturnType<typeof compileGoRegexp> {
   return pattern
 }
 
+const maxRangeLength = 1e6
+
 function computeNumbers(operator: string, a: number, b: number): ExpressionValue {
   switch (operator) {
     case '<':
@@ -205,7 +207,7 @@ function computeNumbers(operator: string, a: number, b: number): ExpressionValue
     case '^':
       return a ** b
     case '..':
-      if (b - a > 1e6) throw new Error('memory budget exceeded')
+      if (b - a > maxRangeLength) throw new Error('memory budget exceeded')
       return Array.from({ length: Math.max(0, b - a + 1) }, (_, i) => a + i)
     default:
       throw new Error(`invalid operation: ${operator} (mismatched types int and int)`)

@@ -42,9 +42,19 @@ interface Token {
   readonly at: number
 }
 
-/** Matches one token, or else white space or a `//` comment, which have no named group and are skipped. */
-const tokenPattern =
-  /\s+|\/\/.*|(?<string>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`)|(?<number>0x[0-9a-fA-F_]+|[0-9][0-9_]*(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?)|(?<word>[A-Za-z_$][A-Za-z0-9_]*)|(?<sign>\?\?|\?\.|==|!=|<=|>=|&&|\|\||\*\*|\.\.|[-+*/%^!<>?:.,|#(){}[\]])/y
+/** Matches one token. White space and `//` comments match too, but have no named group and are skipped. */
+const tokenPattern = new RegExp(
+  [
+    /\s+|\/\/.*/,
+    /(?<string>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`)/,
+    /(?<number>0x[0-9a-fA-F_]+|[0-9][0-9_]*(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?)/,
+    /(?<word>[A-Za-z_$][A-Za-z0-9_]*)/,
+    /(?<sign>\?\?|\?\.|==|!=|<=|>=|&&|\|\||\*\*|\.\.|[-+*/%^!<>?:.,|#(){}[\]])/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'y',
+)
 
 function lex(text: string): Token[] {
   const tokens: Token[] = []
@@ -236,7 +246,8 @@ function readIdentifier(reader: TokenReader, { text }: Token): Expression {
 function readList(reader: TokenReader, end: string): Expression[] {
   const items: Expression[] = []
   while (reader.takeIf(end) === undefined) {
-    items.push(end === ')' && reader.peek().text === '{' ? readClosure(reader) : readPipe(reader))
+    const isClosureArgument = end === ')' && reader.peek().text === '{'
+    items.push(isClosureArgument ? readClosure(reader) : readPipe(reader))
     if (reader.peek().text !== end) reader.expect(',')
   }
   return items

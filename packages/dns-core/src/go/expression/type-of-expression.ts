@@ -2,6 +2,7 @@
 // type. The rules are those of the expr-lang 1.17 checker, and the signatures those of CoreDNS 1.15
 // plugin/pkg/expression.
 
+import { closures } from './builtins.ts'
 import type { Expression } from './parse-expression.ts'
 
 /** A static type. `any` means unknown, and `list T` is a list with elements of type T. */
@@ -14,14 +15,14 @@ export type NameTypes = ReadonlyMap<string, ValueType>
 export type TypedExpression = { readonly type: ValueType } | { readonly error: string }
 
 /** A type error. `typeOfExpression` catches it. */
-class TypeProblem extends Error {}
+class TypeCheckError extends Error {}
 
 /** Returns the type of an expression, or its first type error. */
 export function typeOfExpression(expression: Expression, names: NameTypes = new Map()): TypedExpression {
   try {
     return { type: typeOf(expression, { names, element: 'any' }) }
   } catch (cause) {
-    if (cause instanceof TypeProblem) return { error: cause.message }
+    if (cause instanceof TypeCheckError) return { error: cause.message }
     throw cause
   }
 }
@@ -52,7 +53,7 @@ function typeOf(expression: Expression, scope: Scope): ValueType {
       return binaryType(expression.operator, typeOf(expression.left, scope), typeOf(expression.right, scope))
     case 'choice': {
       const test = typeOf(expression.test, scope)
-      if (!isAssignable(test, 'bool')) throw new TypeProblem(`non-bool expression (type ${test}) used as condition`)
+      if (!isAssignable(test, 'bool')) throw new TypeCheckError(`non-bool expression (type ${test}) used as condition`)
       return commonType([typeOf(expression.yes, scope), typeOf(expression.no, scope)])
     }
     case 'member':
@@ -76,7 +77,7 @@ function commonType(types: readonly ValueType[]): ValueType {
 }
 
 function elementOf(type: ValueType): ValueType {
-  return type.startsWith('list ') ? (type.slice(5) as ValueType) : 'any'
+  return type.startsWith('list ') ? (type.slice('list '.length) as ValueType) : 'any'
 }
 
 function isAssignable(type: ValueType, ...wanted: readonly ValueType[]): boolean {
@@ -89,7 +90,7 @@ function isNumber(type: ValueType): boolean {
 
 function unaryType(operator: string, operand: ValueType): ValueType {
   const isValid = operator === 'not' ? isAssignable(operand, 'bool') : isNumber(operand)
-  if (!isValid) throw new TypeProblem(`invalid operation: ${operator} (mismatched type ${goTypeName(operand)})`)
+  if (!isValid) throw new TypeCheckError(`invalid operation: ${operator} (mismatched type ${goTypeName(operand)})`)
   return operand
 }
 
@@ -98,7 +99,7 @@ function binaryType(operator: string, left: ValueType, right: ValueType): ValueT
     isAssignable(left, ...wanted) && isAssignable(right, ...wanted)
   const result = resultOf(operator, left, right, bothAre)
   if (result !== undefined) return result
-  throw new TypeProblem(
+  throw new TypeCheckError(
     `invalid operation: ${operator} (mismatched types ${goTypeName(left)} and ${goTypeName(right)})`,
   )
 }
@@ -126,10 +127,10 @@ function resultOf(
       return bothAre('int', 'float') || bothAre('string') ? 'bool' : undefined
     case '+':
       if (bothAre('string') && (left === 'string' || right === 'string')) return 'string'
-      return bothAre('int', 'float') ? sumType(left, right) : undefined
+      return bothAre('int', 'float') ? arithmeticType(left, right) : undefined
     case '-':
     case '*':
-      return bothAre('int', 'float') ? sumType(left, right) : undefined
+      return bothAre('int', 'float') ? arithmeticType(left, right) : undefined
     case '/':
     case '**':
     case '^':
@@ -152,19 +153,22 @@ function resultOf(
 
 function inType(left: ValueType, right: ValueType): ValueType | undefined {
   if (right === 'any' || right === 'map') return 'bool'
-  if (!right.startsWith('list ')) return left === 'any' && right === 'string' ? 'bool' : undefined
+  if (left === 'any' && right === 'string') return 'bool'
+  if (!right.startsWith('list ')) return undefined
   const element = elementOf(right)
   if (areComparable(left, element)) return 'bool'
-  throw new TypeProblem(`cannot use ${goTypeName(left)} as type ${goTypeName(element)} in array`)
+  throw new TypeCheckError(`cannot use ${goTypeName(left)} as type ${goTypeName(element)} in array`)
 }
 
-function sumType(left: ValueType, right: ValueType): ValueType {
+function arithmeticType(left: ValueType, right: ValueType): ValueType {
   if (left === 'any' || right === 'any') return 'any'
   return left === 'int' && right === 'int' ? 'int' : 'float'
 }
 
 function areComparable(left: ValueType, right: ValueType): boolean {
-  if (left === 'any' || right === 'any' || left === 'nil' || right === 'nil' || left === right) return true
+  if (left === right) return true
+  if (left === 'any' || right === 'any') return true
+  if (left === 'nil' || right === 'nil') return true
   if (left.startsWith('list ') && right.startsWith('list ')) return true
   return isNumber(left) && isNumber(right)
 }
@@ -175,65 +179,64 @@ function memberType({ object, key }: Expression & { readonly kind: 'member' }, s
   if (objectType === 'any' || objectType === 'map' || objectType === 'nil') return 'any'
   if (objectType.startsWith('list ')) {
     if (isAssignable(keyType, 'int')) return elementOf(objectType)
-    throw new TypeProblem(`array elements can only be selected using an integer (got ${goTypeName(keyType)})`)
+    throw new TypeCheckError(`array elements can only be selected using an integer (got ${goTypeName(keyType)})`)
   }
-  throw new TypeProblem(`type ${objectType}[${goTypeName(keyType)}] is undefined`)
+  throw new TypeCheckError(`type ${objectType}[${goTypeName(keyType)}] is undefined`)
 }
 
 interface Signature {
   /** The parameter types. If absent, any arguments are accepted. */
-  readonly takes?: readonly ValueType[]
-  readonly gives: ValueType
+  readonly parameters?: readonly ValueType[]
+  readonly returns: ValueType
 }
 
 /** The function signatures. A function that is not listed accepts any arguments and returns `any`. */
 const signatures: ReadonlyMap<string, Signature> = new Map<string, Signature>([
-  ['incidr', { takes: ['string', 'string'], gives: 'bool' }],
-  ['metadata', { takes: ['string'], gives: 'string' }],
-  ['group', { takes: ['any'], gives: 'string' }],
-  ['do', { takes: [], gives: 'bool' }],
+  ['incidr', { parameters: ['string', 'string'], returns: 'bool' }],
+  ['metadata', { parameters: ['string'], returns: 'string' }],
+  ['group', { parameters: ['any'], returns: 'string' }],
+  ['do', { parameters: [], returns: 'bool' }],
   ...withSignature(['type', 'name', 'class', 'proto', 'client_ip', 'port', 'server_ip', 'server_port'], {
-    takes: [],
-    gives: 'string',
+    parameters: [],
+    returns: 'string',
   }),
-  ...withSignature(['size', 'id', 'opcode', 'bufsize'], { takes: [], gives: 'int' }),
+  ...withSignature(['size', 'id', 'opcode', 'bufsize'], { parameters: [], returns: 'int' }),
   ...withSignature(['lower', 'upper', 'trim', 'trimPrefix', 'trimSuffix', 'replace', 'repeat', 'join', 'string'], {
-    gives: 'string',
+    returns: 'string',
   }),
-  ...withSignature(['len', 'indexOf', 'lastIndexOf', 'int', 'count', 'findIndex'], { gives: 'int' }),
-  ...withSignature(['hasPrefix', 'hasSuffix', 'all', 'any', 'none', 'one'], { gives: 'bool' }),
-  ...withSignature(['split', 'splitAfter'], { gives: 'list string' }),
-  ['float', { gives: 'float' }],
+  ...withSignature(['len', 'indexOf', 'lastIndexOf', 'int', 'count', 'findIndex'], { returns: 'int' }),
+  ...withSignature(['hasPrefix', 'hasSuffix', 'all', 'any', 'none', 'one'], { returns: 'bool' }),
+  ...withSignature(['split', 'splitAfter'], { returns: 'list string' }),
+  ['float', { returns: 'float' }],
 ])
 
 function withSignature(names: readonly string[], signature: Signature): (readonly [string, Signature])[] {
   return names.map((name) => [name, signature] as const)
 }
 
-const closureNames: ReadonlySet<string> = new Set([
-  ...['all', 'any', 'none', 'one', 'filter', 'map', 'count', 'find', 'findIndex'],
-])
-
 function callType(name: string, args: readonly Expression[], scope: Scope): ValueType {
   const [first, ...others] = args
   const firstType = first === undefined ? 'any' : typeOf(first, scope)
   // In a call such as `any(list, # > 1)`, `#` has the element type of the first argument.
-  const inner = closureNames.has(name) ? { ...scope, element: elementOf(firstType) } : scope
+  const inner = closures.has(name) ? { ...scope, element: elementOf(firstType) } : scope
   const types = first === undefined ? [] : [firstType, ...others.map((arg) => typeOf(arg, inner))]
-  const { takes, gives }: Signature = signatures.get(name) ?? { gives: 'any' }
-  if (takes !== undefined && types.length !== takes.length)
-    throw new TypeProblem(`${types.length < takes.length ? 'not enough' : 'too many'} arguments to call ${name}`)
-  const mismatchIndex = types.findIndex((type, at) => !isAssignable(type, takes?.[at] ?? type))
+  const { parameters, returns }: Signature = signatures.get(name) ?? { returns: 'any' }
+  if (parameters !== undefined && types.length !== parameters.length)
+    throw new TypeCheckError(
+      `${types.length < parameters.length ? 'not enough' : 'too many'} arguments to call ${name}`,
+    )
+  const mismatchIndex = types.findIndex((type, at) => !isAssignable(type, parameters?.[at] ?? type))
   if (mismatchIndex >= 0)
     // The trailing space is part of expr-lang's message.
-    throw new TypeProblem(
-      `cannot use ${goTypeName(types[mismatchIndex] ?? 'any')} as argument (type ${takes?.[mismatchIndex]}) to call ${name} `,
+    throw new TypeCheckError(
+      `cannot use ${goTypeName(types[mismatchIndex] ?? 'any')} as argument (type ${parameters?.[mismatchIndex]}) to call ${name} `,
     )
-  return gives
+  return returns
 }
 
 /** Formats a type as Go prints it, for error messages. */
 function goTypeName(type: ValueType): string {
   if (type.startsWith('list ')) return `[]${elementOf(type) === 'any' ? 'interface {}' : elementOf(type)}`
-  return type === 'float' ? 'float64' : type === 'map' ? 'map[string]interface {}' : type
+  if (type === 'map') return 'map[string]interface {}'
+  return type === 'float' ? 'float64' : type
 }

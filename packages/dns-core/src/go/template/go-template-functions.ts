@@ -1,14 +1,15 @@
 // The built-in functions of Go's text/template, plus the `parseInt` that CoreDNS's template plugin adds. go-template.ts
 // looks them up by name.
 
+import { compareText } from '@kubewire/kube-model'
 import { Buffer } from '../../wire/buffer.ts'
-import { printValue, type TemplateObject, type TemplateValue } from './go-template-values.ts'
+import { isTrue, printValue, type TemplateObject, type TemplateValue } from './go-template-values.ts'
 
 /** A template function. A piped value is passed as the last argument. */
 export type TemplateFunction = (args: readonly TemplateValue[]) => TemplateValue
 
 export const templateFunctions: { readonly [name: string]: TemplateFunction } = {
-  index: ([value, ...keys]) => keys.reduce<TemplateValue>(indexOf, value),
+  index: ([value, ...keys]) => keys.reduce<TemplateValue>(elementAt, value),
   slice: ([value, from, to]) => {
     if (typeof value !== 'string' && !Array.isArray(value)) throw new Error(`can't slice item of type ${typeof value}`)
     const [start, end] = [Number(from ?? 0), Number(to ?? value.length)]
@@ -73,28 +74,19 @@ export const templateFunctions: { readonly [name: string]: TemplateFunction } = 
   },
 }
 
-function isTrue(value: TemplateValue): boolean {
-  if (Array.isArray(value)) return value.length > 0
-  return value !== undefined && value !== '' && value !== 0 && value !== false
-}
-
 /** Returns the element of a list, string or map at a key, for the `index` function. */
-function indexOf(at: TemplateValue, key: TemplateValue): TemplateValue {
-  if (Array.isArray(at)) {
-    if (typeof key !== 'number' || key < 0 || key >= at.length)
+function elementAt(collection: TemplateValue, key: TemplateValue): TemplateValue {
+  if (Array.isArray(collection) || typeof collection === 'string') {
+    if (typeof key !== 'number' || key < 0 || key >= collection.length)
       throw new Error(`index out of range: ${printValue(key)}`)
-    return at[key]
+    return typeof collection === 'string' ? collection.charCodeAt(key) : collection[key]
   }
-  if (typeof at === 'string') {
-    if (typeof key !== 'number' || key < 0 || key >= at.length)
-      throw new Error(`index out of range: ${printValue(key)}`)
-    return at.charCodeAt(key)
-  }
-  if (typeof at !== 'object' || at === null) throw new Error(`can't index item of type ${typeof at}`)
+  if (typeof collection !== 'object' || collection === null)
+    throw new Error(`can't index item of type ${typeof collection}`)
   if (typeof key !== 'string')
     throw new Error(`value has type ${typeof key === 'number' ? 'int' : typeof key}; should be string`)
   // COMPAT: a missing map key yields the zero value, which is an empty string for every map that templates can access.
-  const found = (at as TemplateObject)[String(key)]
+  const found = (collection as TemplateObject)[key]
   return typeof found === 'function' ? found() : (found ?? '')
 }
 
@@ -104,7 +96,7 @@ function checkComparable(a: TemplateValue, b: TemplateValue): void {
 
 function compareValues(a: TemplateValue, b: TemplateValue): number {
   checkComparable(a, b)
-  if (typeof a === 'string' && typeof b === 'string') return a < b ? -1 : a > b ? 1 : 0
+  if (typeof a === 'string' && typeof b === 'string') return compareText(a, b)
   if (typeof a === 'number' && typeof b === 'number') return a - b
   throw new Error('invalid type for comparison')
 }
@@ -132,13 +124,13 @@ function percentEscape(character: string): string {
  * `%!z(int=1)`.
  */
 function formatText(format: string, args: readonly TemplateValue[]): string {
-  let at = 0
+  let argIndex = 0
   return format.replaceAll(
     /%([-+0 #]*)([0-9]*)(?:\.([0-9]+))?(.)/gs,
     (_, flags: string, width: string, precision, verb: string) => {
       if (verb === '%') return '%'
-      if (at >= args.length) return `%!${verb}(MISSING)`
-      const value = args[at++]
+      if (argIndex >= args.length) return `%!${verb}(MISSING)`
+      const value = args[argIndex++]
       const text = formatOne(verb, value, flags, precision === undefined ? undefined : Number(precision))
       if (flags.includes('-')) return text.padEnd(Number(width || 0))
       return text.padStart(Number(width || 0), flags.includes('0') ? '0' : ' ')
@@ -150,7 +142,8 @@ function formatOne(verb: string, value: TemplateValue, flags: string, precision:
   const isNumber = typeof value === 'number'
   switch (verb) {
     case 'd':
-      return isNumber ? `${flags.includes('+') && value >= 0 ? '+' : ''}${value}` : wrongVerb(verb, value)
+      if (!isNumber) return wrongVerb(verb, value)
+      return flags.includes('+') && value >= 0 ? `+${value}` : String(value)
     case 'x':
       return isNumber ? value.toString(16) : Buffer.from(printValue(value), 'utf8').toString('hex')
     case 'X':
@@ -177,6 +170,10 @@ function formatOne(verb: string, value: TemplateValue, flags: string, precision:
 }
 
 function wrongVerb(verb: string, value: TemplateValue): string {
-  const type = typeof value === 'number' ? 'int' : typeof value === 'boolean' ? 'bool' : 'string'
-  return `%!${verb}(${type}=${printValue(value)})`
+  return `%!${verb}(${goTypeOf(value)}=${printValue(value)})`
+}
+
+function goTypeOf(value: TemplateValue): string {
+  if (typeof value === 'number') return 'int'
+  return typeof value === 'boolean' ? 'bool' : 'string'
 }

@@ -24,6 +24,12 @@ export function printValue(value: TemplateValue): string {
   return String(value)
 }
 
+/** Reports whether Go treats a value as true in a condition. */
+export function isTrue(value: TemplateValue): boolean {
+  if (Array.isArray(value)) return value.length > 0
+  return value !== undefined && value !== '' && value !== 0 && value !== false
+}
+
 function printItem(item: TemplateObject[string]): string {
   return typeof item === 'function' ? '' : printValue(item)
 }

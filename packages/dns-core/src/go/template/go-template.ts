@@ -3,7 +3,7 @@
 // the Corefile is loaded, not when a query is answered.
 
 import { type TemplateFunction, templateFunctions } from './go-template-functions.ts'
-import { printValue, type TemplateObject, type TemplateValue } from './go-template-values.ts'
+import { isTrue, printValue, type TemplateObject, type TemplateValue } from './go-template-values.ts'
 
 /** A compiled template, which renders data as text. It throws where Go would return an execution error. */
 export type Template = (data: TemplateObject) => string
@@ -17,33 +17,33 @@ interface Scope {
 /** A compiled pipeline or operand. `piped` is the result of the previous command in the pipeline. */
 type Expression = (currentScope: Scope, piped?: TemplateValue) => TemplateValue
 /** A compiled piece of the template, which returns its output. */
-type Part = (currentScope: Scope) => string
+type Renderer = (currentScope: Scope) => string
 
 /** Compiles a template, or returns its syntax error. */
 export function compileTemplate(text: string): Template | { readonly error: string } {
   try {
-    const reader: Reader = { pieces: splitActions(text), at: 0, variables: new Set(['$']) }
-    const parts = readParts(reader)
-    const rest = reader.pieces[reader.at]
+    const reader: SegmentReader = { segments: splitActions(text), at: 0, variables: new Set(['$']) }
+    const renderers = readRenderers(reader)
+    const rest = reader.segments[reader.at]
     if (rest !== undefined) return { error: `unexpected {{${rest.text}}}` }
-    return (data) => render(parts, { dot: data, variables: new Map([['$', data]]) })
+    return (data) => render(renderers, { dot: data, variables: new Map([['$', data]]) })
   } catch (cause) {
     return { error: cause instanceof Error ? cause.message : String(cause) }
   }
 }
 
-function render(parts: readonly Part[], currentScope: Scope): string {
-  return parts.map((part) => part(currentScope)).join('')
+function render(renderers: readonly Renderer[], currentScope: Scope): string {
+  return renderers.map((renderer) => renderer(currentScope)).join('')
 }
 
 /** Literal text, or an action (the text between `{{` and `}}`). */
-interface Piece {
+interface SourceSegment {
   readonly isAction: boolean
   readonly text: string
 }
 
-interface Reader {
-  readonly pieces: readonly Piece[]
+interface SegmentReader {
+  readonly segments: readonly SourceSegment[]
   at: number
   /** The variables declared so far. Using any other is a compile error. */
   variables: Set<string>
@@ -52,8 +52,8 @@ interface Reader {
 /**
  * Splits a template into literal text and actions. It drops comments, and applies the trim markers `{{- ` and ` -}}`.
  */
-function splitActions(text: string): Piece[] {
-  const pieces: Piece[] = []
+function splitActions(text: string): SourceSegment[] {
+  const segments: SourceSegment[] = []
   let rest = text
   let trimsNext = false
   for (;;) {
@@ -62,37 +62,37 @@ function splitActions(text: string): Piece[] {
     const action = open < 0 ? '' : rest.slice(open + 2)
     const trimsBefore = /^-\s/.test(action)
     const left = trimsNext ? literal.trimStart() : literal
-    pieces.push({ isAction: false, text: trimsBefore ? left.trimEnd() : left })
-    if (open < 0) return pieces
+    segments.push({ isAction: false, text: trimsBefore ? left.trimEnd() : left })
+    if (open < 0) return segments
     // Match up to the first `}}` that is not inside a string.
     const close = /(?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?\}\}/s.exec(action)?.[0]
     if (close === undefined) throw new Error('unclosed action')
     trimsNext = /\s-\}\}$/.test(close)
     const body = close.slice(trimsBefore ? 1 : 0, trimsNext ? -3 : -2).trim()
-    if (!body.startsWith('/*')) pieces.push({ isAction: true, text: body })
+    if (!body.startsWith('/*')) segments.push({ isAction: true, text: body })
     rest = action.slice(close.length)
   }
 }
 
 /** Compiles text and actions up to an `end`, an `else` or the end of the template. */
-function readParts(reader: Reader): Part[] {
-  const parts: Part[] = []
-  for (; reader.at < reader.pieces.length; reader.at++) {
-    const piece = reader.pieces[reader.at]
-    if (piece === undefined) break
-    if (!piece.isAction) {
-      parts.push(() => piece.text)
+function readRenderers(reader: SegmentReader): Renderer[] {
+  const renderers: Renderer[] = []
+  for (; reader.at < reader.segments.length; reader.at++) {
+    const segment = reader.segments[reader.at]
+    if (segment === undefined) break
+    if (!segment.isAction) {
+      renderers.push(() => segment.text)
       continue
     }
-    const [keyword = ''] = /^[a-z]+/.exec(piece.text) ?? []
-    if (keyword === 'end' || keyword === 'else') return parts
-    if (keyword === 'if' || keyword === 'range' || keyword === 'with') parts.push(readControl(reader, keyword))
-    else parts.push(readAction(piece.text, reader))
+    const [keyword = ''] = /^[a-z]+/.exec(segment.text) ?? []
+    if (keyword === 'end' || keyword === 'else') return renderers
+    if (keyword === 'if' || keyword === 'range' || keyword === 'with') renderers.push(readControl(reader, keyword))
+    else renderers.push(readAction(segment.text, reader))
   }
-  return parts
+  return renderers
 }
 
-function readAction(text: string, reader: Reader): Part {
+function readAction(text: string, reader: SegmentReader): Renderer {
   const { names, declares, expression } = readAssignment(text, reader)
   return (currentScope) => {
     const value = expression(currentScope)
@@ -107,34 +107,34 @@ function readAction(text: string, reader: Reader): Part {
 /** Parses `$a := pipeline`, `$i, $a := pipeline`, `$a = pipeline` or a bare pipeline. */
 function readAssignment(
   text: string,
-  reader: Reader,
+  reader: SegmentReader,
 ): { readonly names: readonly string[]; readonly declares: boolean; readonly expression: Expression } {
   const match = /^(\$\w+)(?:\s*,\s*(\$\w+))?\s*(:?=)\s*/.exec(text)
-  const names = match === null ? [] : [match[1], match[2]].flatMap((name) => (name === undefined ? [] : [name]))
+  const names = match === null ? [] : [match[1], match[2]].filter((name) => name !== undefined)
   const declares = match?.[3] === ':='
   const expression = compilePipeline(match === null ? text : text.slice(match[0].length), reader)
-  if (declares) for (const name of names) reader.variables.add(name)
-  else
-    for (const name of names)
-      if (!reader.variables.has(name)) throw new Error(`undefined variable ${JSON.stringify(name)}`)
+  for (const name of names) {
+    if (declares) reader.variables.add(name)
+    else if (!reader.variables.has(name)) throw new Error(`undefined variable ${JSON.stringify(name)}`)
+  }
   return { names, declares, expression }
 }
 
 type Keyword = 'if' | 'range' | 'with'
 
-function readControl(reader: Reader, keyword: Keyword): Part {
+function readControl(reader: SegmentReader, keyword: Keyword): Renderer {
   // `readElse` also calls this function, for `else if` and `else with`.
-  const text = (reader.pieces[reader.at]?.text ?? '').replace(/^(?:else\s+)?(?:if|range|with)\b\s*/, '')
+  const text = (reader.segments[reader.at]?.text ?? '').replace(/^(?:else\s+)?(?:if|range|with)\b\s*/, '')
   if (text === '') throw new Error(`missing value for ${keyword}`)
   // Variables that are declared inside the structure go out of scope at its `end`.
   const outer = reader.variables
   reader.variables = new Set(outer)
   const head = readAssignment(text, reader)
   reader.at++
-  const body = readParts(reader)
+  const body = readRenderers(reader)
   const elseBody = readElse(reader, keyword)
   reader.variables = outer
-  if (reader.pieces[reader.at]?.text !== 'end') throw new Error('unexpected EOF')
+  if (reader.segments[reader.at]?.text !== 'end') throw new Error('unexpected EOF')
   return (currentScope) => {
     const scope: Scope = { dot: currentScope.dot, variables: new Map(currentScope.variables) }
     const value = head.expression(scope)
@@ -149,20 +149,20 @@ function readControl(reader: Reader, keyword: Keyword): Part {
 /**
  * Compiles the `else` branch. `else if` and `else with` become a nested control structure that shares the outer `end`.
  */
-function readElse(reader: Reader, keyword: Keyword): Part[] {
-  const text = reader.pieces[reader.at]?.text ?? ''
+function readElse(reader: SegmentReader, keyword: Keyword): Renderer[] {
+  const text = reader.segments[reader.at]?.text ?? ''
   const chained = /^else\s+(if|with)\b/.exec(text)?.[1] as Keyword | undefined
   if (chained !== undefined && keyword !== 'range') return [readControl(reader, chained)]
   if (text !== 'else') return []
   reader.at++
-  return readParts(reader)
+  return readRenderers(reader)
 }
 
 function renderRange(
   value: TemplateValue,
   names: readonly string[],
-  body: readonly Part[],
-  elseBody: readonly Part[],
+  body: readonly Renderer[],
+  elseBody: readonly Renderer[],
   scope: Scope,
 ): string {
   const entries = entriesOf(value)
@@ -196,9 +196,9 @@ interface TokenReader {
   at: number
 }
 
-function compilePipeline(text: string, { variables }: Reader): Expression {
+function compilePipeline(text: string, { variables }: SegmentReader): Expression {
   const tokens = text.match(/"(?:[^"\\]|\\.)*"|`[^`]*`|'(?:[^'\\]|\\.)*'|[()|]|[^\s()|]+/g) ?? []
-  const reader: TokenReader = { tokens: tokens, variables, at: 0 }
+  const reader: TokenReader = { tokens, variables, at: 0 }
   const expression = readPipeline(reader)
   if (reader.at < tokens.length) throw new Error(`unexpected ${JSON.stringify(tokens[reader.at])} in action`)
   return expression
@@ -223,21 +223,26 @@ function readCall(reader: TokenReader): Expression {
     : undefined
   if (builtin !== undefined) reader.at++
   const operands: Expression[] = []
-  for (let token = reader.tokens[reader.at]; token !== undefined && token !== '|' && token !== ')'; ) {
-    operands.push(readOperand(reader))
-    token = reader.tokens[reader.at]
-  }
-  if (builtin !== undefined) {
-    return (currentScope, piped) =>
-      builtin(operands.map((o) => o(currentScope)).concat(piped === undefined ? [] : [piped]))
-  }
+  while (!isAtEndOfCall(reader)) operands.push(readOperand(reader))
+  if (builtin !== undefined) return (currentScope, piped) => builtin(evaluateArguments(operands, currentScope, piped))
   const [first, ...args] = operands
   if (first === undefined) throw new Error('missing value for command')
   // A field may be a function: `.Meta "kubernetes/client-namespace"`.
   return (currentScope, piped) => {
-    const argValues = args.map((arg) => arg(currentScope)).concat(piped === undefined ? [] : [piped])
+    const argValues = evaluateArguments(args, currentScope, piped)
     return argValues.length === 0 ? first(currentScope) : callField(head, currentScope, argValues)
   }
+}
+
+function isAtEndOfCall({ tokens, at }: TokenReader): boolean {
+  return at >= tokens.length || tokens[at] === '|' || tokens[at] === ')'
+}
+
+/** A piped value becomes the last argument. */
+function evaluateArguments(args: readonly Expression[], currentScope: Scope, piped: TemplateValue): TemplateValue[] {
+  const values = args.map((arg) => arg(currentScope))
+  if (piped !== undefined) values.push(piped)
+  return values
 }
 
 function readOperand(reader: TokenReader): Expression {
@@ -306,9 +311,4 @@ function callField(path: string, currentScope: Scope, args: readonly TemplateVal
   const method = last === undefined ? undefined : memberOf(names.reduce<TemplateValue>(fieldOf, start), last)
   if (typeof method !== 'function') throw new Error(`${path} has arguments but cannot be invoked as function`)
   return method(...args)
-}
-
-function isTrue(value: TemplateValue): boolean {
-  if (Array.isArray(value)) return value.length > 0
-  return value !== undefined && value !== '' && value !== 0 && value !== false
 }

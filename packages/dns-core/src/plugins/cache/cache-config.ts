@@ -1,6 +1,6 @@
 // Parses the `cache` directive for cache.ts (CoreDNS plugin/cache/setup.go).
 
-import type { ConfigureInput, PropertySpec } from '../../chain/plugin.ts'
+import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
 import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import type { Name } from '../../message/name.ts'
 import {
@@ -12,7 +12,7 @@ import {
 } from '../shared/zone-arguments.ts'
 
 /** The capacity and the TTL limits, in seconds, of the success cache or the denial cache (NXDOMAIN and NODATA). */
-export interface CacheClass {
+export interface CacheLimits {
   readonly capacity: number
   readonly maxTtl: number
   readonly minTtl: number
@@ -37,8 +37,8 @@ export interface ServeStale {
 /** The settings of the `cache` directive. */
 export interface CacheConfig {
   readonly zones: readonly Name[]
-  readonly success: CacheClass
-  readonly denial: CacheClass
+  readonly success: CacheLimits
+  readonly denial: CacheLimits
   /** How long SERVFAIL is cached (`servfail`). */
   readonly failSeconds: number
   readonly keepsTtl: boolean
@@ -109,8 +109,8 @@ export function configureCache(input: ConfigureInput): CacheConfig {
   }
   return {
     zones: zonesOrBlock(input, hasTtl ? others : directive.args),
-    success: cacheClass(input, lines('success'), lines('disable'), 'success', ttl ?? 3600),
-    denial: cacheClass(input, lines('denial'), lines('disable'), 'denial', ttl ?? 1800),
+    success: cacheLimitsOf(input, lines('success'), lines('disable'), 'success', ttl ?? 3600),
+    denial: cacheLimitsOf(input, lines('denial'), lines('disable'), 'denial', ttl ?? 1800),
     failSeconds: failSeconds(input, lines('servfail').pop()),
     keepsTtl: lines('keepttl').length > 0,
     prefersPositive: hasPreferPositive,
@@ -127,13 +127,13 @@ function parsePositiveTtl(input: ConfigureInput, token: DirectiveToken | undefin
   return value
 }
 
-function cacheClass(
+function cacheLimitsOf(
   input: ConfigureInput,
   lines: readonly Directive[],
   disables: readonly Directive[],
   name: string,
   ttl: number,
-): CacheClass {
+): CacheLimits {
   const except = disables
     .filter((line) => line.args[0]?.text === name)
     .flatMap((line) => zonesOrBlock(input, line.args.slice(1)))
@@ -184,17 +184,17 @@ function percentOf(input: ConfigureInput, token: DirectiveToken): number {
   return typeof parsed === 'string' ? Number.NaN : parsed
 }
 
-/** Parses a non-negative duration of `serve_stale`. `what` and `negative` complete the error messages. */
+/** Parses a non-negative duration of `serve_stale`. The labels name the argument in the two possible error messages. */
 function staleDuration(
   input: ConfigureInput,
   token: DirectiveToken | undefined,
-  what: string,
-  negative: string,
+  syntaxErrorLabel: string,
+  negativeErrorLabel: string,
 ): number {
   if (token === undefined) return 0
   const parsed = parseDurationOrError(token.text)
-  if (typeof parsed === 'string') input.fail(`invalid serve_stale ${what}: ${parsed}`, token)
-  else if (parsed < 0) input.fail(`invalid negative ${negative}`, token)
+  if (typeof parsed === 'string') input.fail(`invalid serve_stale ${syntaxErrorLabel}: ${parsed}`, token)
+  else if (parsed < 0) input.fail(`invalid negative ${negativeErrorLabel}`, token)
   return Number(parsed)
 }
 
@@ -203,7 +203,7 @@ function staleOf(input: ConfigureInput, line: Directive): ServeStale {
   const upToMs = durationArgument(input, duration) ?? 3_600_000
   if (upToMs < 0) input.fail('invalid negative duration for serve_stale', line.end)
   const modeName = mode?.text.toLowerCase() ?? 'immediate'
-  if (mode !== undefined && modeName !== 'immediate' && modeName !== 'verify') {
+  if (mode !== undefined && !['immediate', 'verify'].includes(modeName)) {
     input.fail(`invalid value for serve_stale refresh mode: ${mode.text}`, mode)
   }
   const isVerify = modeName === 'verify'

@@ -1,7 +1,7 @@
 // The entries of the cache plugin, and its rules for replies: how they are classified, which may be stored and for how
 // long, and how they are adjusted when served (CoreDNS plugin/cache/item.go and plugin/pkg/response).
 
-import type { Repeat } from '../../chain/plugin.ts'
+import type { ResendPermit } from '../../chain/plugin.ts'
 import { foldName } from '../../message/name.ts'
 import type { Query } from '../../message/query.ts'
 import { type DnsRecord, withTtl } from '../../message/record.ts'
@@ -34,25 +34,25 @@ export interface CacheItem {
   isSuperseded: boolean
   /**
    * Keys for the cluster data that the reply depends on, such as `NAMESPACE/SERVICE`. They are used to invalidate the
-   * item (see `subjectOf`).
+   * item (see `evictionKeyOf`).
    */
-  subjects: readonly string[]
+  evictionKeys: readonly string[]
   /** The permission to resend the reply without running the plugin chain. It is created on the first hit. */
-  repeat: (Repeat & { end(): void }) | undefined
+  repeat: (ResendPermit & { end(): void }) | undefined
 }
 
 /** Classifies a reply for caching. */
 export function classifyReply(query: Query, reply: Reply): ReplyClass {
   if (query.opcode !== opcode.QUERY || query.type === rrType.AXFR || query.type === rrType.IXFR) return 'other'
-  const soa = hasSoa(reply)
+  const hasSoaRecord = hasSoa(reply)
   if (reply.rcode === rcode.NOERROR && hasAnswers(reply)) {
     // A CNAME chain that ends in a SOA instead of the queried type is a negative response.
-    return soa && !answersType(query, reply) ? 'nodata' : 'success'
+    return hasSoaRecord && !answersType(query, reply) ? 'nodata' : 'success'
   }
   if (reply.rcode === rcode.NXDOMAIN) return reply.answer.length > 0 ? 'other' : 'nxdomain'
   if (reply.rcode === rcode.SERVFAIL || reply.rcode === rcode.NOTIMP) return 'failure'
   if (reply.rcode !== rcode.NOERROR) return 'other'
-  if (soa) return 'nodata'
+  if (hasSoaRecord) return 'nodata'
   return reply.authority.some((record) => record.type === rrType.NS) ? 'delegation' : 'success'
 }
 
@@ -72,7 +72,8 @@ export function isStorable(query: Query, replyClass: ReplyClass, reply: Reply): 
   // A negative response without a SOA has no TTL, and must not be cached (RFC 2308 §5).
   if (replyClass === 'nxdomain') return hasSoa(reply)
   // Do not store an incomplete answer, such as a CNAME with neither the queried type nor a SOA.
-  return !(replyClass === 'success' && reply.answer.length > 0 && !hasSoa(reply) && !answersType(query, reply))
+  if (replyClass === 'success' && reply.answer.length > 0) return hasSoa(reply) || answersType(query, reply)
+  return true
 }
 
 /**
@@ -121,7 +122,7 @@ export function createItem(
     rcode: reply.rcode,
     older: undefined,
     newer: undefined,
-    replyClass: replyClass,
+    replyClass,
     ttlSeconds: seconds,
     storedMs: nowMs,
     hits: 0,
@@ -129,7 +130,7 @@ export function createItem(
     isRefreshing: false,
     retryAfterMs: 0,
     isSuperseded: false,
-    subjects: noSubjects,
+    evictionKeys: noEvictionKeys,
     repeat: undefined,
   }
 }
@@ -141,7 +142,7 @@ export interface ClassifiedReply {
   readonly seconds: number
 }
 
-const noSubjects: readonly string[] = []
+const noEvictionKeys: readonly string[] = []
 
 /** Marks an item as replaced, which evicts the pre-encoded responses that were made from it. */
 export function supersede(item: CacheItem): void {
@@ -150,16 +151,16 @@ export function supersede(item: CacheItem): void {
   item.repeat = undefined
 }
 
+const maxTtlSeconds = 2 ** 31 - 1
+
 function smallestTtl(replyClass: ReplyClass, { answer, authority, additional, encoded }: Reply): number {
   if (encoded !== undefined) return encoded.leastTtlSeconds
   // As in CoreDNS, delegations, replies without records and replies of class `other` get a fixed TTL of 5 seconds.
-  if (
-    replyClass === 'other' ||
-    replyClass === 'delegation' ||
-    answer.length + authority.length + additional.length === 0
-  )
-    return 5
-  return additional.reduce(lowerTtl, authority.reduce(lowerTtl, answer.reduce(lowerTtl, 2 ** 31 - 1)))
+  const isEmpty = answer.length + authority.length + additional.length === 0
+  if (isEmpty || replyClass === 'other' || replyClass === 'delegation') return 5
+  const lowestInAnswer = answer.reduce(lowerTtl, maxTtlSeconds)
+  const lowestInAnswerAndAuthority = authority.reduce(lowerTtl, lowestInAnswer)
+  return additional.reduce(lowerTtl, lowestInAnswerAndAuthority)
 }
 
 function lowerTtl(lowest: number, { ttlSeconds }: DnsRecord): number {

@@ -1,16 +1,11 @@
 // The `cache` plugin: caches the replies of later plugins, with prefetch and serve-stale. Unlike CoreDNS, it evicts an
 // entry as soon as a cluster object that it depends on changes. It also lets the server resend a hit as a pre-encoded
-// response, without running the plugin chain (`ItemRepeat`).
+// response, without running the plugin chain (`ItemResendPermit`).
 
 import { coveringAncestorOf } from '../../chain/covering-ancestor.ts'
-import {
-  type Context,
-  definePlugin,
-  type Plugin,
-  type PluginDefinition,
-  type Ports,
-  type Repeat,
-} from '../../chain/plugin.ts'
+import type { Context, Plugin, ResendPermit } from '../../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
+import type { Ports } from '../../chain/ports.ts'
 import { foldName, hasZoneUnder, longestZone } from '../../message/name.ts'
 import { type Eventually, failed, next, type Outcome, replied, whenReady } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
@@ -32,9 +27,9 @@ import {
   withoutOpt,
   withUniformTtl,
 } from './cache-item.ts'
-import { CacheStore, sideOf } from './cache-store.ts'
-import { followReaders, type WatchingPlugin } from './cluster-readers.ts'
+import { CacheStore, cacheTypeOf } from './cache-store.ts'
 import { packReply, unpackReply } from './packed-reply.ts'
+import { subscribeToWatchingPlugins, type WatchingPlugin } from './watching-plugins.ts'
 
 export const cache: PluginDefinition<CacheConfig> = definePlugin({
   name: 'cache',
@@ -52,28 +47,27 @@ export const cache: PluginDefinition<CacheConfig> = definePlugin({
 
 function createCache(config: CacheConfig, ports: Ports): Plugin {
   const store = new CacheStore(config, ports.cacheBytes)
-  const caching: CacheState = { config, ports, store, zonesLabel: config.zones.join(','), readers: [] }
+  const state: CacheState = { config, ports, store, zonesLabel: config.zones.join(','), watchingPlugins: [] }
   return {
     handle(query, context) {
       const name = foldName(query.name)
       if (query.opcode !== opcode.QUERY || longestZone(config.zones, name) === undefined) return next
-      const labels = metricLabels(caching, context)
+      const labels = metricLabels(state, context)
       ports.metrics.add('coredns_cache_requests_total', labels)
       const key = cacheKey(query, name)
       // A Pod's search list produces unlimited names below a few nonexistent ones, such as `com.svc.cluster.local`.
-      // Caching them would only evict useful denials. `source` is the cluster index that can recognize such names.
-      const source = context.server.hot ?? context.server.searched
-      const isSearchMiss = source !== undefined && coveringAncestorOf(name, query.type, source) !== undefined
+      // Caching them would only evict useful denials.
+      const isSearchMiss = isBelowMissingName(name, query.type, context.server)
       const staleMs = config.stale?.upToMs ?? 0
       const item = isSearchMiss ? undefined : store.get(key, ports.nowMs(), staleMs, config.prefersPositive)
       const reply = item && unpackReply(item.packed)
       if (item === undefined || reply === undefined) {
         ports.metrics.add('coredns_cache_misses_total', labels)
-        return refresh(caching, query, key, context, isSearchMiss ? 'pass' : 'first')
+        return refresh(state, query, key, context, isSearchMiss ? 'bypass' : 'miss')
       }
       context.answeredBy.isCacheable = true
-      ports.metrics.add('coredns_cache_hits_total', sideLabels(caching, context, sideOf(item.replyClass)))
-      return serveItem(caching, item, reply, query, context)
+      ports.metrics.add('coredns_cache_hits_total', cacheTypeLabels(state, context, cacheTypeOf(item.replyClass)))
+      return serveItem(state, item, reply, query, context)
     },
     // The server may bypass the cache with the kubernetes plugin's pre-encoded responses. For a reply that is not
     // stored, the cache only sets the TTL, to the same value each time. Stored replies are marked `isCacheable`, and
@@ -86,9 +80,15 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       const report = (count: number): void => ports.metrics.add('kubewire_cache_changes_total', [], count)
       const externalZones = plugins.flatMap(({ plugin }) => (isExternal(plugin) ? plugin.externalZones : []))
       for (const { plugin } of plugins) if (isKubernetes(plugin)) store.follow(plugin, externalZones, report)
-      caching.readers = followReaders(plugins, (subject) => report(store.drop([subject])))
+      state.watchingPlugins = subscribeToWatchingPlugins(plugins, (evictionKey) => report(store.drop([evictionKey])))
     },
   }
+}
+
+/** Reports whether the index of the kubernetes plugin shows that an ancestor of the name does not exist. */
+function isBelowMissingName(name: string, type: number, server: Context['server']): boolean {
+  const cluster = server.hot ?? server.searched
+  return cluster !== undefined && coveringAncestorOf(name, type, cluster) !== undefined
 }
 
 interface CacheState {
@@ -97,57 +97,58 @@ interface CacheState {
   readonly store: CacheStore
   readonly zonesLabel: string
   /** The plugins of the block whose answers depend on cluster objects that they watch themselves. */
-  readers: readonly WatchingPlugin[]
+  watchingPlugins: readonly WatchingPlugin[]
 }
 
 /** Answers from a cached item, and starts a refresh if it is stale or due for a prefetch. */
 function serveItem(
-  caching: CacheState,
+  state: CacheState,
   item: CacheItem,
   reply: Reply,
   query: Query,
   context: Context,
 ): Eventually<Outcome> {
-  const { config, ports } = caching
+  const { config, ports } = state
   const { key } = item
   const nowMs = ports.nowMs()
   const secondsLeft = remainingSeconds(item, nowMs)
   const serveStored = (): Outcome => {
-    const staleTtl = config.stale?.ttlSeconds ?? 0
-    const ttl = config.keepsTtl ? item.ttlSeconds : secondsLeft > 0 ? secondsLeft : staleTtl
-    if (secondsLeft <= 0) ports.metrics.add('coredns_cache_served_stale_total', metricLabels(caching, context))
-    return replied(withUniformTtl(query, reply, ttl))
+    const isStale = secondsLeft <= 0
+    if (isStale) ports.metrics.add('coredns_cache_served_stale_total', metricLabels(state, context))
+    const remainingTtl = isStale ? (config.stale?.ttlSeconds ?? 0) : secondsLeft
+    return replied(withUniformTtl(query, reply, config.keepsTtl ? item.ttlSeconds : remainingTtl))
   }
   if (secondsLeft > 0) {
     countHit(config, item, nowMs)
-    if (!isNearExpiry(config, item, secondsLeft)) offerRepeat(caching, item, context)
+    if (!isNearExpiry(config, item, secondsLeft)) allowResend(state, item, context)
     else if (item.hits >= (config.prefetch?.hits ?? 0))
-      refreshInBackground(caching, item, query, key, context, 'prefetch')
+      refreshInBackground(state, item, query, key, context, 'prefetch')
     return serveStored()
   }
   if (config.stale?.mode !== 'verify') {
-    refreshInBackground(caching, item, query, key, context, 'stale')
+    refreshInBackground(state, item, query, key, context, 'stale')
     return serveStored()
   }
-  return verifyFirst(caching, item, query, key, context, serveStored)
+  return verifyFirst(state, item, query, key, context, serveStored)
 }
 
 // Implements `serve_stale verify`: queries the later plugins first, and serves the stale entry if that fails. With a
 // timeout or recheck interval, only one verification runs at a time (CoreDNS 1.15).
 function verifyFirst(
-  caching: CacheState,
+  state: CacheState,
   item: CacheItem,
   query: Query,
   key: string,
   context: Context,
   serveStored: () => Outcome,
 ): Eventually<Outcome> {
-  const { config, ports } = caching
+  const { config, ports } = state
   const { verifyTimeoutMs = 0, recheckMs = 0 } = config.stale ?? {}
-  const isTracked = verifyTimeoutMs > 0 || recheckMs > 0
-  if (isTracked && (item.isRefreshing || ports.nowMs() < item.retryAfterMs)) return serveStored()
-  if (isTracked) item.isRefreshing = true
-  const fresh = whenReady(refresh(caching, query, key, context, 'verify'), (outcome) => {
+  if (verifyTimeoutMs > 0 || recheckMs > 0) {
+    if (item.isRefreshing || ports.nowMs() < item.retryAfterMs) return serveStored()
+    item.isRefreshing = true
+  }
+  const fresh = whenReady(refresh(state, query, key, context, 'verify'), (outcome) => {
     item.isRefreshing = false
     const isReplacement = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
     if (!isReplacement && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
@@ -162,26 +163,27 @@ function verifyFirst(
 
 /** Refreshes an item in the background, unless a refresh is running or must wait for the recheck interval. */
 function refreshInBackground(
-  caching: CacheState,
+  state: CacheState,
   item: CacheItem,
   query: Query,
   key: string,
   context: Context,
   mode: 'prefetch' | 'stale',
 ): void {
-  const { config, ports } = caching
+  const { config, ports } = state
   const recheckMs = mode === 'stale' ? (config.stale?.recheckMs ?? 0) : 0
-  if (item.isRefreshing || (recheckMs > 0 && ports.nowMs() < item.retryAfterMs)) return
+  if (item.isRefreshing) return
+  if (recheckMs > 0 && ports.nowMs() < item.retryAfterMs) return
   item.isRefreshing = true
   // COMPAT: a background refresh uses TCP, so that its reply is not truncated (CoreDNS newPrefetchResponseWriter).
   const refreshQuery: Query = { ...query, transport: 'tcp' }
-  ports.metrics.add('coredns_cache_prefetch_total', metricLabels(caching, context))
+  ports.metrics.add('coredns_cache_prefetch_total', metricLabels(state, context))
   ports.schedule(0, () => {
-    void whenReady(refresh(caching, refreshQuery, key, context, mode), (outcome) => {
+    void whenReady(refresh(state, refreshQuery, key, context, mode), (outcome) => {
       item.isRefreshing = false
       const isReplacement = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
       if (!isReplacement && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
-      const renewed = caching.store.peek(key)
+      const renewed = state.store.peek(key)
       // The new item inherits the hit count, so that a popular name keeps being prefetched.
       if (renewed !== undefined && renewed !== item) renewed.hits = item.hits
     })
@@ -190,53 +192,46 @@ function refreshInBackground(
 
 /**
  * The reason for querying the later plugins:
- * - `pass`: the reply will not be stored.
- * - `first`: a cache miss.
+ * - `bypass`: the reply will not be stored.
+ * - `miss`: the cache has no entry.
  * - `verify`: a stale entry is verified before it is served.
  * - `prefetch`, `stale`: an entry is refreshed in the background.
  */
-type RefreshMode = 'pass' | 'first' | 'verify' | 'prefetch' | 'stale'
+type RefreshMode = 'bypass' | 'miss' | 'verify' | 'prefetch' | 'stale'
 
 /**
  * Reports whether a new reply may be stored. When a stale entry is refreshed, a failure is not stored. With
  * `prefer_positive` it is, because the stale success is still served in preference to it.
  */
 function shouldStore({ prefersPositive }: CacheConfig, mode: RefreshMode, query: Query, reply: Reply): boolean {
-  if (mode === 'pass') return false
-  if (mode === 'first' || mode === 'prefetch' || prefersPositive) return true
+  if (mode === 'bypass') return false
+  if (mode === 'miss' || mode === 'prefetch' || prefersPositive) return true
   return replacesStale(query, reply, false)
 }
 
 /** Queries the later plugins, stores the reply if allowed, and returns it with the cache's TTL. */
 function refresh(
-  caching: CacheState,
+  state: CacheState,
   query: Query,
   key: string,
   context: Context,
   mode: RefreshMode,
 ): Eventually<Outcome> {
-  const changeCountAtQuery = caching.store.changes.count
+  const changeCountAtQuery = state.store.changes.count
   // COMPAT: the query is sent with AD set, so that the stored entry records whether the data is authenticated (CoreDNS
   // authenticatedRefreshState).
   return whenReady(context.next({ ...query, authenticData: true }), (outcome) => {
-    const { config } = caching
+    const { config } = state
     if (outcome.kind === 'fail' && outcome.error !== undefined && outcome.rcode === rcode.SERVFAIL) {
-      if (config.failSeconds > 0 && mode === 'first') {
+      if (config.failSeconds > 0 && mode === 'miss') {
         const reply: Reply = { ...emptyReply, rcode: rcode.SERVFAIL }
-        storeReply(
-          caching,
-          key,
-          query,
-          { reply, replyClass: 'failure', seconds: config.failSeconds },
-          mode,
-          context,
-          changeCountAtQuery,
-        )
+        const failure: ClassifiedReply = { reply, replyClass: 'failure', seconds: config.failSeconds }
+        storeReply(state, key, query, failure, mode, context, changeCountAtQuery)
       }
       return failed(outcome.rcode, outcome.error)
     }
     if (outcome.kind === 'stream') {
-      return { kind: 'stream', replies: outcome.replies.map((reply) => withCacheTtl(caching, query, reply).reply) }
+      return { kind: 'stream', replies: outcome.replies.map((reply) => withCacheTtl(state, query, reply).reply) }
     }
     if (outcome.kind === 'fail') {
       // An error response uses the RD flag that the query had before the cache, so discard any change by later plugins.
@@ -245,18 +240,10 @@ function refresh(
       return failure
     }
     if (outcome.kind !== 'reply') return outcome
-    const { reply, seconds, replyClass } = withCacheTtl(caching, query, outcome.reply)
+    const { reply, seconds, replyClass } = withCacheTtl(state, query, outcome.reply)
     const mayStore = shouldStore(config, mode, query, outcome.reply)
     if (seconds > 0 && mayStore && isStorable(query, replyClass, outcome.reply)) {
-      storeReply(
-        caching,
-        key,
-        query,
-        { reply: outcome.reply, replyClass: replyClass, seconds },
-        mode,
-        context,
-        changeCountAtQuery,
-      )
+      storeReply(state, key, query, { reply: outcome.reply, replyClass, seconds }, mode, context, changeCountAtQuery)
     }
     return replied(reply)
   })
@@ -264,7 +251,7 @@ function refresh(
 
 /** Stores a reply, unless cluster data that it depends on has changed since the change counter was `changeCountAtQuery`. */
 function storeReply(
-  caching: CacheState,
+  state: CacheState,
   key: string,
   query: Query,
   classified: ClassifiedReply,
@@ -272,64 +259,72 @@ function storeReply(
   context: Context,
   changeCountAtQuery: number,
 ): void {
-  const { config, store, ports } = caching
+  const { config, store, ports } = state
   const { reply, replyClass } = classified
   if (!store.accepts(replyClass, query.name)) return
   context.answeredBy.isCacheable = true
   const { received, aliases = [] } = context.answeredBy
   const names = [query.name, ...aliases, ...(reply.encoded?.aliases ?? reply.answer.map(targetOf))]
-  const readers = caching.readers.filter((reader) => reader.mayAffect(query, aliases))
-  // A subject identifies a piece of cluster data whose change evicts the entry.
-  const subjects = [...store.subjectsOfNames(names), ...readers.map(({ subject }) => subject)]
-  if (subjects.some((subject) => store.changes.hasChanged(subject, changeCountAtQuery))) return
+  const watchingPlugins = state.watchingPlugins.filter((watchingPlugin) => watchingPlugin.mayAffect(query, aliases))
+  // An eviction key identifies a piece of cluster data whose change evicts the entry.
+  const evictionKeys = [...store.evictionKeysOfNames(names), ...watchingPlugins.map(({ evictionKey }) => evictionKey)]
+  if (evictionKeys.some((evictionKey) => store.changes.hasChanged(evictionKey, changeCountAtQuery))) return
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
   // A verification with a timeout may finish after the client has been answered, so it counts as background too.
-  const isBackground = mode !== 'first' && (mode !== 'verify' || (config.stale?.verifyTimeoutMs ?? 0) > 0)
+  const hasVerifyTimeout = (config.stale?.verifyTimeoutMs ?? 0) > 0
+  const isBackground = mode === 'verify' ? hasVerifyTimeout : mode !== 'miss'
   // A success from a background refresh removes a stored denial, which would otherwise hide it. With `prefer_positive`,
   // any reply that contains the queried type does.
   const replacesDenial = config.prefersPositive ? replacesStale(query, reply, true) : isBackground
-  const evicted = store.set(createItem(key, packed, classified, ports.nowMs()), subjects, replacesDenial)
+  const evicted = store.set(createItem(key, packed, classified, ports.nowMs()), evictionKeys, replacesDenial)
   if (evicted > 0)
-    ports.metrics.add('coredns_cache_evictions_total', sideLabels(caching, context, sideOf(replyClass)), evicted)
-  ports.metrics.set('coredns_cache_entries', sideLabels(caching, context, 'success'), store.size('success'))
-  ports.metrics.set('coredns_cache_entries', sideLabels(caching, context, 'denial'), store.size('denial'))
+    ports.metrics.add(
+      'coredns_cache_evictions_total',
+      cacheTypeLabels(state, context, cacheTypeOf(replyClass)),
+      evicted,
+    )
+  ports.metrics.set('coredns_cache_entries', cacheTypeLabels(state, context, 'success'), store.size('success'))
+  ports.metrics.set('coredns_cache_entries', cacheTypeLabels(state, context, 'denial'), store.size('denial'))
 }
 
 /**
  * Prepares a fresh reply for the client: removes its OPT record, and gives every record the TTL that it is cached with.
  */
-function withCacheTtl(caching: CacheState, query: Query, reply: Reply): ClassifiedReply {
+function withCacheTtl(state: CacheState, query: Query, reply: Reply): ClassifiedReply {
   const replyClass = classifyReply(query, reply)
-  const seconds = lifetimeSeconds(caching.config, replyClass, reply)
-  return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(seconds)), seconds, replyClass: replyClass }
+  const seconds = lifetimeSeconds(state.config, replyClass, reply)
+  return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(seconds)), seconds, replyClass }
 }
 
 /** Allows the server to resend this hit as a pre-encoded response. */
-function offerRepeat(caching: CacheState, item: CacheItem, context: Context): void {
+function allowResend(state: CacheState, item: CacheItem, context: Context): void {
   if (item.isSuperseded) return
-  item.repeat ??= new ItemRepeat(caching, item, context)
+  item.repeat ??= new ItemResendPermit(state, item, context)
   context.answeredBy.repeat = item.repeat
 }
 
 /** Allows answering from an item without the chain, until it expires, is superseded, or may be due for a prefetch. */
-class ItemRepeat implements Repeat {
-  private readonly caching: CacheState
+class ItemResendPermit implements ResendPermit {
+  private readonly state: CacheState
   private readonly item: CacheItem
   private readonly requests: { value: number }
   private readonly hits: { value: number }
-  private listeners: readonly ((repeat: Repeat) => void)[] = []
+  private listeners: readonly ((repeat: ResendPermit) => void)[] = []
 
-  constructor(caching: CacheState, item: CacheItem, context: Context) {
-    const { metrics } = caching.ports
-    this.caching = caching
+  constructor(state: CacheState, item: CacheItem, context: Context) {
+    const { metrics } = state.ports
+    this.state = state
     this.item = item
-    this.requests = metrics.counter('coredns_cache_requests_total', metricLabels(caching, context))
-    this.hits = metrics.counter('coredns_cache_hits_total', sideLabels(caching, context, sideOf(item.replyClass)))
+    this.requests = metrics.counter('coredns_cache_requests_total', metricLabels(state, context))
+    this.hits = metrics.counter(
+      'coredns_cache_hits_total',
+      cacheTypeLabels(state, context, cacheTypeOf(item.replyClass)),
+    )
   }
 
   take(): number | undefined {
     const { item } = this
-    const { config, ports } = this.caching
+    const { config, ports } = this.state
     const nowMs = ports.nowMs()
     const secondsLeft = remainingSeconds(item, nowMs)
     if (secondsLeft <= 0 || item.isSuperseded || isNearExpiry(config, item, secondsLeft)) return undefined
@@ -339,7 +334,7 @@ class ItemRepeat implements Repeat {
     return config.keepsTtl ? item.ttlSeconds : secondsLeft
   }
 
-  onEnd(listener: (repeat: Repeat) => void): void {
+  onEnd(listener: (repeat: ResendPermit) => void): void {
     if (!this.listeners.includes(listener)) this.listeners = this.listeners.concat(listener)
   }
 
@@ -360,6 +355,7 @@ function isNearExpiry({ prefetch }: CacheConfig, item: CacheItem, secondsLeft: n
   return secondsLeft <= Math.ceil((prefetch.percent / 100) * item.ttlSeconds)
 }
 
+/** Returns a compact key: one character each for the type, the class, and the DO and CD bits, followed by the name. */
 function cacheKey(query: Query, name: string): string {
   const bits = (query.edns?.dnssecOk ? 1 : 0) + (query.checkingDisabled ? 2 : 0)
   return String.fromCharCode(query.type, query.class, bits) + name
@@ -369,6 +365,6 @@ function metricLabels({ zonesLabel }: CacheState, { server }: Context): readonly
   return [server.server, zonesLabel, server.view]
 }
 
-function sideLabels({ zonesLabel }: CacheState, { server }: Context, side: string): readonly string[] {
-  return [server.server, side, zonesLabel, server.view]
+function cacheTypeLabels({ zonesLabel }: CacheState, { server }: Context, cacheType: string): readonly string[] {
+  return [server.server, cacheType, zonesLabel, server.view]
 }

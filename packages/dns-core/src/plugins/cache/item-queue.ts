@@ -4,12 +4,10 @@
 
 import type { CacheItem } from './cache-item.ts'
 
-/**
- * The estimated memory of an item excluding its strings, and of each of its subjects: the cluster objects whose change
- * invalidates it.
- */
+/** The estimated memory of an item, excluding its strings. */
 const itemBytes = 256
-const subjectBytes = 512
+/** The estimated memory for each cluster object whose change evicts the item. */
+const evictionKeyBytes = 512
 
 /** The successes or the denials of a cache. */
 export class ItemQueue {
@@ -49,6 +47,6 @@ export class ItemQueue {
   }
 }
 
-function bytesOf({ key, packed, subjects }: CacheItem): number {
-  return itemBytes + 2 * key.length + packed.length + subjectBytes * subjects.length
+function bytesOf({ key, packed, evictionKeys }: CacheItem): number {
+  return itemBytes + 2 * key.length + packed.length + evictionKeyBytes * evictionKeys.length
 }

@@ -1,13 +1,9 @@
 // The `auto` plugin: serves each file in a directory whose name matches a pattern as a zone, and rescans the directory
 // periodically (CoreDNS plugin/auto).
 
-import {
-  type ConfigureInput,
-  definePlugin,
-  type Plugin,
-  type PluginDefinition,
-  type Ports,
-} from '../../chain/plugin.ts'
+import type { Plugin } from '../../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
+import type { Ports } from '../../chain/ports.ts'
 import type { DirectiveToken } from '../../corefile/directive.ts'
 import { parseZones } from '../../corefile/zones.ts'
 import { compileGoRegexp, fillGroups, type GoRegexp, mustCompile } from '../../go/regexp/go-regexp.ts'
@@ -87,7 +83,7 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
     }
     const listingError = ports.fileError?.(directory)
     // A missing directory counts as empty. Any other listing error is logged.
-    if (listingError?.isAbsent === false) {
+    if (listingError !== undefined && !listingError.isAbsent) {
       ports.metrics.add('coredns_reload_failed_total', [])
       ports.log('warning', `plugin/auto: Failed to list the zone files, keeping the zones: ${listingError.message}`)
     }
@@ -100,7 +96,7 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
     }
     for (const [name, path] of pathsByZone) {
       const loadedZone = zones.get(name)
-      const zone = loadedZone?.source.path === path ? loadedZone : servedZone({ path, reloadMs, reloadsByTime: false })
+      const zone = loadedZone?.source.path === path ? loadedZone : servedZone({ path, reloadMs, reloadsByMtime: false })
       const error = loadZone(name, zone, ports)
       if (error !== undefined) ports.log('warning', `plugin/auto: Parse zone \`${name}': ${error}`)
       // A new file that does not parse is not served. A zone that was loaded before keeps its last valid data.
@@ -110,7 +106,10 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
     }
   }
   scan()
-  return { ...serveZones(zones, { fallthrough: [], within: config.zones }), close: pollEvery(ports, reloadMs, scan) }
+  return {
+    ...serveZones(zones, { fallthrough: [], allowedZones: config.zones }),
+    close: pollEvery(ports, reloadMs, scan),
+  }
 }
 
 /** Reports whether a file is really gone. A file is also missing from the listing while its directory is unreadable. */

@@ -1,12 +1,8 @@
 // The `file` plugin: answers from the zone files that the Corefile names, and reloads them when they change.
 
-import {
-  type ConfigureInput,
-  definePlugin,
-  type Plugin,
-  type PluginDefinition,
-  type Ports,
-} from '../../chain/plugin.ts'
+import type { Plugin } from '../../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
+import type { Ports } from '../../chain/ports.ts'
 import type { Name } from '../../message/name.ts'
 import { drop } from '../../message/outcome.ts'
 import { opcode } from '../../message/record-types.ts'
@@ -57,14 +53,14 @@ function configureFile(input: ConfigureInput): FileConfig {
   // COMPAT: a directive's reload settings carry over to later directives, and the last `fallthrough` applies to all of
   // them.
   let reloadMs = defaultReloadMs
-  let reloadsByTime = false
+  let reloadsByMtime = false
   let fallthrough: readonly Name[] = []
   const sources = input.directives.map(({ args, block = [] }) => {
     const [path, ...zones] = args
     reloadMs = reloadInterval(input, block, reloadMs)
-    reloadsByTime ||= block.some(({ name }) => name.text === 'reload_by_mtime')
-    for (const line of block) if (line.name.text === 'fallthrough') fallthrough = fallthroughZones(input, line)
-    const source = { path: pathAtRoot(input.block.root, path?.text ?? ''), reloadMs, reloadsByTime }
+    reloadsByMtime ||= block.some(({ name }) => name.text === 'reload_by_mtime')
+    for (const line of block) if (line.name.text === 'fallthrough') fallthrough = fallthroughZones(line)
+    const source = { path: pathAtRoot(input.block.root, path?.text ?? ''), reloadMs, reloadsByMtime }
     return { ...source, zones: zonesOrBlock(input, zones) }
   })
   return { sources, fallthrough }
@@ -87,10 +83,10 @@ function createFile({ sources, fallthrough }: FileConfig, ports: Ports): Plugin 
     ...served,
     handle(query, context) {
       const outcome = served.handle?.(query, context)
+      if (outcome === undefined) return drop
+      const isReply = !(outcome instanceof Promise) && outcome.kind === 'reply'
       // NOTIFY is for secondary zones, which are not supported. CoreDNS's file plugin sends no reply either.
-      const isNotify = query.opcode === opcode.NOTIFY && outcome !== undefined && 'kind' in outcome
-      if (isNotify && outcome.kind === 'reply') return drop
-      return outcome ?? drop
+      return isReply && query.opcode === opcode.NOTIFY ? drop : outcome
     },
     startError,
     close: pollEvery(ports, reloadMs, poll),

@@ -1,7 +1,9 @@
 // The code that the `file` and `auto` plugins share: loading and reloading zone files, and answering queries and
 // transfers from them.
 
-import type { ConfigureInput, Plugin, Ports, PropertySpec } from '../../chain/plugin.ts'
+import type { Plugin } from '../../chain/plugin.ts'
+import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
+import type { Ports } from '../../chain/ports.ts'
 import type { Directive } from '../../corefile/directive.ts'
 import { foldName, longestZone, type Name } from '../../message/name.ts'
 import { failed, next, type Outcome, replied, whenReady } from '../../message/outcome.ts'
@@ -34,7 +36,7 @@ export interface ZoneSource {
   /** The interval at which the file is checked for changes. 0 disables reloading. */
   readonly reloadMs: number
   /** Whether a modified file is reloaded even if its SOA serial is unchanged. */
-  readonly reloadsByTime: boolean
+  readonly reloadsByMtime: boolean
 }
 
 /** A zone and the data that was last loaded for it. */
@@ -49,29 +51,29 @@ export function servedZone(source: ZoneSource): ServedZone {
   return { source, data: undefined, file: new FollowedFile() }
 }
 
-/** Returns the interval of the last `reload` line, or `otherwise` if there is none. */
-export function reloadInterval(input: ConfigureInput, lines: readonly Directive[], otherwise: number): number {
+/** Returns the interval of the last `reload` line, or `defaultMs` if there is none. */
+export function reloadInterval(input: ConfigureInput, lines: readonly Directive[], defaultMs: number): number {
   const line = lines.filter(({ name }) => name.text === 'reload').pop()
-  if (line === undefined) return otherwise
+  if (line === undefined) return defaultMs
   const [token] = line.args
   if (token === undefined) {
     input.failPlain('reload duration value is expected')
-    return otherwise
+    return defaultMs
   }
-  const read = parseDurationOrError(token.text)
-  if (typeof read === 'number' && read >= 0) return read
+  const parsed = parseDurationOrError(token.text)
+  if (typeof parsed === 'number' && parsed >= 0) return parsed
   // COMPAT: the message has a second plugin prefix, which is `plugin/file` even in `auto`.
-  input.failPlain(`plugin/file: ${typeof read === 'number' ? 'invalid duration' : read}`)
-  return otherwise
+  input.failPlain(`plugin/file: ${typeof parsed === 'number' ? 'invalid duration' : parsed}`)
+  return defaultMs
 }
 
 /**
  * Loads a zone's file if it has changed. Returns an error message if the file does not parse, or if it is unreadable
  * and reloading is disabled. The previous data is kept after a failure, and also if the serial is unchanged and
- * `reloadsByTime` is off.
+ * `reloadsByMtime` is off.
  */
 export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | undefined {
-  const { path, reloadMs, reloadsByTime } = zone.source
+  const { path, reloadMs, reloadsByMtime } = zone.source
   const { file } = zone
   // Skip the load if neither the zone file nor a file that it includes has changed.
   if (!file.beginLoad(ports)) return undefined
@@ -89,7 +91,7 @@ export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | u
     return parsed.error
   }
   const hasNewSerial = zone.data === undefined || zoneSerial(zone.data) !== zoneSerial(parsed.zone)
-  if (!hasNewSerial && !reloadsByTime) return undefined
+  if (!hasNewSerial && !reloadsByMtime) return undefined
   if (zone.data !== undefined) {
     const serial = zoneSerial(parsed.zone)
     ports.log('info', `plugin/file: Successfully reloaded zone "${name}" in "${path}" with ${serial} SOA serial`)
@@ -103,17 +105,20 @@ export interface ServeZonesOptions {
   /** The zones in which a query for a nonexistent name goes to the next plugin. */
   readonly fallthrough: readonly Name[]
   /** If set, queries outside these zones go to the next plugin. */
-  readonly within?: readonly Name[]
+  readonly allowedZones?: readonly Name[]
 }
 
 /**
  * Returns a plugin that answers queries and transfers from `zones`. The caller may add and remove zones at any time.
  */
-export function serveZones(zones: ReadonlyMap<Name, ServedZone>, { fallthrough, within }: ServeZonesOptions): Plugin {
+export function serveZones(
+  zones: ReadonlyMap<Name, ServedZone>,
+  { fallthrough, allowedZones }: ServeZonesOptions,
+): Plugin {
   return {
     handle(query, context) {
       const name = foldName(query.name)
-      if (within !== undefined && longestZone(within, name) === undefined) return next
+      if (allowedZones !== undefined && longestZone(allowedZones, name) === undefined) return next
       const zoneName = longestZone([...zones.keys()], name)
       const zone = zoneName === undefined ? undefined : zones.get(zoneName)
       // COMPAT: the last plugin of a chain answers REFUSED for names outside its zones (CoreDNS plugin/file and
@@ -133,7 +138,7 @@ export function serveZones(zones: ReadonlyMap<Name, ServedZone>, { fallthrough, 
       const data = zones.get(zoneName)?.data
       if (data === undefined) return undefined
       const apex = [data.soa, ...data.soaSignatures, ...data.apexNs, ...data.apexNsSignatures]
-      return [...apex, ...data.order.flatMap((owner) => data.records.get(owner) ?? [])]
+      return [...apex, ...data.sortedOwners.flatMap((owner) => data.records.get(owner) ?? [])]
     },
   }
 }
@@ -141,11 +146,15 @@ export function serveZones(zones: ReadonlyMap<Name, ServedZone>, { fallthrough, 
 function outcomeOf(result: ZoneResult, fallthrough: readonly Name[], name: Name): Outcome {
   const isEmpty = result.answer.length === 0
   // As in CoreDNS, `fallthrough` applies to NXDOMAIN and to an empty success, but not to NODATA.
-  if (isEmpty && (result.kind === 'nxdomain' || result.kind === 'success') && fallsThrough(fallthrough, name))
-    return next
+  const mayFallThrough = isEmpty && (result.kind === 'nxdomain' || result.kind === 'success')
+  if (mayFallThrough && fallsThrough(fallthrough, name)) return next
   if (result.kind === 'servfail' && isEmpty) return failed(rcode.SERVFAIL)
-  const code = result.kind === 'nxdomain' ? rcode.NXDOMAIN : result.kind === 'servfail' ? rcode.SERVFAIL : rcode.NOERROR
   const { answer, authority, additional } = result
-  const authoritative = !(result.kind === 'delegation' && isEmpty)
-  return replied({ ...emptyReply, rcode: code, authoritative, answer, authority, additional })
+  const isReferral = result.kind === 'delegation' && isEmpty
+  return replied({ ...emptyReply, rcode: rcodeOf(result), authoritative: !isReferral, answer, authority, additional })
+}
+
+function rcodeOf({ kind }: ZoneResult): number {
+  if (kind === 'nxdomain') return rcode.NXDOMAIN
+  return kind === 'servfail' ? rcode.SERVFAIL : rcode.NOERROR
 }

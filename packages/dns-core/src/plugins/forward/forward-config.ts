@@ -1,7 +1,8 @@
 // Parses the `forward` directive and its upstream addresses, for forward.ts (CoreDNS plugin/forward/setup.go).
 
 import { printGoDuration } from '@kubewire/kube-model'
-import type { ConfigureInput, ExchangeOptions, PropertySpec, Upstream } from '../../chain/plugin.ts'
+import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
+import type { ExchangeOptions, Upstream } from '../../chain/ports.ts'
 import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import { parseZones } from '../../corefile/zones.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
@@ -52,7 +53,6 @@ export interface ForwardConfig {
   readonly method: 'GET' | 'POST'
 }
 
-// In the table below, `readsOn` reports an extra argument as an unknown property, as CoreDNS does.
 const unlimited = Number.POSITIVE_INFINITY
 
 export const forwardProperties: { readonly [name: string]: PropertySpec } = {
@@ -64,22 +64,28 @@ export const forwardProperties: { readonly [name: string]: PropertySpec } = {
   max_fails: {
     min: 1,
     max: 1,
-    readsOn: true,
+    readsExtraArgumentAsProperty: true,
     syntax: 'N',
     summary: 'Failed health checks in a row before an upstream is unhealthy, default 2.',
   },
   max_connect_attempts: {
     min: 1,
     max: 1,
-    readsOn: true,
+    readsExtraArgumentAsProperty: true,
     syntax: 'N',
     summary: 'Attempts for one query, default two per upstream.',
   },
-  max_idle_conns: { min: 1, max: 1, readsOn: true, syntax: 'N', summary: 'Idle connections kept, 0 without limit.' },
+  max_idle_conns: {
+    min: 1,
+    max: 1,
+    readsExtraArgumentAsProperty: true,
+    syntax: 'N',
+    summary: 'Idle connections kept, 0 without limit.',
+  },
   read_timeout: {
     min: 1,
     max: 1,
-    readsOn: true,
+    readsExtraArgumentAsProperty: true,
     syntax: 'DURATION',
     summary: 'Timeout for one upstream response, default 2s.',
   },
@@ -87,7 +93,7 @@ export const forwardProperties: { readonly [name: string]: PropertySpec } = {
   tls_servername: {
     min: 1,
     max: 1,
-    readsOn: true,
+    readsExtraArgumentAsProperty: true,
     syntax: 'NAME',
     summary: 'Name in the certificate of the upstream.',
   },
@@ -101,7 +107,7 @@ export const forwardProperties: { readonly [name: string]: PropertySpec } = {
   max_concurrent: {
     min: 1,
     max: 1,
-    readsOn: true,
+    readsExtraArgumentAsProperty: true,
     syntax: 'N',
     summary: 'Maximum concurrent queries; further ones get REFUSED.',
   },
@@ -125,17 +131,25 @@ export const forwardProperties: { readonly [name: string]: PropertySpec } = {
     summary: 'Response codes after which the next upstream is tried.',
   },
   resolver: { min: 1, max: unlimited, syntax: 'IP...', summary: 'Servers that resolve host names of upstreams.' },
-  source_address: { min: 1, max: 1, readsOn: true, syntax: 'IP', summary: 'Address queries are sent from.' },
+  source_address: {
+    min: 1,
+    max: 1,
+    readsExtraArgumentAsProperty: true,
+    syntax: 'IP',
+    summary: 'Address queries are sent from.',
+  },
   doh_method: { min: 1, max: 1, syntax: 'GET|POST', summary: 'HTTP method for https:// upstreams.' },
 }
 
 /** The maximum number of upstreams in one directive. */
 const maxUpstreams = 15
 
+const defaultPorts = { dns: 53, tls: 853, https: 443 }
+
 /** Parses one `forward` directive. */
 export function configureForward(inputWithPosition: ConfigureInput, directive: Directive): ForwardConfig {
-  // COMPAT: most errors of this plugin have no file position. `inputWithPosition` reports with a position, and `input` without
-  // one.
+  // COMPAT: most errors of this plugin have no file position. `inputWithPosition` reports with a position, and `input`
+  // without one.
   const input: ConfigureInput = { ...inputWithPosition, fail: (text) => inputWithPosition.failPlain(text) }
   const [from, ...to] = directive.args
   const zones = parseZones(from?.text ?? '')
@@ -143,10 +157,9 @@ export function configureForward(inputWithPosition: ConfigureInput, directive: D
   if (to.length > maxUpstreams) input.fail(`more than ${maxUpstreams} TOs configured: ${to.length}`, directive.end)
   const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
   const arg = (name: string): DirectiveToken | undefined => lines(name).pop()?.args[0]
-  const [cert, key, ca] =
-    lines('tls')
-      .pop()
-      ?.args.map((a) => pathAtRoot(input.block.root, a.text)) ?? []
+  const tlsPaths = lines('tls')
+    .pop()
+    ?.args.map(({ text }) => pathAtRoot(input.block.root, text))
   const attempts = unsignedInteger(input, arg('max_connect_attempts'))
   const tlsServerName = arg('tls_servername')?.text
   const sourceAddress = arg('source_address')?.text
@@ -173,7 +186,7 @@ export function configureForward(inputWithPosition: ConfigureInput, directive: D
     ...(attempts === undefined ? {} : { maxConnectAttempts: attempts }),
     maxIdle: nonNegativeInteger(input, arg('max_idle_conns'), 'max_idle_conns') ?? 0,
     readTimeoutMs: readTimeoutOf(input, arg('read_timeout')),
-    ...(lines('tls').length === 0 ? {} : { tls: tlsFiles(cert, key, ca) }),
+    ...(tlsPaths === undefined ? {} : { tls: tlsFiles(tlsPaths) }),
     ...(tlsServerName === undefined ? {} : { tlsServerName }),
     policy: policyOf(inputWithPosition, arg('policy')),
     healthCheck: healthCheckOf(inputWithPosition, input, lines('health_check').pop()),
@@ -206,9 +219,9 @@ export function parseUpstream(text: string): Upstream | undefined {
   const address = parseGoIp(bracketed?.[1] ?? plain?.[1] ?? host)
   const portText = bracketed?.[2] ?? plain?.[2]
   if (address === undefined) return undefined
-  const defaultPort = scheme === 'tls' ? 853 : scheme === 'https' ? 443 : 53
+
   const serverName = match?.[3]
-  const port = portText === undefined ? defaultPort : Number(portText)
+  const port = portText === undefined ? defaultPorts[scheme] : Number(portText)
   return { transport: scheme, address, port, ...(serverName === undefined ? {} : { serverName }) }
 }
 
@@ -236,22 +249,7 @@ export function forwardHosts({ to, resolvers }: ForwardConfig): { host: string; 
   return to.flatMap(upstreamHost).flatMap((host) => (host === undefined ? [] : [{ host, resolvers }]))
 }
 
-/** Returns the addresses in the `nameserver` lines of a resolv.conf. */
-export function nameserversOf(resolvConf: string): string[] {
-  const fields = resolvConf.split('\n').map((line) =>
-    line
-      .replace(/[#;].*$/, '')
-      .trim()
-      .split(/\s+/),
-  )
-  return fields.flatMap(([keyword, address]) => (keyword === 'nameserver' && address !== undefined ? [address] : []))
-}
-
-function tlsFiles(
-  first: string | undefined,
-  second: string | undefined,
-  third: string | undefined,
-): NonNullable<ForwardConfig['tls']> {
+function tlsFiles([first, second, third]: readonly string[]): NonNullable<ForwardConfig['tls']> {
   // One argument is a CA, two a certificate and its key, three all of them (CoreDNS plugin/pkg/tls).
   if (first !== undefined && second === undefined) return { ca: first }
   return {
@@ -299,8 +297,10 @@ function healthCheckOf(
   for (let at = 0; at < options.length; at++) {
     const keyword = options[at]?.text
     if (keyword === 'no_rec') recursionDesired = false
-    else if (keyword === 'domain') domain = domainOf(inputWithPosition, input, options[++at], options[at - 1])
-    else if (line !== undefined) input.fail(`health_check: unknown option ${keyword}`, line.end)
+    else if (keyword === 'domain') {
+      domain = domainOf(inputWithPosition, input, options[at + 1], options[at])
+      at++
+    } else if (line !== undefined) input.fail(`health_check: unknown option ${keyword}`, line.end)
   }
   return { intervalMs: nonNegativeDuration(input, interval, 'health_check') ?? 500, recursionDesired, domain }
 }
@@ -309,11 +309,11 @@ function domainOf(
   inputWithPosition: ConfigureInput,
   input: ConfigureInput,
   token: DirectiveToken | undefined,
-  before: DirectiveToken | undefined,
+  keywordToken: DirectiveToken | undefined,
 ): Name {
   const zone = token === undefined ? undefined : parseZones(token.text)?.[0]
-  if (token === undefined && before !== undefined) {
-    inputWithPosition.fail("Wrong argument count or unexpected line ending after 'domain'", before)
+  if (token === undefined && keywordToken !== undefined) {
+    inputWithPosition.fail("Wrong argument count or unexpected line ending after 'domain'", keywordToken)
   } else if (zone === undefined && token !== undefined) {
     input.fail(`health_check: invalid domain name ${token.text}`, token)
   }

@@ -1,7 +1,7 @@
 // Tests which queries share an upstream exchange, and what happens at the memory limit.
 
 import { expect, it, vi } from 'vitest'
-import type { Ports } from '../../chain/plugin.ts'
+import type { Ports } from '../../chain/ports.ts'
 import { ByteBudget } from '../../limits/memory-limits.ts'
 import type { Query } from '../../message/query.ts'
 import { emptyReply } from '../../message/reply.ts'

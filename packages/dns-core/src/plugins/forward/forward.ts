@@ -1,27 +1,21 @@
 // The `forward` plugin: sends queries to upstream resolvers. This file resolves the upstreams, picks the directive that
 // matches a query, and enforces `max_concurrent`. The daemon owns the sockets, behind `ports.exchange`.
 
-import {
-  type Context,
-  definePlugin,
-  type ExchangeOptions,
-  type Plugin,
-  type PluginDefinition,
-  type Ports,
-  type Upstream,
-} from '../../chain/plugin.ts'
+import type { Context, Plugin } from '../../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
+import type { ExchangeOptions, Ports, Upstream } from '../../chain/ports.ts'
 import { foldName, isUnder, longestZone } from '../../message/name.ts'
 import { type Eventually, failed, next, type Outcome, replied } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import { rcode } from '../../message/record-types.ts'
 import { emptyReply, hasAnswers, type Reply } from '../../message/reply.ts'
 import { withDecodedRecords } from '../../wire/encoded-records.ts'
+import { nameserversOf } from '../shared/resolv-conf.ts'
 import { pathAtRoot } from '../shared/zone-arguments.ts'
 import {
   configureForward,
   type ForwardConfig,
   forwardProperties,
-  nameserversOf,
   parseUpstream,
   upstreamAt,
   upstreamHost,
@@ -55,7 +49,7 @@ export const forward: PluginDefinition<readonly ForwardConfig[]> = definePlugin(
 interface Forwarder {
   readonly config: ForwardConfig
   readonly ports: Ports
-  concurrent: number
+  concurrentQueries: number
   readonly exchanges: SharedExchanges
   /** An error that prevents the server from starting. */
   readonly startError: string | undefined
@@ -70,13 +64,11 @@ function createForwarder(config: ForwardConfig, ports: Ports): Forwarder {
   const close = (): void => {
     for (const upstream of upstreams) upstream.close()
   }
-  const startError =
-    resolved.flatMap((resolution) => ('error' in resolution ? [resolution.error] : []))[0] ??
-    (upstreams.length === 0
-      ? `no valid upstream addresses found: add a nameserver line to ${config.to.join(' or ')}`
-      : undefined)
-  const exchanges = new SharedExchanges({ config, ports, upstreams, turn: 0 })
-  return { config, ports, exchanges, concurrent: 0, startError, close }
+  let startError = resolved.find((resolution) => 'error' in resolution)?.error
+  if (upstreams.length === 0)
+    startError ??= `no valid upstream addresses found: add a nameserver line to ${config.to.join(' or ')}`
+  const exchanges = new SharedExchanges({ config, ports, upstreams, roundRobinCount: 0 })
+  return { config, ports, exchanges, concurrentQueries: 0, startError, close }
 }
 
 /** Resolves a TO argument to upstreams. It may be an IP address, a file in resolv.conf format, or a host name. */
@@ -119,19 +111,19 @@ function forwardThrough(
   const name = foldName(query.name)
   const isExcepted = name !== config.from && longestZone(config.except, name) !== undefined
   if (!isUnder(config.from, name) || isExcepted) return forwardThrough(forwarders, index + 1, query, context)
-  if (config.maxConcurrent > 0 && forwarder.concurrent >= config.maxConcurrent) {
+  if (config.maxConcurrent > 0 && forwarder.concurrentQueries >= config.maxConcurrent) {
     ports.metrics.add('coredns_forward_max_concurrent_rejects_total', [])
     return failed(rcode.REFUSED, `concurrent queries exceeded maximum ${config.maxConcurrent}`)
   }
-  forwarder.concurrent++
-  return forwarder.exchanges.ask(query, context.acceptsEncoded === true).then(
+  forwarder.concurrentQueries++
+  return forwarder.exchanges.send(query, context.acceptsEncoded === true).then(
     ({ result, upstream }): Eventually<Outcome> => {
-      forwarder.concurrent--
-      if (result.kind === 'full') {
+      forwarder.concurrentQueries--
+      if (result.kind === 'outOfMemory') {
         ports.metrics.add('kubewire_dns_shed_total', ['query'])
         return failed(rcode.REFUSED, 'too many queries are waiting for these upstreams to fit in the memory limit')
       }
-      if (upstream !== undefined && isCollecting(context.metadata))
+      if (upstream !== undefined && isCollectingMetadata(context.metadata))
         context.metadata.set('forward/upstream', () => upstream.label)
       // The upstream's response was for a different question.
       if (result.kind === 'mismatch') return replied({ ...emptyReply, rcode: rcode.FORMERR })
@@ -148,14 +140,14 @@ function forwardThrough(
       return replied(canRelay ? result.reply : withDecodedRecords(result.reply))
     },
     (cause: unknown) => {
-      forwarder.concurrent--
+      forwarder.concurrentQueries--
       throw cause
     },
   )
 }
 
 /** Reports whether the metadata plugin is collecting labels for this query. */
-function isCollecting(labels: Context['metadata']): boolean {
+function isCollectingMetadata(labels: Context['metadata']): boolean {
   return labels.size > 0
 }
 

@@ -1,26 +1,26 @@
 // Sends one query to the upstreams of a `forward` directive, applying its policy, retries and failover.
 // shared-exchanges.ts calls it.
 
-import type { ExchangeResult, Ports } from '../../chain/plugin.ts'
+import type { ExchangeResult, Ports } from '../../chain/ports.ts'
 import { foldName } from '../../message/name.ts'
 import type { Query } from '../../message/query.ts'
 import type { ForwardConfig } from './forward-config.ts'
 import type { UpstreamHealth } from './upstream-health.ts'
 
-/** The upstreams of one directive. `turn` is the round-robin counter. */
+/** The upstreams of one directive. */
 export interface UpstreamGroup {
   readonly config: ForwardConfig
   readonly ports: Ports
   readonly upstreams: readonly UpstreamHealth[]
-  turn: number
+  roundRobinCount: number
 }
 
 /**
  * The result of an attempt, and the upstream that it went to. `mismatch` is a response to a different question (RFC
- * 5452 §9.1). `full` means that the memory budget had no room for the query at any upstream.
+ * 5452 §9.1). `outOfMemory` means that the memory budget had no room for the query at any upstream.
  */
 export interface Attempt {
-  readonly result: ExchangeResult | { readonly kind: 'mismatch' } | { readonly kind: 'full' }
+  readonly result: ExchangeResult | { readonly kind: 'mismatch' } | { readonly kind: 'outOfMemory' }
   readonly upstream: UpstreamHealth | undefined
 }
 
@@ -34,7 +34,7 @@ const pendingQueryBytes = 8192
 const optionBytes = 256
 
 /** The result for a query that did not fit in the memory budget. */
-export const noRoom: Attempt = { result: { kind: 'full' }, upstream: undefined }
+export const outOfMemory: Attempt = { result: { kind: 'outOfMemory' }, upstream: undefined }
 
 const noAttempt: Attempt = {
   result: { kind: 'error', error: 'no healthy proxies', isTimeout: false, wasCached: false },
@@ -54,22 +54,23 @@ export async function queryUpstreams(
   const { config, ports } = group
   const upstreams = orderOf(group)
   const deadlineMs = ports.nowMs() + queryDeadlineMs
-  const maxAttempts = config.maxConnectAttempts ?? 2 * upstreams.length
+  const configuredAttempts = config.maxConnectAttempts ?? 2 * upstreams.length
+  const maxAttempts = configuredAttempts === 0 ? Number.POSITIVE_INFINITY : configuredAttempts
   let useTcp = config.forceTcp || (query.transport !== 'udp' && !config.preferUdp)
   let attempts = 0
   let failovers = 0
   // These two count the upstreams in the current round that were unhealthy, or had no memory for the query.
   let downCount = 0
-  let noRoomCount = 0
+  let outOfMemoryCount = 0
   const bytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
   let lastAttempt = noAttempt
-  for (let i = 0; ports.nowMs() < deadlineMs && (maxAttempts === 0 || attempts < maxAttempts); i++) {
+  for (let i = 0; ports.nowMs() < deadlineMs && attempts < maxAttempts; i++) {
     if (i % upstreams.length === 0) {
       // Give up after a whole round in which no upstream could take the query, and at least one lacked memory.
-      if (noRoomCount > 0 && noRoomCount + downCount >= upstreams.length)
-        return lastAttempt === noAttempt ? noRoom : lastAttempt
+      if (outOfMemoryCount > 0 && outOfMemoryCount + downCount >= upstreams.length)
+        return lastAttempt === noAttempt ? outOfMemory : lastAttempt
       downCount = 0
-      noRoomCount = 0
+      outOfMemoryCount = 0
     }
     let upstream = upstreams[i % upstreams.length]
     if (upstream === undefined) break
@@ -84,25 +85,36 @@ export async function queryUpstreams(
     let result: ExchangeResult | undefined
     // Repeat with the same upstream after a truncated reply under `prefer_udp` (now over TCP), or after a reused
     // connection turned out to be closed (`wasCached`).
-    for (let staleConnections = 0; ; ) {
+    let staleConnections = 0
+    for (;;) {
       const startMs = ports.nowMs()
       result = await upstream.exchange(query, useTcp, acceptsEncoded, bytes)
-      if (result?.kind === 'reply') {
+      if (result === undefined) break
+      if (result.kind === 'reply') {
         upstream.observe(result.reply.rcode, ports.nowMs() - startMs)
-        if (!result.reply.truncated || !config.preferUdp || useTcp) break
+        const needsTcp = result.reply.truncated && config.preferUdp
+        if (useTcp || !needsTcp) break
         useTcp = true
-      } else if (!result?.wasCached || ++staleConnections > maxStaleConnections) break
+      } else {
+        staleConnections++
+        if (!result.wasCached || staleConnections > maxStaleConnections) break
+      }
     }
-    if (result === undefined) noRoomCount++
-    else if (result.kind === 'error') {
-      lastAttempt = { result, upstream }
+    if (result === undefined) {
+      outOfMemoryCount++
+      continue
+    }
+    lastAttempt = { result, upstream }
+    if (result.kind === 'error') {
       if (config.maxFails > 0) upstream.startProbing()
       attempts++
-    } else if (!isSameQuestion(query, result.question)) return { result: { kind: 'mismatch' }, upstream }
-    // A `failover` code moves on to the next upstream, until each has had its turn.
-    else if (!config.failoverRcodes.includes(result.reply.rcode) || ++failovers >= upstreams.length)
-      return { result, upstream }
-    else lastAttempt = { result, upstream }
+      continue
+    }
+    if (!isSameQuestion(query, result.question)) return { result: { kind: 'mismatch' }, upstream }
+    if (!config.failoverRcodes.includes(result.reply.rcode)) break
+    // A `failover` code moves on to the next upstream, until each has been tried.
+    failovers++
+    if (failovers >= upstreams.length) break
   }
   return lastAttempt
 }
@@ -117,7 +129,9 @@ function orderOf(group: UpstreamGroup): readonly UpstreamHealth[] {
   const { upstreams, config, ports } = group
   if (upstreams.length < 2 || config.policy === 'sequential') return upstreams
   const start =
-    config.policy === 'round_robin' ? group.turn++ % upstreams.length : Math.floor(ports.random() * upstreams.length)
+    config.policy === 'round_robin'
+      ? group.roundRobinCount++ % upstreams.length
+      : Math.floor(ports.random() * upstreams.length)
   const rotated = [...upstreams.slice(start), ...upstreams.slice(0, start)]
   if (config.policy === 'round_robin') return rotated
   const [first, ...rest] = rotated

@@ -4,7 +4,7 @@
 
 import type { Query } from '../../message/query.ts'
 import { opcode, rrType } from '../../message/record-types.ts'
-import { type Attempt, noRoom, queryUpstreams, type UpstreamGroup } from './query-upstreams.ts'
+import { type Attempt, outOfMemory, queryUpstreams, type UpstreamGroup } from './query-upstreams.ts'
 import type { UpstreamHealth } from './upstream-health.ts'
 
 /**
@@ -19,41 +19,40 @@ interface Exchange {
   readonly startMs: number
   /** The upstream that is currently being queried. `queryUpstreams` sets it. */
   upstream: UpstreamHealth | undefined
-  /**
-   * `attempt` is the result for the first query, and `joined` the result for those that joined. Both are cleared when
-   * the exchange ends, so that their replies can be freed: V8 keeps a Map's outgrown tables, and with them this object,
-   * alive until a full garbage collection.
-   */
+  // The two results are cleared when the exchange ends, so that their replies can be freed: V8 keeps a Map's outgrown
+  // tables, and with them this object, alive until a full garbage collection.
+  /** The result for the first query. */
   attempt: Promise<Attempt> | undefined
+  /** The result for the queries that joined. */
   joined: Promise<Attempt> | undefined
 }
 
 /** The exchanges of one forward directive. */
 export class SharedExchanges {
   private readonly group: UpstreamGroup
-  private readonly latest = new Map<string, Exchange>()
+  private readonly latestByKey = new Map<string, Exchange>()
 
   constructor(group: UpstreamGroup) {
     this.group = group
   }
 
   /** Joins a recent exchange for an identical query, or starts a new one. */
-  ask(query: Query, acceptsEncoded: boolean): Promise<Attempt> {
-    const { group, latest } = this
+  send(query: Query, acceptsEncoded: boolean): Promise<Attempt> {
+    const { group, latestByKey } = this
     const key = mergeKey(query)
     const startMs = group.ports.nowMs()
-    const running = key === undefined ? undefined : latest.get(key)
+    const running = key === undefined ? undefined : latestByKey.get(key)
     const joined = running && this.join(running, running.startMs + joinWindowMs - startMs, query, acceptsEncoded)
     if (joined !== undefined) return joined
     const exchange: Exchange = { startMs, upstream: undefined, attempt: undefined, joined: undefined }
     const attempt = queryUpstreams(group, query, acceptsEncoded, exchange)
     if (key === undefined) return attempt
     exchange.attempt = attempt
-    latest.set(key, exchange)
+    latestByKey.set(key, exchange)
     const end = (): void => {
       exchange.attempt = undefined
       exchange.joined = undefined
-      if (latest.get(key) === exchange) latest.delete(key)
+      if (latestByKey.get(key) === exchange) latestByKey.delete(key)
     }
     attempt.then(end, end)
     return attempt
@@ -84,7 +83,7 @@ export class SharedExchanges {
     const { joined } = exchange
     if (reservation === undefined) return joined
     return new Promise<Attempt>((resolve, reject) => {
-      reservation.onEvicted = () => resolve(noRoom)
+      reservation.onEvicted = () => resolve(outOfMemory)
       joined.finally(reservation.release).then(resolve, reject)
     })
   }
@@ -108,5 +107,6 @@ function mergeKey(query: Query): string | undefined {
     (query.transport === 'udp' ? 8 : 0) |
     (edns === undefined ? 0 : 16) |
     (edns?.dnssecOk ? 32 : 0)
+  // One character for each number keeps the key short.
   return String.fromCharCode(type, query.class, flags, edns?.udpSize ?? 0) + query.name
 }

@@ -1,7 +1,7 @@
 // Wraps one upstream of the `forward` plugin with health checks and memory accounting (CoreDNS plugin/pkg/proxy).
 
 import { joinHostPort } from '@kubewire/kube-model'
-import type { ExchangeOptions, ExchangeResult, Ports, Upstream } from '../../chain/plugin.ts'
+import type { ExchangeOptions, ExchangeResult, Ports, Upstream } from '../../chain/ports.ts'
 import type { FairHolder } from '../../limits/fair-holder.ts'
 import { type Query, queryOf } from '../../message/query.ts'
 import { rcodeName, rrType } from '../../message/record-types.ts'
@@ -39,9 +39,12 @@ export function createUpstreamHealth(
   const label = joinHostPort(upstream.address, upstream.port)
   const probe = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
   // Build the four combinations of options once, so that no query has to allocate its own.
-  const optionVariants = [false, true].flatMap((useTcp) =>
-    [false, true].map((acceptsEncoded) => ({ ...options, useTcp, acceptsEncoded })),
-  )
+  const variantsFor = (useTcp: boolean) => ({
+    decoded: { ...options, useTcp, acceptsEncoded: false },
+    encoded: { ...options, useTcp, acceptsEncoded: true },
+  })
+  const udpOptions = variantsFor(false)
+  const tcpOptions = variantsFor(true)
   const memory = ports.pendingQueries?.holder()
   let replies = 0
   let failures = 0
@@ -62,7 +65,7 @@ export function createUpstreamHealth(
     if (failures === outageThreshold)
       ports.log(
         'warning',
-        `plugin/forward: upstream ${label} of zone "${config.from}" fails its health checks${result.kind === 'error' ? `: ${result.error}` : ''}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it`,
+        `plugin/forward: upstream ${label} of zone "${config.from}" fails its health checks: ${result.error}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it`,
       )
     ports.metrics.add('coredns_proxy_healthcheck_failures_total', ['forward', label])
     cancel = ports.schedule(healthCheck.intervalMs, () => void probeOnce())
@@ -71,8 +74,9 @@ export function createUpstreamHealth(
     label,
     memory,
     exchange(query, useTcp, acceptsEncoded, bytes) {
-      const variant = optionVariants[(useTcp ? 2 : 0) + (acceptsEncoded ? 1 : 0)] as ExchangeOptions
-      if (memory === undefined) return ports.exchange(target, query, variant)
+      const variants = useTcp ? tcpOptions : udpOptions
+      const exchangeOptions = acceptsEncoded ? variants.encoded : variants.decoded
+      if (memory === undefined) return ports.exchange(target, query, exchangeOptions)
       return new Promise((resolve, reject) => {
         const reservation = memory.claim(bytes)
         if (reservation === undefined) return resolve(undefined)
@@ -83,10 +87,13 @@ export function createUpstreamHealth(
         const repliesBefore = replies
         const onResult = (result: ExchangeResult): void => {
           reservation.release()
-          if (result.kind === 'reply') replies++
+
           // `isFailing` makes this upstream's queries the first to be evicted when memory is short. A reply clears it.
           // A timeout sets it, unless the upstream answered other queries in the meantime.
-          if (result.kind === 'reply' || result.isTimeout) memory.isFailing = replies === repliesBefore
+          if (result.kind === 'reply') {
+            replies++
+            memory.isFailing = false
+          } else if (result.isTimeout) memory.isFailing = replies === repliesBefore
           resolve(result)
         }
         const fail = (cause: unknown): void => {
@@ -94,7 +101,7 @@ export function createUpstreamHealth(
           reject(cause)
         }
         try {
-          ports.exchange(target, query, variant).then(onResult, fail)
+          ports.exchange(target, query, exchangeOptions).then(onResult, fail)
         } catch (cause) {
           fail(cause)
         }

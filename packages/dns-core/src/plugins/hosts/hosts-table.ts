@@ -55,13 +55,15 @@ export function addressesOf(tables: readonly HostsTable[], family: 'v4' | 'v6', 
   const wildcardName = first === undefined ? undefined : `*.${name.slice(first.length + 1)}`
   return tables.flatMap((table) => {
     const exact = table[family].get(name)
-    return exact ?? (wildcardName === undefined ? undefined : table[family].get(wildcardName)) ?? []
+    if (exact !== undefined || wildcardName === undefined) return exact ?? []
+    return table[family].get(wildcardName) ?? []
   })
 }
 
 /** Counts the forward and reverse entries, for `coredns_hosts_entries`. */
 export function countEntries({ v4, v6, names }: HostsTable): number {
-  return [v4, v6, names].reduce((sum, map) => sum + [...map.values()].reduce((all, { length }) => all + length, 0), 0)
+  const lists = [...v4.values(), ...v6.values(), ...names.values()]
+  return lists.reduce((sum, list) => sum + list.length, 0)
 }
 
 /** Reports whether a name at or below the lower-case `suffix` may have an address. False positives are possible. */

@@ -1,13 +1,9 @@
 // The `hosts` plugin: answers A, AAAA and PTR queries from a hosts file and from inline lines in the Corefile. The file
 // is polled for changes.
 
-import {
-  type ConfigureInput,
-  definePlugin,
-  type Plugin,
-  type PluginDefinition,
-  type Ports,
-} from '../../chain/plugin.ts'
+import type { Plugin } from '../../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
+import type { Ports } from '../../chain/ports.ts'
 import { foldName, hasZoneUnder, longestZone, type Name } from '../../message/name.ts'
 import { failed, next, type Outcome, replied } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
@@ -67,7 +63,7 @@ function configureHosts(input: ConfigureInput): HostsConfig {
   for (const line of directive.block ?? []) {
     switch (line.name.text) {
       case 'fallthrough':
-        config = { ...config, fallthrough: fallthroughZones(input, line) }
+        config = { ...config, fallthrough: fallthroughZones(line) }
         continue
       case 'fallthrough_unsupported':
         config = { ...config, fallsThroughUnsupported: true }
@@ -131,12 +127,13 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
     handle: (query) => answerFrom(tables, config, query),
     // Pre-encoded responses of later plugins may bypass this plugin for the queries that it passes on.
     ignores: (query) => answerFrom(tables, config, query).kind === 'next',
-    // Reports whether all names below `suffix` are passed on. That requires that none of the plugin's zones is below
-    // `suffix`. The names must also be outside its zones, or else fall through and have no entry.
-    treatsAlike: (suffix) =>
-      !hasZoneUnder(suffix, config.zones) &&
-      (longestZone(config.zones, suffix) === undefined ||
-        (fallsThrough(config.fallthrough, suffix) && !tables.some((table) => mayHaveNamesUnder(table, suffix)))),
+    // One pre-encoded NXDOMAIN may cover all names below `suffix` if this plugin passes them all on.
+    treatsAlike(suffix) {
+      if (hasZoneUnder(suffix, config.zones)) return false
+      const isOutsideZones = longestZone(config.zones, suffix) === undefined
+      if (isOutsideZones) return true
+      return fallsThrough(config.fallthrough, suffix) && !tables.some((table) => mayHaveNamesUnder(table, suffix))
+    },
     onChange: (listener) => void listeners.push(listener),
     close: pollEvery(ports, config.reloadMs, poll),
   }
@@ -147,9 +144,8 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
  * answers.
  */
 function parseTables(fileText: string, config: HostsConfig, ports: Ports): readonly HostsTable[] {
-  const [inFile, inline] = [fileText, config.inline].map((text) =>
-    parseHosts(text, config.zones, config.hasReverse),
-  ) as [HostsTable, HostsTable]
+  const inFile = parseHosts(fileText, config.zones, config.hasReverse)
+  const inline = parseHosts(config.inline, config.zones, config.hasReverse)
   ports.metrics.set('coredns_hosts_entries', [config.path], countEntries(inline) + countEntries(inFile))
   ports.log('debug', `plugin/hosts: Parsed hosts file into ${countEntries(inFile)} entries`)
   ports.metrics.set('coredns_hosts_reload_timestamp_seconds', [], (ports.wallMs?.() ?? ports.nowMs()) / 1000)
@@ -175,6 +171,7 @@ function answerFrom(tables: readonly HostsTable[], config: HostsConfig, query: Q
   const isAddressType = query.type === rrType.A || query.type === rrType.AAAA
   if (!isAddressType && config.fallsThroughUnsupported && fallsThrough(config.fallthrough, name)) return next
   // COMPAT: a query for another type of a known name gets an empty NOERROR without a SOA.
-  const wanted = query.type === rrType.A ? addresses.v4 : query.type === rrType.AAAA ? addresses.v6 : []
+  if (!isAddressType) return replied(authoritativeReply([]))
+  const wanted = query.type === rrType.A ? addresses.v4 : addresses.v6
   return replied(authoritativeReply(wanted.map((address) => addressRecord(name, ttlSeconds, address))))
 }

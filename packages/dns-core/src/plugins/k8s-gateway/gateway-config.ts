@@ -3,7 +3,7 @@
 // `controllerService`.
 
 import { deepEqual, parseSelector, type Selector } from '@kubewire/kube-model'
-import type { ConfigureInput, PropertySpec } from '../../chain/plugin.ts'
+import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
 import type { Directive } from '../../corefile/directive.ts'
 import { isValidName, type Name } from '../../message/name.ts'
 import { fallthroughZones, integerArgument, zonesOrBlock } from '../shared/zone-arguments.ts'
@@ -113,7 +113,7 @@ function configureDirective(input: ConfigureInput): GatewayConfig {
     prefersIp: preference === 'ip',
     ttlSeconds,
     nameServers: [apex, ...nameOf('secondary')],
-    fallthrough: fallthrough === undefined ? [] : fallthroughZones(input, fallthrough),
+    fallthrough: fallthrough === undefined ? [] : fallthroughZones(fallthrough),
     kubeconfig: file === undefined ? undefined : { file, ...(context && { context }) },
     controller: key === undefined ? undefined : { key, kinds: kinds.length === 0 ? ['Ingress'] : kinds },
   }

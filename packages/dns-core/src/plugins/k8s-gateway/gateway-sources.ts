@@ -57,31 +57,30 @@ function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
   const find = indexHostnames<Ingress>(cluster, kind, ({ spec }) =>
     matchesClass(config.ingressClasses, spec?.ingressClassName) ? (spec?.rules ?? []).map(({ host }) => host) : [],
   )
-  const controller = controllerTargets(cluster, config, kind)
+  const controllerIps = controllerTargets(cluster, config, kind)
   // With `controllerService`, that Service's cluster IPs replace the addresses in the object's status.
-  return (hostname) => find(hostname).flatMap((ingress) => controller() ?? loadBalancerTargets(ingress, config))
+  return (hostname) => find(hostname).flatMap((ingress) => controllerIps() ?? loadBalancerTargets(ingress, config))
 }
 
 function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
   const find = indexHostnames<GatewayRoute>(cluster, kind, ({ spec }) => spec?.hostnames ?? [])
-  const gateways = cluster.index<Gateway>('Gateway', (gateway) =>
+  const findGateways = cluster.index<Gateway>('Gateway', (gateway) =>
     matchesClass(config.gatewayClasses, gateway.spec?.gatewayClassName) ? [keyOf(gateway)] : [],
   )
   const parentsOf = ({ metadata, spec }: GatewayRoute): readonly Gateway[] =>
     (spec?.parentRefs ?? [])
       .filter(({ group = gatewayGroup, kind = 'Gateway' }) => group === gatewayGroup && kind === 'Gateway')
-      .flatMap(({ namespace = metadata?.namespace, name }) => gateways(objectKey(namespace, name)))
-  const controller = controllerTargets(cluster, config, kind)
+      .flatMap(({ namespace = metadata?.namespace, name }) => findGateways(objectKey(namespace, name)))
+  const controllerIps = controllerTargets(cluster, config, kind)
   const targetsOf = ({ status }: Gateway): readonly HostnameTarget[] =>
-    (status?.addresses ?? []).flatMap(({ type = 'IPAddress', value }) =>
-      type === 'IPAddress' || type === 'Hostname'
-        ? toTargets(type === 'Hostname' ? 'hostname' : 'address', [value])
-        : [],
-    )
+    (status?.addresses ?? []).flatMap(({ type = 'IPAddress', value }) => {
+      if (type === 'Hostname') return toTargets('hostname', [value])
+      return type === 'IPAddress' ? toTargets('address', [value]) : []
+    })
   return (hostname) =>
     find(hostname)
       .flatMap(parentsOf)
-      .flatMap((gateway) => controller() ?? targetsOf(gateway))
+      .flatMap((gateway) => controllerIps() ?? targetsOf(gateway))
 }
 
 function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
@@ -91,16 +90,15 @@ function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
   const find = indexHostnames<Service>(cluster, kind, (service) =>
     isSelected(service) ? serviceHostnames(service) : [],
   )
-  const slices = cluster.index<EndpointSlice>('EndpointSlice', ({ metadata }) => [
+  const findSlices = cluster.index<EndpointSlice>('EndpointSlice', ({ metadata }) => [
     objectKey(metadata?.namespace, metadata?.labels?.[serviceNameLabel] ?? ''),
   ])
   const targetsOf = (service: Service): readonly HostnameTarget[] => {
-    if (usesEndpoints(service))
-      return slices(keyOf(service))
-        .flatMap(({ endpoints }) => endpoints ?? [])
-        .flatMap(({ addresses = [], conditions }) =>
-          conditions?.ready === false ? [] : toTargets('address', addresses),
-        )
+    if (usesEndpoints(service)) {
+      const endpoints = findSlices(keyOf(service)).flatMap((slice) => slice.endpoints ?? [])
+      const readyEndpoints = endpoints.filter(({ conditions }) => conditions?.ready !== false)
+      return readyEndpoints.flatMap(({ addresses = [] }) => toTargets('address', addresses))
+    }
     const { externalIPs = [] } = service.spec ?? {}
     return externalIPs.length > 0 ? toTargets('address', externalIPs) : loadBalancerTargets(service, config)
   }
@@ -165,9 +163,10 @@ function hostKey(hostname: string): string {
 }
 
 function loadBalancerTargets({ status }: Ingress | Service, { prefersIp }: GatewayConfig): readonly HostnameTarget[] {
-  return (status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip }): readonly HostnameTarget[] =>
-    hostname && !(prefersIp && ip) ? [{ kind: 'hostname', value: hostname, ip }] : toTargets('address', [ip]),
-  )
+  return (status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip }): readonly HostnameTarget[] => {
+    if (prefersIp && ip) return toTargets('address', [ip])
+    return hostname ? [{ kind: 'hostname', value: hostname, ip }] : toTargets('address', [ip])
+  })
 }
 
 function toTargets(kind: HostnameTarget['kind'], values: readonly (string | undefined)[]): readonly HostnameTarget[] {

@@ -2,7 +2,7 @@
 // github.com/k8s-gateway/k8s_gateway. It is written against the public API for custom plugins.
 // docs/dns-ingress-hostnames.md lists the differences from that project.
 
-import type { PluginDefinition } from '../../chain/plugin.ts'
+import type { PluginDefinition } from '../../chain/plugin-definition.ts'
 import { definePlugin } from '../../extension/define-plugin.ts'
 import { pluginKit as dns } from '../../extension/plugin-kit.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
@@ -27,15 +27,15 @@ export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBl
   watch: ({ directives }) => gatewayWatches(directives),
   kubeconfig: ({ kubeconfig }) => kubeconfig,
   create({ directives, zones }, { cluster, log, resolveHost }) {
-    const byName = new Map<Name | undefined, ServedZone>()
+    const servedZones = new Map<Name | undefined, ServedZone>()
     for (const config of directives) {
       const sources = config.resources.flatMap((kind) => {
         if (!sourceKinds.has(kind)) log('warning', `plugin/k8s_gateway: ignoring the unknown resource ${kind}`)
         return sourceKinds.get(kind)?.(cluster, config, kind) ?? []
       })
-      for (const zone of config.zones) byName.set(zone, { config, sources, zone })
+      for (const zone of config.zones) servedZones.set(zone, { config, sources, zone })
     }
-    const zoneOf = (name: Name): ServedZone | undefined => byName.get(longestZone(zones, foldName(name)))
+    const zoneOf = (name: Name): ServedZone | undefined => servedZones.get(longestZone(zones, foldName(name)))
     const ownTargets = (name: Name): readonly HostnameTarget[] | undefined => {
       const served = zoneOf(name)
       return served && targetsOf(served, name)
@@ -62,26 +62,27 @@ type GatewayQuery = ServedZone & DnsTargetContext
 const apexTtlSeconds = 60
 const addressTypes: readonly number[] = [rrType.A, rrType.AAAA]
 
-function answerInZone(lookup: GatewayQuery): Eventually<Outcome> {
-  const { config, zone, query } = lookup
+function answerInZone(zoneQuery: GatewayQuery): Eventually<Outcome> {
+  const { config, zone, query } = zoneQuery
   const name = foldName(query.name)
   const [primary] = config.nameServers
   // The primary name server's own name resolves to its Service, and no name exists below it.
   if (name === joinName(primary, zone)) {
-    if (!addressTypes.includes(query.type)) return denial(lookup)
-    return whenReady(nameServerAddresses(lookup, primary, query), (records) => recordsOrDenial(lookup, records))
+    if (!addressTypes.includes(query.type)) return denial(zoneQuery)
+    return whenReady(nameServerAddresses(zoneQuery, primary, query), (records) => recordsOrDenial(zoneQuery, records))
   }
-  if (isUnder(joinName(primary, zone), name)) return denial(lookup, rcode.NXDOMAIN)
-  const targets = targetsOf(lookup, name)
+  if (isUnder(joinName(primary, zone), name)) return denial(zoneQuery, rcode.NXDOMAIN)
+  const targets = targetsOf(zoneQuery, name)
   if (targets.length === 0 && fallsThrough(config.fallthrough, name)) return dns.next
   // COMPAT: a SOA query is answered for every name in the zone, and only A, AAAA and TXT queries can get NXDOMAIN.
-  if (query.type === rrType.SOA) return dns.reply({ answer: [soaRecord(lookup)] })
-  if (query.type === rrType.NS && name === zone) return nameServers(lookup)
-  if (query.type !== rrType.A && query.type !== rrType.AAAA && query.type !== rrType.TXT) return denial(lookup)
-  if (targets.length === 0 && name !== zone) return denial(lookup, rcode.NXDOMAIN)
-  if (query.type !== rrType.TXT) return answerAddresses(lookup, targets)
+  if (query.type === rrType.SOA) return dns.reply({ answer: [soaRecord(zoneQuery)] })
+  if (query.type === rrType.NS && name === zone) return nameServers(zoneQuery)
+  const isServedType = addressTypes.includes(query.type) || query.type === rrType.TXT
+  if (!isServedType) return denial(zoneQuery)
+  if (targets.length === 0 && name !== zone) return denial(zoneQuery, rcode.NXDOMAIN)
+  if (query.type !== rrType.TXT) return answerAddresses(zoneQuery, targets)
   return recordsOrDenial(
-    lookup,
+    zoneQuery,
     valuesOf(targets, 'text').map((text) => dns.textRecord(query.name, config.ttlSeconds, [text])),
   )
 }
@@ -106,31 +107,35 @@ function targetsOf({ sources, zone }: ServedZone, name: Name): readonly Hostname
   return []
 }
 
-function answerAddresses(lookup: GatewayQuery, targets: readonly HostnameTarget[]): Eventually<Outcome> {
-  const { config, query } = lookup
-  return whenReady(resolveTargets(lookup, targets), ({ addresses, alias }) =>
+function answerAddresses(zoneQuery: GatewayQuery, targets: readonly HostnameTarget[]): Eventually<Outcome> {
+  const { config, query } = zoneQuery
+  return whenReady(resolveTargets(zoneQuery, targets), ({ addresses, alias }) =>
     alias === undefined
-      ? recordsOrDenial(lookup, addressRecords(query, config.ttlSeconds, addresses))
+      ? recordsOrDenial(zoneQuery, addressRecords(query, config.ttlSeconds, addresses))
       : dns.reply({ answer: [dns.nameRecord(query.name, rrType.CNAME, config.ttlSeconds, alias)] }),
   )
 }
 
-function nameServers(lookup: GatewayQuery): Eventually<Outcome> {
-  const { config, zone, query } = lookup
+function nameServers(zoneQuery: GatewayQuery): Eventually<Outcome> {
+  const { config, zone, query } = zoneQuery
   const answer = config.nameServers.map((relativeName) =>
     dns.nameRecord(query.name, rrType.NS, apexTtlSeconds, joinName(relativeName, zone)),
   )
   const glue = config.nameServers.flatMap((relativeName) =>
     addressTypes.map((type) =>
-      nameServerAddresses(lookup, relativeName, withQuestion(query, joinName(relativeName, zone), type)),
+      nameServerAddresses(zoneQuery, relativeName, withQuestion(query, joinName(relativeName, zone), type)),
     ),
   )
   return whenReady(allReady(glue), (records) => dns.reply({ answer, additional: records.flat() }))
 }
 
-function nameServerAddresses(lookup: GatewayQuery, hostname: string, query: Query): Eventually<readonly DnsRecord[]> {
-  const targets = lookup.sources.flatMap((source) => source(hostname))
-  return whenReady(resolveTargets({ ...lookup, query }, targets), ({ addresses }) =>
+function nameServerAddresses(
+  zoneQuery: GatewayQuery,
+  hostname: string,
+  query: Query,
+): Eventually<readonly DnsRecord[]> {
+  const targets = zoneQuery.sources.flatMap((source) => source(hostname))
+  return whenReady(resolveTargets({ ...zoneQuery, query }, targets), ({ addresses }) =>
     addressRecords(query, apexTtlSeconds, addresses),
   )
 }
@@ -147,13 +152,13 @@ function valuesOf(targets: readonly HostnameTarget[], kind: HostnameTarget['kind
   return [...new Set(targets.filter((target) => target.kind === kind).map(({ value }) => value))]
 }
 
-function recordsOrDenial(lookup: GatewayQuery, answer: readonly DnsRecord[]): Outcome {
-  return answer.length > 0 ? dns.reply({ answer }) : denial(lookup)
+function recordsOrDenial(zoneQuery: GatewayQuery, answer: readonly DnsRecord[]): Outcome {
+  return answer.length > 0 ? dns.reply({ answer }) : denial(zoneQuery)
 }
 
 /** Returns a negative response with the zone's SOA: NODATA by default, or NXDOMAIN. */
-function denial(lookup: GatewayQuery, code: number = rcode.NOERROR): Outcome {
-  return dns.reply({ rcode: code, authority: [soaRecord(lookup)] })
+function denial(zoneQuery: GatewayQuery, code: number = rcode.NOERROR): Outcome {
+  return dns.reply({ rcode: code, authority: [soaRecord(zoneQuery)] })
 }
 
 function soaRecord({ config, zone }: GatewayQuery): DnsRecord {

@@ -34,24 +34,22 @@ const maxHostnames = 4
 
 /** Resolves targets to addresses. The result is a promise only if a lookup has to wait. */
 export function resolveTargets(
-  resolving: DnsTargetContext,
+  targetContext: DnsTargetContext,
   targets: readonly HostnameTarget[],
 ): Eventually<ResolvedTargets> {
   const literalAddresses = targets.filter(({ kind }) => kind === 'address').map(({ value }) => value)
   const hostnameTargets = targets.filter(({ kind, value }) => kind === 'hostname' && isValidName(value))
   // The distinct hostnames, each with the IP address of its status entry as a fallback.
-  const hostnames = [...new Map(hostnameTargets.map(({ value, ip }) => [foldName(absoluteName(value)), ip]))].slice(
-    0,
-    maxHostnames,
-  )
+  const fallbackIps = new Map(hostnameTargets.map(({ value, ip }) => [foldName(absoluteName(value)), ip]))
+  const hostnames = [...fallbackIps].slice(0, maxHostnames)
   const lookups = hostnames.map(([name, ip]) =>
-    whenReady(resolveHostname(resolving, name), (found) => found ?? (ip ? [ip] : undefined)),
+    whenReady(resolveHostname(targetContext, name), (found) => found ?? (ip ? [ip] : undefined)),
   )
   return whenReady(allReady(lookups), (results) => {
     const addresses = [...literalAddresses, ...results.flatMap((found) => found ?? [])]
     if (literalAddresses.length > 0 || results.some((found) => found !== undefined)) return { addresses }
     // Nothing resolved, so offer a CNAME. A name in the plugin's own zones would only lead the client back here.
-    const [alias] = hostnames.find(([name]) => resolving.ownTargets(name) === undefined) ?? []
+    const [alias] = hostnames.find(([name]) => targetContext.ownTargets(name) === undefined) ?? []
     return { addresses, ...(alias && { alias }) }
   })
 }
@@ -65,23 +63,21 @@ export function allReady<T>(values: readonly Eventually<T>[]): Eventually<readon
  * Resolves one hostname. Returns `undefined` if it is unknown, and an empty list if it has no address of the query's
  * type.
  */
-function resolveHostname(resolving: DnsTargetContext, name: Name): Eventually<readonly string[] | undefined> {
-  const { context, resolveHost, ownTargets } = resolving
+function resolveHostname(targetContext: DnsTargetContext, name: Name): Eventually<readonly string[] | undefined> {
+  const { context, resolveHost, ownTargets } = targetContext
   // Desktop clusters report `localhost` as the load balancer's hostname. It is always loopback (RFC 6761 §6.3).
   if (isUnder('localhost.', name)) return ['127.0.0.1', '::1']
-  if ((resolving.query.aliasSteps ?? 0) >= maxAliasSteps) return undefined
-  const query = followingAlias(resolving.query, name)
+  if ((targetContext.query.aliasSteps ?? 0) >= maxAliasSteps) return undefined
+  const query = followingAlias(targetContext.query, name)
   const targetsInZone = ownTargets(name)
   const queryLaterPlugins = (): Eventually<Reply | undefined> =>
     whenReady(context.next(query), (outcome) => (outcome.kind === 'reply' ? outcome.reply : undefined))
-  // The plugin's zone hides the same names in public DNS. So the later plugins, such as `forward`, are queried directly
-  // in two cases:
-  // - the hostname is its own target, which would loop;
-  // - the hostname is in the zone, but no object has it.
+  // The plugin's zone hides the same names in public DNS. So if no object has the hostname, the later plugins, such as
+  // `forward`, are queried directly. The same applies if the hostname is its own target, which would loop.
+  const retryIfHidden = (reply: Reply | undefined): Eventually<Reply | undefined> =>
+    targetsInZone?.length === 0 && reply?.rcode === rcode.NXDOMAIN ? queryLaterPlugins() : reply
   const isOwnTarget = targetsInZone?.some(({ value }) => foldName(absoluteName(value)) === name)
-  const pendingReply = whenReady(isOwnTarget ? undefined : context.lookup(query), (reply) =>
-    isOwnTarget || (targetsInZone?.length === 0 && reply?.rcode === rcode.NXDOMAIN) ? queryLaterPlugins() : reply,
-  )
+  const pendingReply = isOwnTarget ? queryLaterPlugins() : whenReady(context.lookup(query), retryIfHidden)
   return whenReady(pendingReply, (reply): Eventually<readonly string[] | undefined> => {
     if (reply?.rcode === rcode.NOERROR)
       return reply.answer.flatMap(({ data }) => (data.kind === 'address' ? [data.address] : []))

@@ -2,7 +2,7 @@
 // (plugin/kubernetes/setup.go).
 
 import { parseSelector, type Selector } from '@kubewire/kube-model'
-import type { ConfigureInput, PropertySpec } from '../../chain/plugin.ts'
+import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
 import type { Directive } from '../../corefile/directive.ts'
 import { importedServiceLabel } from '../../kube/cluster-objects.ts'
 import type { ClusterAccess, WatchRequest, WatchScope } from '../../kube/cluster-view.ts'
@@ -90,12 +90,12 @@ export function configureKubernetes(input: ConfigureInput): KubernetesConfig {
   const [directive] = input.directives
   if (directive === undefined) throw new Error('a plugin is configured only where its directive stands')
   const zones = zonesOrBlock(input, directive.args)
-  if (!zones.some((zone) => !isReverseName(zone))) input.failPlain('non-reverse zone name must be used')
+  if (zones.every(isReverseName)) input.failPlain('non-reverse zone name must be used')
   const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
   const last = (name: string): Directive | undefined => lines(name).pop()
   const has = (name: string): boolean => lines(name).length > 0
   const podMode = podModeOf(input, last('pods'))
-  const multiclusterZones = lines('multicluster').flatMap((line) => zoneList(input, line.args))
+  const multiclusterZones = lines('multicluster').flatMap((line) => zoneList(line.args))
   checkCombinations(input, directive, zones, multiclusterZones)
   const options: ZoneOptions = {
     zones,
@@ -120,7 +120,7 @@ export function configureKubernetes(input: ConfigureInput): KubernetesConfig {
   const startupTimeoutMs = startupTimeout(input, last('startup_timeout'))
   return {
     options,
-    fallthrough: lines('fallthrough').flatMap((line) => fallthroughZones(input, line)),
+    fallthrough: lines('fallthrough').flatMap((line) => fallthroughZones(line)),
     watch: { access: accessOf(input, lines), kinds, startupTimeoutMs },
     hasEndpoints,
   }
@@ -218,24 +218,26 @@ function selectorOf(input: ConfigureInput, line: Directive | undefined, name: st
 }
 
 function accessOf(input: ConfigureInput, lines: (name: string) => Directive[]): ClusterAccess {
-  const kubeconfig =
-    lines('kubeconfig')
+  const argumentsOf = (name: string): string[] =>
+    lines(name)
       .pop()
       ?.args.map((arg) => arg.text) ?? []
-  const [file, context] = kubeconfig
-  const endpoint = lines('endpoint').pop()?.args[0]?.text
-  const [cert, key, ca] =
-    lines('tls')
-      .pop()
-      ?.args.map((arg) => arg.text) ?? []
+  const [file, context] = argumentsOf('kubeconfig')
+  const [endpoint] = argumentsOf('endpoint')
+  const [cert, key, ca] = argumentsOf('tls')
+  const hasTls = cert !== undefined && key !== undefined && ca !== undefined
   return {
-    ...(file === undefined ? {} : { kubeconfig: context === undefined ? { file } : { file, context } }),
+    ...(file === undefined ? {} : { kubeconfig: kubeconfigOf(file, context) }),
     ...(endpoint === undefined ? {} : { endpoint }),
-    ...(cert === undefined || key === undefined || ca === undefined ? {} : { tls: { cert, key, ca } }),
+    ...(hasTls ? { tls: { cert, key, ca } } : {}),
     qps: nonNegativeNumber(input, lines('apiserver_qps').pop(), 'apiserver_qps'),
     burst: nonNegativeInteger(input, lines('apiserver_burst').pop(), 'apiserver_burst'),
     maxInflight: nonNegativeInteger(input, lines('apiserver_max_inflight').pop(), 'apiserver_max_inflight'),
   }
+}
+
+function kubeconfigOf(file: string, context: string | undefined): NonNullable<ClusterAccess['kubeconfig']> {
+  return context === undefined ? { file } : { file, context }
 }
 
 function nonNegativeInteger(input: ConfigureInput, line: Directive | undefined, name: string): number {

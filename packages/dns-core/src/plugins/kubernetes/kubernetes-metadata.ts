@@ -3,7 +3,7 @@
 
 import type { MetadataLabels } from '../../chain/plugin.ts'
 import type { ClusterPod } from '../../kube/cluster-objects.ts'
-import { parseRequestName } from '../../kube/request-name.ts'
+import { type NameRequest, parseRequestName } from '../../kube/request-name.ts'
 import type { ZoneIndex } from '../../kube/zone-index.ts'
 import { isMulticlusterZone, type ZoneOptions } from '../../kube/zone-options.ts'
 import { foldName, longestZone } from '../../message/name.ts'
@@ -32,15 +32,18 @@ export function kubernetesMetadata(index: ZoneIndex, options: ZoneOptions, query
   set('protocol', service?.protocol ?? '')
   set('endpoint', service?.endpoint ?? '')
   // For a Pod name, the `service` label contains the Pod's part of the name.
-  set('service', request.kind === 'service' ? request.service : request.kind === 'pod' ? request.pod : '')
+  set('service', request.kind === 'pod' ? request.pod : (service?.service ?? ''))
   set('namespace', request.kind === 'apex' ? '' : request.namespace)
-  set('kind', request.kind === 'apex' ? '' : request.kind === 'namespace' ? request.tree : kindOf(request.kind))
+  set('kind', kindLabelOf(request))
   if (isMulticluster) set('cluster', service?.cluster ?? '')
   if (options.hasZonalNames) set('zone', service?.zonal?.topologyZone ?? '')
 }
 
-function kindOf(kind: 'pod' | 'service'): string {
-  return kind === 'pod' ? 'pod' : 'svc'
+/** Returns the DNS label before the zone: `svc`, `pod`, or nothing for the zone's apex. */
+function kindLabelOf(request: NameRequest): string {
+  if (request.kind === 'apex') return ''
+  if (request.kind === 'namespace') return request.tree
+  return request.kind === 'pod' ? 'pod' : 'svc'
 }
 
 function firstPod(index: ZoneIndex, address: string): ClusterPod | undefined {

@@ -1,7 +1,9 @@
 // The `kubernetes` plugin: answers the names of a cluster's Services, endpoints and Pods. This file connects the index
 // of cluster objects to the lookup, and handles `fallthrough`. The rules for names and records are in `kube/`.
 
-import { definePlugin, type Plugin, type PluginDefinition, type Ports } from '../../chain/plugin.ts'
+import type { Plugin } from '../../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
+import type { Ports } from '../../chain/ports.ts'
 import { type LookupResult, lookupZone, type ZoneLookup } from '../../kube/lookup.ts'
 import { soaRecord } from '../../kube/soa.ts'
 import { createZoneIndex, type ZoneIndex } from '../../kube/zone-index.ts'
@@ -11,6 +13,7 @@ import { failed, next, type Outcome, replied, whenReady } from '../../message/ou
 import type { Query } from '../../message/query.ts'
 import { rcode } from '../../message/record-types.ts'
 import { authoritativeReply } from '../../message/reply.ts'
+import { searchDomainsOf } from '../shared/resolv-conf.ts'
 import { fallsThrough } from '../shared/zone-arguments.ts'
 import { configureKubernetes, type KubernetesConfig, kubernetesProperties } from './kubernetes-config.ts'
 import { kubernetesMetadata } from './kubernetes-metadata.ts'
@@ -42,7 +45,7 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
   const watch = ports.sharedIndex?.(config.watch, options.hasZonalNames) ?? createUnsharedIndex(config, ports)
   const { index } = watch
   const localAddresses = ports.localAddresses()
-  const hostSearchDomains = searchDomains(ports.readFile('/etc/resolv.conf') ?? '')
+  const hostSearchDomains = searchDomainsOf(ports.readFile('/etc/resolv.conf') ?? '')
   return {
     index,
     config,
@@ -119,11 +122,4 @@ function outcomeOf(result: LookupResult, zoneLookup: ZoneLookup, config: Kuberne
     case 'refused':
       return failed(rcode.REFUSED)
   }
-}
-
-/** Returns the domains of the last `search` line of a resolv.conf, as absolute names. */
-function searchDomains(resolvConf: string): Name[] {
-  const lines = resolvConf.split('\n').map((line) => line.trim().split(/\s+/))
-  const last = lines.filter(([keyword]) => keyword === 'search').pop() ?? []
-  return last.slice(1).map((domain) => (domain.endsWith('.') ? domain : `${domain}.`))
 }

@@ -2,7 +2,8 @@
 // (CoreDNS plugin/loadbalance/weighted.go). The weight file lists domain names, each followed by lines of the form
 // `ADDRESS WEIGHT`.
 
-import type { ConfigureInput, Ports } from '../../chain/plugin.ts'
+import type { ConfigureInput } from '../../chain/plugin-definition.ts'
+import type { Ports } from '../../chain/ports.ts'
 import type { DirectiveToken } from '../../corefile/directive.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
 import { absoluteName, foldName, type Name } from '../../message/name.ts'

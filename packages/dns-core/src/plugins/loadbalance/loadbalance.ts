@@ -2,7 +2,8 @@
 // first record.
 
 import { type Cidr, contains, parseCidr, parseIp } from '@kubewire/kube-model'
-import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
+import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import { editReply } from '../../message/outcome.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
@@ -77,16 +78,17 @@ function configureLoadbalance(input: ConfigureInput): LoadbalanceConfig {
   let weighted: WeightedSource | undefined
   for (const directive of input.directives) {
     const [policy, file] = directive.args
-    const lines = (name: string): typeof directive.args =>
-      (directive.block ?? []).filter((line) => line.name.text === name).flatMap((line) => line.args)
-    if (policy?.text === 'weighted' && file === undefined) input.fail('missing weight file argument', policy)
-    else if (policy?.text === 'weighted') weighted = weightedSource(input, file?.text ?? '', lines('reload')[0])
-    else if (policy !== undefined && policy.text !== 'round_robin') input.failPlain(`unknown policy: ${policy.text}`)
-    else if (file !== undefined) input.fail('unknown property for round_robin', file)
-    for (const line of policy?.text === 'weighted' ? [] : (directive.block ?? [])) {
-      if (line.name.text === 'reload') input.fail("unknown property 'reload'", line.name)
+    const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
+    const argumentsOf = (name: string): DirectiveToken[] => lines(name).flatMap((line) => line.args)
+    if (policy?.text === 'weighted') {
+      if (file === undefined) input.fail('missing weight file argument', policy)
+      else weighted = weightedSource(input, file.text, argumentsOf('reload')[0])
+    } else {
+      if (policy !== undefined && policy.text !== 'round_robin') input.failPlain(`unknown policy: ${policy.text}`)
+      else if (file !== undefined) input.fail('unknown property for round_robin', file)
+      for (const line of lines('reload')) input.fail("unknown property 'reload'", line.name)
     }
-    for (const arg of lines('prefer')) {
+    for (const arg of argumentsOf('prefer')) {
       const cidr = parseCidr(arg.text)
       if (cidr === undefined)
         input.fail(`invalid CIDR ${JSON.stringify(arg.text)}: invalid CIDR address: ${arg.text}`, arg)

@@ -1,14 +1,9 @@
 // The `log` plugin: writes one line for each query after it has been answered (CoreDNS plugin/log). Through
 // `loggerFor`, it also logs queries that get a pre-encoded response and so bypass the plugin chain.
 
-import {
-  type ConfigureInput,
-  type Context,
-  definePlugin,
-  type PluginDefinition,
-  type Ports,
-  type QueryLogger,
-} from '../../chain/plugin.ts'
+import type { Context, QueryLogger } from '../../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
+import type { Ports } from '../../chain/ports.ts'
 import { absoluteName, foldName, hasZoneUnder, longestZone, type Name, nameBytes } from '../../message/name.ts'
 import { type Outcome, replied, whenReady } from '../../message/outcome.ts'
 import { type Query, questionBytes } from '../../message/query.ts'
@@ -48,21 +43,21 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
     },
     // Reports whether pre-encoded responses may bypass this plugin, in which case `loggerFor` logs them. They may not
     // if the format has metadata (`{/label}`), which exists only while the chain runs.
-    ignores: (query) => ruleFor(rules, query)?.format.includes('{/') !== true,
+    ignores: (query) => !ruleFor(rules, query)?.format.includes('{/'),
     isWrapper: true,
     acceptsEncoded: true,
     // One pre-encoded response may cover all names below `suffix`, unless another rule applies to some of them.
     treatsAlike: (suffix) => !rules.some(({ zones }) => hasZoneUnder(suffix, zones)),
     loggerFor(query, reply) {
       const rule = ruleFor(rules, query)
-      if (rule === undefined || !logsClass(rule, classes[replyType(query, reply)])) return undefined
+      if (rule === undefined || !logsClass(rule, classByReplyType[replyType(query, reply)])) return undefined
       const header = {
         ...reply,
         answer: emptyReply.answer,
         authority: emptyReply.authority,
         additional: emptyReply.additional,
       }
-      return repeatLogger(rule, header, untruncatedLength(query, reply) - nameBytes(query.name), ports)
+      return preEncodedLogger(rule, header, untruncatedLength(query, reply) - nameBytes(query.name), ports)
     },
     metadata(_query, labels) {
       // Placeholders, which `writeLine` replaces once the reply is known.
@@ -113,7 +108,7 @@ const noLabels: Context['metadata'] = new Map()
  * Returns the logger of a pre-encoded response. It retains only the reply's header, and its size without the query
  * name.
  */
-function repeatLogger(rule: LogRule, reply: Reply, bytesWithoutName: number, ports: Ports): QueryLogger {
+function preEncodedLogger(rule: LogRule, reply: Reply, bytesWithoutName: number, ports: Ports): QueryLogger {
   return (query) => {
     const queryBytes = query.edns === undefined ? query.sizeBytes : loggedBytes(query, query, replied(reply))
     const replyBytes = bytesWithoutName + nameBytes(query.name)
@@ -135,7 +130,7 @@ function writeLine(
   startMs: number,
 ): void {
   const type = replyType(query, repliesOf(outcome).at(-1))
-  const logClass = classes[type]
+  const logClass = classByReplyType[type]
   if (context.metadata.has('log/type')) {
     context.metadata.set('log/type', () => type)
     context.metadata.set('log/class', () => logClass)
@@ -182,7 +177,9 @@ function loggedBytes(query: Query, rewrittenQuery: Query, outcome: Outcome): num
   if (edns === undefined || outcome.kind === 'fail' || outcome.kind === 'drop')
     return otherRecordBytes + questionBytes(rewrittenQuery)
   const reply = outcome.kind === 'reply' ? outcome.reply : undefined
-  const options = reply?.ednsOptions === undefined ? (reply?.repeatedOptions ?? []) : edns.options
+  const replyHasOpt = reply?.ednsOptions !== undefined
+  const echoedOptions = reply?.repeatedOptions ?? []
+  const options = replyHasOpt ? edns.options : echoedOptions
   return otherRecordBytes + questionBytes({ name: rewrittenQuery.name, edns: { ...edns, options } })
 }
 
@@ -193,7 +190,7 @@ function untruncatedLength(query: Query, reply: Reply): number {
   return encodeReply({ ...queryWithoutEdns, transport: 'tcp' }, replyWithoutEcho).length
 }
 
-const classes = {
+const classByReplyType = {
   NOERROR: 'success',
   DELEGATION: 'success',
   NXDOMAIN: 'denial',
@@ -204,7 +201,7 @@ const classes = {
 } as const
 
 /** Classifies a reply, with the type names of CoreDNS (plugin/pkg/response). */
-function replyType(query: Query, reply: Reply | undefined): keyof typeof classes {
+function replyType(query: Query, reply: Reply | undefined): keyof typeof classByReplyType {
   if (reply === undefined) return 'OTHERERROR'
   if (query.opcode === opcode.NOTIFY || query.type === rrType.AXFR || query.type === rrType.IXFR) return 'META'
   const hasAnswer = hasAnswers(reply)
@@ -214,7 +211,8 @@ function replyType(query: Query, reply: Reply | undefined): keyof typeof classes
   switch (reply.rcode) {
     case rcode.NOERROR:
       if (hasAnswer) return 'NOERROR'
-      return authorityHas(rrType.SOA) ? 'NODATA' : authorityHas(rrType.NS) ? 'DELEGATION' : 'NOERROR'
+      if (authorityHas(rrType.SOA)) return 'NODATA'
+      return authorityHas(rrType.NS) ? 'DELEGATION' : 'NOERROR'
     case rcode.NXDOMAIN:
       return hasAnswer ? 'OTHERERROR' : 'NXDOMAIN'
     case rcode.SERVFAIL:

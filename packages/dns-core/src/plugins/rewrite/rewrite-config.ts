@@ -1,6 +1,6 @@
 // Parses each `rewrite` directive into a `RewriteRule`, which rewrite.ts applies to queries (CoreDNS plugin/rewrite).
 
-import type { ConfigureInput } from '../../chain/plugin.ts'
+import type { ConfigureInput } from '../../chain/plugin-definition.ts'
 import type { Directive } from '../../corefile/directive.ts'
 import { compileGoRegexp, fillGroups, type GoRegexp } from '../../go/regexp/go-regexp.ts'
 import { foldName, type Name } from '../../message/name.ts'
@@ -80,51 +80,41 @@ function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
   // swaps the suffix back in all names. The other kinds map the rewritten name to the original one.
   const suffixUndoRules =
     kind === 'suffix' && answers.isAuto ? suffixUndo(absoluteLowerCase(to), absoluteLowerCase(from)) : []
-  const isAuto = kind === 'exact' || (answers.isAuto && kind !== 'suffix')
+  const restoresWholeName = kind === 'exact' || (answers.isAuto && kind !== 'suffix')
   return {
     mode,
     dependsOnClient: hasMetadata,
-    ...(kind === 'exact' || kind === 'suffix' ? { nameEnding: absoluteLowerCase(foldName(from)) } : {}),
+    ...(kind === 'exact' || kind === 'suffix' ? { nameEnding: absoluteLowerCase(from) } : {}),
     apply(query, metadata) {
       const name = foldName(query.name)
       const renamed = rename(name, (label) => metadata.get(label)?.() ?? '')
       if (renamed === undefined) return undefined
-      const automatic = isAuto ? remapUndo(renamed, name) : suffixUndoRules
-      return { query: { ...query, name: renamed }, replyRules: [...automatic, ...answers.rules] }
+      const undoRules = restoresWholeName ? wholeNameUndo(renamed, name) : suffixUndoRules
+      return { query: { ...query, name: renamed }, replyRules: [...undoRules, ...answers.rules] }
     },
   }
 }
 
 /** Returns a function that maps a name to its replacement, or to `undefined` if the rule does not match. */
 function renamer(kind: MatchKind, from: string, to: string): (name: Name) => Name | undefined {
-  const [folded, target] = [foldName(from), foldName(to)]
+  // COMPAT: prefixes and substrings get a final dot, like names (plugin.Name.Normalize). The prefix `foo` therefore
+  // matches `foo.example.` but not `foobar.example.`.
+  const source = absoluteLowerCase(from)
+  const target = absoluteLowerCase(to)
   switch (kind) {
     case 'exact':
-      return (name) => (name === absoluteLowerCase(folded) ? absoluteLowerCase(target) : undefined)
+      return (name) => (name === source ? target : undefined)
     case 'prefix':
-      // COMPAT: prefixes and substrings get a final dot, like names (plugin.Name.Normalize). The prefix `foo` therefore
-      // matches `foo.example.` but not `foobar.example.`.
-      return (name) =>
-        name.startsWith(absoluteLowerCase(from))
-          ? absoluteLowerCase(to) + name.slice(absoluteLowerCase(from).length)
-          : undefined
+      return (name) => (name.startsWith(source) ? target + name.slice(source.length) : undefined)
     case 'suffix':
-      return (name) => {
-        const suffix = absoluteLowerCase(folded)
-        return name.endsWith(suffix)
-          ? name.slice(0, name.length - suffix.length) + absoluteLowerCase(target)
-          : undefined
-      }
+      return (name) => (name.endsWith(source) ? name.slice(0, name.length - source.length) + target : undefined)
     case 'substring':
-      return (name) =>
-        name.includes(absoluteLowerCase(from))
-          ? name.replaceAll(absoluteLowerCase(from), absoluteLowerCase(to))
-          : undefined
+      return (name) => (name.includes(source) ? name.replaceAll(source, target) : undefined)
     case 'regex': {
       const pattern = patternOf(from, to)
       return (name) => {
         const match = pattern.exec(name)
-        return match ? fillGroups(withFinalDot(target), match) : undefined
+        return match ? fillGroups(target, match) : undefined
       }
     }
   }
@@ -134,7 +124,10 @@ function renamer(kind: MatchKind, from: string, to: string): (name: Name) => Nam
  * Like `renamer`, for a regex rule with the `metadata` keyword. In its replacement, `{1}` is a capture group and
  * `{kubernetes/namespace}` is a metadata label.
  */
-function metadataRenamer(from: string, to: string): (name: Name, meta: (label: string) => string) => Name | undefined {
+function metadataRenamer(
+  from: string,
+  to: string,
+): (name: Name, metadataValueOf: (label: string) => string) => Name | undefined {
   const pattern = patternOf(from, '')
   // `split` puts literal text at even indexes, and placeholders at odd ones.
   const parts = withFinalDot(to).split(/(\{[^}]*\}?)/)
@@ -153,13 +146,15 @@ function metadataRenamer(from: string, to: string): (name: Name, meta: (label: s
       throw new RuleError(`invalid metadata label ${JSON.stringify(label)} in name replacement`)
     }
   }
-  return (name, meta) => {
+  return (name, metadataValueOf) => {
     const match = pattern.exec(name)
     if (!match) return undefined
     const filled = parts.map((part, i) => {
       if (i % 2 === 0) return part.toLowerCase()
       const label = part.slice(1, -1)
-      return /^[+-]?[0-9]+$/.test(label) ? (match[Number(label)] ?? '') : meta(label).toLowerCase() || undefined
+      if (/^[+-]?[0-9]+$/.test(label)) return match[Number(label)] ?? ''
+      const value = metadataValueOf(label)
+      return value === '' ? undefined : value.toLowerCase()
     })
     // An absent or empty label skips the rule (CoreDNS plugin/rewrite/name_metadata.go).
     return filled.includes(undefined) ? undefined : filled.join('')
@@ -207,7 +202,7 @@ function answerRules(kind: string, tokens: readonly string[]): { isAuto: boolean
 /**
  * Returns reply rules that rename `from`, and the names below it, back to `to`, in both owner names and record data.
  */
-function remapUndo(from: Name, to: Name): readonly ReplyRule[] {
+function wholeNameUndo(from: Name, to: Name): readonly ReplyRule[] {
   const rewrite = (name: Name): Name => {
     if (name === from) return to
     return name.endsWith(`.${from}`) ? name.slice(0, name.length - from.length) + to : name
@@ -253,13 +248,20 @@ function ttlRule(mode: Mode, args: readonly string[]): RewriteRule {
   if (args.length < 2) throw new RuleError(`too few (${args.length}) arguments for a ttl rule`)
   // With too many arguments the range is empty, and is rejected below.
   const range = args.length <= 3 ? (args[args.length - 1] ?? '') : ''
-  const match = /^(?:([0-9]+)|([0-9]*)-([0-9]*))$/.exec(range)
-  const [, fixed, low = '', high = ''] = match ?? []
-  const min = Number(fixed ?? low)
-  const max = fixed === undefined ? (high === '' ? 2 ** 31 - 1 : Number(high)) : Number(fixed)
-  if (!match || range === '-' || min > max || max >= 2 ** 32)
-    throw new RuleError(`invalid TTL '${range}' for a ttl rule`)
-  return replyRule(mode, args.slice(0, -1), { kind: 'ttl', min, max })
+  const limits = parseTtlRange(range)
+  if (limits === undefined) throw new RuleError(`invalid TTL '${range}' for a ttl rule`)
+  return replyRule(mode, args.slice(0, -1), { kind: 'ttl', ...limits })
+}
+
+const defaultMaxTtl = 2 ** 31 - 1
+
+function parseTtlRange(range: string): { min: number; max: number } | undefined {
+  if (range === '-' || !/^(?:[0-9]+|[0-9]*-[0-9]*)$/.test(range)) return undefined
+  // A single number is both ends of the range.
+  const [low = '', high = low] = range.split('-')
+  const min = low === '' ? 0 : Number(low)
+  const max = high === '' ? defaultMaxTtl : Number(high)
+  return min <= max && max < 2 ** 32 ? { min, max } : undefined
 }
 
 function rcodeRule(mode: Mode, args: readonly string[]): RewriteRule {
@@ -327,8 +329,8 @@ function cnameRenamer(kind: MatchKind, from: string, to: string): (target: Name)
 function patternOf(from: string, to: string, messagePrefix = ''): GoRegexp {
   const pattern = compileGoRegexp(from)
   if ('error' in pattern) throw new RuleError(`${messagePrefix}invalid regex matching pattern: ${from}`)
-  const referencedGroups = new Set([...to.matchAll(/\{([0-9]{1,2}|100)\}/g)].map(([whole]) => whole)).size
-  if (referencedGroups > pattern.groupCount) {
+  const groupReferences = new Set(to.match(/\{(?:[0-9]{1,2}|100)\}/g))
+  if (groupReferences.size > pattern.groupCount) {
     throw new RuleError(
       `${messagePrefix}the rewrite regex pattern (${to}) uses more subexpressions than its corresponding matching regex pattern (${from})`,
     )

@@ -20,28 +20,29 @@ interface EdnsRule {
   readonly code: number
   readonly data: OptionData
   /** Whether `append` adds the option even if the query already has one with this code. */
-  readonly mayRepeat: boolean
+  readonly allowsDuplicates: boolean
   /** Whether this is a `local` option, which replies echo. */
   readonly isLocal: boolean
 }
 
-/** Parses the arguments after `edns0`. If they are invalid, it throws the error that `fail` creates. */
+/** Parses the arguments after `edns0`. If they are invalid, it throws the error that `errorOf` creates. */
 export function ednsRule(
   mode: RewriteRule['mode'],
   args: readonly string[],
-  fail: (text: string) => Error,
+  errorOf: (text: string) => Error,
 ): RewriteRule {
-  if (args.length < 2) throw fail('too few arguments for an EDNS0 rule')
+  if (args.length < 2) throw errorOf('too few arguments for an EDNS0 rule')
   const [type = '', action = ''] = args.map((text) => text.toLowerCase())
-  if (!['set', 'append', 'replace', 'unset'].includes(action)) throw fail(`invalid action: ${JSON.stringify(action)}`)
+  if (!['set', 'append', 'replace', 'unset'].includes(action))
+    throw errorOf(`invalid action: ${JSON.stringify(action)}`)
   const reverts = args[args.length - 1] === 'revert'
   const optionArgs = reverts && action !== 'unset' ? args.slice(2, -1) : args.slice(2)
-  const { code, data, mayRepeat, isLocal } =
-    action === 'unset' ? unsetRule(type, optionArgs, fail) : readOption(type, optionArgs, fail)
+  const { code, data, allowsDuplicates, isLocal } =
+    action === 'unset' ? unsetRule(type, optionArgs, errorOf) : readOption(type, optionArgs, errorOf)
   return {
     mode,
-    // `repeats` is the code of the option that replies echo to the client.
-    ...(isLocal ? { repeats: code } : {}),
+
+    ...(isLocal ? { echoedOptionCode: code } : {}),
     apply(query, metadata) {
       const options = query.edns?.options ?? []
       const existing = options.find((option) => option.code === code)
@@ -51,18 +52,18 @@ export function ednsRule(
       if (optionData === undefined) return undefined
       // COMPAT: `replace` adds an OPT record to the query even if there is no option to replace.
       if (action === 'replace' && existing === undefined) {
-        // `isIgnored` means that the rule does not count as a match, so later rules still run.
-        return { query: withOptions(query, options), replyRules: [], isIgnored: true }
+        // The rule does not count as a match, so later rules still run.
+        return { query: withOptions(query, options), replyRules: [], isNonMatch: true }
       }
-      if (action === 'append' && existing !== undefined && !mayRepeat) return undefined
+      if (action === 'append' && existing !== undefined && !allowsDuplicates) return undefined
       const option = { code, data: optionData }
       const isReplaced = existing !== undefined && action !== 'append'
-      const all = isReplaced
+      const newOptions = isReplaced
         ? options.map((candidate) => (candidate === existing ? option : candidate))
         : [...options, option]
       // With `revert`, the reply gets the client's original option back, or none if the rule added it.
-      const undo = reverts ? { undoneOption: { code, before: isReplaced ? existing : undefined } } : {}
-      return { query: withOptions(query, all), replyRules: [], ...undo }
+      const undo = reverts ? { revertedOption: { code, before: isReplaced ? existing : undefined } } : {}
+      return { query: withOptions(query, newOptions), replyRules: [], ...undo }
     },
   }
 }
@@ -73,41 +74,41 @@ export function isLabel(text: string): boolean {
   return slash > 0 && slash < text.length - 1
 }
 
-function unsetRule(type: string, optionArgs: readonly string[], fail: (text: string) => Error): EdnsRule {
-  const noData = { data: () => undefined, mayRepeat: false }
+function unsetRule(type: string, optionArgs: readonly string[], errorOf: (text: string) => Error): EdnsRule {
+  const noData = { data: () => undefined, allowsDuplicates: false }
   switch (type) {
     case 'local':
-      if (optionArgs.length !== 1) throw fail('local unset action requires exactly two arguments')
-      return { ...noData, code: codeOf(optionArgs[0] ?? '', fail), isLocal: true }
+      if (optionArgs.length !== 1) throw errorOf('local unset action requires exactly two arguments')
+      return { ...noData, code: codeOf(optionArgs[0] ?? '', errorOf), isLocal: true }
     case 'nsid':
     case 'subnet':
-      if (optionArgs.length !== 0) throw fail(`${type} unset action requires exactly one argument`)
+      if (optionArgs.length !== 0) throw errorOf(`${type} unset action requires exactly one argument`)
       return { ...noData, code: type === 'nsid' ? nsidCode : subnetCode, isLocal: false }
     default:
-      throw fail(`invalid rule type ${JSON.stringify(type)}`)
+      throw errorOf(`invalid rule type ${JSON.stringify(type)}`)
   }
 }
 
-function readOption(type: string, optionArgs: readonly string[], fail: (text: string) => Error): EdnsRule {
+function readOption(type: string, optionArgs: readonly string[], errorOf: (text: string) => Error): EdnsRule {
   const [first = '', second = ''] = optionArgs
   switch (type) {
     case 'nsid':
-      if (optionArgs.length !== 0) throw fail('EDNS0 NSID rules can accept no more than one arg')
-      return { code: nsidCode, data: () => new Uint8Array(), mayRepeat: true, isLocal: false }
+      if (optionArgs.length !== 0) throw errorOf('EDNS0 NSID rules can accept no more than one arg')
+      return { code: nsidCode, data: () => new Uint8Array(), allowsDuplicates: true, isLocal: false }
     case 'local': {
-      if (optionArgs.length !== 2) throw fail('EDNS0 local rules require three or four args')
-      const code = codeOf(first, fail)
-      // Only an option with constant data may repeat, not one with a `{variable}`.
-      return { code, data: localData(second, fail), mayRepeat: !/^\{.*\}$/.test(second), isLocal: true }
+      if (optionArgs.length !== 2) throw errorOf('EDNS0 local rules require three or four args')
+      const code = codeOf(first, errorOf)
+      // Only an option with constant data may be added twice, not one with a `{variable}`.
+      return { code, data: localData(second, errorOf), allowsDuplicates: !/^\{.*\}$/.test(second), isLocal: true }
     }
     case 'subnet': {
-      if (optionArgs.length !== 2) throw fail('EDNS0 subnet rules require three or four args')
-      const [bits4, bits6] = [bitsOf(first, 32, fail), bitsOf(second, 128, fail)]
+      if (optionArgs.length !== 2) throw errorOf('EDNS0 subnet rules require three or four args')
+      const [bits4, bits6] = [bitsOf(first, 32, errorOf), bitsOf(second, 128, errorOf)]
       const data: OptionData = (query) => subnetData(query.client.address, bits4, bits6)
-      return { code: subnetCode, data, mayRepeat: false, isLocal: false }
+      return { code: subnetCode, data, allowsDuplicates: false, isLocal: false }
     }
     default:
-      throw fail(`invalid rule type ${JSON.stringify(type)}`)
+      throw errorOf(`invalid rule type ${JSON.stringify(type)}`)
   }
 }
 
@@ -115,17 +116,17 @@ function readOption(type: string, optionArgs: readonly string[], fail: (text: st
  * Parses an option code in decimal, hex (`0x`), octal (`0o` or a leading zero) or binary (`0b`), like Go's
  * strconv.ParseUint with base 0.
  */
-function codeOf(text: string, fail: (text: string) => Error): number {
+function codeOf(text: string, errorOf: (text: string) => Error): number {
   const isNumber = /^(?:0[xX][0-9a-fA-F]+|0[oO]?[0-7]+|0[bB][01]+|[1-9][0-9]*|0)$/.test(text)
-  if (!isNumber) throw fail(goSyntaxError('ParseUint', text))
+  if (!isNumber) throw errorOf(goSyntaxError('ParseUint', text))
   const code = Number(text.replace(/^0([0-7])/, '0o$1'))
-  if (code > 0xffff) throw fail(`strconv.ParseUint: parsing ${JSON.stringify(text)}: value out of range`)
+  if (code > 0xffff) throw errorOf(`strconv.ParseUint: parsing ${JSON.stringify(text)}: value out of range`)
   return code
 }
 
-function bitsOf(text: string, max: number, fail: (text: string) => Error): number {
-  if (!/^[0-9]{1,3}$/.test(text)) throw fail(goSyntaxError('ParseUint', text))
-  if (Number(text) > max) throw fail(`invalid IPv${max === 32 ? 4 : 6} bit mask length ${text}`)
+function bitsOf(text: string, max: number, errorOf: (text: string) => Error): number {
+  if (!/^[0-9]{1,3}$/.test(text)) throw errorOf(goSyntaxError('ParseUint', text))
+  if (Number(text) > max) throw errorOf(`invalid IPv${max === 32 ? 4 : 6} bit mask length ${text}`)
   return Number(text)
 }
 
@@ -154,14 +155,14 @@ const variables: { readonly [name: string]: (query: Query) => Uint8Array } = {
 }
 
 /** Parses the data of a `local` option: hex (`0x…`), a variable or metadata label in braces, or literal text. */
-function localData(text: string, fail: (text: string) => Error): OptionData {
+function localData(text: string, errorOf: (text: string) => Error): OptionData {
   if (text.startsWith('0x')) {
     const invalidDigit = /[^0-9a-fA-F]/.exec(text.slice(2))?.[0]
     if (invalidDigit !== undefined) {
       const code = (invalidDigit.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
-      throw fail(`encoding/hex: invalid byte: U+${code} '${invalidDigit}'`)
+      throw errorOf(`encoding/hex: invalid byte: U+${code} '${invalidDigit}'`)
     }
-    if (text.length % 2 === 1) throw fail('encoding/hex: odd length hex string')
+    if (text.length % 2 === 1) throw errorOf('encoding/hex: odd length hex string')
     const bytes = Uint8Array.from(text.slice(2).match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
     return () => bytes
   }
@@ -174,7 +175,7 @@ function localData(text: string, fail: (text: string) => Error): OptionData {
     }
   }
   const variable = Object.hasOwn(variables, text) ? variables[text] : undefined
-  if (variable === undefined) throw fail(`unsupported variable name ${JSON.stringify(text)}`)
+  if (variable === undefined) throw errorOf(`unsupported variable name ${JSON.stringify(text)}`)
   return variable
 }
 

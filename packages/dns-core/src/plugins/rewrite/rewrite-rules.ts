@@ -22,9 +22,9 @@ export interface RuleEffect {
    * Set if the rule does not count as a match, so that later rules run even in `stop` mode. This happens when an
    * `edns0` rule with `replace` finds no option to replace. The rule still adds an OPT record to a query without one.
    */
-  readonly isIgnored?: boolean
+  readonly isNonMatch?: boolean
   /** For `revert`: the EDNS option to remove from the reply, and the query's original option to restore. */
-  readonly undoneOption?: { readonly code: number; readonly before: EdnsOption | undefined }
+  readonly revertedOption?: { readonly code: number; readonly before: EdnsOption | undefined }
 }
 
 /** A parsed `rewrite` directive. */
@@ -35,7 +35,7 @@ export interface RewriteRule {
    * The option code of an `edns0 local` rule. If the rewritten query has an EDNS option with this code, the option is
    * copied into the reply.
    */
-  readonly repeats?: number
+  readonly echoedOptionCode?: number
   /** Whether matching depends on more than name, type and class. */
   readonly dependsOnClient?: boolean
   /** A suffix of every name that the rule can match, if one is known. */
@@ -68,12 +68,15 @@ export function revertReply(reply: Reply, rules: readonly ReplyRule[]): Reply {
 }
 
 /**
- * COMPAT: the DO bit is bit 0x8000 of the OPT record's TTL field, so CoreDNS's TTL rules clamp it too. For example, a
+ * COMPAT: the DO bit is part of the OPT record's TTL field, so CoreDNS's TTL rules clamp it too. For example, a
  * maximum TTL of 30 clears it.
  */
 function clampDnssecOk(dnssecOk: boolean | undefined, rule: ReplyRule): boolean | undefined {
   if (rule.kind !== 'ttl' || dnssecOk === undefined) return dnssecOk
-  return (Math.min(rule.max, Math.max(rule.min, dnssecOk ? 0x8000 : 0)) & 0x8000) !== 0
+  const doBit = 0x8000
+  const ttlField = dnssecOk ? doBit : 0
+  const clamped = Math.min(rule.max, Math.max(rule.min, ttlField))
+  return (clamped & doBit) !== 0
 }
 
 function applyToRecord(record: DnsRecord, rule: ReplyRule): DnsRecord {

@@ -1,7 +1,8 @@
 // The `rewrite` plugin: rewrites a query before later plugins see it, and edits their reply, for example to restore the
 // original name.
 
-import { type Context, definePlugin, type PluginDefinition } from '../../chain/plugin.ts'
+import type { Context } from '../../chain/plugin.ts'
+import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import { foldName, isValidName } from '../../message/name.ts'
 import { type Eventually, failed, type Outcome, replied, whenReady } from '../../message/outcome.ts'
 import { type EdnsOption, followingAlias, hasTooManyAliases, type Query, questionBytes } from '../../message/query.ts'
@@ -36,7 +37,7 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
 
 function handleQuery(rules: readonly RewriteRule[], query: Query, context: Context): Eventually<Outcome> {
   const replyRules: ReplyRule[] = []
-  const optionsToRevert: NonNullable<RuleEffect['undoneOption']>[] = []
+  const optionsToRevert: NonNullable<RuleEffect['revertedOption']>[] = []
   let rewrittenQuery = query
   let hasStopped = false
   for (const rule of rules) {
@@ -47,8 +48,8 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     }
     rewrittenQuery = effect.query
     replyRules.push(...effect.replyRules)
-    if (effect.undoneOption !== undefined) optionsToRevert.unshift(effect.undoneOption)
-    hasStopped = rule.mode === 'stop' && effect.isIgnored !== true
+    if (effect.revertedOption !== undefined) optionsToRevert.unshift(effect.revertedOption)
+    hasStopped = rule.mode === 'stop' && !effect.isNonMatch
     if (hasStopped) break
   }
   if (rewrittenQuery !== query) {
@@ -58,16 +59,16 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     }
     context.answeredBy.rewritten = rewrittenQuery
   }
-  const echoedOptions = repeatedOptions(rules, query, rewrittenQuery, optionsToRevert)
-  // Whether the reply has to be edited. As in CoreDNS, this includes every query at which a `stop` rule ended the loop.
-  const isReverting = replyRules.length > 0 || optionsToRevert.length > 0 || hasStopped
-  if (!isReverting && echoedOptions === undefined) return context.next(rewrittenQuery)
+  const echoedOptions = optionsToEcho(rules, query, rewrittenQuery, optionsToRevert)
+  // COMPAT: after a `stop` rule has matched, the reply is processed even if there is nothing to edit.
+  const editsReply = replyRules.length > 0 || optionsToRevert.length > 0 || hasStopped
+  if (!editsReply && echoedOptions === undefined) return context.next(rewrittenQuery)
   return whenReady(context.next(rewrittenQuery), (outcome) => {
     if (outcome.kind === 'drop' || outcome.kind === 'next') return outcome
     if (outcome.kind === 'stream') {
       return { kind: 'stream', replies: outcome.replies.map((reply) => revertReply(reply, replyRules)) }
     }
-    if (outcome.kind === 'fail' && !isReverting) {
+    if (outcome.kind === 'fail' && !editsReply) {
       return echoedOptions === undefined ? outcome : { ...outcome, repeatedOptions: echoedOptions }
     }
     // Convert a failure to a reply, so that `rcode` rules apply to it.
@@ -83,19 +84,21 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
  * CoreDNS copies the rewritten query's OPT record into a reply that has none, keeping only the options that a rule
  * names (request.SizeAndDo).
  */
-function repeatedOptions(
+function optionsToEcho(
   rules: readonly RewriteRule[],
   query: Query,
   { edns }: Query,
-  optionsToRevert: readonly NonNullable<RuleEffect['undoneOption']>[],
+  optionsToRevert: readonly NonNullable<RuleEffect['revertedOption']>[],
 ): readonly EdnsOption[] | undefined {
   if (edns === undefined || edns === query.edns) return undefined
-  const revertedOptions = optionsToRevert.reduce<readonly EdnsOption[]>((options, { code, before }) => {
-    const at = options.findIndex((option) => option.code === code)
-    return options.flatMap((option, i) => (i === at ? (before === undefined ? [] : [before]) : [option]))
-  }, edns.options)
-  // `rule.repeats` is the code of the option that a rule wants echoed.
-  return revertedOptions.filter(({ code }) => rules.some((rule) => rule.repeats === code))
+  const revertedOptions = [...edns.options]
+  for (const { code, before } of optionsToRevert) {
+    const at = revertedOptions.findIndex((option) => option.code === code)
+    if (at < 0) continue
+    if (before === undefined) revertedOptions.splice(at, 1)
+    else revertedOptions[at] = before
+  }
+  return revertedOptions.filter(({ code }) => rules.some((rule) => rule.echoedOptionCode === code))
 }
 
 /**

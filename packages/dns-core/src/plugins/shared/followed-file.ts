@@ -1,7 +1,7 @@
 // Detects changes to a file that a plugin polls (a zone, hosts or weight file), and to the files that it includes. A
 // load is retried until it has read all of them.
 
-import type { Ports } from '../../chain/plugin.ts'
+import type { Ports } from '../../chain/ports.ts'
 
 /** Tracks the size and modification time of each file that the last load read. */
 export class FollowedFile {
@@ -14,8 +14,11 @@ export class FollowedFile {
 
   /** Starts a new load and returns true, unless the last load read every file and none has changed since. */
   beginLoad(ports: Ports): boolean {
-    const isSame = [...this.#stamps].every(([path, stamp]) => stamp !== undefined && stamp === ports.fileStamp(path))
-    if (this.#stamps.size > 0 && this.error === undefined && isSame) return false
+    const hasReadAllFiles = this.#stamps.size > 0 && this.error === undefined
+    const isUnchanged = [...this.#stamps].every(
+      ([path, stamp]) => stamp !== undefined && stamp === ports.fileStamp(path),
+    )
+    if (hasReadAllFiles && isUnchanged) return false
     this.#stamps.clear()
     this.error = undefined
     this.isFailing = false
@@ -33,7 +36,8 @@ export class FollowedFile {
     }
     const error = ports.fileError?.(path)
     this.error = error?.message ?? `open ${path}: no such file or directory`
-    if (this.#hasExisted || error?.isAbsent === false) this.fail(ports)
+    const isUnreadable = error !== undefined && !error.isAbsent
+    if (this.#hasExisted || isUnreadable) this.fail(ports)
     return undefined
   }
 

@@ -6,16 +6,20 @@ import { className, classNumber, rcodeNumber, typeName, typeNumber } from '../..
 
 /** Parses a record type: `AAAA` gives 28. COMPAT: `None` and `Reserved` are valid types. */
 export function parseTypeMnemonic(mnemonic: string): number | undefined {
-  const number = mnemonic === 'None' ? 0 : mnemonic === 'Reserved' ? 65535 : typeNumber(mnemonic)
-  // `typeNumber` also accepts lower case and `TYPE28`, so check that the text is the exact name.
-  return number !== undefined && typeName(number) === mnemonic && !/^TYPE[0-9]/.test(mnemonic) ? number : undefined
+  if (mnemonic === 'None') return 0
+  if (mnemonic === 'Reserved') return 65535
+  const number = typeNumber(mnemonic)
+  if (number === undefined || /^TYPE[0-9]/.test(mnemonic)) return undefined
+  // `typeNumber` also accepts lower case, so check that the text is the exact name.
+  return typeName(number) === mnemonic ? number : undefined
 }
 
 /** Parses a class: `IN` gives 1. */
 export function parseClassMnemonic(mnemonic: string): number | undefined {
   if (mnemonic === 'CS') return 2
   const number = classNumber(mnemonic)
-  return number !== undefined && className(number) === mnemonic && !/^CLASS[0-9]/.test(mnemonic) ? number : undefined
+  if (number === undefined || /^CLASS[0-9]/.test(mnemonic)) return undefined
+  return className(number) === mnemonic ? number : undefined
 }
 
 /** Parses a response code: `NXDOMAIN` gives 3. */

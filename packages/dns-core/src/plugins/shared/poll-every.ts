@@ -1,6 +1,6 @@
 // The timer with which the file, auto, hosts and loadbalance plugins check their files for changes.
 
-import type { Ports } from '../../chain/plugin.ts'
+import type { Ports } from '../../chain/ports.ts'
 
 /** Calls `poll` after each interval until the returned function is called. An interval of 0 or infinity means never. */
 export function pollEvery(ports: Pick<Ports, 'schedule'>, intervalMs: number, poll: () => void): () => void {

@@ -40,7 +40,8 @@ export const queryFunctionNames: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Parses and type-checks an expression. `extraNames` declares further names that it may use, besides the query functions.
+ * Parses and type-checks an expression. `extraNames` declares further names that it may use, besides the query
+ * functions.
  */
 export function compileExpression(
   text: string,
@@ -49,11 +50,12 @@ export function compileExpression(
   const parsed = parseExpression(text)
   if ('error' in parsed) return parsed
   const undefinedName = unknownName(parsed.expression, (name) => queryFunctionNames.has(name) || extraNames.has(name))
-  if (undefinedName === undefined) {
-    const typed = typeOfExpression(parsed.expression, extraNames)
-    return 'error' in typed ? typed : { ...parsed, type: typed.type }
+  if (undefinedName !== undefined) {
+    const column = text.search(new RegExp(`\\b${undefinedName}\\b`)) + 1
+    return { error: `unknown name ${undefinedName} (1:${column})` }
   }
-  return { error: `unknown name ${undefinedName} (1:${text.search(new RegExp(`\\b${undefinedName}\\b`)) + 1})` }
+  const typed = typeOfExpression(parsed.expression, extraNames)
+  return 'error' in typed ? typed : { ...parsed, type: typed.type }
 }
 
 /** Reports whether an expression evaluates to `true`. A runtime error counts as false. */

@@ -2,18 +2,18 @@
 // match those of CoreDNS.
 
 import { parseGoDuration } from '@kubewire/kube-model'
-import type { ConfigureInput } from '../../chain/plugin.ts'
+import type { ConfigureInput } from '../../chain/plugin-definition.ts'
 import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import { parseZones } from '../../corefile/zones.ts'
 import { foldName, isUnder, type Name } from '../../message/name.ts'
 
 /** Returns the zones in `args`, or the server block's zones if there are no arguments. */
 export function zonesOrBlock(input: ConfigureInput, args: readonly DirectiveToken[]): readonly Name[] {
-  return args.length === 0 ? input.block.zones : zoneList(input, args)
+  return args.length === 0 ? input.block.zones : zoneList(args)
 }
 
 /** Parses arguments as zones. COMPAT: an invalid zone is silently ignored (CoreDNS plugin/normalize.go). */
-export function zoneList(_input: ConfigureInput, args: readonly DirectiveToken[]): readonly Name[] {
+export function zoneList(args: readonly DirectiveToken[]): readonly Name[] {
   return args.flatMap((arg) => parseZones(arg.text) ?? [])
 }
 
@@ -29,8 +29,8 @@ export function pathAtRoot(root: string, path: string): string {
  * Returns the zones of a `fallthrough` line, or the root zone if it has no arguments. Unknown names in these zones go
  * to the next plugin.
  */
-export function fallthroughZones(input: ConfigureInput, line: Directive): readonly Name[] {
-  return line.args.length === 0 ? ['.'] : zoneList(input, line.args)
+export function fallthroughZones(line: Directive): readonly Name[] {
+  return line.args.length === 0 ? ['.'] : zoneList(line.args)
 }
 
 /** Reports whether a name is in one of the `fallthrough` zones. */

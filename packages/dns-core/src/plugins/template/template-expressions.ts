@@ -1,7 +1,8 @@
 // Compiles and evaluates the `var` and `expr` lines of the `template` plugin (new in CoreDNS 1.15). `var` computes a
 // value from the query, and `expr` is a condition that the query must meet.
 
-import type { ConfigureInput, MetadataLabels } from '../../chain/plugin.ts'
+import type { MetadataLabels } from '../../chain/plugin.ts'
+import type { ConfigureInput } from '../../chain/plugin-definition.ts'
 import type { Directive } from '../../corefile/directive.ts'
 import { builtins, type ExpressionValue } from '../../go/expression/builtins.ts'
 import { evaluate } from '../../go/expression/evaluate.ts'
@@ -47,7 +48,7 @@ export function conditionsOf(input: ConfigureInput, lines: readonly Directive[])
       if (problem !== undefined) input.fail(problem, line.end)
       else if ('error' in compiled) input.fail(`could not compile expression: ${first}, ${compiled.error}`, line.end)
       else variables.push({ name: first, expression: compiled.expression })
-      names.set(first, compiled !== undefined && 'type' in compiled ? compiled.type : 'any')
+      names.set(first, 'type' in compiled ? compiled.type : 'any')
     }
     if (line.name.text === 'expr') {
       const compiled = compileExpression(line.args.map(({ text }) => text).join(' '), names)
@@ -66,7 +67,7 @@ function nameProblem(name: string): string | undefined {
 }
 
 /**
- * Evaluates the variables for a query and returns their values. Returns `'false'` if a condition is not met, and
+ * Evaluates the variables for a query and returns their values. Returns `'unmet'` if a condition is not met, and
  * `'failed'` if an expression throws.
  */
 export function variablesOf(
@@ -74,14 +75,14 @@ export function variablesOf(
   query: Query,
   metadata: MetadataLabels,
   data: TemplateObject,
-): TemplateObject | 'false' | 'failed' {
+): TemplateObject | 'unmet' | 'failed' {
   const groups = data['Group'] as { readonly [name: string]: string }
   const group = (name: ExpressionValue = ''): string => groups[String(name)] ?? ''
   const values: { [name: string]: ExpressionValue } = {}
   const scope = { values, functions: { ...queryFunctions(query, metadata), group } }
   try {
     for (const { name, expression } of variables) values[name] = evaluate(expression, scope)
-    if (!conditions.every((condition) => evaluate(condition, scope) === true)) return 'false'
+    if (!conditions.every((condition) => evaluate(condition, scope) === true)) return 'unmet'
   } catch {
     // CoreDNS treats an evaluation error as a mismatch that never falls through.
     return 'failed'

@@ -1,13 +1,9 @@
 // The `template` plugin: answers queries whose name matches a regular expression, with records rendered from Go
 // templates.
 
-import {
-  type ConfigureInput,
-  type Context,
-  definePlugin,
-  type PluginDefinition,
-  type Ports,
-} from '../../chain/plugin.ts'
+import type { Context } from '../../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
+import type { Ports } from '../../chain/ports.ts'
 import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import { compileGoRegexp, type GoRegexp, mustCompile } from '../../go/regexp/go-regexp.ts'
 import { compileTemplate, type Template } from '../../go/template/go-template.ts'
@@ -25,7 +21,7 @@ import { conditionsOf, type TemplateConditions, variablesOf } from './template-e
 
 interface SectionTemplate {
   readonly text: string
-  readonly run: Template
+  readonly render: Template
 }
 
 /** A compiled `match` pattern and its source text. */
@@ -123,7 +119,7 @@ function configureRule(input: ConfigureInput, directive: Directive): TemplateRul
     authority: texts('authority').map((token) => sectionTemplate(input, token, 'authority')),
     rcode: rcodeValue ?? rcode.NOERROR,
     ...(ederrorLine === undefined ? {} : { extendedError: extendedErrorOf(input, ederrorLine) }),
-    fallthrough: lines('fallthrough').flatMap((line) => fallthroughZones(input, line)),
+    fallthrough: lines('fallthrough').flatMap((line) => fallthroughZones(line)),
     conditions: conditionsOf(input, directive.block ?? []),
   }
 }
@@ -153,10 +149,10 @@ function patternOf(input: ConfigureInput, token: DirectiveToken): Pattern {
 }
 
 function sectionTemplate(input: ConfigureInput, token: DirectiveToken, section: string): SectionTemplate {
-  const run = compileTemplate(token.text)
-  if (typeof run === 'function') return { text: token.text, run }
-  input.fail(`could not compile template: ${token.text}, template: ${section}:1: ${run.error}`, token)
-  return { text: token.text, run: () => '' }
+  const render = compileTemplate(token.text)
+  if (typeof render === 'function') return { text: token.text, render }
+  input.fail(`could not compile template: ${token.text}, template: ${section}:1: ${render.error}`, token)
+  return { text: token.text, render: () => '' }
 }
 
 function answerFromRules(
@@ -178,7 +174,7 @@ function answerFromRules(
     const data = templateData(rule, query, zone, match, context)
     const variables = variablesOf(rule.conditions, query, context.metadata, data)
     if (variables === 'failed') return failed(rcode.SERVFAIL)
-    if (variables === 'false') {
+    if (variables === 'unmet') {
       if (!fallsThrough(rule.fallthrough, name)) return failed(rcode.SERVFAIL)
       continue
     }
@@ -191,18 +187,19 @@ function answerFromRules(
       String(data['Type']),
     ])
     if (rule.rcode === rcode.SERVFAIL) return failed(rcode.SERVFAIL)
-    const fail = (metric: TemplateFailure, section: string, text: string): void => {
+    const countFailure = (metric: TemplateFailure, section: string, text: string): void => {
       const labels = [server, zone, view, String(data['Class']), String(data['Type']), section, text]
       ports.metrics.add(metric, labels)
     }
-    return makeReply(rule, { ...data, Var: variables }, query, context, fail)
+    return makeReply(rule, { ...data, Var: variables }, query, context, countFailure)
   }
   return next
 }
 
 function hasClassAndType(rule: TemplateRule, query: Query): boolean {
   const matchesClass = rule.class === rrClass.ANY || query.class === rrClass.ANY || rule.class === query.class
-  return matchesClass && (rule.type === rrType.ANY || query.type === rrType.ANY || rule.type === query.type)
+  const matchesType = rule.type === rrType.ANY || query.type === rrType.ANY || rule.type === query.type
+  return matchesClass && matchesType
 }
 
 /** Reports whether a rule passes a query on based on its name, type and class alone, and so for every client. */
@@ -283,26 +280,27 @@ function makeReply(
   data: TemplateObject,
   query: Query,
   context: Context,
-  fail: CountFailure,
+  countFailure: CountFailure,
 ): Eventually<Outcome> {
-  const [answer, additional, authority] = (['answer', 'additional', 'authority'] as const).map((section) =>
-    renderSection(rule[section], data, (metric, text) => fail(metric, section, text)),
-  )
-  for (const section of [answer, additional, authority]) {
-    if (section !== undefined && 'error' in section) return failed(rcode.SERVFAIL, section.error)
-  }
-  const records = (section: Rendered | undefined): readonly DnsRecord[] =>
-    section !== undefined && 'records' in section ? section.records : []
+  const renderNamed = (section: 'answer' | 'additional' | 'authority'): Rendered =>
+    renderSection(rule[section], data, (metric, text) => countFailure(metric, section, text))
+  // All sections are rendered before any error is returned, so that each failure is counted.
+  const answer = renderNamed('answer')
+  const additional = renderNamed('additional')
+  const authority = renderNamed('authority')
+  if ('error' in answer) return failed(rcode.SERVFAIL, answer.error)
+  if ('error' in additional) return failed(rcode.SERVFAIL, additional.error)
+  if ('error' in authority) return failed(rcode.SERVFAIL, authority.error)
   const reply: Reply = {
     ...emptyReply,
     rcode: rule.rcode,
     authoritative: true,
     answer: [],
-    additional: records(additional),
-    authority: records(authority),
+    additional: additional.records,
+    authority: authority.records,
     ...(rule.extendedError && extendedError(rule.extendedError.code, rule.extendedError.text)),
   }
-  return whenReady(completeAliases(records(answer), query, context), (completed) => replied({ ...reply, ...completed }))
+  return whenReady(completeAliases(answer.records, query, context), (completed) => replied({ ...reply, ...completed }))
 }
 
 type Rendered = { readonly records: readonly DnsRecord[] } | { readonly error: string }
@@ -310,42 +308,40 @@ type Rendered = { readonly records: readonly DnsRecord[] } | { readonly error: s
 function renderSection(
   section: readonly SectionTemplate[],
   data: TemplateObject,
-  fail: (metric: TemplateFailure, text: string) => void,
+  countFailure: (metric: TemplateFailure, text: string) => void,
 ): Rendered {
   const records: DnsRecord[] = []
-  for (const { run, text } of section) {
+  for (const { render, text } of section) {
     try {
-      const parsed = parseRecord(run(data))
+      const parsed = parseRecord(render(data))
       if ('error' in parsed) {
-        fail('coredns_template_rr_failures_total', text)
+        countFailure('coredns_template_rr_failures_total', text)
         return { error: `dns: ${parsed.error} at line: ${parsed.place}` }
       }
       records.push(parsed.record)
     } catch (cause) {
-      fail('coredns_template_template_failures_total', text)
+      countFailure('coredns_template_template_failures_total', text)
       return { error: cause instanceof Error ? cause.message : String(cause) }
     }
   }
   return { records }
 }
 
+type AnswerSection = Pick<Reply, 'answer' | 'truncated'>
+
 /** For an A or AAAA query, resolves each CNAME in the answer in turn, and inserts the target's records after it. */
-function completeAliases(
-  answer: readonly DnsRecord[],
-  query: Query,
-  context: Context,
-): Eventually<Pick<Reply, 'answer' | 'truncated'>> {
+function completeAliases(answer: readonly DnsRecord[], query: Query, context: Context): Eventually<AnswerSection> {
   const isAddress = query.type === rrType.A || query.type === rrType.AAAA
-  return answer.reduce<Eventually<Pick<Reply, 'answer' | 'truncated'>>>(
-    (before, record) =>
-      whenReady(before, (done) => {
-        const target = record.type === rrType.CNAME && isAddress ? targetOf(record) : undefined
-        if (target === undefined) return { ...done, answer: [...done.answer, record] }
-        return whenReady(context.lookup(withQuestion(query, target)), (reply) => ({
-          answer: [...done.answer, record, ...(reply?.answer ?? [])],
-          truncated: reply === undefined ? done.truncated : reply.truncated,
-        }))
-      }),
-    { answer: [], truncated: false },
-  )
+  let pending: Eventually<AnswerSection> = { answer: [], truncated: false }
+  for (const record of answer) {
+    pending = whenReady(pending, (done: AnswerSection): Eventually<AnswerSection> => {
+      const target = record.type === rrType.CNAME && isAddress ? targetOf(record) : undefined
+      if (target === undefined) return { ...done, answer: [...done.answer, record] }
+      return whenReady(context.lookup(withQuestion(query, target)), (reply) => ({
+        answer: [...done.answer, record, ...(reply?.answer ?? [])],
+        truncated: reply === undefined ? done.truncated : reply.truncated,
+      }))
+    })
+  }
+  return pending
 }

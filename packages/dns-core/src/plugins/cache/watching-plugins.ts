@@ -7,31 +7,32 @@ import type { Query } from '../../message/query.ts'
 
 /** A plugin in the cache's server block that watches cluster objects. */
 export interface WatchingPlugin {
-  /** The invalidation key of the cache entries that depend on this plugin. */
-  readonly subject: string
+  /** The eviction key of the cache entries that depend on this plugin. */
+  readonly evictionKey: string
   /** Reports whether the plugin may have handled the query, or the lookup of one of its CNAME targets. */
   mayAffect(query: Query, aliases: readonly Name[]): boolean
 }
 
 /**
- * Returns the block's plugins that watch objects, and calls `drop` with a plugin's subject whenever its answers may
- * have changed.
+ * Returns the block's plugins that watch objects, and calls `drop` with a plugin's eviction key whenever its answers
+ * may have changed.
  */
-export function followReaders(
+export function subscribeToWatchingPlugins(
   plugins: readonly NamedPlugin[],
-  drop: (subject: string) => void,
+  drop: (evictionKey: string) => void,
 ): readonly WatchingPlugin[] {
   const cacheAt = plugins.findIndex(({ name }) => name === 'cache')
   return plugins.flatMap(({ name, plugin }, at): WatchingPlugin[] => {
     if (plugin.inputs === undefined) return []
-    const mayHandle = (query: Query): boolean => plugin.ignores?.(query) !== true
-    const reader: WatchingPlugin = {
-      subject: `plugin ${name}`,
+    const isAfterCache = at > cacheAt
+    const mayHandle = (query: Query): boolean => !plugin.ignores?.(query)
+    const watchingPlugin: WatchingPlugin = {
+      evictionKey: `plugin ${name}`,
       // Only a plugin after the cache sees the query itself. A CNAME target is looked up through the whole chain.
       mayAffect: (query, aliases) =>
-        (at > cacheAt && mayHandle(query)) || aliases.some((name) => mayHandle({ ...query, name })),
+        (isAfterCache && mayHandle(query)) || aliases.some((name) => mayHandle({ ...query, name })),
     }
-    plugin.inputs.onChange(() => drop(reader.subject))
-    return [reader]
+    plugin.inputs.onChange(() => drop(watchingPlugin.evictionKey))
+    return [watchingPlugin]
   })
 }

@@ -1,4 +1,4 @@
-// Encodes a reply as a `HotEntry`, a pre-encoded response that `HotAnswers` resends to identical queries without
+// Encodes a reply as a `ResponseEntry`, a pre-encoded response that `HotAnswers` resends to identical queries without
 // running the plugin chain.
 
 import { foldName, isUnder, joinName } from '../message/name.ts'
@@ -6,15 +6,19 @@ import { type Query, queryOf } from '../message/query.ts'
 import type { DnsRecord } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
+import { headerBytes, recordFieldsBytes, typeAndClassBytes } from '../wire/layout.ts'
 import { readUint16, skipName } from '../wire/reader.ts'
 import { borrowEncodedReply } from '../wire/writer.ts'
-import { type HotEntry, headBytes, type Rotation } from './hot-entry.ts'
-import { hashOfQuestion } from './hot-question.ts'
-import type { HotTable } from './hot-table.ts'
+import { hashOfQuestion } from './raw-question.ts'
+import { anyDnssecBits, flagsAndCountsBytes, type ResponseEntry, type Rotation } from './response-entry.ts'
+import type { ResponseTable } from './response-table.ts'
 
 /** The fields of a new entry that the caller supplies. `isShuffled` is set if `loadbalance` reorders the addresses. */
-export interface HotEntryOptions
-  extends Pick<HotEntry, 'group' | 'subject' | 'coversSubtree' | 'logger' | 'condition' | 'cluster' | 'maxUdpBytes'> {
+export interface ResponseEntryOptions
+  extends Pick<
+    ResponseEntry,
+    'group' | 'evictionKey' | 'coversSubtree' | 'logger' | 'condition' | 'cluster' | 'maxUdpBytes'
+  > {
   readonly isShuffled: boolean
 }
 
@@ -27,30 +31,34 @@ export interface HotEntryOptions
  * - A reply of the cache plugin is encoded as the plugin chain would send it.
  * - An NXDOMAIN that covers a whole subtree cannot point into the question, whose length varies.
  */
-export function createHotEntry(query: Query, reply: Reply, entryOptions: HotEntryOptions, table: HotTable): HotEntry {
-  const { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = entryOptions
-  // `subject` is a string for a reply of the kubernetes plugin. For a reply of the cache plugin it is a `Repeat`, which
-  // counts each hit and supplies the remaining TTL.
-  const repeat = typeof subject === 'string' ? undefined : subject
+export function createResponseEntry(
+  query: Query,
+  reply: Reply,
+  entryOptions: ResponseEntryOptions,
+  table: ResponseTable,
+): ResponseEntry {
+  const { group, evictionKey, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = entryOptions
+  // A reply of the cache plugin is keyed by the cache's permission to resend it, which also supplies the remaining TTL.
+  const repeat = typeof evictionKey === 'string' ? undefined : evictionKey
   const isCached = repeat !== undefined
   // Encode as for TCP without EDNS, so that the response is not truncated and has no OPT record.
   const canonicalQuery = queryOf(foldName(query.name), query.type, { transport: 'tcp' })
   const replyToEncode = isCached || canonicalQuery.name === query.name ? reply : foldReply(reply)
   const bytes = borrowEncodedReply(canonicalQuery, replyToEncode, isCached || coversSubtree ? 'original' : 'compressed')
-  // The question follows the 12-byte header, and ends with 4 bytes of type and class.
-  const questionEnd = skipName(bytes, 12) + 4
-  const questionLength = questionEnd - 12
-  const tailLength = bytes.length - questionEnd
-  // An entry stores the question, the head (flags and record counts) and the tail (the records).
-  const { memory, at } = table.allocate(questionLength + headBytes + tailLength)
-  memory.set(bytes.subarray(12, questionEnd), at)
-  writeHead(bytes, memory, at + questionLength)
-  memory.set(bytes.subarray(questionEnd), at + questionLength + headBytes)
+  const questionEnd = skipName(bytes, headerBytes) + typeAndClassBytes
+  const questionLength = questionEnd - headerBytes
+  const recordsLength = bytes.length - questionEnd
+  // An entry stores the question, then the flags and record counts, then the records.
+  const { memory, at } = table.allocate(questionLength + flagsAndCountsBytes + recordsLength)
+  memory.set(bytes.subarray(headerBytes, questionEnd), at)
+  writeFlagsAndCounts(bytes, memory, at + questionLength)
+  memory.set(bytes.subarray(questionEnd), at + questionLength + flagsAndCountsBytes)
+  const isValidInAnyCase = isCached || !dependsOnLetterCase(query, reply)
   const records = readRecords(bytes, questionEnd)
   return {
-    hash: hashOfQuestion(bytes, 12, questionEnd),
+    hash: hashOfQuestion(bytes, headerBytes, questionEnd),
     group,
-    subject,
+    evictionKey,
     coversSubtree,
     logger,
     condition,
@@ -58,11 +66,11 @@ export function createHotEntry(query: Query, reply: Reply, entryOptions: HotEntr
     memory,
     at,
     questionLength,
-    tailLength,
-    isExactCase: coversSubtree || condition !== undefined || (!isCached && dependsOnLetterCase(query, reply)),
-    variant: isCached ? variantOf(query) : -1,
+    recordsLength,
+    isExactCase: coversSubtree || condition !== undefined || !isValidInAnyCase,
+    dnssecBits: isCached ? dnssecBitsOf(query) : anyDnssecBits,
     rotation: isShuffled ? rotationOf(reply, records, questionEnd) : undefined,
-    turn: 0,
+    sentCount: 0,
     maxUdpBytes,
     cluster,
     expiresMs: cluster === undefined ? 0 : Math.floor((cluster.nowMs?.() ?? 0) + 1000 * minTtlSeconds(reply)),
@@ -70,7 +78,7 @@ export function createHotEntry(query: Query, reply: Reply, entryOptions: HotEntr
     repeat,
     // A record's TTL starts 6 bytes before its data.
     ttlOffsets: isCached ? records.map(({ data }) => data - questionEnd - 6) : noOffsets,
-    patched: -1,
+    patchedValue: notPatched,
   }
 }
 
@@ -85,25 +93,29 @@ export function isRotatable({ answer }: Reply): boolean {
   // Rotation needs one contiguous run of address records with the same name and type, and therefore the same length.
   const isAlike = others.every(({ type, name }) => type === first.type && name === first.name)
   const at = answer.indexOf(first)
-  return first.type !== rrType.MX && isAlike && answer[at + others.length] === others[others.length - 1]
+  const isContiguous = answer[at + others.length] === others.at(-1)
+  return first.type !== rrType.MX && isAlike && isContiguous
 }
 
 const noOffsets: readonly number[] = []
+const notPatched = -1
+const maxTtlSeconds = 3600
 
 function minTtlSeconds({ answer, authority }: Reply): number {
-  return (answer.length > 0 ? answer : authority).reduce((lowest, { ttlSeconds }) => Math.min(lowest, ttlSeconds), 3600)
+  const records = answer.length > 0 ? answer : authority
+  return records.reduce((lowest, { ttlSeconds }) => Math.min(lowest, ttlSeconds), maxTtlSeconds)
 }
 
 /** Stores the flags and record counts of an encoded reply. The bits that depend on the query are cleared. */
-function writeHead(bytes: Uint8Array, memory: Uint8Array, at: number): void {
+function writeFlagsAndCounts(bytes: Uint8Array, memory: Uint8Array, at: number): void {
   // Keep QR, AA and TC in the first byte, and all but Z and CD in the second. RD and CD are copied from each query.
   memory[at] = (bytes[2] as number) & 0x86
   memory[at + 1] = (bytes[3] as number) & 0xaf
-  for (let i = 2; i < headBytes; i++) memory[at + i] = bytes[4 + i] as number
+  for (let i = 2; i < flagsAndCountsBytes; i++) memory[at + i] = bytes[4 + i] as number
 }
 
-/** Packs the DO, AD and CD bits of a query, as `HotQuestion.variant` does. */
-function variantOf({ edns, checkingDisabled, authenticData }: Query): number {
+/** Packs the DO (4), AD (2) and CD (1) bits of a query into one number. */
+function dnssecBitsOf({ edns, checkingDisabled, authenticData }: Query): number {
   return (edns?.dnssecOk === true ? 4 : 0) | (authenticData ? 2 : 0) | (checkingDisabled ? 1 : 0)
 }
 
@@ -146,8 +158,7 @@ function readRecords(bytes: Uint8Array, questionEnd: number): readonly RecordOff
   const records: RecordOffsets[] = []
   let start = questionEnd
   while (start < bytes.length) {
-    // Type, class, TTL and data length take 10 bytes.
-    const data = skipName(bytes, start) + 10
+    const data = skipName(bytes, start) + recordFieldsBytes
     const end = data + readUint16(bytes, data - 2)
     records.push({ start, data, end })
     start = end
@@ -155,7 +166,7 @@ function readRecords(bytes: Uint8Array, questionEnd: number): readonly RecordOff
   return records
 }
 
-/** Locates the run of address records in the tail. Returns `undefined` if there is nothing to rotate. */
+/** Locates the run of address records within the stored records. Returns `undefined` if there is nothing to rotate. */
 function rotationOf({ answer }: Reply, records: readonly RecordOffsets[], questionEnd: number): Rotation | undefined {
   const isAddress = ({ type }: DnsRecord): boolean => type === rrType.A || type === rrType.AAAA
   const first = records[answer.findIndex(isAddress)]

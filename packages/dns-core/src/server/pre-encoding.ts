@@ -20,16 +20,12 @@ export function clusterSourceOf(
   const at = plugins.findIndex(({ plugin }) => isKubernetes(plugin))
   const source = plugins[at]?.plugin
   if (source === undefined || !isKubernetes(source)) return {}
-  const steps = handlersOf(plugins.slice(0, at + 1))
+  const bypassed = handlersOf(plugins.slice(0, at + 1))
   const { options } = source.config
-  const zones = options.zones.filter((zone) =>
-    steps.every((step) =>
-      typeof step.plugin.isTransparent === 'function' ? step.plugin.isTransparent(zone) : mayBypass(step),
-    ),
-  )
+  const zones = options.zones.filter((zone) => bypassed.every((named) => mayBypassInZone(named, zone)))
   if (zones.length === 0) return {}
-  const skipped = combine(steps, blockZones)
-  return { hot: { index: source.index, options, isShuffled: shuffles(steps), nowMs, zones, skipped } }
+  const skipped = combine(bypassed, blockZones)
+  return { hot: { index: source.index, options, isShuffled: shuffles(bypassed), nowMs, zones, skipped } }
 }
 
 /**
@@ -38,9 +34,10 @@ export function clusterSourceOf(
  */
 export function searchSourceOf(plugins: readonly NamedPlugin[], nowMs: () => number): Pick<ServerFacts, 'searched'> {
   const at = plugins.findIndex(({ name }) => name === 'autopath')
+  if (at < 0) return {}
   // The queries of `autopath` stay in their server block, so the zones of other blocks do not matter.
-  const { hot } = at < 0 ? {} : clusterSourceOf(plugins.slice(at + 1), [], nowMs)
-  return hot === undefined ? {} : { searched: hot }
+  const cluster = clusterSourceOf(plugins.slice(at + 1), [], nowMs).hot
+  return cluster === undefined ? {} : { searched: cluster }
 }
 
 /** Returns the conditions for pre-encoding the cache's replies, or `{}` if an earlier plugin prevents it. */
@@ -51,9 +48,9 @@ export function cacheSourceOf(plugins: readonly NamedPlugin[]): Pick<ServerFacts
   // `autopath` is allowed only directly before the cache. A plugin between them would see names other than the
   // client's.
   const needsCondition = before.at(-1)?.name === 'autopath'
-  const steps = needsCondition ? before.slice(0, -1) : before
-  if (!steps.every(mayBypass)) return {}
-  return { cached: { isShuffled: shuffles(steps), skipped: combine(steps, []), needsCondition } }
+  const bypassed = needsCondition ? before.slice(0, -1) : before
+  if (!bypassed.every(mayBypass)) return {}
+  return { cached: { isShuffled: shuffles(bypassed), skipped: combine(bypassed, []), needsCondition } }
 }
 
 function handlersOf(plugins: readonly NamedPlugin[]): readonly NamedPlugin[] {
@@ -68,26 +65,31 @@ function mayBypass({ plugin }: NamedPlugin): boolean {
   return plugin.isTransparent === true || plugin.ignores !== undefined
 }
 
-function shuffles(steps: readonly NamedPlugin[]): boolean {
-  return steps.some(({ name }) => name === 'loadbalance')
+function mayBypassInZone(named: NamedPlugin, zone: Name): boolean {
+  const { plugin } = named
+  return typeof plugin.isTransparent === 'function' ? plugin.isTransparent(zone) : mayBypass(named)
+}
+
+function shuffles(bypassed: readonly NamedPlugin[]): boolean {
+  return bypassed.some(({ name }) => name === 'loadbalance')
 }
 
 /**
  * Combines the bypassed plugins into one, whose `ignores` and `treatsAlike` hold only if they hold for every plugin.
  */
-function combine(steps: readonly NamedPlugin[], blockZones: readonly Name[]): SkippedPlugins {
-  const logging = steps.find(({ plugin }) => plugin.loggerFor !== undefined)?.plugin
-  const maxUdpBytes = steps.find(({ plugin }) => plugin.maxUdpBytes !== undefined)?.plugin.maxUdpBytes
+function combine(bypassed: readonly NamedPlugin[], blockZones: readonly Name[]): SkippedPlugins {
+  const logging = bypassed.find(({ plugin }) => plugin.loggerFor !== undefined)?.plugin
+  const maxUdpBytes = bypassed.find(({ plugin }) => plugin.maxUdpBytes !== undefined)?.plugin.maxUdpBytes
   return {
     ...(maxUdpBytes === undefined ? {} : { maxUdpBytes }),
     onChange(listener) {
-      for (const { plugin } of steps) plugin.onChange?.(listener)
+      for (const { plugin } of bypassed) plugin.onChange?.(listener)
     },
-    ignores: (query) => steps.every(({ plugin }) => plugin.ignores?.(query) ?? true),
+    ignores: (query) => bypassed.every(({ plugin }) => plugin.ignores?.(query) ?? true),
     // `treatsAlike` reports whether all names below `suffix` are handled the same way, so that one NXDOMAIN may cover
     // them. They are not if another server block serves some of them.
     treatsAlike: (suffix) =>
-      !hasZoneUnder(suffix, blockZones) && steps.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
+      !hasZoneUnder(suffix, blockZones) && bypassed.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
     loggerFor(query, reply) {
       const logger = logging?.loggerFor?.(query, reply)
       // `bufsize` runs before `log`, so the logged query must have the capped size.

@@ -1,9 +1,8 @@
 // The checks with which `HotAnswers` decides whether a reply may be stored, and which cluster changes evict it.
 // `HotAnswers` keeps pre-encoded responses, and resends them without running the plugins.
 
-import { preEncodedZoneOf } from '../chain/covering-ancestor.ts'
-import type { ServerFacts } from '../chain/plugin.ts'
-import { labelsInZone, subjectOf } from '../kube/subjects.ts'
+import { type ClusterSource, preEncodedZoneOf } from '../chain/covering-ancestor.ts'
+import { evictionKeyOf, labelsInZone } from '../kube/eviction-keys.ts'
 import type { Name } from '../message/name.ts'
 import type { Query } from '../message/query.ts'
 import { opcode, rcode, rrClass, rrType } from '../message/record-types.ts'
@@ -14,15 +13,13 @@ import type { Reply } from '../message/reply.ts'
  * or OPT record.
  */
 export function isPlainReply(query: Query, reply: Reply, maxUdpBytes: number | undefined): boolean {
-  if (query.class !== rrClass.IN || query.opcode !== opcode.QUERY || reply.truncated) return false
-  if (
-    reply.ednsOptions !== undefined ||
-    reply.repeatedOptions !== undefined ||
-    (reply.udpSize !== undefined && reply.udpSize !== maxUdpBytes) ||
-    reply.saysDnssecOk !== undefined
-  )
-    return false
-  if (reply.recursionDesired !== undefined || reply.hasQuestion === false) return false
+  const isStandardQuery = query.class === rrClass.IN && query.opcode === opcode.QUERY
+  if (!isStandardQuery || reply.truncated) return false
+  const overridesOptions = reply.ednsOptions !== undefined || reply.repeatedOptions !== undefined
+  const overridesDoBit = reply.saysDnssecOk !== undefined
+  const overridesUdpSize = reply.udpSize !== undefined && reply.udpSize !== maxUdpBytes
+  const overridesHeader = reply.recursionDesired !== undefined || reply.hasQuestion === false
+  if (overridesOptions || overridesDoBit || overridesUdpSize || overridesHeader) return false
   return reply.rcode === rcode.NOERROR || reply.rcode === rcode.NXDOMAIN
 }
 
@@ -35,19 +32,19 @@ export function isClusterReply(query: Query, reply: Reply): boolean {
   // NS records are excluded, because they depend on more than one object.
   const types: readonly number[] = [rrType.A, rrType.AAAA, rrType.SRV, rrType.PTR]
   if (reply.answer.length > 0) return reply.answer.every((r) => types.includes(r.type) && r.name === query.name)
-  return query.type !== rrType.NS && reply.authority.length === 1 && reply.authority[0]?.type === rrType.SOA
+  const hasOnlySoa = reply.authority.length === 1 && reply.authority[0]?.type === rrType.SOA
+  return hasOnlySoa && query.type !== rrType.NS
 }
-
-type ClusterSource = NonNullable<ServerFacts['hot']>
 
 /**
  * Returns the key under which a cluster change evicts the response for a lower-case name, such as `NAMESPACE/SERVICE`.
  * Returns `undefined` if the cluster index does not report changes to that name's answer.
  */
-export function watchedSubjectOf(name: Name, source: ClusterSource): string | undefined {
+export function watchedEvictionKeyOf(name: Name, source: ClusterSource): string | undefined {
   const zone = preEncodedZoneOf(name, source)
   if (zone === undefined) return undefined
   const [kindLabel, secondLabel] = labelsInZone(name, zone)
   if (kindLabel === 'pod' && source.options.podMode === 'verified') return undefined
-  return kindLabel === 'dns' && secondLabel === 'ns' ? undefined : subjectOf(name, source.options)
+  const isNameServer = kindLabel === 'dns' && secondLabel === 'ns'
+  return isNameServer ? undefined : evictionKeyOf(name, source.options)
 }

@@ -1,6 +1,6 @@
-// Computes the keys by which the cache plugin and the pre-encoded responses are invalidated. A *subject* identifies
+// Computes the keys by which the cache plugin and the pre-encoded responses are invalidated. An eviction key identifies
 // what an answer depends on, such as `shop/tea` for all names of that Service. When an object changes, the responses
-// stored under its subjects are evicted.
+// stored under its keys are evicted.
 
 import { reverseNameOf } from '../corefile/zones.ts'
 import { foldName, labelsOf, longestZone, type Name } from '../message/name.ts'
@@ -10,13 +10,13 @@ import type { ChangedNames } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
 
 /**
- * Returns the subject of a name, or `undefined` if it is outside the cluster's zones. The subject is:
+ * Returns the eviction key of a name, or `undefined` if it is outside the cluster's zones. The key is:
  *
  * - `NAMESPACE/SERVICE` for a name at or below a Service name, whether or not the Service exists;
  * - the canonical reverse name of the address, for a reverse name, and for a Pod name with `pods verified`;
  * - otherwise the name itself.
  */
-export function subjectOf(queryName: Name, options: ZoneOptions): string | undefined {
+export function evictionKeyOf(queryName: Name, options: ZoneOptions): string | undefined {
   const name = foldName(queryName)
   const zone = longestZone(options.zones, name)
   if (zone === undefined) return undefined
@@ -29,8 +29,8 @@ export function subjectOf(queryName: Name, options: ZoneOptions): string | undef
   return kindLabel === 'svc' ? `${namespace}/${label}` : name
 }
 
-/** Like `subjectOf`, for the zones of `k8s_external`, where names are `SERVICE.NAMESPACE.ZONE`. */
-export function externalSubjectOf(queryName: Name, zones: readonly Name[]): string | undefined {
+/** Like `evictionKeyOf`, for the zones of `k8s_external`, where names are `SERVICE.NAMESPACE.ZONE`. */
+export function externalEvictionKeyOf(queryName: Name, zones: readonly Name[]): string | undefined {
   const name = foldName(queryName)
   const zone = longestZone(zones, name)
   if (zone === undefined) return undefined
@@ -40,14 +40,14 @@ export function externalSubjectOf(queryName: Name, zones: readonly Name[]): stri
   return service === undefined ? name : `${namespace}/${service}`
 }
 
-/** Returns the subjects that a change of one object affects. */
-export function subjectsOf({ service, addresses }: ChangedNames): readonly string[] {
-  const subjects = service === undefined ? [] : [service]
+/** Returns the eviction keys that a change of one object affects. */
+export function evictionKeysOf({ service, addresses }: ChangedNames): readonly string[] {
+  const keys = service === undefined ? [] : [service]
   for (const address of new Set(addresses)) {
     const name = reverseNameOf(address)
-    if (name !== undefined) subjects.push(name)
+    if (name !== undefined) keys.push(name)
   }
-  return subjects
+  return keys
 }
 
 /**
@@ -55,13 +55,16 @@ export function subjectsOf({ service, addresses }: ChangedNames): readonly strin
  * 'tea']`.
  */
 export function labelsInZone(name: Name, zone: Name): string[] {
+  const zoneLength = zone === '.' ? 0 : zone.length
   // A name with escapes may have dots inside labels, and needs the full parser. Others are scanned from the right.
-  if (name.includes('\\'))
-    return labelsOf(zone === '.' ? name : name.slice(0, -zone.length))
-      .reverse()
-      .slice(0, 3)
+  if (name.includes('\\')) {
+    const allLabels = labelsOf(name.slice(0, name.length - zoneLength))
+    return allLabels.reverse().slice(0, 3)
+  }
   const labels: string[] = []
-  for (let end = name.length - (zone === '.' ? 0 : zone.length) - 1; end > 0 && labels.length < 3; ) {
+  // The index of the dot after the label to read next.
+  let end = name.length - zoneLength - 1
+  while (end > 0 && labels.length < 3) {
     const dot = name.lastIndexOf('.', end - 1)
     labels.push(name.slice(dot + 1, end))
     end = dot

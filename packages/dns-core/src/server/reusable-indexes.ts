@@ -15,19 +15,20 @@ interface FilledIndex {
 }
 
 /** The indexes of one resolver: one for each `WatchRequest`, the set of kinds that a plugin of the Corefile watches. */
-export class KeptIndexes {
+export class ReusableIndexes {
   readonly #snapshot: ClusterSnapshot
   readonly #filled = new Map<string, FilledIndex>()
   /** For each collection, the position of each object in the input, by key. It is built on first use. */
-  readonly #places = new Map<keyof ClusterSnapshot, ReadonlyMap<string, number>>()
+  readonly #positionsByCollection = new Map<keyof ClusterSnapshot, ReadonlyMap<string, number>>()
 
-  constructor(snapshot: ClusterSnapshot, before?: KeptIndexes) {
+  constructor(snapshot: ClusterSnapshot, previous?: ReusableIndexes) {
     this.#snapshot = snapshot
-    if (before === undefined) return
-    // An index that reflects an older snapshot was inherited by `before` but never opened, so its Corefile no longer
+    if (previous === undefined) return
+    // An index that reflects an older snapshot was inherited by `previous` but never opened, so its Corefile no longer
     // needs it.
-    for (const [key, filled] of before.#filled) if (filled.snapshot === before.#snapshot) this.#filled.set(key, filled)
-    before.#filled.clear()
+    for (const [key, filled] of previous.#filled)
+      if (filled.snapshot === previous.#snapshot) this.#filled.set(key, filled)
+    previous.#filled.clear()
   }
 
   /**
@@ -89,8 +90,9 @@ export class KeptIndexes {
     const list = [...values]
     if (list.length < 2) return list
     const positions =
-      this.#places.get(collection) ?? new Map([...this.#snapshot[collection]].map((object, at) => [keyOf(object), at]))
-    this.#places.set(collection, positions)
+      this.#positionsByCollection.get(collection) ??
+      new Map([...this.#snapshot[collection]].map((object, at) => [keyOf(object), at]))
+    this.#positionsByCollection.set(collection, positions)
     const positionOf = ({ namespace, name }: T): number => positions.get(objectKey(namespace, name)) ?? 0
     return list.sort((a, b) => positionOf(a) - positionOf(b))
   }

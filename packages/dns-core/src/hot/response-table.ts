@@ -1,0 +1,92 @@
+// The hash table behind `HotAnswers`. It indexes pre-encoded responses by the hash of their question, and by their
+// eviction key (the Service, name or cache entry that they depend on). It also tracks their memory use.
+
+import { hasSameQuestion, type ResponseEntry } from './response-entry.ts'
+
+const blockBytes = 8192
+/** Estimated memory of an entry apart from its bytes. */
+const entryBytes = 400
+const bytesPerTtlOffset = 8
+/** Limits the entries with one hash, so that names crafted to collide cannot slow down lookups. */
+const maxChainLength = 12
+
+/** The entries of one `HotAnswers`. */
+export class ResponseTable {
+  bytes = 0
+  private readonly byHash = new Map<number, ResponseEntry>()
+  private readonly byEvictionKey = new Map<ResponseEntry['evictionKey'], ResponseEntry[]>()
+  /**
+   * The number of entries in each block. Entries share blocks, because the overhead of a typed array exceeds the size
+   * of most responses.
+   */
+  private readonly entryCountByBlock = new Map<Uint8Array, number>()
+  private block = new Uint8Array(0)
+  private blockUsedBytes = 0
+
+  /** Returns the first entry with this hash. The others are linked through `next`. */
+  first(hash: number): ResponseEntry | undefined {
+    return this.byHash.get(hash)
+  }
+
+  /** Reserves space for the bytes of a new entry. */
+  allocate(length: number): { readonly memory: Uint8Array; readonly at: number } {
+    if (this.blockUsedBytes + length > this.block.length) {
+      this.block = new Uint8Array(Math.max(blockBytes, length))
+      this.blockUsedBytes = 0
+    }
+    this.blockUsedBytes += length
+    return { memory: this.block, at: this.blockUsedBytes - length }
+  }
+
+  /** Adds an entry, replacing one for the same query. */
+  add(entry: ResponseEntry): void {
+    let length = 0
+    for (let other = this.first(entry.hash); other !== undefined; other = other.next) {
+      if (hasSameQuestion(other, entry) || ++length >= maxChainLength) this.delete(other)
+    }
+    entry.next = this.first(entry.hash)
+    this.byHash.set(entry.hash, entry)
+    const keyEntries = this.byEvictionKey.get(entry.evictionKey)
+    if (keyEntries === undefined) this.byEvictionKey.set(entry.evictionKey, [entry])
+    else keyEntries.push(entry)
+    this.updateMemoryUse(entry, 1)
+  }
+
+  /** Removes an entry, which must be in the table. */
+  delete(entry: ResponseEntry): void {
+    const keyEntries = this.byEvictionKey.get(entry.evictionKey) ?? []
+    keyEntries.splice(keyEntries.lastIndexOf(entry), 1)
+    if (keyEntries.length === 0) this.byEvictionKey.delete(entry.evictionKey)
+    this.unlink(entry)
+  }
+
+  /** Removes every entry that depends on a Service, name or cache entry. */
+  deleteByEvictionKey(evictionKey: ResponseEntry['evictionKey']): void {
+    for (const entry of this.byEvictionKey.get(evictionKey) ?? []) this.unlink(entry)
+    this.byEvictionKey.delete(evictionKey)
+  }
+
+  private unlink(entry: ResponseEntry): void {
+    let before = this.first(entry.hash)
+    while (before !== undefined && before.next !== entry) before = before.next
+    if (before !== undefined) before.next = entry.next
+    else if (entry.next !== undefined) this.byHash.set(entry.hash, entry.next)
+    else this.byHash.delete(entry.hash)
+    this.updateMemoryUse(entry, -1)
+  }
+
+  private updateMemoryUse(
+    { memory, questionLength, ttlOffsets, logger, condition }: ResponseEntry,
+    change: 1 | -1,
+  ): void {
+    const before = this.entryCountByBlock.get(memory) ?? 0
+    const after = before + change
+    if (after === 0) this.entryCountByBlock.delete(memory)
+    else this.entryCountByBlock.set(memory, after)
+    if (before === 0 || after === 0) this.bytes += change * memory.length
+    let overheadBytes = entryBytes + questionLength + bytesPerTtlOffset * ttlOffsets.length
+    if (logger !== undefined) overheadBytes += entryBytes
+    if (condition !== undefined) overheadBytes += entryBytes + questionLength
+    this.bytes += change * overheadBytes
+  }
+}
