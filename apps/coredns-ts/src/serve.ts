@@ -80,7 +80,7 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
 
   // Report metrics and readiness to the other workers, even while the initial lists are still loading.
   group?.answerWith({
-    report: (fact) => (fact === 'metrics' ? services.metricsText() : frontend.running().server.notReady()),
+    report: (reportKind) => (reportKind === 'metrics' ? services.metricsText() : frontend.running().server.notReady()),
     reload: () => reload(reloadFailedPrefix),
   })
 

@@ -2,7 +2,7 @@
 // the plugins of a Corefile.
 
 import type { ClusterAccess, KubernetesConfig, Ports } from '@kubewire/dns-core'
-import type { ServerPlan } from '@kubewire/dns-core/corefile'
+import type { PlannedPlugin, ServerPlan } from '@kubewire/dns-core/corefile'
 import type { ClusterLease } from './shared-clusters.ts'
 
 /**
@@ -22,15 +22,9 @@ export async function connectPlugins(
 ): Promise<Required<Pick<Ports, 'sharedIndex' | 'watchObjects'>>> {
   // Each plugin that reads the cluster, with its server block and its API server settings.
   const clusterPlugins = plans.flatMap((plan) =>
-    plan.plugins.flatMap(({ definition, config }) => {
-      const clusterPlugin = { name: definition.name, block: plan.facts }
-      if (clusterPlugin.name === 'kubernetes')
-        return [{ ...clusterPlugin, access: (config as KubernetesConfig).watch.access }]
-      const pluginConnection = definition.connection?.(config)
-      // This plugin does not read the cluster.
-      if (pluginConnection === undefined) return []
-      const inherited = pluginConnection.kubeconfig === undefined ? kubernetesAccess([plan, ...plans]) : undefined
-      return [{ ...clusterPlugin, access: inherited ?? { ...pluginConnection, ...defaultAccess } }]
+    plan.plugins.flatMap((plugin) => {
+      const access = accessOf(plugin, [plan, ...plans])
+      return access === undefined ? [] : [{ name: plugin.definition.name, block: plan.facts, access }]
     }),
   )
   for (const { name, access } of clusterPlugins) {
@@ -45,6 +39,15 @@ export async function connectPlugins(
       return clusters.watchObjects(clusterPlugin?.access ?? defaultAccess, resource, sink)
     },
   }
+}
+
+/** Returns a plugin's API server settings, or `undefined` if it does not read the cluster. */
+function accessOf({ definition, config }: PlannedPlugin, plans: readonly ServerPlan[]): ClusterAccess | undefined {
+  if (definition.name === 'kubernetes') return (config as KubernetesConfig).watch.access
+  const connection = definition.connection?.(config)
+  if (connection === undefined) return undefined
+  const inherited = connection.kubeconfig === undefined ? kubernetesAccess(plans) : undefined
+  return inherited ?? { ...connection, ...defaultAccess }
 }
 
 /** Returns the API server settings of the first `kubernetes` plugin in these server blocks. */

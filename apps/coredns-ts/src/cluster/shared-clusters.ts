@@ -34,7 +34,7 @@ interface SharedIndex {
   readonly index: ZoneIndex
   readonly watch: { close(): void }
   /** The change listeners, in one array for each plugin that uses the index. */
-  readonly users: Set<Listener[]>
+  readonly listenerLists: Set<Listener[]>
 }
 
 interface Connection<C> {
@@ -77,7 +77,8 @@ export function shareClusters<C extends { close(): Promise<void> }>(
       sharedIndex: (request, keepsZones) => useIndex(connectionOf(request.access), request, keepsZones, factories),
       watchObjects: (access, resource, sink) => useObjects(connectionOf(access), resource, sink, factories),
       async close() {
-        const unused = [...leasedConnections.values()].filter((connection) => --connection.leases === 0)
+        for (const connection of leasedConnections.values()) connection.leases--
+        const unused = [...leasedConnections.values()].filter(({ leases }) => leases === 0)
         leasedConnections.clear()
         for (const { key } of unused) connections.delete(key)
         await Promise.all(unused.map(({ cluster }) => cluster.close()))
@@ -99,21 +100,21 @@ function useIndex<C>(
   const key = JSON.stringify([request.kinds, keepsZones])
   const start = (): SharedIndex => {
     const index = createZoneIndex({ keepsZones })
-    const users = new Set<Listener[]>()
+    const listenerLists = new Set<Listener[]>()
     index.onChange((changed) => {
-      for (const listeners of users) for (const listener of listeners) listener(changed)
+      for (const listeners of listenerLists) for (const listener of listeners) listener(changed)
     })
-    return { index, users, watch: factories.watch(cluster, request, index) }
+    return { index, listenerLists, watch: factories.watch(cluster, request, index) }
   }
   const shared = indexes.get(key) ?? start()
   const listeners: Listener[] = []
   indexes.set(key, shared)
-  shared.users.add(listeners)
+  shared.listenerLists.add(listeners)
   return {
     // Collect this plugin's listeners separately, so that `close` can remove them from the shared index.
     index: { ...shared.index, onChange: (listener) => void listeners.push(listener) },
     close() {
-      if (!shared.users.delete(listeners) || shared.users.size > 0) return
+      if (!shared.listenerLists.delete(listeners) || shared.listenerLists.size > 0) return
       indexes.delete(key)
       shared.watch.close()
     },

@@ -61,14 +61,14 @@ export function watchCluster(
   }
 }
 
-/** Watches one kind and applies its events to the index. Calls `synced` after each complete list. */
+/** Watches one kind and applies its events to the index. Calls `onSynced` after each complete list. */
 function watchKind(
   cluster: Cluster,
   kind: WatchedKind,
   request: WatchRequest,
   index: ZoneIndex,
   { log, metrics, boundary }: WatchReporters,
-  synced: () => void,
+  onSynced: () => void,
 ): Subscription {
   const { labelSelector = '', fieldSelector = '' } = request.kinds[kind] ?? {}
   const selected = cluster.source<KubeObject>(resources[kind] as Resource<KubeObject>, {
@@ -115,7 +115,7 @@ function watchKind(
         return
       case 'initDone':
         for (const key of [...indexedObjects.keys()]) if (!listedKeys.has(key)) remove(key)
-        synced()
+        onSynced()
         return
       case 'apply':
         listedKeys.add(apply(event.object))

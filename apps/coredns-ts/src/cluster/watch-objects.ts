@@ -48,7 +48,7 @@ export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pi
     recovered: () => log.info(`watching ${resource.kind} for a plugin again`),
   })
   const onError = (error: WatchError): void => {
-    if (!isAbsent(error)) {
+    if (!isNotFound(error)) {
       reporting.onError(error)
       hasFailed = true
       for (const sink of sinks) sink.markFailed?.()
@@ -100,7 +100,7 @@ function sourceOf(cluster: Cluster, resource: PluginResource): ResourceSource<Ku
       try {
         return await request(source)
       } catch (error) {
-        if (!isAbsent(error)) throw error
+        if (!isNotFound(error)) throw error
         notFoundError = error
       }
     }
@@ -112,6 +112,6 @@ function sourceOf(cluster: Cluster, resource: PluginResource): ResourceSource<Ku
   }
 }
 
-function isAbsent(error: unknown): boolean {
+function isNotFound(error: unknown): boolean {
   return error instanceof WatchError && error.status?.code === 404
 }

@@ -49,7 +49,9 @@ export const processEnvironment: CorefileSurroundings = {
           const { code, isAbsent, message } = fileErrorOf(file, cause)
           // Skip a missing literal path, which the parser reports itself. Also skip directories that a glob matched,
           // such as `..data` in a ConfigMap volume.
-          if (file === path ? isAbsent : code === 'EISDIR') return []
+          const isLiteralPath = file === path
+          const isSkipped = isLiteralPath ? isAbsent : code === 'EISDIR'
+          if (isSkipped) return []
           throw new Error(`${importingFile} - Error during parsing: Could not import ${file}: ${message}`)
         }
       })

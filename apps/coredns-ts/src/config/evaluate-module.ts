@@ -49,8 +49,9 @@ export function evaluateModule(file: string, text: string, hash: string, deadlin
 function compileBody(file: string, text: string, timers: Timers): Body | undefined {
   // Matches `export default`, except before a named function or class, whose name the rest of the module may use.
   const exportDefault = /^[ \t]*export[ \t]+default\b(?!\s+(?:async\s+)?(?:function\s*\*?|class)\s*[\w$])/m
-  if (text.match(/\bexport\s+default\b/g)?.length !== 1 || !exportDefault.test(text) || /\bimport\s*\(/.test(text))
-    return undefined
+  const hasOneDefaultExport = text.match(/\bexport\s+default\b/g)?.length === 1 && exportDefault.test(text)
+  const hasDynamicImport = /\bimport\s*\(/.test(text)
+  if (!hasOneDefaultExport || hasDynamicImport) return undefined
   const body = text.replace(exportDefault, ';__exported.default =')
   try {
     const source = `return async function (__exported) { 'use strict'; ${body}\n}`

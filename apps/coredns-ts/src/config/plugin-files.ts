@@ -33,10 +33,13 @@ export function createPluginFiles(): PluginFiles {
     }
   }
   // Lists files recursively, without following symlinks to directories, like Go's filepath.Walk.
-  const listDirectory = (path: string): string[] =>
-    (attempt(path, () => readdirSync(path, { withFileTypes: true })) ?? []).flatMap((entry) =>
-      entry.isDirectory() ? listDirectory(join(path, entry.name)).map((name) => join(entry.name, name)) : entry.name,
-    )
+  const listDirectory = (path: string): string[] => {
+    const entries = attempt(path, () => readdirSync(path, { withFileTypes: true })) ?? []
+    return entries.flatMap((entry) => {
+      if (!entry.isDirectory()) return entry.name
+      return listDirectory(join(path, entry.name)).map((name) => join(entry.name, name))
+    })
+  }
   return {
     ports: {
       readFile: (path) => attempt(path, () => readFileSync(path, 'utf8')),
@@ -52,8 +55,10 @@ export function createPluginFiles(): PluginFiles {
     },
     hasRead: (path) => readPaths.has(path),
     requireFilesOf(running) {
-      for (const [path, { isAbsent, message }] of errors)
-        if (!isAbsent && !readPaths.has(path) && running.hasRead(path)) throw new Error(message)
+      for (const [path, { isAbsent, message }] of errors) {
+        if (isAbsent || readPaths.has(path)) continue
+        if (running.hasRead(path)) throw new Error(message)
+      }
     },
   }
 }

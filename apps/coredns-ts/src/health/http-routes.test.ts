@@ -16,7 +16,7 @@ it('/ready returns 503 until the server listens, and again when a plugin is not 
 })
 
 it.each([
-  ['another worker is not ready', { waiting: async () => ['kubernetes', 'own', 'own'] }, 'kubernetes,own'],
+  ['another worker is not ready', { notReadyInWorkers: async () => ['kubernetes', 'own', 'own'] }, 'kubernetes,own'],
   ['the server is shutting down', { isShuttingDown: true }, 'Shutting down'],
 ])('/health returns OK and /ready returns 503 while %s', async (_name, more, body) => {
   const [health, ready] = httpRoutes({ server: serverWith({}), isListening: true, ...more })

@@ -2,7 +2,7 @@
 
 import type { EndpointReply } from '@kubewire/daemon-kit'
 import type { DnsServer, ReadyConfig } from '@kubewire/dns-core'
-import type { HttpPlugin } from './http-sites.ts'
+import type { HttpPlugin } from './http-socket-specs.ts'
 
 /** The daemon state that the handlers read. `createFrontend` updates it at startup, on reload and at shutdown. */
 export interface HttpState {
@@ -15,7 +15,7 @@ export interface HttpState {
    * With `-workers`, returns the names of the plugins that are not ready in one or more workers. Absent in a single
    * process.
    */
-  waiting?(): Promise<readonly string[]>
+  notReadyInWorkers?(): Promise<readonly string[]>
 }
 
 /** The HTTP path and handler of one plugin. */
@@ -34,8 +34,8 @@ export function httpRoutes(state: HttpState): readonly HttpRoute[] {
     if (state.isShuttingDown) return { status: 503, body: 'Shutting down' }
     const notReadyHere = notReady(state.server, wasReady)
     // Query the other workers only if this worker's plugins are all ready.
-    const waiting = new Set(notReadyHere.length > 0 ? notReadyHere : await state.waiting?.())
-    if (waiting.size > 0) return { status: 503, body: [...waiting].join(',') }
+    const notReadyNames = new Set(notReadyHere.length > 0 ? notReadyHere : await state.notReadyInWorkers?.())
+    if (notReadyNames.size > 0) return { status: 503, body: [...notReadyNames].join(',') }
     return state.isListening ? { body: 'OK' } : { status: 503, body: 'Starting' }
   }
   const contentType = 'text/plain; version=0.0.4; charset=utf-8'
@@ -54,12 +54,12 @@ function notReady({ blocks }: DnsServer, wasReady: WeakSet<object>): readonly st
   const config = blocks
     .flatMap(({ plan }) => plan.plugins)
     .find(({ definition }) => definition.name === 'ready')?.config
-  const checksOnce = ((config as ReadyConfig | undefined)?.monitor ?? 'until-ready') === 'until-ready'
-  const waiting: string[] = []
+  const checksOnce = (config as ReadyConfig | undefined)?.monitor !== 'continuously'
+  const notReadyNames: string[] = []
   for (const { name, plugin } of blocks.flatMap((block) => block.plugins)) {
     if (plugin.isReady === undefined || (checksOnce && wasReady.has(plugin))) continue
     if (plugin.isReady()) wasReady.add(plugin)
-    else waiting.push(name)
+    else notReadyNames.push(name)
   }
-  return waiting
+  return notReadyNames
 }

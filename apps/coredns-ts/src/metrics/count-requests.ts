@@ -1,5 +1,5 @@
 // Records the `coredns_dns_*` request and response metrics of the `prometheus` plugin (CoreDNS plugin/metrics/vars
-// Report). The listeners call this for every query, including those answered with a pre-encoded ("hot") response, so
+// Report). The listeners call this for every query, including those answered with a pre-encoded response, so
 // each time series is looked up once and then cached.
 
 import {
@@ -12,7 +12,7 @@ import {
   type Transport,
   typeName,
 } from '@kubewire/dns-core'
-import { addObservation, type MetricSlot, type MetricStore } from './metric-store.ts'
+import { addObservation, type MetricStore, type TimeSeries } from './metric-store.ts'
 
 /** A query that went through the plugin chain, and its result. */
 export interface FinishedRequest {
@@ -38,10 +38,10 @@ export interface QueryTransport extends HotArrival {
 export interface CountRequest {
   finished(request: FinishedRequest): void
   /**
-   * Records a query that was answered with a pre-encoded response. `group` holds the label values and their cached time
-   * series.
+   * Records a query whose label values are already known, as they are for a pre-encoded response. `group` holds those
+   * values and their cached time series.
    */
-  hot(
+  countInGroup(
     group: HotGroup,
     isDnssecOk: boolean,
     queryTransport: QueryTransport,
@@ -53,19 +53,18 @@ export interface CountRequest {
 
 /** Returns the shared descriptor for a transport and IP family. TLS and HTTPS count as TCP. */
 export function queryTransportOf(transport: Transport, family: 4 | 6): QueryTransport {
-  return queryTransports[transport === 'udp' ? (family === 4 ? 0 : 1) : family === 4 ? 2 : 3] as QueryTransport
+  if (transport === 'udp') return family === 4 ? udp4 : udp6
+  return family === 4 ? tcp4 : tcp6
 }
 
-const queryTransports: readonly QueryTransport[] = [
-  { transport: 'udp', isDatagram: true, family: 4, index: 0 },
-  { transport: 'udp', isDatagram: true, family: 6, index: 1 },
-  { transport: 'tcp', isDatagram: false, family: 4, index: 2 },
-  { transport: 'tcp', isDatagram: false, family: 6, index: 3 },
-]
+const udp4: QueryTransport = { transport: 'udp', isDatagram: true, family: 4, index: 0 }
+const udp6: QueryTransport = { transport: 'udp', isDatagram: true, family: 6, index: 1 }
+const tcp4: QueryTransport = { transport: 'tcp', isDatagram: false, family: 4, index: 2 }
+const tcp6: QueryTransport = { transport: 'tcp', isDatagram: false, family: 6, index: 3 }
 
 /** Creates a counter that writes to `store`. It skips queries to server blocks without the `prometheus` plugin. */
 export function createRequestCounter(store: MetricStore): CountRequest {
-  const slotOf = store.slot
+  const seriesOf = store.series
   // A `HotGroup` is one combination of label values, with its cached time series. Queries that ran the plugin chain use
   // the same structure, keyed by server block, plugin, and response code with query type.
   const groups = new WeakMap<ServerFacts, Map<string, Map<number, HotGroup>>>()
@@ -77,6 +76,7 @@ export function createRequestCounter(store: MetricStore): CountRequest {
     }
     // All query types with the label `other` share one group.
     const type = monitoredName(query.type) === 'other' ? 0 : query.type
+    // A type has 16 bits, so the two numbers fit in one key.
     const key = (rcode << 16) | type
     let group = byPlugin.get(plugin)?.get(key)
     if (group === undefined) {
@@ -90,54 +90,68 @@ export function createRequestCounter(store: MetricStore): CountRequest {
     if (!facts.isMeasured) return
     const queryTransport = queryTransportOf(query.transport, query.client.address.includes(':') ? 6 : 4)
     // COMPAT: a dropped query is counted as a response of zero bytes.
-    hot(groupOf(request), query.edns?.dnssecOk === true, queryTransport, query.sizeBytes, replyBytes, seconds * 1000)
+    countInGroup(
+      groupOf(request),
+      query.edns?.dnssecOk === true,
+      queryTransport,
+      query.sizeBytes,
+      replyBytes,
+      seconds * 1000,
+    )
   }
-  const hot: CountRequest['hot'] = (group, isDnssecOk, queryTransport, requestBytes, replyBytes, durationMs) => {
+  const countInGroup: CountRequest['countInGroup'] = (
+    group,
+    isDnssecOk,
+    queryTransport,
+    requestBytes,
+    replyBytes,
+    durationMs,
+  ) => {
     if (!group.facts.isMeasured) return
     group.counters ??= []
-    const slotsByTransport = group.counters as HotSlots[]
-    const slots = slotsByTransport[queryTransport.index] ?? hotSlots(group, queryTransport, slotOf)
-    slotsByTransport[queryTransport.index] = slots
-    slots.requests.value++
+    const seriesByTransport = group.counters as GroupSeries[]
+    const series = seriesByTransport[queryTransport.index] ?? createGroupSeries(group, queryTransport, seriesOf)
+    seriesByTransport[queryTransport.index] = series
+    series.requests.value++
     if (isDnssecOk) {
       const { server, zone, view } = group.facts
-      slots.dnssecOk ??= slotOf('coredns_dns_do_requests_total', [server, zone, view])
-      slots.dnssecOk.value++
+      series.dnssecOk ??= seriesOf('coredns_dns_do_requests_total', [server, zone, view])
+      series.dnssecOk.value++
     }
-    slots.responses.value++
-    addObservation(slots.durations, durationMs / 1000)
-    addObservation(slots.requestSizes, requestBytes)
-    addObservation(slots.responseSizes, replyBytes)
+    series.responses.value++
+    addObservation(series.durations, durationMs / 1000)
+    addObservation(series.requestSizes, requestBytes)
+    addObservation(series.responseSizes, replyBytes)
   }
-  return { finished, hot }
+  return { finished, countInGroup }
 }
 
 /** The cached time series for one `HotGroup`, transport and IP family. */
-interface HotSlots {
-  readonly requests: MetricSlot
-  dnssecOk: MetricSlot | undefined
-  readonly durations: MetricSlot
-  readonly requestSizes: MetricSlot
-  readonly responseSizes: MetricSlot
-  readonly responses: MetricSlot
+interface GroupSeries {
+  readonly requests: TimeSeries
+  dnssecOk: TimeSeries | undefined
+  readonly durations: TimeSeries
+  readonly requestSizes: TimeSeries
+  readonly responseSizes: TimeSeries
+  readonly responses: TimeSeries
 }
 
-function hotSlots(
+function createGroupSeries(
   { facts, type, rcode, plugin }: HotGroup,
   { transport, family }: QueryTransport,
-  slotOf: (name: string, labels: readonly string[]) => MetricSlot,
-): HotSlots {
+  seriesOf: (name: string, labels: readonly string[]) => TimeSeries,
+): GroupSeries {
   const { server, zone, view } = facts
   const protocol = transport === 'udp' ? 'udp' : 'tcp'
   // The `family` label is 1 for IPv4 and 2 for IPv6, as in CoreDNS.
   const labels = [server, zone, view, protocol, family === 4 ? '1' : '2', monitoredName(type)]
   return {
-    requests: slotOf('coredns_dns_requests_total', labels),
+    requests: seriesOf('coredns_dns_requests_total', labels),
     dnssecOk: undefined,
-    durations: slotOf('coredns_dns_request_duration_seconds', [server, zone, view]),
-    requestSizes: slotOf('coredns_dns_request_size_bytes', [server, zone, view, protocol]),
-    responseSizes: slotOf('coredns_dns_response_size_bytes', [server, zone, view, protocol]),
-    responses: slotOf('coredns_dns_responses_total', [server, zone, view, rcodeName(rcode), plugin]),
+    durations: seriesOf('coredns_dns_request_duration_seconds', [server, zone, view]),
+    requestSizes: seriesOf('coredns_dns_request_size_bytes', [server, zone, view, protocol]),
+    responseSizes: seriesOf('coredns_dns_response_size_bytes', [server, zone, view, protocol]),
+    responses: seriesOf('coredns_dns_responses_total', [server, zone, view, rcodeName(rcode), plugin]),
   }
 }
 

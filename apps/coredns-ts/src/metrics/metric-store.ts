@@ -1,5 +1,5 @@
 // Stores the values of the DNS metrics by name and label values, and prints them in the Prometheus text format. The
-// process has one store. Callers can keep a slot (one time series) that they have looked up, so that counting a query
+// process has one store. Callers can keep a time series that they have looked up, so that counting a query
 // costs only an addition.
 
 import type { MetricDefinition, MetricsPort } from '@kubewire/dns-core'
@@ -8,7 +8,7 @@ import type { MetricDefinition, MetricsPort } from '@kubewire/dns-core'
  * One time series. For a histogram, `counts` has the non-cumulative count of each bucket, and `value` is the sum of the
  * observations.
  */
-export interface MetricSlot {
+export interface TimeSeries {
   value: number
   /** The number of observations of a histogram. */
   count: number
@@ -19,49 +19,47 @@ export interface MetricSlot {
 
 /** The store that plugins write to and that `/metrics` prints. */
 export interface MetricStore extends MetricsPort {
-  slot(name: string, labels: readonly string[]): MetricSlot
+  series(name: string, labels: readonly string[]): TimeSeries
   /** Deletes every time series of these metrics, so that a reload can set them from scratch. */
   forget(names: readonly string[]): void
   text(): string
 }
 
-/**
- * A slot with `heads`, the preformatted name and labels of each of its output lines. A scrape only appends the numbers.
- */
-interface PrintableSlot {
-  readonly slot: MetricSlot
-  readonly heads: readonly string[]
+interface PrintableSeries {
+  readonly series: TimeSeries
+  /** The preformatted name and labels of each output line. A scrape only appends the numbers. */
+  readonly linePrefixes: readonly string[]
 }
 
 /** One metric, with all of its time series. */
 interface MetricFamily {
   readonly definition: MetricDefinition
-  readonly slots: PrintableSlot[]
+  readonly allSeries: PrintableSeries[]
   index: LabelNode
 }
 
 /** A trie of time series with one level per label, so that a lookup does not have to build a string key. */
 interface LabelNode {
   readonly children: Map<string, LabelNode>
-  slot: MetricSlot | undefined
+  series: TimeSeries | undefined
 }
 
 function emptyNode(): LabelNode {
-  return { children: new Map(), slot: undefined }
+  return { children: new Map(), series: undefined }
 }
 
 /** Creates a store for the given metrics. Using any other metric name is a bug, and throws. */
 export function createMetricStore(definitions: readonly MetricDefinition[]): MetricStore {
   const metrics = new Map<string, MetricFamily>(
-    definitions.map((definition) => [definition.name, { definition, slots: [], index: emptyNode() }]),
+    definitions.map((definition) => [definition.name, { definition, allSeries: [], index: emptyNode() }]),
   )
   const familyOf = (name: string): MetricFamily => {
     const family = metrics.get(name)
     if (family === undefined) throw new Error(`no metric ${name} is defined`)
     return family
   }
-  const slot = (name: string, labels: readonly string[]): MetricSlot => {
-    const { definition, slots, index } = familyOf(name)
+  const series = (name: string, labels: readonly string[]): TimeSeries => {
+    const { definition, allSeries, index } = familyOf(name)
     let node = index
     for (const label of labels) {
       let child = node.children.get(label)
@@ -71,26 +69,26 @@ export function createMetricStore(definitions: readonly MetricDefinition[]): Met
       }
       node = child
     }
-    if (node.slot === undefined) {
+    if (node.series === undefined) {
       const created = printable(definition, labels)
-      node.slot = created.slot
-      slots.push(created)
+      node.series = created.series
+      allSeries.push(created)
     }
-    return node.slot
+    return node.series
   }
   return {
-    slot,
-    counter: slot,
+    series,
+    counter: series,
     add: (name, labels, amount = 1) => {
-      slot(name, labels).value += amount
+      series(name, labels).value += amount
     },
     set: (name, labels, value) => {
-      slot(name, labels).value = value
+      series(name, labels).value = value
     },
-    observe: (name, labels, value) => addObservation(slot(name, labels), value),
+    observe: (name, labels, value) => addObservation(series(name, labels), value),
     forget: (names) => {
       for (const family of names.map(familyOf)) {
-        family.slots.length = 0
+        family.allSeries.length = 0
         family.index = emptyNode()
       }
     },
@@ -98,47 +96,50 @@ export function createMetricStore(definitions: readonly MetricDefinition[]): Met
   }
 }
 
-/** Adds an observation to a histogram slot. */
-export function addObservation(slot: MetricSlot, value: number): void {
-  const { buckets, counts } = slot
+/** Adds an observation to a histogram. */
+export function addObservation(series: TimeSeries, value: number): void {
+  const { buckets, counts } = series
   let at = 0
   while (at < buckets.length && value > (buckets[at] as number)) at++
   if (at < buckets.length) counts[at] = (counts[at] as number) + 1
-  slot.count++
-  slot.value += value
+  series.count++
+  series.value += value
 }
 
-function emptySlot({ buckets = [] }: MetricDefinition): MetricSlot {
+function emptySeries({ buckets = [] }: MetricDefinition): TimeSeries {
   return { value: 0, count: 0, counts: buckets.map(() => 0), buckets }
 }
 
-function printFamily({ definition, slots }: MetricFamily): string {
+function printFamily({ definition, allSeries }: MetricFamily): string {
   const { name, kind, help, labels } = definition
   // COMPAT: a metric without labels is printed from the start. A metric with labels appears only once it has been used.
-  if (slots.length === 0 && labels.length > 0) return ''
+  if (allSeries.length === 0 && labels.length > 0) return ''
   let text = `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n`
-  for (const { slot, heads } of slots.length === 0 ? [printable(definition, [])] : slots) {
+  for (const { series, linePrefixes } of allSeries.length === 0 ? [printable(definition, [])] : allSeries) {
     let line = 0
     let sum = 0
-    for (const count of slot.counts) {
+    for (const count of series.counts) {
       sum += count
-      text += `${heads[line++]}${sum}\n`
+      text += `${linePrefixes[line++]}${sum}\n`
     }
     // A histogram ends with the `+Inf` bucket, `_sum` and `_count`.
-    for (const value of kind === 'histogram' ? [slot.count, slot.value, slot.count] : [slot.value]) {
-      text += `${heads[line++]}${value}\n`
+    for (const value of kind === 'histogram' ? [series.count, series.value, series.count] : [series.value]) {
+      text += `${linePrefixes[line++]}${value}\n`
     }
   }
   return text
 }
 
-function printable(definition: MetricDefinition, values: readonly string[]): PrintableSlot {
+function printable(definition: MetricDefinition, values: readonly string[]): PrintableSeries {
   const { name, kind, labels, buckets = [] } = definition
   const pairs = labels.map((label, i) => `${label}="${escapeLabel(values[i] ?? '')}"`)
   const bucket = (bound: number | string): string => `${name}_bucket${braces([...pairs, `le="${bound}"`])} `
-  const head = (suffix: string): string => `${name}${suffix}${braces(pairs)} `
-  const heads = kind === 'histogram' ? [...[...buckets, '+Inf'].map(bucket), head('_sum'), head('_count')] : [head('')]
-  return { slot: emptySlot(definition), heads }
+  const linePrefix = (suffix: string): string => `${name}${suffix}${braces(pairs)} `
+  const linePrefixes =
+    kind === 'histogram'
+      ? [...[...buckets, '+Inf'].map(bucket), linePrefix('_sum'), linePrefix('_count')]
+      : [linePrefix('')]
+  return { series: emptySeries(definition), linePrefixes }
 }
 
 function braces(pairs: readonly string[]): string {

@@ -5,40 +5,44 @@
 const summedGauges =
   /^(?:coredns_cache_entries|process_(?:resident|virtual|heap)_.*|process_open_fds|nodejs_(?:heap|external|active)_.*)$/
 
+interface MergedMetric {
+  /** The HELP and TYPE lines. */
+  readonly commentLines: readonly string[]
+  /** The merged values, by the name and labels of their time series. */
+  readonly series: Map<string, number>
+}
+
 /** Merges texts in the Prometheus exposition format. Metrics and series keep the order of their first appearance. */
 export function sumExpositions(texts: readonly string[]): string {
-  // `head` is a metric's HELP and TYPE lines. `series` maps a name with its labels to the merged value.
-  const metrics = new Map<string, { readonly head: readonly string[]; readonly series: Map<string, number> }>()
+  const metrics = new Map<string, MergedMetric>()
   for (const text of texts) {
-    let head: string[] = []
+    let commentLines: string[] = []
     let currentMetric = ''
     for (const line of text.split('\n')) {
-      if (line.startsWith('# HELP ')) head = [line]
+      if (line.startsWith('# HELP ')) commentLines = [line]
       else if (line.startsWith('# TYPE ')) {
         const [, , name = ''] = line.split(' ')
         currentMetric = name
-        if (!metrics.has(name)) metrics.set(name, { head: [...head, line], series: new Map() })
+        if (!metrics.has(name)) metrics.set(name, { commentLines: [...commentLines, line], series: new Map() })
       } else if (line !== '') addSample(metrics.get(currentMetric), line, currentMetric)
     }
   }
-  const lines = [...metrics.values()].flatMap(({ head, series }) => [
-    ...head,
+  const lines = [...metrics.values()].flatMap(({ commentLines, series }) => [
+    ...commentLines,
     ...[...series].map(([key, value]) => `${key} ${value}`),
   ])
   return `${lines.join('\n')}\n`
 }
 
-function addSample(
-  metric: { readonly head: readonly string[]; readonly series: Map<string, number> } | undefined,
-  line: string,
-  name: string,
-): void {
+function addSample(metric: MergedMetric | undefined, line: string, name: string): void {
   if (metric === undefined) return
-  const { head, series } = metric
+  const { commentLines, series } = metric
   const space = line.lastIndexOf(' ')
   const key = line.slice(0, space)
   const value = Number(line.slice(space + 1))
   const previous = series.get(key)
-  const isSummed = !head.some((headLine) => headLine.endsWith(' gauge')) || summedGauges.test(name)
-  series.set(key, previous === undefined ? value : isSummed ? previous + value : Math.max(previous, value))
+  const isGauge = commentLines.some((comment) => comment.endsWith(' gauge'))
+  if (previous === undefined) series.set(key, value)
+  else if (isGauge && !summedGauges.test(name)) series.set(key, Math.max(previous, value))
+  else series.set(key, previous + value)
 }

@@ -27,7 +27,8 @@ export interface WebConfig {
   /** The TLS options to open the socket with, or `undefined` for plain HTTP. */
   readonly tls: ServerTls | undefined
   /**
-   * Rereads the file, and calls `applyTls` if the TLS settings have changed. A problem is logged once, not on every call.
+   * Rereads the file, and calls `applyTls` if the TLS settings have changed. A problem is logged once, not on every
+   * call.
    */
   refresh(applyTls: (tls: ServerTls) => void, log: Pick<Log, 'warn' | 'error'>): void
   /** Calls `answer` if the scrape passes the rate limit and authentication. Otherwise returns 401, 403 or 429. */
@@ -59,8 +60,9 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
         const { users } = settings
         settings = readSettings(path)
         if (!deepEqual(users, settings.users)) authenticate = createBasicAuth(settings.users, nowMs)
-        if ((settings.keyPair === undefined) !== (tls === undefined))
-          throw new Error('turning TLS on or off needs a restart')
+        const wantsTls = settings.keyPair !== undefined
+        const usesTls = tls !== undefined
+        if (wantsTls !== usesTls) throw new Error('turning TLS on or off needs a restart')
         try {
           pair = readKeyPair(settings, path, pair)
         } catch (error) {
@@ -97,17 +99,16 @@ function readSettings(path: string): WebSettings {
 }
 
 /**
- * Reads the certificate and key, relative to the file at `path`. Validates them unless they equal `checked`, the pair
- * already in use.
+ * Reads the certificate and key, relative to the file at `path`. Validates them unless they equal `pairInUse`.
  */
-function readKeyPair({ keyPair }: WebSettings, path: string, checked?: KeyPair): KeyPair | undefined {
+function readKeyPair({ keyPair }: WebSettings, path: string, pairInUse?: KeyPair): KeyPair | undefined {
   if (keyPair === undefined) return undefined
   const read = (source: PemSource): string =>
     'text' in source ? source.text : readFileSync(resolve(dirname(path), source.file), 'utf8')
   const pair = { cert: read(keyPair.cert), key: read(keyPair.key) }
   // Node would treat an empty string as an omitted option, and report no error.
   if (pair.cert === '' || pair.key === '') throw new Error('the certificate or its key is empty')
-  if (!deepEqual(pair, checked)) createSecureContext(pair)
+  if (!deepEqual(pair, pairInUse)) createSecureContext(pair)
   return pair
 }
 

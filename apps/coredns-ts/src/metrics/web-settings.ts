@@ -109,7 +109,8 @@ export function decodeWebSettings(value: unknown): WebSettings {
 }
 
 function pemSource(tls: Mapping, name: string): PemSource {
-  const { [name]: text, [`${name}_file`]: file } = tls
+  const text = tls[name]
+  const file = tls[`${name}_file`]
   if (typeof file === 'string' && file !== '') return { file }
   if (typeof text === 'string' && text !== '') return { text }
   throw new Error('missing cert_file or key_file in tls_server_config')
@@ -141,7 +142,8 @@ function unsupportedKeys(mapping: Mapping, known: Supported): readonly string[] 
     if (isEmpty(value)) return []
     const rule = Object.hasOwn(known, key) ? known[key] : undefined
     if (typeof rule === 'function') return rule(value) ? [] : [key]
-    return rule && isMapping(value) ? unsupportedKeys(value, rule).map((inner) => `${key}.${inner}`) : [key]
+    if (rule === undefined || !isMapping(value)) return [key]
+    return unsupportedKeys(value, rule).map((inner) => `${key}.${inner}`)
   })
 }
 

@@ -38,15 +38,15 @@ function createJsonLog(write: (lines: string) => void): Log {
     if (lines !== '') write(lines)
     lines = ''
   }
-  const at = (level: string) => (message: string, fields?: LogFields) => {
+  const loggerAt = (level: string) => (message: string, fields?: LogFields) => {
     if (lines === '') setImmediate(flush)
     lines += jsonLine(level, message, fields)
   }
   const log: Log = {
-    debug: at('DEBUG'),
-    info: at('INFO'),
-    warn: at('WARN'),
-    error: at('ERROR'),
+    debug: loggerAt('DEBUG'),
+    info: loggerAt('INFO'),
+    warn: loggerAt('WARN'),
+    error: loggerAt('ERROR'),
     isEnabled: () => true,
     named: () => log,
     flush,

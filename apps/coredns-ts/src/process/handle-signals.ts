@@ -23,7 +23,7 @@ export function handleSignals(
   let running: Running | undefined
   let isReloadDue = false
   let isShuttingDown = false
-  const shutDownOn = (signal: string) => async (): Promise<void> => {
+  const shutDownOn = async (signal: string): Promise<void> => {
     if (isShuttingDown) {
       if (signal === 'SIGINT') process.exit(2)
       return
@@ -35,8 +35,8 @@ export function handleSignals(
     log.flush()
     process.exit(exitCode)
   }
-  process.on('SIGTERM', () => void shutDownOn('SIGTERM')())
-  process.on('SIGINT', () => void shutDownOn('SIGINT')())
+  process.on('SIGTERM', () => void shutDownOn('SIGTERM'))
+  process.on('SIGINT', () => void shutDownOn('SIGINT'))
   process.on('SIGQUIT', () => process.exit(0))
   process.on('SIGUSR1', () => {
     log.info('SIGUSR1: Reloading')

@@ -1,5 +1,5 @@
 // Decodes a query, runs it through the plugin chain, encodes the reply and records the metrics. The UDP, TCP, TLS and
-// HTTPS listeners all call `answerBytes`. Repeated queries usually take the fast path in answer-hot.ts instead.
+// HTTPS listeners all call `answerBytes`. Repeated queries usually take the fast path in answer-pre-encoded.ts instead.
 
 import { performance } from 'node:perf_hooks'
 import {
@@ -22,7 +22,7 @@ import type { InFlight } from './in-flight.ts'
 export interface QueryHandler {
   readonly listener: Listener
   /** The cache of pre-encoded responses, from which the fast path answers. */
-  readonly hot: HotAnswers
+  readonly preEncoded: HotAnswers
   readonly count: CountRequest
   readonly boundary: ErrorBoundary
   readonly inFlight: InFlight
@@ -45,7 +45,12 @@ export interface ReplyTarget {
  * Answers one DNS message. If an exception is thrown, the client gets SERVFAIL. The caller may reuse `bytes` as soon as
  * the call returns.
  */
-export function answerBytes(answering: QueryHandler, bytes: Uint8Array, arrival: Arrival, target: ReplyTarget): void {
+export function answerBytes(
+  queryHandler: QueryHandler,
+  bytes: Uint8Array,
+  arrival: Arrival,
+  target: ReplyTarget,
+): void {
   const decoded = decodeQuery(bytes, arrival)
   if (decoded.kind !== 'query') {
     // The message is not a usable query. It either gets a prepared error response, such as FORMERR, or is ignored.
@@ -53,11 +58,11 @@ export function answerBytes(answering: QueryHandler, bytes: Uint8Array, arrival:
     target.done?.()
     return
   }
-  const request: Request = { answering, query: decoded.query, target, startMs: performance.now() }
-  answering.inFlight.queries++
+  const request: PendingQuery = { queryHandler, query: decoded.query, target, startMs: performance.now() }
+  queryHandler.inFlight.queries++
   let answer: Answer | Promise<Answer>
   try {
-    answer = answering.listener.answer(request.query, undefined, true)
+    answer = queryHandler.listener.answer(request.query, undefined, true)
   } catch (cause) {
     fail(request, cause)
     return
@@ -70,8 +75,8 @@ export function answerBytes(answering: QueryHandler, bytes: Uint8Array, arrival:
   } else finish(request, answer)
 }
 
-interface Request {
-  readonly answering: QueryHandler
+interface PendingQuery {
+  readonly queryHandler: QueryHandler
   readonly query: Query
   readonly target: ReplyTarget
   readonly startMs: number
@@ -79,7 +84,7 @@ interface Request {
 
 const serverFailure = { ...emptyReply, rcode: rcode.SERVFAIL }
 
-function finish(request: Request, answer: Answer): void {
+function finish(request: PendingQuery, answer: Answer): void {
   if (answer.kind === 'stream') {
     sendTransfer(request, answer).then(
       () => end(request),
@@ -90,7 +95,7 @@ function finish(request: Request, answer: Answer): void {
   try {
     const sentBytes = answer.kind === 'reply' ? send(request, answer.reply) : 0
     // Offer the answer to the cache of pre-encoded responses.
-    request.answering.hot.learn(request.query, answer)
+    request.queryHandler.preEncoded.learn(request.query, answer)
     countAnswer(request, answer, sentBytes)
   } catch (cause) {
     fail(request, cause)
@@ -99,8 +104,8 @@ function finish(request: Request, answer: Answer): void {
   end(request)
 }
 
-function fail(request: Request, cause: unknown): void {
-  request.answering.boundary.report(`query ${request.query.name}`, cause)
+function fail(request: PendingQuery, cause: unknown): void {
+  request.queryHandler.boundary.report(`query ${request.query.name}`, cause)
   try {
     send(request, serverFailure)
   } finally {
@@ -108,13 +113,13 @@ function fail(request: Request, cause: unknown): void {
   }
 }
 
-function end({ answering, target }: Request): void {
-  answering.inFlight.queries--
+function end({ queryHandler, target }: PendingQuery): void {
+  queryHandler.inFlight.queries--
   target.done?.()
 }
 
 /** Encodes and sends one message, and returns its size in bytes. */
-function send({ query, target }: Request, reply: Reply): number {
+function send({ query, target }: PendingQuery, reply: Reply): number {
   const message = borrowEncodedReply(query, reply)
   target.send(message)
   return message.length
@@ -124,8 +129,8 @@ function send({ query, target }: Request, reply: Reply): number {
  * Sends a zone transfer, encoding each message only when the client has room for it. Replies with SERVFAIL if the
  * memory budget for transfers is used up.
  */
-async function sendTransfer(request: Request, answer: Answer & { readonly kind: 'stream' }): Promise<void> {
-  const { inFlight } = request.answering
+async function sendTransfer(request: PendingQuery, answer: Answer & { readonly kind: 'stream' }): Promise<void> {
+  const { inFlight } = request.queryHandler
   const { replies, facts } = answer
   // A transfer that fits into one message needs no memory reservation.
   const records = replies.length === 1 ? 0 : replies.reduce((sum, reply) => sum + reply.answer.length, 0)
@@ -145,7 +150,11 @@ async function sendTransfer(request: Request, answer: Answer & { readonly kind: 
   }
 }
 
-function countAnswer({ answering: { count }, query, startMs }: Request, answer: Answer, sentBytes: number): void {
+function countAnswer(
+  { queryHandler: { count }, query, startMs }: PendingQuery,
+  answer: Answer,
+  sentBytes: number,
+): void {
   const seconds = (performance.now() - startMs) / 1000
   // COMPAT: if no plugin wrote the response, CoreDNS records the metrics before it builds the error reply, so the
   // recorded size is 0 (CoreDNS plugin/metrics). A query that matches no server block has the zone label `dropped`, and

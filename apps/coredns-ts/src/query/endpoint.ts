@@ -1,8 +1,8 @@
-// Maps the listeners of a Corefile to the sockets that open-listeners.ts must open. A "site" is one listener with its
-// handlers, and an "endpoint" is one protocol, address and port.
+// Maps the listeners of a Corefile to the sockets that open-listeners.ts must open. An "endpoint" is one
+// protocol, address and port.
 //
 // Node cannot listen on both a specific address and the wildcard of the same port. If a Corefile has both, the wildcard
-// endpoint serves both, and selects the site by the address that the client contacted.
+// endpoint serves both, and selects the listener by the address that the client contacted.
 
 import type { StreamSocket } from '../sockets/stream-socket.ts'
 import type { QueryHandler } from './answer-bytes.ts'
@@ -15,30 +15,30 @@ export interface ConnectionBounds {
 }
 
 /** One listener of the Corefile, with its query handler, connection limits and connection handler. */
-export interface Site {
-  readonly answering: QueryHandler
+export interface ListenerHandler {
+  readonly queryHandler: QueryHandler
   readonly bounds: ConnectionBounds
   /**
    * A fingerprint of the scheme and the TLS client authentication settings. If a reload changes it, open connections
    * are closed.
    */
-  readonly admission: string
+  readonly admissionFingerprint: string
   accept(socket: StreamSocket): void
 }
 
-/** A protocol, address and port to listen on, with the sites that it serves. */
+/** A protocol, address and port to listen on, with the listeners that it serves. */
 export interface ListenEndpoint {
   readonly network: 'udp' | 'tcp'
   /** The IP address, or an empty string for the wildcard. */
   readonly address: string
   readonly port: number
-  /** The sites by their `bind` address. The empty string is the key of the wildcard. */
-  readonly sites: Map<string, Site>
+  /** The listeners' handlers by their `bind` address. The empty string is the key of the wildcard. */
+  readonly handlers: Map<string, ListenerHandler>
   /**
-   * Returns the site that is bound to a local address, or else the endpoint's first site, which is the wildcard's if
+   * Returns the handler that is bound to a local address, or else the endpoint's first one, which is the wildcard's if
    * there is one.
    */
-  siteAt(localAddress: string): Site
+  handlerAt(localAddress: string): ListenerHandler
 }
 
 /** The open sockets of an endpoint. */
@@ -49,28 +49,31 @@ export interface OpenEndpoint {
 }
 
 /**
- * Groups sites into endpoints, keyed by protocol, port and address, so that keys are stable across reloads. Throws if
- * two sites need the same socket.
+ * Groups listeners into endpoints, keyed by protocol, port and address, so that keys are stable across reloads. Throws
+ * if two listeners need the same socket.
  */
-export function endpointsOf(allSites: readonly Site[]): Map<string, ListenEndpoint> {
+export function endpointsOf(allHandlers: readonly ListenerHandler[]): Map<string, ListenEndpoint> {
   const endpoints = new Map<string, ListenEndpoint>()
-  const wildcardsFirst = allSites.toSorted(
-    (a, b) => a.answering.listener.bind.length - b.answering.listener.bind.length,
+  const wildcardsFirst = allHandlers.toSorted(
+    (a, b) => a.queryHandler.listener.bind.length - b.queryHandler.listener.bind.length,
   )
-  for (const site of wildcardsFirst) {
-    const { scheme, port, bind } = site.answering.listener
+  for (const handler of wildcardsFirst) {
+    const { scheme, port, bind } = handler.queryHandler.listener
     const addresses = bind.length === 0 ? [''] : bind
-    for (const network of scheme === 'dns' ? (['udp', 'tcp'] as const) : (['tcp'] as const)) {
+    const networks: ListenEndpoint['network'][] = scheme === 'dns' ? ['udp', 'tcp'] : ['tcp']
+    for (const network of networks) {
       for (const address of addresses) {
         const key = `${network} ${port} ${address}`
         // Look for the wildcard endpoint of this port first, whose key has an empty address. If it exists, it serves
-        // this site too.
+        // this listener too.
         const existing = endpoints.get(`${network} ${port} `) ?? endpoints.get(key)
-        if (existing?.sites.has(address))
+        if (existing?.handlers.has(address))
           throw new Error(`listen ${network} ${address}:${port}: bind: address already in use`)
-        const sites = (existing?.sites ?? new Map<string, Site>()).set(address, site)
-        const siteAt = (local: string): Site => (sites.size === 1 ? site : (sites.get(local) ?? site))
-        if (existing === undefined) endpoints.set(key, { network, address, port, sites, siteAt })
+        const handlers = existing?.handlers ?? new Map<string, ListenerHandler>()
+        handlers.set(address, handler)
+        const handlerAt = (local: string): ListenerHandler =>
+          handlers.size === 1 ? handler : (handlers.get(local) ?? handler)
+        if (existing === undefined) endpoints.set(key, { network, address, port, handlers, handlerAt })
       }
     }
   }

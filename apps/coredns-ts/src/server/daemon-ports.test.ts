@@ -51,7 +51,7 @@ it.each([
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const [exchange, answered] = [vi.fn().mockResolvedValueOnce({ kind: 'error' }).mockResolvedValue({ kind }), vi.fn()]
-  const stop = portsOf({ uncounted: { exchange }, addressOf: async () => ({}) }).probeLoop('a.test.', answered)
+  const stop = portsOf({ probeClient: { exchange }, addressOf: async () => ({}) }).probeLoop('a.test.', answered)
   await vi.advanceTimersByTimeAsync(2500)
   stop()
   await vi.advanceTimersByTimeAsync(5000)

@@ -24,7 +24,7 @@ export interface PortsOptions extends UpstreamOptions {
   readonly metrics: MetricStore
   readonly upstreams: UpstreamClient
   /** The client for the `loop` plugin's probes to this server. It records no connection metrics. */
-  readonly uncounted: UpstreamClient
+  readonly probeClient: UpstreamClient
   /** Whether lines of level `debug` are written. */
   readonly isDebugging: boolean
   readonly watches: Pick<Ports, 'sharedIndex' | 'watchObjects'>
@@ -81,7 +81,7 @@ export function daemonPorts(options: PortsOptions): Ports {
  * Sends the `loop` plugin's HINFO probe to this server once a second until it is answered, for at most 30 s (CoreDNS
  * plugin/loop setup.go). Returns a function that cancels the probing.
  */
-function probeSelf(options: PortsOptions, ...[name, answered, loop]: Parameters<Ports['probeLoop']>): () => void {
+function probeSelf(options: PortsOptions, ...[name, onAnswered, loop]: Parameters<Ports['probeLoop']>): () => void {
   const deadlineMs = monotonicMs() + 30_000
   const address = options.addressOf(loop?.block)
   let timer: NodeJS.Timeout | undefined
@@ -91,9 +91,9 @@ function probeSelf(options: PortsOptions, ...[name, answered, loop]: Parameters<
     if (target === undefined || isStopped) return
     loop?.onAttempt()
     const exchange = { useTcp: false, timeoutMs: 2000, expireMs: 1000, maxIdle: 0 }
-    const result = await options.uncounted.exchange(target, queryOf(name, rrType.HINFO), exchange)
+    const result = await options.probeClient.exchange(target, queryOf(name, rrType.HINFO), exchange)
     if (isStopped) return
-    if (result.kind === 'reply') answered()
+    if (result.kind === 'reply') onAnswered()
     else if (monotonicMs() < deadlineMs) timer = setTimeout(() => void probe(), 1000)
   }
   void probe()

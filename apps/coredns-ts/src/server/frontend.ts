@@ -45,24 +45,23 @@ export function createFrontend(
     isShuttingDown: false,
     // With `-workers`, `/metrics` and `/ready` cover all workers, whichever of them receives the request.
     metricsText: group === undefined ? services.metricsText : async () => sumExpositions(await group.gather('metrics')),
-    ...(group === undefined ? {} : { waiting: async () => (await group.gather('waiting')).flat() }),
+    ...(group === undefined ? {} : { notReadyInWorkers: async () => (await group.gather('waiting')).flat() }),
   }
-  // `checksPorts` makes this process check that no other program uses a UDP port. With `-workers`, only the first
-  // worker checks, because the others share its ports.
-  const socketOptions = { backend: services.udpBackend(), checksPorts: group === undefined || group.isFirst }
+  // With `-workers`, only the first worker checks that a UDP port is unused, because the others share its ports.
+  const socketOptions = { backend: services.udpBackend(), checksPortIsUnused: group === undefined || group.isFirst }
   // Zone transfers in progress have their own memory budget, which is as large as that of the caches (`cacheBytes`). A
   // transfer that does not fit is rejected. The metric has no label for transfers, so it counts as a dropped `query`.
   const inFlight = new InFlight(services.limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
   const listeners = createOpenListeners({
     ...services,
-    socketOptions: socketOptions,
+    socketOptions,
     inFlight,
     count: createRequestCounter(metrics),
   })
   const http = createHttpServers(state, log, metrics)
 
   // Switches the DNS sockets to `next`, and makes it the running configuration.
-  const answerWith = async (next: Instance): Promise<void> => {
+  const activate = async (next: Instance): Promise<void> => {
     await listeners.switchTo(next.server)
     if (!next.hasSynced()) log.warn('plugin/kubernetes: starting server with unsynced Kubernetes API')
     running = next
@@ -78,7 +77,7 @@ export function createFrontend(
         await http.switchTo(first.server)
         await first.waitForClusters()
         // With `isExclusive`, fail if a DNS port is in use. By default, ports are shared through SO_REUSEPORT.
-        await (isExclusive ? onUnusedPorts(first.server, () => answerWith(first)) : answerWith(first))
+        await (isExclusive ? onUnusedPorts(first.server, () => activate(first)) : activate(first))
       } catch (error) {
         await http.close()
         await first.close()
@@ -87,7 +86,7 @@ export function createFrontend(
     },
     async switchTo(next) {
       await checkAddresses(next.server)
-      await http.switchTo(next.server, () => answerWith(next))
+      await http.switchTo(next.server, () => activate(next))
     },
     async shutDown() {
       state.isShuttingDown = true

@@ -99,9 +99,9 @@ async function startPlans(
   for (const config of forwardConfigs(plans)) upstreams.loadTls(config)
   const watches = await connectPlugins(plans, clusters)
   // A second client, without metrics, for the probes of the `loop` plugin.
-  const uncounted = createUpstreamClient(options)
+  const probeClient = createUpstreamClient(options)
   // The memory for caching is divided equally among the server blocks that have the `cache` plugin.
-  const caches = plans.filter(({ facts }) => facts.directives.includes('cache')).length
+  const cacheCount = plans.filter(({ facts }) => facts.directives.includes('cache')).length
   let onListening = (): void => {}
   const listening = new Promise<void>((resolve) => {
     onListening = resolve
@@ -110,10 +110,10 @@ async function startPlans(
   const ports = daemonPorts({
     ...options,
     files: files.ports,
-    cacheBytes: limits.cacheBytes / Math.max(1, caches),
+    cacheBytes: limits.cacheBytes / Math.max(1, cacheCount),
     hosts: await resolveHosts(forwardConfigs(plans).flatMap(forwardHosts)),
     upstreams,
-    uncounted,
+    probeClient,
     isDebugging: plans.some((plan) => plan.plugins.some(({ definition }) => definition.name === 'debug')),
     watches,
     addressOf: (block) => listening.then(() => addressOf(server, block)),
@@ -122,7 +122,7 @@ async function startPlans(
   const close = async (): Promise<void> => {
     server.close()
     upstreams.close()
-    uncounted.close()
+    probeClient.close()
     await clusters.close()
   }
   const startErrors = startErrorsOf(server)
@@ -242,11 +242,11 @@ function watchersOf({ blocks }: DnsServer): { name: string; timeoutMs: number; h
 async function waitForSync(server: DnsServer, log: Log): Promise<void> {
   for (const { name, timeoutMs, hasSynced } of watchersOf(server)) {
     const deadlineMs = monotonicMs() + timeoutMs
-    for (let rounds = 1; !hasSynced(); rounds++) {
+    for (let pollCount = 1; !hasSynced(); pollCount++) {
       if (monotonicMs() >= deadlineMs) break
-      if (rounds % 5 === 0) log.info(`plugin/${name}: waiting for Kubernetes API before starting server`)
+      if (pollCount % 5 === 0) log.info(`plugin/${name}: waiting for Kubernetes API before starting server`)
       // Most API servers respond within a few milliseconds, so the first three polls use a shorter delay.
-      await new Promise((resolve) => setTimeout(resolve, rounds < 4 ? 20 : 100))
+      await new Promise((resolve) => setTimeout(resolve, pollCount < 4 ? 20 : 100))
     }
   }
 }

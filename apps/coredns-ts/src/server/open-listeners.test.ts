@@ -57,7 +57,7 @@ function serverOf(text) {
 async function listen(text, limits = {}, backend = 'auto') {
   const metrics = createMetricStore(metricDefinitions)
   const listeners = createOpenListeners({
-    socketOptions: { backend: chooseUdpBackend(backend), checksPorts: true },
+    socketOptions: { backend: chooseUdpBackend(backend), checksPortIsUnused: true },
     metrics,
     count: createRequestCounter(metrics),
     boundary: createErrorBoundary(plainPorts()),

@@ -1,6 +1,5 @@
 // Opens and closes the DNS listening sockets for `createFrontend`. A socket that a reloaded Corefile still needs stays
-// open, and is only switched to the new plugin chains. A "site" is one listener of the Corefile with its handlers, and
-// an "endpoint" is one protocol, address and port.
+// open, and is only switched to the new plugin chains. An "endpoint" is one protocol, address and port.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -18,13 +17,13 @@ import {
 import type { CountRequest } from '../metrics/count-requests.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
 import type { QueryHandler } from '../query/answer-bytes.ts'
-import { endpointsOf, type ListenEndpoint, type OpenEndpoint, type Site } from '../query/endpoint.ts'
+import { endpointsOf, type ListenEndpoint, type ListenerHandler, type OpenEndpoint } from '../query/endpoint.ts'
 import type { InFlight } from '../query/in-flight.ts'
 import type { StreamSocket } from '../sockets/stream-socket.ts'
 import { boundsOf, listenBounded, plainAddress } from '../streams/listen-bounded.ts'
 import { acceptHttps } from '../streams/listen-https.ts'
 import { acceptTcp, type StreamOptions } from '../streams/listen-tcp.ts'
-import { admissionOf } from '../streams/server-tls.ts'
+import { admissionFingerprintOf } from '../streams/server-tls.ts'
 import { type ListenSocketOptions, listenUdp } from '../udp/listen-udp.ts'
 
 /** The set of open DNS sockets. */
@@ -65,9 +64,8 @@ export function createOpenListeners(shared: ListenerServices): OpenListeners {
     const conflictingEndpoints = (endpoint: ListenEndpoint) => unwanted.filter(([, old]) => conflicts(old, endpoint))
     // Open the sockets that conflict with no old one first, so that a failure is found before anything is closed.
     const missing = [...wanted].filter(([key]) => !open.has(key))
-    for (const [key, endpoint] of missing.sort(
-      ([, a], [, b]) => conflictingEndpoints(a).length - conflictingEndpoints(b).length,
-    )) {
+    missing.sort(([, a], [, b]) => conflictingEndpoints(a).length - conflictingEndpoints(b).length)
+    for (const [key, endpoint] of missing) {
       const listen = () =>
         endpoint.network === 'udp' ? listenUdp(shared.socketOptions, endpoint) : listenStreams(endpoint, shared)
       // With SO_REUSEPORT, a specific address and the wildcard can share a port. Close the old socket only if the bind
@@ -84,16 +82,27 @@ export function createOpenListeners(shared: ListenerServices): OpenListeners {
     for (const [key] of unwanted) await closeOne(key)
   }
   // A TCP connection can outlive a reload, so it looks up the current handler on every read.
-  const answeringAt: StreamOptions['answeringAt'] = ({ address, port }) =>
-    (active.get(`tcp ${port} `) ?? active.get(`tcp ${port} ${address}`))?.siteAt(address).answering
+  const queryHandlerAt: StreamOptions['queryHandlerAt'] = ({ address, port }) => {
+    const wildcard = active.get(`tcp ${port} `)
+    const endpoint = wildcard ?? active.get(`tcp ${port} ${address}`)
+    return endpoint?.handlerAt(address).queryHandler
+  }
   return {
     async switchTo({ listeners }) {
-      // Each listener gets an equal share of the memory for pre-encoded ("hot") responses to repeated queries.
-      const hotOptions = { maxBytes: shared.limits.hotBytes / listeners.length, onlyRepeated: true, callsLogger: true }
+      // Each listener gets an equal share of the memory for pre-encoded responses to repeated queries.
+      const storeOptions = {
+        maxBytes: shared.limits.hotBytes / listeners.length,
+        onlyRepeated: true,
+        callsLogger: true,
+      }
       const { count, boundary, inFlight } = shared
       const wanted = endpointsOf(
         listeners.map((listener) =>
-          siteOf({ listener, hot: new HotAnswers(hotOptions), count, boundary, inFlight }, answeringAt, shared),
+          createListenerHandler(
+            { listener, preEncoded: new HotAnswers(storeOptions), count, boundary, inFlight },
+            queryHandlerAt,
+            shared,
+          ),
         ),
       )
       try {
@@ -135,51 +144,51 @@ function conflicts(a: ListenEndpoint, b: ListenEndpoint): boolean {
  * Builds the connection handler and limits of one listener. Certificates are read here, so that a reload picks up
  * renewed ones, and fails on bad ones before any socket changes.
  */
-function siteOf(
-  answering: QueryHandler,
-  answeringAt: StreamOptions['answeringAt'],
+function createListenerHandler(
+  queryHandler: QueryHandler,
+  queryHandlerAt: StreamOptions['queryHandlerAt'],
   { metrics, limits }: ListenerServices,
-): Site {
-  const { listener } = answering
+): ListenerHandler {
+  const { listener } = queryHandler
   // COMPAT: without the `tls` plugin, a `tls://` or `https://` listener speaks plaintext, for use behind a proxy that
   // terminates TLS.
   const tls = listener.scheme === 'dns' ? undefined : configOf<TlsConfig>(listener, 'tls')
   const options: StreamOptions = {
-    answering,
-    answeringAt,
+    queryHandler,
+    queryHandlerAt,
     tls,
     timeouts: configOf<TimeoutsConfig>(listener, 'timeouts') ?? {},
     buffers: limits.streamBuffers,
     onShed: () => metrics.add('kubewire_dns_shed_total', ['connection']),
   }
-  const admission = `${listener.scheme} ${admissionOf(tls)}`
+  const admissionFingerprint = `${listener.scheme} ${admissionFingerprintOf(tls)}`
   const connectionLimit = tls === undefined ? limits.clientConnections : limits.tlsConnections
   if (listener.scheme !== 'https')
-    return { answering, admission, bounds: boundsOf(connectionLimit), accept: acceptTcp(options) }
+    return { queryHandler, admissionFingerprint, bounds: boundsOf(connectionLimit), accept: acceptTcp(options) }
   const { maxConnections = defaultHttpsConnections, maxStreams = 0 } = configOf<HttpsConfig>(listener, 'https') ?? {}
   const countStatus = (status: number): void =>
     metrics.add('coredns_dns_https_responses_total', [nameOf(listener), String(status)])
   return {
-    answering,
-    admission,
+    queryHandler,
+    admissionFingerprint,
     bounds: boundsOf(maxConnections === 0 ? connectionLimit : maxConnections),
     accept: acceptHttps(options, maxStreams, countStatus),
   }
 }
 
-/** Opens the TCP socket of an endpoint, and passes each connection to the site for its local address. */
+/** Opens the TCP socket of an endpoint, and passes each connection to the listener for its local address. */
 async function listenStreams(
   first: ListenEndpoint,
   { metrics, log, boundary, socketOptions }: ListenerServices,
 ): Promise<OpenEndpoint> {
   let endpoint = first
-  const name = (): string => nameOf(endpoint.siteAt('').answering.listener)
-  const siteFor = (socket: StreamSocket, owner: ListenEndpoint): Site =>
-    owner.siteAt(plainAddress(socket.localAddress ?? ''))
-  const accept = boundary.guard(name(), (socket: StreamSocket) => siteFor(socket, endpoint).accept(socket))
+  const name = (): string => nameOf(endpoint.handlerAt('').queryHandler.listener)
+  const handlerFor = (socket: StreamSocket, owner: ListenEndpoint): ListenerHandler =>
+    owner.handlerAt(plainAddress(socket.localAddress ?? ''))
+  const accept = boundary.guard(name(), (socket: StreamSocket) => handlerFor(socket, endpoint).accept(socket))
   const server = await listenBounded(
     { ...first, listenStreams: socketOptions.backend.listenStreams },
-    first.siteAt('').bounds,
+    first.handlerAt('').bounds,
     accept,
     {
       onRefused: (reason) => metrics.add('kubewire_connections_refused_total', [name(), reason]),
@@ -191,9 +200,10 @@ async function listenStreams(
     update(next) {
       // Close the connections that were admitted under a different scheme or different TLS client authentication.
       for (const socket of server.connections()) {
-        if (siteFor(socket, next).admission !== siteFor(socket, endpoint).admission) socket.destroy()
+        if (handlerFor(socket, next).admissionFingerprint !== handlerFor(socket, endpoint).admissionFingerprint)
+          socket.destroy()
       }
-      server.setBounds(next.siteAt('').bounds)
+      server.setBounds(next.handlerAt('').bounds)
       endpoint = next
     },
     close: server.close,

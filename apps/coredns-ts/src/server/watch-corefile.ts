@@ -36,10 +36,10 @@ export interface CorefileWatch {
 /** The minimum delay before a valid Corefile that failed to load is tried again. */
 const retryMs = 10_000
 
-/** Creates a watch that calls `changed` when a reload is due. With several workers it notifies the group instead. */
+/** Creates a watch that calls `onChange` when a reload is due. With several workers it notifies the group instead. */
 export function createCorefileWatch(
   { conf, defaultPort, extension = '', group, log, onUnreadable }: CorefileWatchOptions,
-  changed: () => void,
+  onChange: () => void,
 ): CorefileWatch {
   let timer: NodeJS.Timeout | undefined
   let pollIntervalMs: number | undefined
@@ -51,7 +51,7 @@ export function createCorefileWatch(
   // The time since the last failed reload, or `undefined` if the last load succeeded.
   let sinceFailureMs: number | undefined
   // A process without `-workers` counts as the first worker.
-  const isFirstWorker = group?.isFirst !== false
+  const isFirstWorker = group?.isFirst ?? true
   const isReloadDue = (): boolean => {
     const { value, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loadedExtension)
     const currentExtensionHash = extensionHash(extension)
@@ -60,8 +60,10 @@ export function createCorefileWatch(
     lastSeenHash = hash
     // A changed extension may define the plugin whose absence makes the Corefile invalid.
     const mayBeValid = problems.length === 0 || currentExtensionHash !== (loadedExtension?.hash ?? '')
-    // Reload for a new change, which only the first worker reports, or to retry a reload that failed.
-    return (isNew && isFirstWorker) || (mayBeValid && hash !== servedHash && (sinceFailureMs ?? 0) >= retryMs)
+    // Only the first worker reports a new change.
+    if (isNew && isFirstWorker) return true
+    const isRetryDue = sinceFailureMs !== undefined && sinceFailureMs >= retryMs
+    return isRetryDue && mayBeValid && hash !== servedHash
   }
   const poll = (): void => {
     if (sinceFailureMs !== undefined) sinceFailureMs += pollIntervalMs ?? 0
@@ -71,7 +73,7 @@ export function createCorefileWatch(
       onUnreadable?.(error instanceof Error ? error.message : String(error))
       return
     }
-    if (group === undefined) changed()
+    if (group === undefined) onChange()
     else group.reportChange()
   }
   const stop = (): void => clearInterval(timer)

@@ -47,10 +47,10 @@ export class DescriptorSocket implements StreamSocket {
   }
   private isPaused = true
   /** The epoll events that the descriptor is currently registered for. */
-  private watched = 0
+  private watchedEvents = 0
   private idleTimer: NodeJS.Timeout | undefined
   /** The `net.Socket` that owns the descriptor after `toNodeSocket`. */
-  private successor: Socket | undefined
+  private nodeSocket: Socket | undefined
 
   constructor(libc: Libc, polls: PollSet, fd: number, remote: PeerAddress, local: PeerAddress) {
     this.libc = libc
@@ -82,7 +82,8 @@ export class DescriptorSocket implements StreamSocket {
     if (!this.writable) return
     this.writableLength += bytes.length
     // If earlier data is still queued, this data is sent after it, once the socket is writable.
-    if (this.unsent.push(bytes) === 1) this.sendUnsent()
+    this.unsent.push(bytes)
+    if (this.unsent.length === 1) this.sendUnsent()
   }
 
   pause(): void {
@@ -107,22 +108,23 @@ export class DescriptorSocket implements StreamSocket {
     this.writable = false
     this.unsent.length = 0
     clearTimeout(this.idleTimer)
-    if (this.successor === undefined) this.polls.close(this.fd)
-    else this.successor.destroy()
+    if (this.nodeSocket === undefined) this.polls.close(this.fd)
+    else this.nodeSocket.destroy()
     this.listeners.close?.(noChunk)
   }
 
   toNodeSocket(): Socket {
-    this.successor = new Socket({ fd: this.fd, readable: true, writable: true })
-    return this.successor.on('error', () => this.destroy()).on('close', () => this.destroy())
+    this.nodeSocket = new Socket({ fd: this.fd, readable: true, writable: true })
+    return this.nodeSocket.on('error', () => this.destroy()).on('close', () => this.destroy())
   }
 
   /** Updates the epoll registration: readable unless paused or ended, and writable while data is unsent. */
   private watch(): void {
-    const events =
-      (this.isPaused || this.readableEnded ? 0 : linux.EPOLLIN) | (this.unsent.length === 0 ? 0 : linux.EPOLLOUT)
-    if (this.destroyed || events === this.watched) return
-    this.watched = events
+    const readEvents = this.isPaused || this.readableEnded ? 0 : linux.EPOLLIN
+    const writeEvents = this.unsent.length === 0 ? 0 : linux.EPOLLOUT
+    const events = readEvents | writeEvents
+    if (this.destroyed || events === this.watchedEvents) return
+    this.watchedEvents = events
     if (!this.polls.watch(this.fd, events, this.onReady)) this.destroy()
   }
 
@@ -132,7 +134,7 @@ export class DescriptorSocket implements StreamSocket {
       if (this.unsent.length === 0 && !this.destroyed) this.listeners.drain?.(noChunk)
     }
     if (this.destroyed) return
-    if ((this.watched & linux.EPOLLIN) !== 0) this.receive()
+    if ((this.watchedEvents & linux.EPOLLIN) !== 0) this.receive()
     // epoll always reports EPOLLERR and EPOLLHUP, and repeats them until the descriptor is closed.
     else if ((events & (linux.EPOLLERR | linux.EPOLLHUP)) !== 0) this.destroy()
   }

@@ -14,15 +14,17 @@ import { decodeSocketAddress } from './socket-address.ts'
  */
 export function interfaceAddresses(name: string): readonly string[] | undefined {
   if (isIP(name) !== 0) return undefined
-  const up = networkInterfaces()[name]?.map(({ address, scopeid }) => (scopeid ? `${address}%${name}` : address))
-  if (up !== undefined) return up
+  const upAddresses = networkInterfaces()[name]?.map(({ address, scopeid }) =>
+    scopeid ? `${address}%${name}` : address,
+  )
+  if (upAddresses !== undefined) return upAddresses
   // Node does not list an interface that is down, such as the dummy interface of a node-local cache.
   const ipv6 = kernelTable('if_inet6')
     .split('\n')
     .filter((line) => line.endsWith(` ${name}`) && !line.startsWith('fe80'))
     .map((line) => ipOf(6, BigInt(`0x${line.slice(0, 32)}`)).text)
-  const down = [...ipv4AddressesOf(name), ...ipv6]
-  return down.length === 0 ? undefined : down
+  const downAddresses = [...ipv4AddressesOf(name), ...ipv6]
+  return downAddresses.length === 0 ? undefined : downAddresses
 }
 
 /** The size of `struct ifreq` on 64-bit Linux: a 16-byte name followed by a socket address (netdevice(7)). */
@@ -39,11 +41,11 @@ function ipv4AddressesOf(name: string): string[] {
   const fd = openSocket(libc, 4, linux.SOCK_DGRAM)
   // This is a `struct ifconf`: the buffer's length, and a pointer to the buffer. The first ioctl has no buffer, so the
   // kernel reports the size that it needs.
-  const list = new BigUint64Array(2)
-  libc.ioctl(fd, linux.SIOCGIFCONF, list)
-  const memory = new ArrayBuffer(Number(list[0]) + requestBytes)
-  list[1] = libc.addressOf(memory)
-  const count = libc.ioctl(fd, linux.SIOCGIFCONF, list) < 0 ? 0 : Number(list[0]) / requestBytes
+  const ifconf = new BigUint64Array(2)
+  libc.ioctl(fd, linux.SIOCGIFCONF, ifconf)
+  const memory = new ArrayBuffer(Number(ifconf[0]) + requestBytes)
+  ifconf[1] = libc.addressOf(memory)
+  const count = libc.ioctl(fd, linux.SIOCGIFCONF, ifconf) < 0 ? 0 : Number(ifconf[0]) / requestBytes
   libc.close(fd)
   return (
     Array.from({ length: count }, (_, i) => Buffer.from(memory, i * requestBytes, requestBytes))
@@ -55,11 +57,13 @@ function ipv4AddressesOf(name: string): string[] {
 
 /** Returns all addresses except link-local IPv6 ones. The addresses of interfaces that are down come last. */
 export function machineAddresses(): string[] {
-  const up = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address))
+  const upAddresses = Object.values(networkInterfaces()).flatMap((entries = []) =>
+    entries.map(({ address }) => address),
+  )
   // `fib_trie` lists each local address on a `|-- ADDRESS` line, followed by a `/32 host LOCAL` line.
   const ipv4 = kernelTable('fib_trie').match(/(?<=-- )[0-9.]+(?=\n(?: +\/.*\n)*? +\/32 host LOCAL)/g) ?? []
   const ipv6 = (kernelTable('if_inet6').match(/^[0-9a-f]{32}/gm) ?? []).map((hex) => ipOf(6, BigInt(`0x${hex}`)).text)
-  return [...new Set([...up, ...ipv4, ...ipv6])].filter((address) => !address.startsWith('fe80:'))
+  return [...new Set([...upAddresses, ...ipv4, ...ipv6])].filter((address) => !address.startsWith('fe80:'))
 }
 
 function kernelTable(name: string): string {

@@ -46,14 +46,14 @@ it.each([
   ['::1', 6, false],
 ])(
   'a UDP listener on %s uses one IP family, has a 4 MiB receive buffer, and ignores socket errors',
-  async (address, family, isShared) => {
+  async (address, family, isWildcard) => {
     const socket = stub(dgram, 'createSocket')
-    await dgramBackend.open({ address, port: 53, family, isShared }, {})
+    await dgramBackend.open({ address, port: 53, family, isWildcard }, {})
     expect(socket.create.mock.lastCall[0]).toMatchObject({
       type: `udp${family}`,
       ipv6Only: family === 6,
       recvBufferSize: 2 ** 22,
-      ...(hasReusePort ? { reusePort: true } : { reuseAddr: isShared }),
+      ...(hasReusePort ? { reusePort: true } : { reuseAddr: isWildcard }),
     })
     expect(socket.bind).toHaveBeenCalledWith({ address, port: 53 })
     expect(() => socket.emit('error', new Error('ENOBUFS'))).not.toThrow()

@@ -46,11 +46,13 @@ export function decodeIpAddress(bytes: Uint8Array, at: number, family: 4 | 6): s
   if (family === 4) return `${bytes[at]}.${bytes[at + 1]}.${bytes[at + 2]}.${bytes[at + 3]}`
   let zeros = 0
   while (zeros < 10 && bytes[at + zeros] === 0) zeros++
-  if (zeros === 10 && bytes[at + 10] === 255 && bytes[at + 11] === 255) return decodeIpAddress(bytes, at + 12, 4)
+  const isIpv4Mapped = zeros === 10 && bytes[at + 10] === 0xff && bytes[at + 11] === 0xff
+  if (isIpv4Mapped) return decodeIpAddress(bytes, at + 12, 4)
   const view = new DataView(bytes.buffer, bytes.byteOffset + at)
   return ipOf(6, (view.getBigUint64(0) << 64n) | view.getBigUint64(8)).text
 }
 
+/** Returns the IPv6 scope ID of an interface, which is given by name or by number. */
 function scopeOf(device: string): number {
   return networkInterfaces()[device]?.find(({ scopeid }) => scopeid)?.scopeid ?? (Number(device) || 0)
 }

@@ -93,8 +93,9 @@ export async function listenBounded(
     )
   // For the wildcard, fall back to IPv4 if the machine has no IPv6.
   const listener = await listen(listenAddress.address || '::').catch((error: { readonly code?: string }) => {
-    if (listenAddress.address !== '' || (error.code !== 'EAFNOSUPPORT' && error.code !== 'EADDRNOTAVAIL')) throw error
-    return listen('0.0.0.0')
+    const lacksIpv6 = error.code === 'EAFNOSUPPORT' || error.code === 'EADDRNOTAVAIL'
+    if (listenAddress.address === '' && lacksIpv6) return listen('0.0.0.0')
+    throw error
   })
   return {
     port: listener.port,

@@ -111,7 +111,7 @@ async function answerRequest(
   }
   await new Promise<void>((resolve) => {
     answerBytes(
-      options.answeringAt(local) ?? options.answering,
+      options.queryHandlerAt(local) ?? options.queryHandler,
       message,
       { transport: 'https', client, local },
       { send: keepFirst, done: resolve },

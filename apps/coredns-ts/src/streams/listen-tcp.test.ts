@@ -39,14 +39,14 @@ function connect({
     end: enter('ended'),
     destroy: () => Object.assign(socket, { state: 'closed', destroyed: true, writable: false }).emit('close'),
   })
-  const answering = {
+  const queryHandler = {
     listener: { answer: asked },
-    hot: { answer: () => 0, learn() {} },
+    preEncoded: { answer: () => 0, learn() {} },
     count: { finished() {} },
     boundary: { guard: (_, call) => call, report },
     inFlight,
   }
-  acceptTcp({ answering, answeringAt() {}, timeouts, buffers, onShed })(socket)
+  acceptTcp({ queryHandler, queryHandlerAt() {}, timeouts, buffers, onShed })(socket)
   return { socket, codes, asked, onShed, report, inFlight, send: (bytes) => socket.emit('data', bytes) }
 }
 

@@ -5,7 +5,7 @@ import { createServer as createTlsServer } from 'node:tls'
 import type { Arrival, ByteBudget, PeerAddress, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core'
 import { type QueryTransport, queryTransportOf } from '../metrics/count-requests.ts'
 import { answerBytes, type QueryHandler, type ReplyTarget } from '../query/answer-bytes.ts'
-import { answerHot, logHot } from '../query/answer-hot.ts'
+import { answerPreEncoded, logPreEncoded } from '../query/answer-pre-encoded.ts'
 import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
 import { plainAddress } from './listen-bounded.ts'
 import { admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'
@@ -39,11 +39,11 @@ const reply = Buffer.alloc(65_535)
 /** The settings of a TCP, TLS or HTTPS listener. */
 export interface StreamOptions {
   /**
-   * The fallback handler, used while `answeringAt` finds no active listener for the local address, such as before this
-   * configuration is activated.
+   * The fallback handler, used while `queryHandlerAt` finds no active listener for the local address, such as before
+   * this configuration is activated.
    */
-  readonly answering: QueryHandler
-  answeringAt(local: PeerAddress): QueryHandler | undefined
+  readonly queryHandler: QueryHandler
+  queryHandlerAt(local: PeerAddress): QueryHandler | undefined
   readonly timeouts: TimeoutsConfig
   readonly tls: TlsConfig | undefined
   readonly buffers: ByteBudget
@@ -81,7 +81,7 @@ class ClientConnection implements ReplyTarget {
   /** How many more queries this connection may send before it is closed. */
   private queriesLeft: number
   /** The number of queries that the plugin chain has not finished yet. */
-  private pending = 0
+  private pendingQueries = 0
   private reservedBytes = 0
   /** The number of bytes that this connection has in the shared `gathered` buffer. */
   private gatheredBytes = 0
@@ -97,7 +97,7 @@ class ClientConnection implements ReplyTarget {
     this.arrival = { transport, client, local }
     this.queryTransport = queryTransportOf(transport, client.address.includes(':') ? 6 : 4)
     this.queriesLeft = options.timeouts.maxQueries ?? Number.POSITIVE_INFINITY
-    this.advance = options.answering.boundary.guard(
+    this.advance = options.queryHandler.boundary.guard(
       `${transport} ${local.address}`,
       () => this.answerInput(),
       () => socket.destroy(),
@@ -112,7 +112,7 @@ class ClientConnection implements ReplyTarget {
     socket.setTimeout(idleMs)
     // A connection that is only waiting for plugins is not idle. One whose client does not read its replies is closed.
     socket.on('timeout', () =>
-      this.pending > 0 && socket.writableLength === 0 ? socket.setTimeout(idleMs) : socket.destroy(),
+      this.pendingQueries > 0 && socket.writableLength === 0 ? socket.setTimeout(idleMs) : socket.destroy(),
     )
     socket.on('error', () => socket.destroy())
     socket.on('drain', () => {
@@ -143,7 +143,7 @@ class ClientConnection implements ReplyTarget {
   }
 
   done(): void {
-    this.pending--
+    this.pendingQueries--
     this.advance()
   }
 
@@ -166,16 +166,16 @@ class ClientConnection implements ReplyTarget {
   private answerInput(): void {
     const { socket, input } = this
     if (this.isGathering || socket.destroyed) return
-    const answering = this.options.answeringAt(this.arrival.local) ?? this.options.answering
+    const queryHandler = this.options.queryHandlerAt(this.arrival.local) ?? this.options.queryHandler
     let at = 0
-    // Whether the previous query got a pre-encoded response, which saves `answerHot` a clock read.
-    let isFollowing = false
+    // Whether the previous query got a pre-encoded response, which saves `answerPreEncoded` a clock read.
+    let reusesEndTime = false
     this.isGathering = true
     while (input.length - at >= 2 && this.queriesLeft > 0 && !this.isBlocked()) {
       const length = input.readUInt16BE(at)
       if (input.length - at - 2 < length) break
       this.queriesLeft--
-      isFollowing = this.answerMessage(answering, at + 2, length, isFollowing)
+      reusesEndTime = this.answerMessage(queryHandler, at + 2, length, reusesEndTime)
       at += 2 + length
     }
     this.flush()
@@ -186,7 +186,7 @@ class ClientConnection implements ReplyTarget {
   }
 
   private isBlocked(): boolean {
-    return this.pending >= maxPipelined || this.socket.writableLength > maxBacklogBytes
+    return this.pendingQueries >= maxPipelined || this.socket.writableLength > maxBacklogBytes
   }
 
   /** Applies backpressure, the read timeout and the memory budget, and ends the connection when it has no more work. */
@@ -204,11 +204,12 @@ class ClientConnection implements ReplyTarget {
     if (!isBlocked && input.length > 0 && !socket.destroyed) {
       this.readTimer ??= setTimeout(() => socket.destroy(), this.options.timeouts.readMs ?? defaultTimeouts.readMs)
     }
-    if (!isBlocked && this.pending === 0 && (socket.readableEnded || this.queriesLeft === 0)) socket.end()
-    if (
-      !socket.destroyed &&
-      !this.reserve(input.buffer.byteLength + socket.writableLength + (isBlocked ? readAheadBytes : 0))
-    ) {
+    const isIdle = !isBlocked && this.pendingQueries === 0
+    const expectsNoQueries = socket.readableEnded || this.queriesLeft === 0
+    if (isIdle && expectsNoQueries) socket.end()
+    if (socket.destroyed) return
+    const bufferedBytes = input.buffer.byteLength + socket.writableLength + (isBlocked ? readAheadBytes : 0)
+    if (!this.reserve(bufferedBytes)) {
       this.options.onShed()
       socket.destroy()
     }
@@ -223,19 +224,20 @@ class ClientConnection implements ReplyTarget {
   }
 
   /** Answers the message at offset `at` of the input. Returns whether a pre-encoded response was used. */
-  private answerMessage(answering: QueryHandler, at: number, length: number, isFollowing: boolean): boolean {
+  private answerMessage(queryHandler: QueryHandler, at: number, length: number, reusesEndTime: boolean): boolean {
     let written = 0
     if (length <= queryBuffer.length) {
       copyBytes(this.input, at, length, queryBuffer, 0)
-      written = answerHot(answering, queryBuffer, length, this.queryTransport, reply, isFollowing, this)
+      written = answerPreEncoded(queryHandler, queryBuffer, length, this.queryTransport, reply, reusesEndTime, this)
     }
     if (written > 0) {
       this.gather(reply, written)
-      if (answering.hot.logger !== undefined) logHot(answering, queryBuffer.subarray(0, length), this.arrival)
+      if (queryHandler.preEncoded.logger !== undefined)
+        logPreEncoded(queryHandler, queryBuffer.subarray(0, length), this.arrival)
       return true
     }
-    this.pending++
-    answerBytes(answering, this.input.subarray(at, at + length), this.arrival, this)
+    this.pendingQueries++
+    answerBytes(queryHandler, this.input.subarray(at, at + length), this.arrival, this)
     return false
   }
 

@@ -13,9 +13,10 @@ const longSeconds = 3600
  */
 export function maxAgeSeconds(reply: Uint8Array): number {
   const message = decodeMessage(reply)
+  if (message === undefined) return shortSeconds
   // The response code is the low four bits of the header flags.
-  const code = (message?.flags ?? 0) & 15
-  if (message === undefined || (code !== rcode.NOERROR && code !== rcode.NXDOMAIN)) return shortSeconds
+  const code = message.flags & 15
+  if (code !== rcode.NOERROR && code !== rcode.NXDOMAIN) return shortSeconds
   const records = [...message.answer, ...message.authority, ...message.additional]
   return records.length === 0 ? shortSeconds : Math.min(longSeconds, ...records.map(({ ttlSeconds }) => ttlSeconds))
 }

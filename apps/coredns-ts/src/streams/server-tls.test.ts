@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { admissionOf, admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'
+import { admissionFingerprintOf, admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'
 
 function scratchFile() {
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-tls-'))
@@ -37,10 +37,10 @@ it.each([
 
 it("changes the admission fingerprint with client_auth or the CA's contents, but not with the server's certificate", () => {
   const ca = scratchFile()
-  const withCa = (text, more) => writeFileSync(ca, text) ?? admissionOf({ ca, ...more })
+  const withCa = (text, more) => writeFileSync(ca, text) ?? admissionFingerprintOf({ ca, ...more })
   const all = [
-    admissionOf(undefined),
-    admissionOf({}),
+    admissionFingerprintOf(undefined),
+    admissionFingerprintOf({}),
     withCa('a'),
     withCa('b'),
     withCa('a', { clientAuth: 'require' }),

@@ -73,6 +73,6 @@ function hasCertificate(socket: TLSSocket): boolean {
  * Returns a fingerprint of the `client_auth` mode and the CA file, so that a reload can detect a change in which
  * clients are admitted.
  */
-export function admissionOf(tls: TlsConfig | undefined): string {
+export function admissionFingerprintOf(tls: TlsConfig | undefined): string {
   return tls === undefined ? 'plain' : `${tls.clientAuth} ${tls.ca === undefined ? '' : readFileSync(tls.ca, 'latin1')}`
 }

@@ -7,13 +7,13 @@ import { chooseUdpBackend } from './choose-udp-backend.ts'
 import { listenUdp } from './listen-udp.ts'
 
 // Use a port below the ephemeral range, so that the kernel does not assign it to another socket.
-const where = { address: '127.0.0.1', port: 25_000 + (process.pid % 500), family: 4, isShared: false }
+const where = { address: '127.0.0.1', port: 25_000 + (process.pid % 500), family: 4, isWildcard: false }
 
 /** Opens a socket that echoes JSON. The datagram `null` is held for the test to answer, and invalid JSON throws. */
 async function open(backend) {
   const [held, onError] = [[], vi.fn()]
   const answer = (bytes, _ends, target) => (JSON.parse(bytes) === null ? held.push(target) : target.send(bytes))
-  const socket = await chooseUdpBackend(backend).open(where, { answerNow: () => 0, answer, onError })
+  const socket = await chooseUdpBackend(backend).open(where, { answerPreEncoded: () => 0, answer, onError })
   let closing: Promise<void> | undefined
   const close = () => (closing ??= socket.close())
   onTestFinished(close)
@@ -51,8 +51,8 @@ describe.each(['auto', 'dgram'])('the backend %s', (backend) => {
     const other = createSocket('udp4')
     await once(other.bind(where.port), 'listening')
     onTestFinished(() => void other.close())
-    const endpoint = { address: '', port: where.port, sites: new Map([['', {}]]) }
-    await expect(listenUdp({ backend: chooseUdpBackend(backend), checksPorts: true }, endpoint)).rejects.toThrow(
+    const endpoint = { address: '', port: where.port, handlers: new Map([['', {}]]) }
+    await expect(listenUdp({ backend: chooseUdpBackend(backend), checksPortIsUnused: true }, endpoint)).rejects.toThrow(
       'EADDRINUSE',
     )
   })

@@ -9,7 +9,7 @@ import { listenDescriptor } from '../sockets/listen-descriptor.ts'
 import { PollSet } from '../sockets/poll-set.ts'
 import { createBatchedDialer } from './batched-dialer.ts'
 import { DatagramBatch, type ReturnPath } from './datagram-batch.ts'
-import type { DatagramEnds, DatagramReceiver, UdpBackend } from './udp-backend.ts'
+import type { DatagramAddresses, DatagramReceiver, UdpBackend } from './udp-backend.ts'
 
 /** Creates the backend, which also provides upstream UDP sockets and TCP listeners on raw descriptors. */
 export function createBatchedBackend(libc: Libc): UdpBackend {
@@ -21,12 +21,12 @@ export function createBatchedBackend(libc: Libc): UdpBackend {
     dial: createBatchedDialer(libc, polls),
     listenStreams: (where, events) => listenDescriptor(libc, polls, where, events),
     async open(options, receiver) {
-      const socket: OpenSocket = { fd: bindDatagrams(libc, options, options.isShared), batch, isOpen: true }
-      const ends: DatagramEnds = {
+      const socket: OpenSocket = { fd: bindDatagrams(libc, options, options.isWildcard), batch, isOpen: true }
+      const addresses: DatagramAddresses = {
         client: () => batch.sender(),
         localAddress: () => batch.localAddress() ?? options.address,
       }
-      const stop = libc.onReadable(socket.fd, () => answerBatch(socket, receiver, ends))
+      const stop = libc.onReadable(socket.fd, () => answerBatch(socket, receiver, addresses))
       return {
         async close() {
           socket.isOpen = false
@@ -48,21 +48,20 @@ interface OpenSocket {
  * Answers one batch with one `recvmmsg` and normally one `sendmmsg`. If more datagrams are queued, the event loop calls
  * this again.
  */
-function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, ends: DatagramEnds): void {
+function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, addresses: DatagramAddresses): void {
   const { fd, batch } = socket
   const count = batch.receive(fd)
-  let isFollowing = false
+  // Whether the latest datagram of this batch got a pre-encoded response, which is the fast path.
+  let wasPreEncoded = false
   for (let slot = 0; slot < count; slot++) {
     try {
       const length = batch.select(slot)
-      // Try the fast path, which writes a pre-encoded response and returns 0 if there is none. `isFollowing` tells it
-      // that the previous datagram of this batch was answered that way too.
-      const written = receiver.answerNow(batch.message, length, batch.out, isFollowing, ends)
-      isFollowing = written > 0
-      if (isFollowing) batch.queue(written)
+      const written = receiver.answerPreEncoded(batch.message, length, batch.out, wasPreEncoded, addresses)
+      wasPreEncoded = written > 0
+      if (wasPreEncoded) batch.queue(written)
       else {
         const target = new DatagramTarget(socket)
-        receiver.answer(batch.message.subarray(0, length), ends, target)
+        receiver.answer(batch.message.subarray(0, length), addresses, target)
         target.leaveBatch()
       }
     } catch (cause) {

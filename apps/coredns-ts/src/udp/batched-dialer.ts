@@ -50,8 +50,8 @@ export function createBatchedDialer(libc: Libc, polls: PollSet): UdpBackend['dia
     // Without RECVERR, Linux does not report "host unreachable" or "network unreachable" to a UDP socket.
     if (family === 6) libc.setsockopt(fd, linux.IPPROTO_IPV6, linux.IPV6_RECVERR, enabled, 4)
     else libc.setsockopt(fd, linux.IPPROTO_IP, linux.IP_RECVERR, enabled, 4)
-    const isConnected =
-      (local === undefined || libc.bind(fd, local, local.length) === 0) && libc.connect(fd, remote, remote.length) === 0
+    const isBound = local === undefined || libc.bind(fd, local, local.length) === 0
+    const isConnected = isBound && libc.connect(fd, remote, remote.length) === 0
     if (isConnected && polls.watch(fd, linux.EPOLLIN, onReadable)) return fd
     const error = systemError(libc, 'connect', to)
     polls.close(fd)

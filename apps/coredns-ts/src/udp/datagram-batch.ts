@@ -98,22 +98,19 @@ export class DatagramBatch {
   }
 
   /**
-   * Queues the first `length` bytes of `out` as the reply to the selected datagram, or to the one that `earlier` was
+   * Queues the first `length` bytes of `out` as the reply to the selected datagram, or to the one that `savedPath` was
    * saved from.
    */
-  queue(length: number, earlier?: ReturnPath): void {
+  queue(length: number, savedPath?: ReturnPath): void {
     const { headers, iovecs, paths, buffers } = this.outgoing
     const slot = this.queued++
     const to = slot * path.words
-    if (earlier === undefined) {
+    if (savedPath === undefined) {
       const from = this.selected * path.words
       for (let i = 0; i < path.words; i++) paths[to + i] = this.incoming.paths[from + i] as number
-    } else for (let i = 0; i < path.words; i++) paths[to + i] = earlier[i] as number
-    // Clear the interface index so that routing chooses the interface. An IPv6 link-local source address keeps its
-    // index. `0x80fe` under the mask `0xc0ff` is the prefix fe80::/10 with its two bytes swapped (little-endian).
-    if (isIpv4(paths, to)) paths[to + path.data] = 0
-    else if (((paths[to + path.data] as number) & 0xc0ff) !== 0x80fe) paths[to + path.data + 4] = 0
-    headers[slot * header.words + header.controlLength] = earlier?.[path.words] ?? this.controlLength()
+    } else for (let i = 0; i < path.words; i++) paths[to + i] = savedPath[i] as number
+    clearInterfaceIndex(paths, to)
+    headers[slot * header.words + header.controlLength] = savedPath?.[path.words] ?? this.controlLength()
     iovecs[slot * iovec.words + iovec.length] = length
     this.out = buffers[this.queued % batchSlots] as Buffer
   }
@@ -142,6 +139,19 @@ function isIpv4(paths: Int32Array, at: number): boolean {
   return ((paths[at] as number) & 0xffff) === linux.AF_INET
 }
 
+/** Lets routing choose the interface of a reply, unless its source is an IPv6 link-local address. */
+function clearInterfaceIndex(paths: Int32Array, at: number): void {
+  const packetInfo = at + path.data
+  // The index is the first word of `in_pktinfo`, and follows the four words of the address in `in6_pktinfo`.
+  if (isIpv4(paths, at)) paths[packetInfo] = 0
+  else if (!isLinkLocal(paths[packetInfo] as number)) paths[packetInfo + 4] = 0
+}
+
+/** Tests for fe80::/10. The word is little-endian, so the two bytes of the prefix and of its mask are swapped. */
+function isLinkLocal(firstWord: number): boolean {
+  return (firstWord & 0xc0ff) === 0x80fe
+}
+
 /** The structs and buffers of one direction, receiving or sending. */
 interface Slots {
   readonly headers: Int32Array
@@ -154,18 +164,19 @@ interface Slots {
 
 /** Allocates the memory of one direction, and sets the pointers between its structs. */
 function layOut({ addressOf }: Libc): Slots {
-  const [headers, iovecs, paths] = [header, iovec, path].map(
-    ({ words }) => new Int32Array(new ArrayBuffer(4 * words * batchSlots)),
-  ) as [Int32Array<ArrayBuffer>, Int32Array<ArrayBuffer>, Int32Array<ArrayBuffer>]
+  const allocate = (structWords: number) => new Int32Array(new ArrayBuffer(4 * structWords * batchSlots))
+  const headers = allocate(header.words)
+  const iovecs = allocate(iovec.words)
+  const paths = allocate(path.words)
   const memory = new ArrayBuffer(batchSlots * slotBytes)
-  const point = (words: Int32Array, at: number, buffer: ArrayBuffer, offset: number): void =>
+  const setPointer = (words: Int32Array, at: number, buffer: ArrayBuffer, offset: number): void =>
     new DataView(words.buffer).setBigUint64(4 * at, addressOf(buffer) + BigInt(offset), true)
   for (let slot = 0; slot < batchSlots; slot++) {
     const at = slot * header.words
-    point(headers, at + header.name, paths.buffer, 4 * slot * path.words)
-    point(headers, at + header.control, paths.buffer, 4 * (slot * path.words + path.control))
-    point(headers, at + header.iovec, iovecs.buffer, 4 * slot * iovec.words)
-    point(iovecs, slot * iovec.words, memory, slot * slotBytes)
+    setPointer(headers, at + header.name, paths.buffer, 4 * slot * path.words)
+    setPointer(headers, at + header.control, paths.buffer, 4 * (slot * path.words + path.control))
+    setPointer(headers, at + header.iovec, iovecs.buffer, 4 * slot * iovec.words)
+    setPointer(iovecs, slot * iovec.words, memory, slot * slotBytes)
     headers[at + header.nameLength] = socketAddressBytes
     headers[at + header.controlLength] = controlBytes
     headers[at + header.iovecCount] = 1

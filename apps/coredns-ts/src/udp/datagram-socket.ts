@@ -21,14 +21,14 @@ const response = Buffer.alloc(maxDatagramBytes)
 
 /** Binds a socket and passes each datagram to `receiver`. Rejects if the bind fails. */
 export async function bindDatagramSocket(
-  { address, port, family, isShared }: DatagramOptions,
+  { address, port, family, isWildcard }: DatagramOptions,
   receiver: DatagramReceiver,
 ): Promise<DatagramSocket> {
   const socket = createSocket({
     type: family === 6 ? 'udp6' : 'udp4',
     ipv6Only: family === 6,
     // Either option lets sockets on specific addresses share the port with the wildcard socket.
-    ...(hasReusePort ? { reusePort: true } : { reuseAddr: isShared }),
+    ...(hasReusePort ? { reusePort: true } : { reuseAddr: isWildcard }),
     recvBufferSize: socketBufferBytes,
     // The default lookup would call the resolver and wait a tick for every datagram sent.
     lookup: (host, _options, callback) => callback(null, host, family),
@@ -43,10 +43,10 @@ export async function bindDatagramSocket(
   const localAddress = (): string => address
   socket.on('message', (message, remote) => {
     try {
-      const ends = { client: () => remote, localAddress }
-      const length = receiver.answerNow(message, message.length, response, false, ends)
+      const addresses = { client: () => remote, localAddress }
+      const length = receiver.answerPreEncoded(message, message.length, response, false, addresses)
       if (length > 0) send(response.subarray(0, length), remote)
-      else receiver.answer(message, ends, { send: (reply) => send(reply, remote) })
+      else receiver.answer(message, addresses, { send: (reply) => send(reply, remote) })
     } catch (cause) {
       receiver.onError(cause)
     }

@@ -12,8 +12,8 @@ function listen(addresses, { knowsLocalAddress, taken }) {
       return { close: async () => open.delete(address) }
     },
   }
-  const sites = new Map(addresses.map((address) => [address, {}]))
-  return { open, opened: listenUdp({ backend }, { address: addresses[0], port: 53, sites }) }
+  const handlers = new Map(addresses.map((address) => [address, {}]))
+  return { open, opened: listenUdp({ backend }, { address: addresses[0], port: 53, handlers }) }
 }
 
 it.each([
@@ -55,10 +55,10 @@ it('selects a backend by name, and throws for an unknown name', () => {
   expect(() => chooseUdpBackend('fast')).toThrow('expected auto, dgram or batched')
 })
 
-it.each([true, false])('passes the IP family and isShared (%s) to the backend', async (isShared) => {
-  const [address, asked] = [isShared ? '' : '::', []]
+it.each([true, false])('passes the IP family and isWildcard (%s) to the backend', async (isWildcard) => {
+  const [address, asked] = [isWildcard ? '' : '::', []]
   const open = async (options) => asked.push(options) && { close() {} }
   const backend = { knowsLocalAddress: true, open }
-  await (await listenUdp({ backend }, { address, port: 53, sites: new Map([[address, {}]]) })).close()
-  expect(asked).toContainEqual({ address: '::', port: 53, family: 6, isShared })
+  await (await listenUdp({ backend }, { address, port: 53, handlers: new Map([[address, {}]]) })).close()
+  expect(asked).toContainEqual({ address: '::', port: 53, family: 6, isWildcard })
 })

@@ -10,17 +10,17 @@ import { once } from 'node:events'
 import type { Arrival } from '@kubewire/dns-core'
 import { queryTransportOf } from '../metrics/count-requests.ts'
 import { answerBytes } from '../query/answer-bytes.ts'
-import { answerHot, logHot } from '../query/answer-hot.ts'
+import { answerPreEncoded, logPreEncoded } from '../query/answer-pre-encoded.ts'
 import type { ListenEndpoint, OpenEndpoint } from '../query/endpoint.ts'
 import { machineAddresses } from '../sockets/machine-addresses.ts'
 import { hasReusePort } from '../sockets/reuse-port.ts'
-import type { DatagramEnds, DatagramReceiver, DatagramSocket, UdpBackend } from './udp-backend.ts'
+import type { DatagramAddresses, DatagramReceiver, DatagramSocket, UdpBackend } from './udp-backend.ts'
 
 /** The process-wide settings for opening sockets. */
 export interface ListenSocketOptions {
   readonly backend: UdpBackend
-  /** Whether this process checks that no other program uses the port. With `-workers`, only the first worker does. */
-  readonly checksPorts: boolean
+  /** With `-workers`, this is true only in the first worker, because the others share its ports. */
+  readonly checksPortIsUnused: boolean
 }
 
 const scanIntervalMs = 1000
@@ -28,35 +28,37 @@ const scanIntervalMs = 1000
 const maxMachineAddresses = 256
 
 /**
- * Opens the UDP sockets of an endpoint, which is an address and port. Each of its `sites` is one listener of the
- * Corefile, keyed by `bind` address. Rejects if a required address cannot be bound.
+ * Opens the UDP sockets of an endpoint, which is an address and port. Rejects if a required address cannot be bound.
  */
 export async function listenUdp(
-  { backend, checksPorts }: ListenSocketOptions,
+  { backend, checksPortIsUnused }: ListenSocketOptions,
   initialEndpoint: ListenEndpoint,
 ): Promise<OpenEndpoint> {
   let endpoint = initialEndpoint
   const { port } = initialEndpoint
   // An empty address is the wildcard, which is served by several sockets on one port.
-  const isShared = initialEndpoint.address === ''
+  const isWildcard = initialEndpoint.address === ''
   const sockets = new Map<string, DatagramSocket>()
   const wildcards = machineAddresses().some((address) => address.includes(':')) ? ['0.0.0.0', '::'] : ['0.0.0.0']
-  // Whether this endpoint needs a socket for each address of the machine, as the file header explains.
-  const isScanning = isShared && !backend.knowsLocalAddress
+
+  const needsSocketPerAddress = isWildcard && !backend.knowsLocalAddress
   // The addresses that must be bound. Wildcard sockets suffice if the backend knows each datagram's local address.
-  const requiredAddresses = (): string[] =>
-    isShared && !isScanning
-      ? wildcards
-      : [...endpoint.sites.keys()].flatMap((address) => (address === '' ? wildcards : address))
+  const requiredAddresses = (): string[] => {
+    if (isWildcard && backend.knowsLocalAddress) return wildcards
+    return [...endpoint.handlers.keys()].flatMap((address) => (address === '' ? wildcards : address))
+  }
   const open = async (address: string): Promise<void> => {
     if (sockets.has(address)) return
     const family = address.includes(':') ? 6 : 4
     const receiver = receiverOf(() => endpoint, family, wildcards.at(-1) ?? '')
-    sockets.set(address, await backend.open({ address, port, family, isShared }, receiver))
+    sockets.set(address, await backend.open({ address, port, family, isWildcard }, receiver))
   }
   const closeExcept = async (kept: readonly string[]): Promise<void> => {
-    for (const [address, socket] of sockets)
-      if (!kept.includes(address) && sockets.delete(address)) await socket.close()
+    for (const [address, socket] of sockets) {
+      if (kept.includes(address)) continue
+      sockets.delete(address)
+      await socket.close()
+    }
   }
   let timer: NodeJS.Timeout | undefined
   let scanning = Promise.resolve()
@@ -68,26 +70,27 @@ export async function listenUdp(
       for (const address of wanted) await open(address).catch(() => {})
       await closeExcept(wanted)
     } catch (cause) {
-      endpoint.siteAt('').answering.boundary.report('listing network addresses', cause)
+      endpoint.handlerAt('').queryHandler.boundary.report('listing network addresses', cause)
     }
-    // Wait at least 100 times as long as the scan's system time, so that scans use at most 1% of a core. For example, a
-    // scan that took 20,000 µs (`system`) is followed by a delay of 2,000 ms.
-    const delayMs = Math.max(scanIntervalMs, process.cpuUsage(before).system / 10)
+    // Wait at least 100 times as long as the scan's system time, so that scans use at most 1% of a core.
+    const scanSystemMs = process.cpuUsage(before).system / 1000
+    const delayMs = Math.max(scanIntervalMs, 100 * scanSystemMs)
     timer = setTimeout(() => {
       scanning = scan()
     }, delayMs)
   }
-  if (isScanning && checksPorts && !hasReusePort) await checkFree(port)
+  const usesReuseAddr = needsSocketPerAddress && !hasReusePort
+  if (usesReuseAddr && checksPortIsUnused) await checkFree(port)
   try {
     for (const address of requiredAddresses()) await open(address)
   } catch (error) {
     await closeExcept([])
     throw error
   }
-  if (isScanning) await scan()
+  if (needsSocketPerAddress) await scan()
   // Open the IPv6 wildcard even without an IPv6 address, because one may be added later. This fails only if the kernel
   // has no IPv6.
-  else if (isShared) await open('::').catch(() => {})
+  else if (isWildcard) await open('::').catch(() => {})
   return {
     update(next) {
       endpoint = next
@@ -106,33 +109,32 @@ function receiverOf(current: () => ListenEndpoint, family: 4 | 6, wildcard: stri
   /**
    * Returns the `bind` address of the Corefile listener that a datagram is for, or an empty string for the wildcard.
    */
-  const bindAddressOf = (ends: DatagramEnds): string => {
-    const { address, sites } = current()
-    if (sites.size === 1) return address
-    const local = ends.localAddress()
-    return [...sites.keys()].find((bound) => withoutScope(bound) === withoutScope(local)) ?? ''
+  const bindAddressOf = (addresses: DatagramAddresses): string => {
+    const { address, handlers } = current()
+    if (handlers.size === 1) return address
+    const local = addresses.localAddress()
+    return [...handlers.keys()].find((bound) => withoutScope(bound) === withoutScope(local)) ?? ''
   }
-  const arrivalOf = (ends: DatagramEnds, bound: string): Arrival => {
-    const { address, port } = ends.client()
+  const arrivalOf = (addresses: DatagramAddresses, bound: string): Arrival => {
+    const { address, port } = addresses.client()
     // COMPAT: over UDP, plugins see the listening address as the server's address, even if that is the wildcard.
     const local = { address: bound === '' ? wildcard : bound, port: current().port }
     return { transport: 'udp', client: { address: withoutScope(address), port }, local }
   }
   return {
-    /** The fast path, which answers from `hot`, the cache of pre-encoded responses. Returns 0 if it has no answer. */
-    answerNow(message, length, out, isFollowing, ends) {
-      const bound = bindAddressOf(ends)
-      const { answering } = current().siteAt(bound)
-      const written = answerHot(answering, message, length, queryTransport, out, isFollowing, ends)
-      if (written > 0 && answering.hot.logger !== undefined)
-        logHot(answering, message.subarray(0, length), arrivalOf(ends, bound))
+    answerPreEncoded(message, length, out, reusesEndTime, addresses) {
+      const bound = bindAddressOf(addresses)
+      const { queryHandler } = current().handlerAt(bound)
+      const written = answerPreEncoded(queryHandler, message, length, queryTransport, out, reusesEndTime, addresses)
+      if (written > 0 && queryHandler.preEncoded.logger !== undefined)
+        logPreEncoded(queryHandler, message.subarray(0, length), arrivalOf(addresses, bound))
       return written
     },
-    answer(message, ends, target) {
-      const bound = bindAddressOf(ends)
-      answerBytes(current().siteAt(bound).answering, message, arrivalOf(ends, bound), target)
+    answer(message, addresses, target) {
+      const bound = bindAddressOf(addresses)
+      answerBytes(current().handlerAt(bound).queryHandler, message, arrivalOf(addresses, bound), target)
     },
-    onError: (cause) => current().siteAt('').answering.boundary.report(`udp port ${current().port}`, cause),
+    onError: (cause) => current().handlerAt('').queryHandler.boundary.report(`udp port ${current().port}`, cause),
   }
 }
 

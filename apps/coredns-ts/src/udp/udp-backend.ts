@@ -24,11 +24,11 @@ export interface UdpBackend {
 export interface DatagramOptions extends PeerAddress {
   readonly family: 4 | 6
   /** Whether the socket belongs to a wildcard listener of the Corefile, which may have several sockets on one port. */
-  readonly isShared: boolean
+  readonly isWildcard: boolean
 }
 
 /** The source and destination of the current datagram. Only valid during the call that it is passed to. */
-export interface DatagramEnds {
+export interface DatagramAddresses {
   client(): PeerAddress
   localAddress(): string
 }
@@ -37,12 +37,18 @@ export interface DatagramEnds {
 export interface DatagramReceiver {
   /**
    * The fast path: writes a pre-encoded response into `out` and returns its length, or returns 0 if there is none. The
-   * query is the first `length` bytes of `message`. `isFollowing` is true if the previous datagram of the same batch
-   * was just answered this way. Neither buffer is retained.
+   * query is the first `length` bytes of `message`. `reusesEndTime` is true if the previous datagram of the same batch
+   * was just answered this way, so that its end time can serve as this one's start time. Neither buffer is retained.
    */
-  answerNow(message: Buffer, length: number, out: Buffer, isFollowing: boolean, ends: DatagramEnds): number
+  answerPreEncoded(
+    message: Buffer,
+    length: number,
+    out: Buffer,
+    reusesEndTime: boolean,
+    addresses: DatagramAddresses,
+  ): number
   /** Answers through the plugin chain. The reply is sent synchronously, later or never. `message` is not retained. */
-  answer(message: Buffer, ends: DatagramEnds, target: ReplyTarget): void
+  answer(message: Buffer, addresses: DatagramAddresses, target: ReplyTarget): void
   /** Called with any exception that is thrown while a datagram is handled. */
   onError(cause: unknown): void
 }

@@ -49,16 +49,16 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
       const request = { upstream, query, cancel: new AbortController() }
       const { signal } = request.cancel
       pending.add(request)
-      let opened = sessions.get(upstream)
+      let pendingSession = sessions.get(upstream)
       const forgetSession = (): void => {
-        if (sessions.get(upstream) === opened) sessions.delete(upstream)
+        if (sessions.get(upstream) === pendingSession) sessions.delete(upstream)
       }
-      if (opened === undefined) {
-        opened = openSession(tls, upstream, options, forgetSession)
-        sessions.set(upstream, opened)
+      if (pendingSession === undefined) {
+        pendingSession = openSession(tls, upstream, options, forgetSession)
+        sessions.set(upstream, pendingSession)
       }
       try {
-        const session = await opened
+        const session = await pendingSession
         signal.throwIfAborted()
         // RFC 8484 §4.1: use message ID 0, so that HTTP caches can work.
         const body = Buffer.from(encodeQuery({ ...query, id: 0 }))
@@ -76,15 +76,16 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
       }
     },
     close() {
-      for (const opened of sessions.values()) void opened.then((session) => session?.close()).catch(() => {})
+      for (const pendingSession of sessions.values())
+        void pendingSession.then((session) => session?.close()).catch(() => {})
       sessions.clear()
     },
   }
 }
 
 /**
- * Opens an HTTP/2 session, or returns `undefined` if the upstream did not negotiate HTTP/2. Calls `forgetSession` when the
- * session can no longer be used.
+ * Opens an HTTP/2 session, or returns `undefined` if the upstream did not negotiate HTTP/2. Calls `forgetSession` when
+ * the session can no longer be used.
  */
 async function openSession(
   tls: UpstreamTlsCache,

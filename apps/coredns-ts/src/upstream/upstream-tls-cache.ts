@@ -61,22 +61,25 @@ export class UpstreamTlsCache {
 }
 
 function createContext({ cert, key, ca }: TlsFiles): SecureContext {
-  const roots = ca === undefined ? systemAuthorities() : certificatesIn(read(ca, `error reading ${ca}`))
+  const roots = ca === undefined ? systemAuthorities() : certificatesIn(readPemFile(ca, `error reading ${ca}`))
   if (ca !== undefined && roots.length === 0) throw new Error(`could not read root certs: no certificate in ${ca}`)
-  const failure = 'could not load TLS cert'
-  const pair = cert === undefined || key === undefined ? {} : { cert: read(cert, failure), key: read(key, failure) }
+  const errorPrefix = 'could not load TLS cert'
+  const pair =
+    cert === undefined || key === undefined
+      ? {}
+      : { cert: readPemFile(cert, errorPrefix), key: readPemFile(key, errorPrefix) }
   try {
     // As in Go, every listed certificate is a trust anchor, even an intermediate CA.
     return createSecureContext({ ...pair, ca: roots, allowPartialTrustChain: true })
   } catch (cause) {
-    throw new Error(`${failure}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
+    throw new Error(`${errorPrefix}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
   }
 }
 
-function read(path: string, failure: string): string {
+function readPemFile(path: string, errorPrefix: string): string {
   try {
     return readFileSync(path, 'latin1')
   } catch (cause) {
-    throw new Error(`${failure}: ${fileErrorOf(path, cause).message}`, { cause })
+    throw new Error(`${errorPrefix}: ${fileErrorOf(path, cause).message}`, { cause })
   }
 }

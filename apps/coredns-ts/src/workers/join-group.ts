@@ -8,7 +8,7 @@ export interface Group {
   /** Whether this is the first worker, which tries the startup and each reload before the others. */
   readonly isFirst: boolean
   /** Collects the metrics or the readiness of every worker, including this one. */
-  gather<F extends WorkerReportKind>(fact: F): Promise<readonly WorkerReports[F][]>
+  gather<F extends WorkerReportKind>(reportKind: F): Promise<readonly WorkerReports[F][]>
   /** Reports that the Corefile has changed, so that all workers reload it. */
   reportChange(): void
   /** Reports that this worker is listening. The primary process prints `startText` once all workers are. */
@@ -20,22 +20,22 @@ export interface Group {
 /** Handles the requests that the primary process sends to this worker. */
 export interface GroupMember {
   /** Returns this worker's metrics text, or the names of its plugins that are not ready. */
-  report(fact: WorkerReportKind): WorkerReports[WorkerReportKind] | Promise<WorkerReports[WorkerReportKind]>
+  report(reportKind: WorkerReportKind): WorkerReports[WorkerReportKind] | Promise<WorkerReports[WorkerReportKind]>
   /** Reloads the Corefile, and resolves to whether the new one is being served. */
   reload(): Promise<boolean>
 }
 
 /**
- * Starts listening for messages from the primary process. Calls `end` when the primary process tells this worker to
- * shut down.
+ * Starts listening for messages from the primary process. Calls `onShutDown` when the primary process tells this worker
+ * to shut down.
  */
-export function joinGroup(isFirst: boolean, end: () => void): Group {
+export function joinGroup(isFirst: boolean, onShutDown: () => void): Group {
   // The callbacks of the `gather` calls that await a reply, by request ID.
   const pendingGathers = new Map<number, (values: readonly unknown[]) => void>()
   let member: GroupMember | undefined
   let nextId = 1
   process.on('message', (message: ToWorker) => {
-    if (message.kind === 'end') end()
+    if (message.kind === 'end') onShutDown()
     else if (message.kind === 'gathered') {
       pendingGathers.get(message.id)?.(message.values)
       pendingGathers.delete(message.id)
@@ -43,11 +43,11 @@ export function joinGroup(isFirst: boolean, end: () => void): Group {
   })
   return {
     isFirst,
-    gather<F extends WorkerReportKind>(fact: F) {
+    gather<F extends WorkerReportKind>(reportKind: F) {
       const id = nextId++
       return new Promise<readonly WorkerReports[F][]>((resolve) => {
         pendingGathers.set(id, (values) => resolve(values as readonly WorkerReports[F][]))
-        send({ kind: 'gather', id, fact })
+        send({ kind: 'gather', id, fact: reportKind })
       })
     },
     reportChange: () => send({ kind: 'changed' }),

@@ -30,17 +30,17 @@ export const workerNumberVariable = 'KUBEWIRE_WORKER'
  * Starts the first worker and, once it is serving, the other `count - 1`. If a worker fails to start, stops the rest
  * and resolves to its exit code.
  *
- * @param lost - called with the number and exit code of a worker that exits unexpectedly. The caller should then stop
- * the others, as a crash would stop every thread of a single process.
+ * @param onWorkerLost - called with the number and exit code of a worker that exits unexpectedly. The caller should
+ * then stop the others, as a crash would stop every thread of a single process.
  */
 export async function runWorkers(
   count: number,
-  lost: (number: number, exitCode: number) => void,
+  onWorkerLost: (number: number, exitCode: number) => void,
 ): Promise<Workers | number> {
   // Let the workers accept connections themselves. The round-robin policy would pass each connection through this
   // process.
   cluster.schedulingPolicy = cluster.SCHED_NONE
-  const group = new WorkerGroup(lost)
+  const group = new WorkerGroup(onWorkerLost)
   const others = Array.from({ length: count - 1 }, (_, i) => i + 2)
   const first = await group.start(1)
   const exitCodes = first === undefined ? await Promise.all(others.map((number) => group.start(number))) : [first]
@@ -52,18 +52,18 @@ export async function runWorkers(
 
 class WorkerGroup implements Workers {
   startText = ''
-  private readonly lost: (number: number, exitCode: number) => void
+  private readonly onWorkerLost: (number: number, exitCode: number) => void
   private readonly workers = new Map<number, Worker>()
   private readonly serving = new Set<Worker>()
   /** The callbacks of the requests that await a worker's reply, by request ID. */
-  private readonly waiting = new Map<number, (value: unknown) => void>()
+  private readonly pendingRequests = new Map<number, (value: unknown) => void>()
   private nextId = 1
-  private isEnding = false
+  private isShuttingDown = false
   private exitCode = 0
   private reloading: Promise<void> = Promise.resolve()
 
-  constructor(lost: (number: number, exitCode: number) => void) {
-    this.lost = lost
+  constructor(onWorkerLost: (number: number, exitCode: number) => void) {
+    this.onWorkerLost = onWorkerLost
   }
 
   /** Forks a worker. Resolves to `undefined` once it is serving, or to its exit code if it exits first. */
@@ -87,7 +87,7 @@ class WorkerGroup implements Workers {
       this.exitCode = Math.max(this.exitCode, code)
       // `exitCode` is `undefined` if the worker had started. A failed start is reported through the return value
       // instead.
-      if (!this.isEnding && exitCode === undefined) this.lost(number, code)
+      if (!this.isShuttingDown && exitCode === undefined) this.onWorkerLost(number, code)
     })
     return exitCode
   }
@@ -103,7 +103,7 @@ class WorkerGroup implements Workers {
   }
 
   async shutDown(): Promise<number> {
-    this.isEnding = true
+    this.isShuttingDown = true
     const ends = [...this.workers.values()].map(async (worker) => {
       const exit = once(worker, 'exit')
       send(worker, { kind: 'end' })
@@ -115,8 +115,9 @@ class WorkerGroup implements Workers {
 
   private receive(worker: Worker, message: Exclude<FromWorker, { kind: 'serving' }>): void {
     switch (message.kind) {
+      // The reply to a request that `request` sent.
       case 'told':
-        this.waiting.get(message.id)?.(message.value)
+        this.pendingRequests.get(message.id)?.(message.value)
         return
       case 'changed':
         void this.reload()
@@ -126,12 +127,14 @@ class WorkerGroup implements Workers {
     }
   }
 
-  private async gather(fact: WorkerReportKind): Promise<readonly unknown[]> {
+  private async gather(reportKind: WorkerReportKind): Promise<readonly unknown[]> {
     // Query the serving workers. The first worker is included even while it starts, so that it can answer `/ready` and
     // `/metrics` before the others exist.
     const [first] = this.workers.values()
     const targets = [...this.workers.values()].filter((worker) => worker === first || this.serving.has(worker))
-    const parts = targets.map((worker) => this.request(worker, (id) => ({ kind: 'tell', id, fact }), reportTimeoutMs))
+    const parts = targets.map((worker) =>
+      this.request(worker, (id) => ({ kind: 'tell', id, fact: reportKind }), reportTimeoutMs),
+    )
     return (await Promise.all(parts)).filter((value) => value !== undefined)
   }
 
@@ -141,14 +144,14 @@ class WorkerGroup implements Workers {
     return new Promise((resolve) => {
       const end = (value: unknown): void => {
         clearTimeout(timer)
-        worker.off('exit', lost)
-        this.waiting.delete(id)
+        worker.off('exit', giveUp)
+        this.pendingRequests.delete(id)
         resolve(value)
       }
-      const lost = (): void => end(undefined)
-      const timer = setTimeout(lost, limitMs)
-      worker.once('exit', lost)
-      this.waiting.set(id, end)
+      const giveUp = (): void => end(undefined)
+      const timer = setTimeout(giveUp, limitMs)
+      worker.once('exit', giveUp)
+      this.pendingRequests.set(id, end)
       send(worker, buildMessage(id))
     })
   }

@@ -14,7 +14,7 @@ export type WorkerReportKind = keyof WorkerReports
 export type FromWorker =
   /** The worker is listening. `startText` holds its startup lines. */
   | { readonly kind: 'serving'; readonly startText: string }
-  /** Requests a value from all workers. The primary process replies with `gathered`. */
+  /** Requests the report named `fact` from all workers. The primary process replies with `gathered`. */
   | { readonly kind: 'gather'; readonly id: number; readonly fact: WorkerReportKind }
   /** The worker's reply to a `tell` or `reload` request. */
   | { readonly kind: 'told'; readonly id: number; readonly value: unknown }

@@ -1,4 +1,4 @@
-// Determines the listening sockets ("sites") that the `health`, `ready` and `prometheus` plugins need, for
+// Determines the listening sockets that the `health`, `ready` and `prometheus` plugins need, for
 // http-servers.ts. CoreDNS opens a socket with SO_REUSEPORT for each spelling of an address. coredns-ts opens one per
 // address, and a wildcard socket also serves the specific addresses on its port.
 
@@ -10,7 +10,7 @@ import { joinHostPort, parseIp } from '@kubewire/kube-model'
 export type HttpPlugin = 'health' | 'ready' | 'prometheus'
 
 /** One listening socket, and the plugins that are served on it. */
-export interface HttpSite {
+export interface HttpSocketSpec {
   /** The IP address in canonical form, or an empty string for the wildcard. */
   readonly address: string
   readonly port: number
@@ -24,7 +24,7 @@ export interface HttpSite {
  * Returns the sockets that a server needs, keyed by canonical `address:port`. Rejects if one socket would need
  * different TLS settings, such as both HTTP and HTTPS.
  */
-export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, HttpSite>> {
+export async function httpSocketSpecsOf({ blocks }: DnsServer): Promise<Map<string, HttpSocketSpec>> {
   const wanted = []
   for (const { definition, config } of blocks.flatMap(({ plan }) => plan.plugins)) {
     const plugin = definition.name
@@ -38,22 +38,23 @@ export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, Ht
       ...(await resolveAddress(text).catch(rethrowWithPlugins([plugin]))),
     } as const)
   }
-  const sites = new Map<string, HttpSite>()
+  const specs = new Map<string, HttpSocketSpec>()
   const seen = new Set<string>()
   for (const { plugin, tlsConfig, text, address, port } of wanted) {
     // COMPAT: if several server blocks give a plugin the same address string, the first block's TLS setting applies.
     if (seen.has(`${plugin} ${text}`)) continue
     seen.add(`${plugin} ${text}`)
     // If any plugin listens on the wildcard of this port, that socket serves this plugin too.
-    const socketAddress = wanted.some((other) => other.port === port && other.address === '') ? '' : address
+    const hasWildcard = wanted.some((other) => other.port === port && other.address === '')
+    const socketAddress = hasWildcard ? '' : address
     const key = joinHostPort(socketAddress, port)
-    const site = sites.get(key) ?? { address: socketAddress, port, tlsConfig, routes: [] }
-    if (site.tlsConfig !== tlsConfig)
+    const spec = specs.get(key) ?? { address: socketAddress, port, tlsConfig, routes: [] }
+    if (spec.tlsConfig !== tlsConfig)
       throw new Error(`plugin/${plugin}: ${text} is already in use with other TLS settings`)
-    site.routes.push({ plugin, address })
-    sites.set(key, site)
+    spec.routes.push({ plugin, address })
+    specs.set(key, spec)
   }
-  return sites
+  return specs
 }
 
 /**
@@ -75,7 +76,8 @@ async function resolveAddress(text: string): Promise<{ readonly address: string;
   if (host === '') return { address: '', port }
   // As in Go, a hostname resolves to its first IPv4 address, and `0.0.0.0` and `::` both listen on both families.
   const found = await lookup(host, { all: true })
-  const address = canonicalAddress((found.find(({ family }) => family === 4) ?? found[0])?.address ?? host)
+  const preferred = found.find(({ family }) => family === 4) ?? found[0]
+  const address = canonicalAddress(preferred?.address ?? host)
   return { address: address === '0.0.0.0' || address === '::' ? '' : address, port }
 }
 

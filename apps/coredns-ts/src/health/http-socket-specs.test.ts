@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { httpSitesOf } from './http-sites.ts'
+import { httpSocketSpecsOf } from './http-socket-specs.ts'
 
 it.each([
   [['health :80', 'errors', 'ready 0.0.0.0:80', 'prometheus [::]:80'], ':80 health ready prometheus'],
@@ -15,8 +15,8 @@ it.each([
   const printRoute = ({ plugin, address }) => (address ? `${plugin}@${address}` : plugin)
   const print = ([key, { tlsConfig = [], routes }]) => [key, tlsConfig, routes.map(printRoute)].flat().join(' ')
   expect(
-    await httpSitesOf({ blocks: [{ plan: { plugins } }] }).then(
-      (sites) => [...sites].map(print).join('; '),
+    await httpSocketSpecsOf({ blocks: [{ plan: { plugins } }] }).then(
+      (specs) => [...specs].map(print).join('; '),
       ({ message }) => message,
     ),
   ).toBe(expected)

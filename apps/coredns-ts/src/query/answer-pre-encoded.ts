@@ -1,0 +1,44 @@
+// The fast path of the UDP and TCP listeners. A repeated query is answered by copying a pre-encoded response,
+// without decoding the query or running the plugins. It is still counted in the metrics.
+
+import { performance } from 'node:perf_hooks'
+import { type Arrival, decodeQuery, type PeerAddress } from '@kubewire/dns-core'
+import type { QueryTransport } from '../metrics/count-requests.ts'
+import type { QueryHandler } from './answer-bytes.ts'
+
+/** The value of `performance.now()` at the end of the previous lookup. */
+let previousEndMs = 0
+
+/**
+ * Copies the pre-encoded response to a query into `out`. Returns its length, or 0 if there is none or it does not fit,
+ * in which case the caller uses `answerBytes`.
+ *
+ * @param reusesEndTime - true if the previous query of the same batch was just answered here. Its end time then serves
+ * as this query's start time, which saves a clock read.
+ */
+export function answerPreEncoded(
+  queryHandler: QueryHandler,
+  bytes: Uint8Array,
+  requestBytes: number,
+  queryTransport: QueryTransport,
+  out: Uint8Array,
+  reusesEndTime: boolean,
+  sender: { client(): PeerAddress },
+): number {
+  const startMs = reusesEndTime ? previousEndMs : performance.now()
+  const { preEncoded, count } = queryHandler
+  const replyBytes = preEncoded.answer(bytes, requestBytes, queryTransport, out, sender)
+  // Queries without a pre-encoded response are timed and counted by `answerBytes`.
+  previousEndMs = performance.now()
+  if (replyBytes === 0) return 0
+  // Both fields describe the query that has just been answered.
+  const { answered: labels, isDnssecOk } = preEncoded
+  count.countInGroup(labels, isDnssecOk, queryTransport, requestBytes, replyBytes, previousEndMs - startMs)
+  return replyBytes
+}
+
+/** Passes the query that `answerPreEncoded` has just answered to the `log` plugin. Only needed if `logger` is set. */
+export function logPreEncoded({ preEncoded }: QueryHandler, bytes: Uint8Array, arrival: Arrival): void {
+  const decoded = decodeQuery(bytes, arrival)
+  if (decoded.kind === 'query') preEncoded.logger?.(decoded.query)
+}
