@@ -15,7 +15,7 @@ import {
 } from '@kubewire/dns-core'
 import type { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
-/** Sends queries to HTTPS upstreams. `close` closes the HTTP/2 connections. */
+/** Sends queries to HTTPS upstreams. `close` closes the connections once the queries in flight have finished. */
 export interface HttpsExchange {
   exchange(upstream: Upstream, query: Query, options: ExchangeOptions): Promise<ExchangeResult>
   /** Cancels the pending HTTP request for a query. */
@@ -40,6 +40,13 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
   // A promise that resolves to `undefined` records that the upstream supports only HTTP/1.1.
   const sessions = new Map<Upstream, Promise<ClientHttp2Session | undefined>>()
   const pending = new Set<{ readonly upstream: Upstream; readonly query: Query; readonly cancel: AbortController }>()
+  let isClosed = false
+  // Destroying an agent also aborts its requests, so this waits until none is pending.
+  const destroyAgentsIfIdle = (): void => {
+    if (pending.size > 0) return
+    for (const agent of agents.values()) agent.destroy()
+    agents.clear()
+  }
   return {
     abandon(upstream, query) {
       for (const candidate of pending)
@@ -73,12 +80,15 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
         return failure(cause)
       } finally {
         pending.delete(request)
+        if (isClosed) destroyAgentsIfIdle()
       }
     },
     close() {
       for (const pendingSession of sessions.values())
         void pendingSession.then((session) => session?.close()).catch(() => {})
       sessions.clear()
+      isClosed = true
+      destroyAgentsIfIdle()
     },
   }
 }

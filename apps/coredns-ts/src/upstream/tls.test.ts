@@ -142,8 +142,22 @@ describe.each([
       })
       return result.isTimeout ? 'timeout' : (result.error ?? result.kind)
     }
-    return { ask, sockets, abandon: () => client.abandonExchange(upstream, query) }
+    return { ask, server, sockets, close: client.close, abandon: () => client.abandonExchange(upstream, query) }
   }
+
+  it.each(['after', 'during'])('is disconnected when the client closes %s a query, which is answered', async (when) => {
+    const { ask, server, sockets, close } = await start()
+    // Leave it to the client to end the connection.
+    server.keepAliveTimeout = 0
+    const result = await ask((response) => {
+      if (when === 'during') close()
+      response.end(reply)
+    })
+    if (when === 'after') close()
+    expect(result).toBe('reply')
+    // Wait less than the 5 s after which an idle HTTP/1.1 connection times out anyway.
+    await vi.waitUntil(() => sockets.every((socket) => socket.destroyed), 4000)
+  })
 
   it('is dialled again after a failed handshake, and the connection is then reused', async () => {
     const { ask, sockets } = await start()
