@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { sourceFiles } from '../../tools/check/source-files.mjs'
 import { findKubeTools } from '../../tools/setup/kube-tools.mjs'
+import { toolOptions } from '../../tools/test/tool-options.mjs'
 import { whyNoNetns } from '../harness/netns.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -36,7 +37,7 @@ describe.skipIf(whyNoNetns() !== undefined || kubectl === undefined)('an ordinar
   /** Starts a command in a terminal of the user. */
   function type(command) {
     const enter = ['-t', String(machine.pid), '--mount', '--net', '--setuid', String(uid), '--setgid', String(uid)]
-    const env = { HOME: join(scratch, 'home'), PATH: `${scratch}/node/bin:${scratch}/sudo-path` }
+    const env = { ...toolOptions, HOME: join(scratch, 'home'), PATH: `${scratch}/node/bin:${scratch}/sudo-path` }
     const script = `cd '${checkout}' && exec 2>&1 && ${command}`
     const child = spawn('nsenter', [...enter, 'bash', '-c', script], {
       env,
@@ -99,7 +100,7 @@ describe.skipIf(whyNoNetns() !== undefined || kubectl === undefined)('an ordinar
       cat "\${NODE_EXTRA_CA_CERTS:-/dev/null}" > "$1/ca.pem"
       chown -R ${uid}:${uid} "$1/home" && cd "$2"
       setpriv --reuid ${uid} --regid ${uid} --clear-groups env -i HOME="$1/home" PATH="$1/node/bin:$PATH" \\
-        NODE_EXTRA_CA_CERTS="$1/ca.pem" HTTPS_PROXY="$HTTPS_PROXY" node --input-type=module \\
+        NODE_EXTRA_CA_CERTS="$1/ca.pem" HTTPS_PROXY="$HTTPS_PROXY" NODE_OPTIONS="$NODE_OPTIONS" node --input-type=module \\
         -e "import { setUp } from './tools/setup/set-up.mjs'; process.exit(setUp(console.error, new Map()).ok ? 0 : 1)"
       echo offline=true >> "$1/home/.npmrc"`
     execFileSync('bash', ['--norc', '-ec', prepare, 'bash', scratch, checkout, process.execPath], {

@@ -22,6 +22,7 @@ import { canHaveOwnNetwork } from './network-namespace.mjs'
 import { filesToRepeat } from './repeatable.mjs'
 import { runInOrder } from './run-in-order.mjs'
 import { describePassed, onNewerNginx, planStages } from './stages.mjs'
+import { toolOptions } from './tool-options.mjs'
 
 // Not node_modules/.bin/vitest: packing runs `pnpm install`, which rewrites that file.
 const vitest = join(root, 'node_modules/vitest/vitest.mjs')
@@ -45,7 +46,8 @@ export async function runStages(files, otherJobs, env, { hasNewerNginxStage = fa
   const unit = files.filter((file) => file.endsWith('.test.ts'))
   const kernel = files.filter((file) => !unit.includes(file))
   const machine = { cores: availableParallelism(), ownNetwork: canHaveOwnNetwork(), hasOtherOwner }
-  const planned = planStages({ unit, kernel }, read, machine)
+  const hasChecks = otherJobs.some(({ name }) => name === 'checks')
+  const planned = planStages({ unit, kernel, hasChecks }, read, machine)
   const hasBundles = await tryToBundlePackages()
   const stages = (hasNewerNginxStage ? withNewerNginxStage(planned, machine) : planned).map((stage) => ({
     ...stage,
@@ -131,7 +133,7 @@ async function runStage(stage) {
   }
   const stageEnv = {
     ...env,
-    ...(usesRegistry ? {} : withoutExtraAuthorities),
+    ...(usesRegistry ? toolOptions : withoutExtraAuthorities),
     KUBEWIRE_STAGE: JSON.stringify({ include, maxWorkers, ownNetwork, usesBundles }),
     KUBEWIRE_STAGE_NAME: name,
     NODE_PATH: hoistedModules,

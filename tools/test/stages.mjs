@@ -18,6 +18,10 @@ const timed = [
 /** These start first, so that no long file is left to run by itself at the end. */
 const longest = [
   'test/soak/',
+  'test/packages/consumer',
+  'test/packages/install',
+  'test/packages/releases',
+  'test/packages/newcomer',
   'test/releases/',
   'test/conformance/',
   'test/node-versions/',
@@ -46,12 +50,12 @@ export const onNewerNginx = [
 /**
  * The stages, each with what must have ended before it: other stages, `checks`, or `programs` (the upstream programs).
  *
- * @param {{ unit: readonly string[], kernel: readonly string[] }} files - relative to the checkout
+ * @param {{ unit: readonly string[], kernel: readonly string[], hasChecks?: boolean }} run - the files, relative to the checkout
  * @param {(file: string) => string} read
  * @param {{ cores: number, ownNetwork: boolean, hasOtherOwner?: boolean }} machine - `ownNetwork`: whether each file can have
  *   a network namespace; `hasOtherOwner`: see owner.mjs
  */
-export function planStages({ unit, kernel }, read, { cores, ownNetwork, hasOtherOwner }) {
+export function planStages({ unit, kernel, hasChecks }, read, { cores, ownNetwork, hasOtherOwner }) {
   const stageOfUnit = (file) => (needsIsolation(read(file)) ? 'isolated' : 'unit')
   const stageOfKernel = (file) => {
     if (timed.some((prefix) => file.startsWith(prefix))) return 'timed'
@@ -69,13 +73,21 @@ export function planStages({ unit, kernel }, read, { cores, ownNetwork, hasOther
       .sort((a, b) => rank(a) - rank(b) || a.localeCompare(b)),
   })
   const half = Math.ceil(cores / 2)
-  // Those of the quick run end long before the unit tests, which would then leave half of the cores idle.
   const hasFewKernelTests = kernel.filter((file) => !isQuick(file)).length <= 2 * cores
   return [
-    stage('unit', 'unit', { maxWorkers: hasFewKernelTests ? Math.min(cores, 8) : half }),
+    // These are short and never wait, so they can keep every core busy to the end. In a long run they leave the first
+    // minutes to the checks, on which `packages` waits.
+    stage('unit', 'unit', {
+      after: ['programs', ...(hasFewKernelTests ? [] : ['checks'])],
+      maxWorkers: Math.min(cores, 8),
+    }),
     stage('isolated', 'isolated', { maxWorkers: half }),
-    // Packing rebuilds the bundles that the checks read.
-    stage('packages', 'kernel', { after: ['programs', 'checks'], usesRegistry: true }),
+    // The checks pack the tarballs. Without them the first file does, and no other may run meanwhile.
+    stage('packages', 'kernel', {
+      after: ['programs', 'checks'],
+      usesRegistry: true,
+      maxWorkers: hasChecks ? Math.min(cores, 4) : 1,
+    }),
     // These wait for half of their time.
     stage('kernel', 'kernel', {
       needsRoot: true,

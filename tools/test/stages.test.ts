@@ -14,7 +14,7 @@ const read = (file) => (file.includes('mocked') ? "vi.mock('./clock.ts')" : 'vi.
 it('puts every file into one stage', () => {
   const stages = planStages({ unit, kernel }, read, { cores: 2, ownNetwork: true })
   expect(stages.map(({ name, maxWorkers, include }) => [name, maxWorkers, ...include])).toEqual([
-    ['unit', 1, unit[2], unit[0]],
+    ['unit', 2, unit[2], unit[0]],
     ['isolated', 1, unit[1]],
     ['packages', 1, kernel[4]],
     ['kernel', 4, kernel[2], kernel[1], kernel[0]],
@@ -22,10 +22,16 @@ it('puts every file into one stage', () => {
   ])
 })
 
-it('gives the unit stage every core in the quick run, however many kernel tests that has', () => {
+it('starts the unit stage after the checks, except in the quick run', () => {
   const quick = [...mainJobs, 'test/ingress/lua-access.kernel.ts', 'test/ingress/lua-and-simulator.kernel.ts']
-  const stages = planStages({ unit, kernel: quick }, read, { cores: 2, ownNetwork: true })
-  expect(stages.find(({ name }) => name === 'unit')).toMatchObject({ maxWorkers: 2 })
+  const unitStage = (files) => planStages({ unit, kernel: files }, read, { cores: 2, ownNetwork: true })[0]
+  expect(unitStage(quick)).toMatchObject({ name: 'unit', maxWorkers: 2, after: ['programs'] })
+  expect(unitStage(kernel)).toMatchObject({ name: 'unit', maxWorkers: 2, after: ['programs', 'checks'] })
+})
+
+it('runs the tests of the packages in parallel if the checks have packed the tarballs', () => {
+  const stages = planStages({ unit, kernel, hasChecks: true }, read, { cores: 2, ownNetwork: true })
+  expect(stages.find(({ name }) => name === 'packages')).toMatchObject({ maxWorkers: 2, after: ['programs', 'checks'] })
 })
 
 it('runs kernel tests one at a time where they share a network', () => {
