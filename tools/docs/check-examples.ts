@@ -7,7 +7,8 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { bundleEntry, executables } from '../build/bundle-entry.mjs'
+import { bundleEntry, executables, nodeBundleOptions } from '../build/bundle-entry.mjs'
+import { build } from '../build/esbuild.mjs'
 import { docCommentExamples } from './doc-comments.ts'
 import { type CodeBlock, extractCode } from './extract-code.ts'
 import { isSession, runSession } from './run-session.ts'
@@ -15,6 +16,7 @@ import { isSession, runSession } from './run-session.ts'
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 /** Inside `test`, because that package depends on everything an example may import. */
 const scratch = join(root, `test/node_modules/.cache/examples-${process.pid}`)
+const bundles = join(scratch, 'programs')
 /** What the output of a program that failed begins with. */
 const failure = 'the program failed: '
 const isUpdate = process.argv.includes('--update')
@@ -28,14 +30,17 @@ const mainExports = docCommentExamples(root)
 for (const { name, blocks } of mainExports)
   if (blocks.length === 0) faults.push(`${name} has no example in its doc comment`)
 compile([...programs, ...mainExports.flatMap((one) => one.blocks)])
-for (const [at, block] of programs.entries()) await runBlock(block, at)
-const topics = await runExamples()
+const topics = readdirSync(join(root, 'examples')).filter((name) => existsSync(join(root, 'examples', name, 'main.ts')))
+if (await bundlePrograms()) {
+  for (const [at, block] of programs.entries()) runBlock(block, at)
+  for (const name of topics) runExample(name)
+}
 const sessions = await runSessions()
 rmSync(scratch, { recursive: true, force: true })
 for (const fault of faults) console.log(fault)
 const fragments = blocks.length - programs.length
 console.log(
-  `${programs.length} programs in Markdown (and ${fragments} fragments), ${topics} examples, ${sessions} sessions, ${faults.length} faults`,
+  `${programs.length} programs in Markdown (and ${fragments} fragments), ${topics.length} examples, ${sessions} sessions, ${faults.length} faults`,
 )
 process.exitCode = faults.length > 0 ? 1 : 0
 
@@ -55,10 +60,12 @@ function compile(some: readonly CodeBlock[]): void {
       typeRoots: [join(root, 'node_modules/@types')],
     },
     files: some.map((_, at) => `block-${at}.ts`),
+    // Without these, the source of the libraries would be checked again.
+    references: readdirSync(join(root, 'packages')).map((name) => ({ path: join(root, 'packages', name) })),
   }
   if (some.length === 0) return
   writeFileSync(join(scratch, 'tsconfig.json'), JSON.stringify(config))
-  const tsc = spawnSync(join(root, 'node_modules/.bin/tsc'), ['-p', scratch, '--pretty', 'false'], { encoding: 'utf8' })
+  const tsc = spawnSync(join(root, 'node_modules/.bin/tsc'), ['-b', scratch, '--pretty', 'false'], { encoding: 'utf8' })
   for (const line of tsc.stdout.split('\n')) {
     const [, at, inBlock, message] = line.match(/block-(\d+)\.ts\((\d+),\d+\): (.*)/) ?? []
     const block = some[Number(at)]
@@ -68,27 +75,34 @@ function compile(some: readonly CodeBlock[]): void {
   }
 }
 
-/** Runs a block that says what it prints. */
-async function runBlock(block: CodeBlock, at: number): Promise<void> {
-  if (block.output === undefined) return
-  const found = await outputOf(join(scratch, `block-${at}.ts`), join(scratch, `out-${at}`), root)
-  compare(`${block.file}:${block.line}`, block.output, found)
+/** Bundles every program that will run, in one build, so that the libraries are read once. False if that fails. */
+async function bundlePrograms(): Promise<boolean> {
+  const entryPoints = [
+    ...programs.flatMap(({ output }, at) =>
+      output === undefined ? [] : { in: join(scratch, `block-${at}.ts`), out: `block-${at}` },
+    ),
+    ...topics.map((name) => ({ in: join(root, 'examples', name, 'main.ts'), out: `example-${name}` })),
+  ]
+  try {
+    await build({ ...nodeBundleOptions, entryPoints, outdir: bundles, splitting: true })
+    return true
+  } catch (error) {
+    faults.push(`the programs could not be bundled: ${String(error)}`)
+    return false
+  }
 }
 
-/** Runs every example that is a program; gives their number. */
-async function runExamples(): Promise<number> {
-  const topicsDir = join(root, 'examples')
-  const names = existsSync(topicsDir)
-    ? readdirSync(topicsDir).filter((name) => existsSync(join(topicsDir, name, 'main.ts')))
-    : []
-  for (const name of names) {
-    const dir = join(topicsDir, name)
-    const found = await outputOf(join(dir, 'main.ts'), join(scratch, `example-${name}`), dir)
-    const file = join(dir, 'expected.txt')
-    if (isUpdate && !found.startsWith(failure)) writeFileSync(file, found)
-    compare(`examples/${name}`, existsSync(file) ? readFileSync(file, 'utf8') : '', found)
-  }
-  return names.length
+/** Runs a block that says what it prints. */
+function runBlock(block: CodeBlock, at: number): void {
+  if (block.output !== undefined) compare(`${block.file}:${block.line}`, block.output, outputOf(`block-${at}`, root))
+}
+
+function runExample(name: string): void {
+  const dir = join(root, 'examples', name)
+  const found = outputOf(`example-${name}`, dir)
+  const file = join(dir, 'expected.txt')
+  if (isUpdate && !found.startsWith(failure)) writeFileSync(file, found)
+  compare(`examples/${name}`, existsSync(file) ? readFileSync(file, 'utf8') : '', found)
 }
 
 /** Runs every example that is a session of commands, two at a time; gives their number. */
@@ -113,14 +127,9 @@ async function runSessions(): Promise<number> {
   return names.length
 }
 
-async function outputOf(entry: string, outDir: string, cwd: string): Promise<string> {
-  try {
-    const file = await bundleEntry(entry, outDir)
-    const run = spawnSync(process.execPath, [file], { cwd, encoding: 'utf8', timeout: 30_000 })
-    return run.status === 0 ? run.stdout : `${failure}exit status ${run.status}\n${run.stdout}${run.stderr}`
-  } catch (error) {
-    return `${failure}${String(error)}`
-  }
+function outputOf(program: string, cwd: string): string {
+  const run = spawnSync(process.execPath, [join(bundles, `${program}.js`)], { cwd, encoding: 'utf8', timeout: 30_000 })
+  return run.status === 0 ? run.stdout : `${failure}exit status ${run.status}\n${run.stdout}${run.stderr}`
 }
 
 function compare(place: string, wanted: string, found: string): void {

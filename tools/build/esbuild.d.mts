@@ -1,0 +1,1 @@
+export const build: typeof import('esbuild').build
