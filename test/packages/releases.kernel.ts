@@ -24,6 +24,8 @@ function whyNot() {
 }
 const reason = whyNot()
 if (reason !== undefined) console.log(`releases: skipped, ${reason}`)
+// Nothing below uses the registry, and Node parses these certificates at every start.
+delete process.env['NODE_EXTRA_CA_CERTS']
 
 const seen = new Set()
 /** Most files are the same in several releases, and run once. */
@@ -55,29 +57,41 @@ function outcomes(session) {
   return parts.map((part) => ({ command: part.split('\n')[0], status: /^\(exit (\d+)\)$/m.exec(part)?.[1] ?? '0' }))
 }
 
+const extracted = new Map<string, ReturnType<typeof extractRelease>>()
+let compiled: ReturnType<typeof run>
+
+// One compilation for all releases, because most of its time goes into the declarations of the libraries.
+beforeAll(() => {
+  if (reason !== undefined) return
+  for (const release of releases()) {
+    const corrections = correctedResults.filter((one) => one.releases.includes(release))
+    extracted.set(release, extractRelease(release, join(project, release), corrections))
+  }
+  const compilerOptions = {
+    customConditions: [],
+    composite: false,
+    incremental: false,
+    isolatedDeclarations: false,
+    declaration: false,
+    declarationMap: false,
+    noUnusedLocals: false,
+  }
+  const files = [...extracted.values()].flatMap(({ programs }) => programs.map(({ path }) => path))
+  const config = { extends: `./${releases().at(-1)}/tsconfig.base.json`, compilerOptions, files }
+  writeFileSync(join(project, 'programs.json'), JSON.stringify(config))
+  const flags = ['--pretty', 'false', '--singleThreaded']
+  compiled = run(join(root, 'node_modules/.bin/tsc'), ['-p', 'programs.json', ...flags], project)
+}, 600_000)
+
+it.skipIf(reason !== undefined)('the programs of every release compile', () => {
+  expect(compiled).toEqual({ status: 0, text: '' })
+})
+
 describe.skipIf(reason !== undefined).each(releases())('release %s', (release) => {
   const directory = join(project, release)
-  let files: ReturnType<typeof extractRelease>
-  let compiled: ReturnType<typeof run>
-  beforeAll(() => {
-    const corrections = correctedResults.filter((one) => one.releases.includes(release))
-    files = extractRelease(release, directory, corrections)
-    const compilerOptions = {
-      customConditions: [],
-      composite: false,
-      isolatedDeclarations: false,
-      declaration: false,
-      declarationMap: false,
-      noUnusedLocals: false,
-    }
-    const config = { extends: './tsconfig.base.json', compilerOptions, files: files.programs.map(({ path }) => path) }
-    writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify(config))
-    compiled = run(join(root, 'node_modules/.bin/tsc'), ['-p', '.', '--pretty', 'false', '--singleThreaded'], directory)
-  })
 
-  it('has programs that compile and print what they printed', () => {
-    expect.soft(compiled).toEqual({ status: 0, text: '' })
-    const runnable = files.programs.filter(({ output }) => output !== undefined)
+  it('has programs that print what they printed', () => {
+    const runnable = extracted.get(release).programs.filter(({ output }) => output !== undefined)
     expect(runnable.length).toBeGreaterThan(10)
     for (const { path, output, cwd } of runnable) {
       if (!isNew(readFileSync(path, 'utf8'), output, inputsIn(dirname(path)))) continue
@@ -109,6 +123,7 @@ describe.skipIf(reason !== undefined).each(releases())('release %s', (release) =
   }, 600_000)
 
   it('has tests of the matchers that pass, with their snapshots', () => {
+    const files = extracted.get(release)
     expect(files.tests.length).toBeGreaterThan(3)
     const tests = files.tests.filter((name) => isNew(testWithInputs(join(directory, name))))
     if (tests.length === 0) return

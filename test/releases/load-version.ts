@@ -3,8 +3,8 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { build } from 'esbuild'
 import { nodeBundleOptions } from '../../tools/build/bundle-entry.mjs'
+import { build } from '../../tools/build/esbuild.mjs'
 import { root } from '../packages/released-files.ts'
 import type { Observation } from './observation.ts'
 import { extractSource } from './release-source.ts'
@@ -30,6 +30,8 @@ export async function loadVersion(name: string, scratch: string): Promise<Versio
     cpSync(join(root, entry), join(checkout, entry))
   }
   const outfile = join(scratch, `${name}.mjs`)
-  await build({ ...nodeBundleOptions, entryPoints: [join(checkout, entry)], outfile })
+  // tsx would take seconds to rewrite a file that has `import()`.
+  const supported = { 'dynamic-import': false }
+  await build({ ...nodeBundleOptions, entryPoints: [join(checkout, entry)], outfile, supported })
   return { name, checkout, observed: new Map(), product: await import(pathToFileURL(outfile).href) }
 }

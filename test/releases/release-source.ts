@@ -11,7 +11,7 @@ export function extractSource(commit: string, directory: string, paths: readonly
   const hoisted = join(root, 'node_modules/.pnpm/node_modules')
   rmSync(directory, { recursive: true, force: true })
   mkdirSync(join(modules, '@kubewire'), { recursive: true })
-  const words = ['archive', commit, 'packages', 'tsconfig.base.json', ...paths]
+  const words = ['archive', commit, 'packages', 'tsconfig.base.json', ...paths, ':(exclude)packages/*.test.ts']
   execFileSync('tar', ['-x', '-C', directory], { input: execFileSync('git', words, { cwd: root, maxBuffer: 1e9 }) })
   for (const name of readdirSync(hoisted))
     if (name !== '@kubewire') symlinkSync(join(hoisted, name), join(modules, name))

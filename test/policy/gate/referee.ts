@@ -174,10 +174,11 @@ export async function gateReferee(lab: Lab, { seed: firstSeed, edits }) {
         { name: `undoing ${text}`, from: cluster, to: base, was: after, is: before },
       ]
       for (const { name, from, to, was, is } of directions) {
+        let result: NetworkDiff | undefined
         for (const [what, happens, sections] of duties) {
           const index = is.findIndex((seen, one) => happens(was[one], seen, deletesRule === true && from === base))
           if (index < 0) continue
-          const result = gate(from, to)
+          result ??= gate(from, to)
           counts.changesOfAccess++
           if (sections.some((section) => result[section].length > 0)) continue
           const evidence = JSON.stringify([requests[index], was[index], is[index], from])
