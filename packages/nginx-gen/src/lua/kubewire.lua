@@ -30,19 +30,19 @@ local tracing = require("kubewire.tracing")
 
 local _M = {}
 
-local swept_backends, swept_routes
+local swept_backends_version, swept_routes_version
 
 -- Frees this worker's cached backends, certificates and hosts that no longer exist.
 local function forget_deleted()
-  local of_backends, of_routes = backends.version(), routes.version()
-  if of_backends ~= swept_backends then
+  local backends_version, routes_version = backends.version(), routes.version()
+  if backends_version ~= swept_backends_version then
     backends.forget_deleted()
     certificates.forget_deleted()
   end
-  if of_routes and of_routes ~= swept_routes then
-    routes.forget_deleted(of_routes)
+  if routes_version and routes_version ~= swept_routes_version then
+    routes.forget_deleted(routes_version)
   end
-  swept_backends, swept_routes = of_backends, of_routes
+  swept_backends_version, swept_routes_version = backends_version, routes_version
 end
 
 -- init_worker: seeds the random numbers, activates this configuration's routing table, and starts the timers and
@@ -106,7 +106,7 @@ end
 
 -- Wraps a router so that it hands clients over to the new workers around a reload. The arguments are named because
 -- LuaJIT cannot compile a trace through `...`.
-local function draining(router)
+local function with_draining(router)
   return function(drops_underscores, limits_size)
     backends.version()
     if ngx.worker.exiting() then
@@ -121,11 +121,11 @@ local function draining(router)
 end
 
 -- rewrite of the server that handles all hosts in the routing table: finds the route and jumps to its named location.
-_M.route = draining(route.route)
+_M.route = with_draining(route.route)
 
 -- The routers with Gateway API: on the address of the Ingresses, on a Gateway's own ports, and for ACME challenges.
-_M.route_shared = draining(route.route_shared)
-_M.route_gateway = draining(route.route_gateway)
+_M.route_shared = with_draining(route.route_shared)
+_M.route_gateway = with_draining(route.route_gateway)
 _M.route_challenge = route.route_challenge
 
 -- server_rewrite of an Ingress's own server block, on an address shared with Gateways: restores nginx's header limits.

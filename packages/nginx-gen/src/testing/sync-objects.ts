@@ -76,8 +76,8 @@ export function httpRoute(key: string, spec: object = {}, minute = 0): KubeObjec
   const metadata = metadataOf(key, minute)
   const parentRefs = [{ namespace: 'shop', name: 'edge' }]
   const rules = [{ backendRefs: [{ name: 'tea', port: 80 }] }]
-  const whole = { parentRefs, hostnames: [`${metadata.name}.routes.example`], rules, ...spec }
-  return { apiVersion, kind: 'HTTPRoute', metadata, spec: whole } as KubeObject
+  const fullSpec = { parentRefs, hostnames: [`${metadata.name}.routes.example`], rules, ...spec }
+  return { apiVersion, kind: 'HTTPRoute', metadata, spec: fullSpec } as KubeObject
 }
 
 /** Builds a Gateway whose listeners allow routes from all namespaces. Each defaults to HTTP on port 80. */

@@ -26,14 +26,12 @@ type Data = { -readonly [K in keyof DynamicData]: Record<string, string> }
  * a file that contains `REJECTED`.
  */
 export function rejectionOf({ text, files }: CandidateConfig): Rejection | undefined {
-  const found =
-    /(?:proxy_next_upstream_timeout|client_body_timeout) (?:13|666)s?\b/.exec(text)?.[0] ??
-    (text.includes('map $host $tier') ? undefined : /\$tier/.exec(text)?.[0]) ??
-    /(location \/twice)[\s\S]*\1/.exec(text)?.[1] ??
-    (files.some(({ name, content }) => text.includes(name) && String(content).includes('REJECTED'))
-      ? 'a file'
-      : undefined)
-  return found === undefined ? undefined : { message: `${found} is rejected` }
+  const badTimeout = /(?:proxy_next_upstream_timeout|client_body_timeout) (?:13|666)s?\b/.exec(text)?.[0]
+  if (badTimeout !== undefined) return { message: `${badTimeout} is rejected` }
+  if (text.includes('$tier') && !text.includes('map $host $tier')) return { message: '$tier is rejected' }
+  if (/(location \/twice)[\s\S]*\1/.test(text)) return { message: 'location /twice is rejected' }
+  const usesBadFile = files.some(({ name, content }) => text.includes(name) && String(content).includes('REJECTED'))
+  return usesBadFile ? { message: 'a file is rejected' } : undefined
 }
 
 function apply(entries: Record<string, string>, change: DataChange['routes']): void {
@@ -63,9 +61,9 @@ export class SyncSimulation extends SimulatedCluster {
   synchronizer!: Synchronizer
   /** The synchronizer's interface to nginx and the clock. A test may replace its functions. */
   readonly port: SyncPort = this.#createPort()
-  #waiting: { readonly name: string; readonly resolve: () => void }[] = []
+  #blockedCalls: { readonly name: string; readonly resolve: () => void }[] = []
   /** The routes for the reload in progress, which `amendReload` can still change. */
-  #handed: Record<string, string> | undefined
+  #reloadRoutes: Record<string, string> | undefined
   #fault: string | undefined
   #wakeMs = 0
 
@@ -88,11 +86,11 @@ export class SyncSimulation extends SimulatedCluster {
    * idle.
    */
   async run(calls: number): Promise<boolean> {
-    for (let left = calls; left > 0; left--) {
+    for (let remaining = calls; remaining > 0; remaining--) {
       await flush()
       const { phase } = this.synchronizer.state
       if (phase === 'idle') return false
-      if (phase !== 'waiting') this.#waiting.shift()?.resolve()
+      if (phase !== 'waiting') this.#blockedCalls.shift()?.resolve()
       else {
         this.nowMs = this.#wakeMs
         this.synchronizer.dispatch({ kind: 'elapsed' })
@@ -104,7 +102,8 @@ export class SyncSimulation extends SimulatedCluster {
 
   /** Runs until a call with this name is blocked. */
   async runUntil(name: string): Promise<this> {
-    for (await flush(); !this.#waiting.some((call) => call.name === name); )
+    await flush()
+    while (!this.#blockedCalls.some((call) => call.name === name))
       if (!(await this.run(1))) throw new Error(`no call ${name}: ${this.calls.slice(-10)}`)
     return this
   }
@@ -113,9 +112,9 @@ export class SyncSimulation extends SimulatedCluster {
   async runPushes(): Promise<this> {
     for (;;) {
       await flush()
-      const at = this.#waiting.findIndex(({ name }) => /^(?:push|compile)/.test(name))
+      const at = this.#blockedCalls.findIndex(({ name }) => /^(?:push|compile)/.test(name))
       if (at < 0) return this
-      this.#waiting.splice(at, 1)[0]?.resolve()
+      this.#blockedCalls.splice(at, 1)[0]?.resolve()
     }
   }
 
@@ -138,8 +137,8 @@ export class SyncSimulation extends SimulatedCluster {
     } else if (fault === 'controller') {
       void this.synchronizer.close()
       await flush()
-      this.#waiting = []
-      this.#handed = undefined
+      this.#blockedCalls = []
+      this.#reloadRoutes = undefined
       this.pipeline = this.newPipeline()
       this.#start()
     } else this.#fault = fault
@@ -152,7 +151,7 @@ export class SyncSimulation extends SimulatedCluster {
   }
 
   async #call<T>(name: string, effect: () => T): Promise<T> {
-    await new Promise<void>((resolve) => this.#waiting.push({ name, resolve }))
+    await new Promise<void>((resolve) => this.#blockedCalls.push({ name, resolve }))
     const fault = this.#fault
     this.#fault = undefined
     this.calls.push(name)
@@ -163,7 +162,7 @@ export class SyncSimulation extends SimulatedCluster {
     return result
   }
 
-  #askWorker<T>(name: string, effect: (data: Data) => T): Promise<T> {
+  #callWorker<T>(name: string, effect: (data: Data) => T): Promise<T> {
     return this.#call(name, () => {
       if (this.nginx === undefined) throw new Error(`${name} failed`)
       return effect(this.nginx.data)
@@ -174,8 +173,10 @@ export class SyncSimulation extends SimulatedCluster {
   #checkRoutes(after: string): void {
     const loaded = readFrame(this.nginx?.text ?? '')?.classes ?? []
     // Without a router, no server reads the routing table.
-    for (const [key, text] of Object.entries(loaded.length === 0 ? {} : (this.nginx?.data.routes ?? {}))) {
-      if (classesIn(text).some((one) => !loaded.includes(one))) this.violations.push(`${after}: ${key} lacks its class`)
+    if (loaded.length === 0) return
+    for (const [key, text] of Object.entries(this.nginx?.data.routes ?? {})) {
+      if (classesIn(text).some((name) => !loaded.includes(name)))
+        this.violations.push(`${after}: ${key} lacks its class`)
       for (const [, file = ''] of text.matchAll(/\/files\/([\w.-]+)/g))
         if (!this.files.has(file)) this.violations.push(`${after}: ${key} lacks its file`)
     }
@@ -184,7 +185,7 @@ export class SyncSimulation extends SimulatedCluster {
   /** Reloads in two steps, as nginx does: the master reads the routes, and the new workers take over a moment later. */
   async #reload({ text, data, files }: ReloadRequest): Promise<void> {
     const reloadRoutes = { ...data.routes }
-    this.#handed = reloadRoutes
+    this.#reloadRoutes = reloadRoutes
     for (const { name } of files) this.files.add(name)
     try {
       const routes = await this.#call('reload', () => ({ ...reloadRoutes }))
@@ -193,7 +194,7 @@ export class SyncSimulation extends SimulatedCluster {
         this.nginx = { text, data: { backends: {}, servers: {}, certificates: {}, ...this.nginx?.data, routes } }
       })
     } finally {
-      this.#handed = undefined
+      this.#reloadRoutes = undefined
     }
   }
 
@@ -223,26 +224,26 @@ export class SyncSimulation extends SimulatedCluster {
         if (report.kind === 'accepted' && this.nginx !== undefined && this.nginx.text !== this.synchronizer.text)
           this.violations.push('accepted a configuration that nginx does not run')
       },
-      takeOver: () => this.#askWorker('take over', () => {}),
+      takeOver: () => this.#callWorker('take over', () => {}),
       test: (candidate) => {
         const rejection = rejectionOf(candidate)
         return this.#call('test', () => rejection)
       },
       refusedPatterns: (patterns) =>
-        this.#askWorker(
+        this.#callWorker(
           'compile',
-          () => new Map(patterns.flatMap((one) => (one.includes('(REJECTED)') ? [[one, 'no']] : []))),
+          () => new Map(patterns.filter((pattern) => pattern.includes('(REJECTED)')).map((pattern) => [pattern, 'no'])),
         ),
       pushAll: (all) =>
-        this.#askWorker('push all', (data) => {
+        this.#callWorker('push all', (data) => {
           for (const [kind, part] of Object.entries(all)) data[kind as keyof Data] = { ...part }
         }),
       pushChange: (change) =>
-        this.#askWorker(`push ${sizes(change)}`, (data) => {
+        this.#callWorker(`push ${sizes(change)}`, (data) => {
           for (const [kind, part] of Object.entries(change)) apply(data[kind as keyof Data], part)
         }),
       reload: (request) => this.#reload(request),
-      amendReload: (routes) => apply(this.#handed ?? {}, routes),
+      amendReload: (routes) => apply(this.#reloadRoutes ?? {}, routes),
     }
   }
 }

@@ -25,8 +25,9 @@ local function range_of(cidr)
   local address = assert(parse(text), "failed to parse a source range")
   local first, last = {}, {}
   for i = 1, #address do
-    -- The number of values of this byte that the prefix leaves free.
-    local size = 2 ^ math.min(math.max(8 * i - (tonumber(bits) or 128), 0), 8)
+    -- The number of bits in this byte that lie outside the prefix.
+    local host_bits = math.min(math.max(8 * i - (tonumber(bits) or 128), 0), 8)
+    local size = 2 ^ host_bits
     first[i] = address:byte(i) - address:byte(i) % size
     last[i] = first[i] + size - 1
   end
@@ -40,7 +41,10 @@ local function index(cidrs)
     ranges[i] = range_of(cidr)
   end
   table.sort(ranges, function(a, b)
-    return a.first < b.first or a.first == b.first and a.last > b.last
+    if a.first ~= b.first then
+      return a.first < b.first
+    end
+    return a.last > b.last
   end)
   for _, range in ipairs(ranges) do
     local list = by_length[#range.first]
@@ -75,8 +79,10 @@ function _M.admits(rules, text)
   local address = parse(text)
   if not address then
     return false
+  end
   -- Like nginx, treat an IPv4-mapped address as IPv4, unless the only rules are IPv6 denials.
-  elseif #address == 16 and address:sub(1, 12) == mapped_ipv4 and (rules.allowed or rules.denied[4][1]) then
+  local is_mapped = #address == 16 and address:sub(1, 12) == mapped_ipv4
+  if is_mapped and (rules.allowed or #rules.denied[4] > 0) then
     address = address:sub(13)
   end
   return not covers(rules.denied, address) and (not rules.allowed or covers(rules.allowed, address))

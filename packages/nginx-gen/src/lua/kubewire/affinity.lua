@@ -33,7 +33,7 @@ end
 
 -- Reports whether to set the cookie. Ingresses can share a backend, so only hosts and paths that enable affinity get
 -- it.
-local function is_wanted(settings)
+local function is_enabled(settings)
   -- `ingressBackends` marks the backend of a Gateway API route, which only rules with affinity use.
   if settings.ingressBackends then
     return true
@@ -42,9 +42,9 @@ local function is_wanted(settings)
   if not locations then
     return false
   end
-  local served = ngx.var.serving_name or ngx.var.server_name
+  local server_name = ngx.var.serving_name or ngx.var.server_name
   -- "_" is the catch-all server.
-  local host = served == "_" and "_" or ngx.var.host
+  local host = server_name == "_" and "_" or ngx.var.host
   local paths = locations[host] or locations[(host:gsub("^[^.]+%.", "*.", 1))]
   if not paths then
     return false
@@ -59,13 +59,14 @@ local function is_wanted(settings)
 end
 
 -- Detects browsers that treat `SameSite=None` as `Strict` or reject the cookie (WebKit bug 198181, Chrome 51 to 66).
-local function refuses_same_site_none(agent)
-  return agent ~= nil
-    and (
-      agent:find("Chrome/[456]") ~= nil
-      or agent:find("(iP[^;]*; CPU .*OS 12[_%d]*.*)") ~= nil
-      or (agent:find("Mac OS X 10_14") ~= nil and agent:find("Safari") ~= nil and agent:find("Version/") ~= nil)
-    )
+local function mishandles_same_site_none(agent)
+  if not agent then
+    return false
+  elseif agent:find("Chrome/[456]") or agent:find("(iP[^;]*; CPU .*OS 12[_%d]*.*)") then
+    return true
+  end
+  local is_safari = agent:find("Safari") and agent:find("Version/")
+  return is_safari and agent:find("Mac OS X 10_14")
 end
 
 -- Returns the cookie's path. A route rule's path may be a regex or percent-decoded, so it is used only if a browser
@@ -87,7 +88,7 @@ end
 -- Sets the cookie for this endpoint, if the location enables affinity.
 function _M.write(backend, endpoint_key)
   local settings = backend.affinity
-  if not is_wanted(settings) then
+  if not is_enabled(settings) then
     return
   end
   local parts = { settings.name .. "=" .. endpoint_key .. "|" .. backend.keys[1] }
@@ -114,8 +115,8 @@ function _M.write(backend, endpoint_key)
   add("HttpOnly")
   local same_site = settings.sameSite
   if same_site and same_site ~= "" then
-    local is_none = same_site:lower() == "none"
-    if not (is_none and settings.conditionalSameSiteNone and refuses_same_site_none(ngx.var.http_user_agent)) then
+    local depends_on_browser = same_site:lower() == "none" and settings.conditionalSameSiteNone
+    if not (depends_on_browser and mishandles_same_site_none(ngx.var.http_user_agent)) then
       add("SameSite=" .. same_site)
     end
   end

@@ -15,8 +15,8 @@ local endpoint_pickers = {
 
 local dict = ngx.shared.configuration_data
 local now = ngx.now
-local known = {}
-local seen_version, seen_at
+local cache = {}
+local cached_version, cached_at
 
 local _M = { version_key = "version", prefix = "backend:" }
 
@@ -24,13 +24,13 @@ local _M = { version_key = "version", prefix = "backend:" }
 -- under load many requests share one lookup.
 function _M.version()
   local time = now()
-  if time == seen_at then
-    return seen_version
+  if time == cached_at then
+    return cached_version
   end
-  seen_at = time
+  cached_at = time
   local version = dict:get("version")
-  if version ~= seen_version then
-    seen_version = version
+  if version ~= cached_version then
+    cached_version = version
     drain.refresh()
   end
   return version
@@ -42,7 +42,7 @@ function _M.get(name, version)
     return nil
   end
   version = version or _M.version()
-  local entry = known[name]
+  local entry = cache[name]
   if entry and entry.version == version then
     return entry.backend
   end
@@ -53,16 +53,16 @@ function _M.get(name, version)
   end
   local data = json and cjson.decode(json)
   local backend = data and _M.build(data, entry and entry.backend)
-  known[name] = data and { version = version, json = json, backend = backend, alternative = data.alternative } or nil
+  cache[name] = data and { version = version, json = json, backend = backend, alternative = data.alternative } or nil
   return backend
 end
 
 -- Drops the cached backends that are no longer in the dictionary.
 function _M.forget_deleted()
-  for name in pairs(known) do
+  for name in pairs(cache) do
     -- A TTL of 0 means a live entry. A removed one is missing or expiring.
     if dict:ttl("backend:" .. name) ~= 0 then
-      known[name] = nil
+      cache[name] = nil
     end
   end
 end
@@ -77,7 +77,7 @@ function _M.of_request(version)
     name = name .. "~" .. (var.namespace or "") .. "~" .. (var.service_name or "")
     backend = _M.get(name, version)
   end
-  local entry = known[name]
+  local entry = cache[name]
   return backend, entry and entry.alternative
 end
 
@@ -110,24 +110,25 @@ function _M.build(data, old)
   for i, endpoint in ipairs(data.endpoints) do
     local port = tonumber(endpoint.port)
     local host = endpoint.address
-    local key = (host:find(":", 1, true) and "[" .. host .. "]" or host) .. ":" .. endpoint.port
     -- lua-resty-core parses the host like a URL, so it would read the last group of a bare IPv6 address as a port.
     local dialled = host:find(":", 1, true) and "[" .. host .. "]" or host
-    peers[i] = { host = host, dialled = dialled, port = port, key = key }
+    peers[i] = { host = host, dialled = dialled, port = port, key = dialled .. ":" .. endpoint.port }
   end
   -- The backend names that affinity cookies may refer to.
   data.cookie_names = data.affinity and data.affinity.ingressBackends or { data.name }
+  -- The hashes that identify this backend in an affinity cookie.
   local keys = {}
   for i, name in ipairs(data.cookie_names) do
     keys[i] = ngx.md5(ngx.md5(name) .. name)
   end
   local kind = data.failover and "failover" or data.algorithm or "round_robin"
-  local picker_kind = endpoint_pickers[kind] or endpoint_pickers.round_robin
+  local picker_class = endpoint_pickers[kind] or endpoint_pickers.round_robin
+  local old_picker = old and old.kind == kind and old.picker or nil
   return {
     name = data.name,
     peers = peers,
     kind = kind,
-    picker = picker_kind.new(peers, data, old and old.kind == kind and old.picker or nil),
+    picker = picker_class.new(peers, data, old_picker),
     keys = keys,
     affinity = data.affinity,
     canary = data.canary,

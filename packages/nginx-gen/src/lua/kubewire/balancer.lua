@@ -7,22 +7,22 @@ local ngx_balancer = require("ngx.balancer")
 
 local _M = {}
 
-local no_timeouts = {}
+local no_action = {}
 
 -- The hard limit on attempts, whatever the configuration allows. When connections fail immediately, the worker serves
 -- nothing else until the last attempt.
-local most_tries = 32
+local max_tries = 32
 
 -- Returns the set of endpoint keys that have already failed for this request.
 local function failed_peers(ctx)
-  local last = ctx.kubewire_last_peer
-  if not last then
+  local last_peer = ctx.kubewire_last_peer
+  if not last_peer then
     return nil
   end
   local failed = ctx.kubewire_failed
   if ngx_balancer.get_last_failure() then
     failed = failed or {}
-    failed[last.key] = true
+    failed[last_peer.key] = true
     ctx.kubewire_failed = failed
   end
   return failed
@@ -40,7 +40,8 @@ local function pick(backend, failed)
   end
   local endpoint_key = affinity.read(backend)
   local peer = endpoint_key and backend.picker:find(endpoint_key)
-  if peer and not (failed and backend.affinity.changeOnFailure) then
+  local must_change = failed and backend.affinity.changeOnFailure
+  if peer and not must_change then
     return peer
   end
   local new_peer, new_key = backend.picker:pick_new(failed)
@@ -51,8 +52,8 @@ local function pick(backend, failed)
 end
 
 -- Applies the timeouts of a Gateway API rule to an attempt. Returns false if the request has no time left.
-local function limit_time(ctx, has_another_try)
-  local action, now = ctx.kubewire_action or no_timeouts, ngx.now()
+local function apply_rule_timeouts(ctx, has_another_try)
+  local action, now = ctx.kubewire_action or no_action, ngx.now()
   local seconds = action.backendTimeout
   if action.requestTimeout then
     seconds = math.min(seconds or math.huge, ngx.req.start_time() + action.requestTimeout - now)
@@ -66,19 +67,22 @@ local function limit_time(ctx, has_another_try)
   end
   ctx.kubewire_deadline = now + seconds
   -- Shorten the connect timeout, so that an unresponsive endpoint leaves time for the next one.
-  local connect = has_another_try and action.requestTimeout and math.max(seconds / 3, 0.005) or seconds
-  ngx_balancer.set_timeouts(math.min(connect, 5), seconds, seconds)
+  local connect_seconds = seconds
+  if has_another_try and action.requestTimeout then
+    connect_seconds = math.max(seconds / 3, 0.005)
+  end
+  ngx_balancer.set_timeouts(math.min(connect_seconds, 5), seconds, seconds)
   return true
 end
 
 -- Picks an endpoint and passes its address to nginx.
-local function dial(backend, ctx)
-  local last = ctx.kubewire_last_peer
-  if last and not had_connected() then
+local function use_next_endpoint(backend, ctx)
+  local last_peer = ctx.kubewire_last_peer
+  if last_peer and not had_connected() then
     if backend.picker.note_failure then
-      backend.picker:note_failure(last)
+      backend.picker:note_failure(last_peer)
     end
-  elseif last and (ctx.kubewire_action or no_timeouts).endsOnTimeout then
+  elseif last_peer and (ctx.kubewire_action or no_action).endsOnTimeout then
     local _, status = ngx_balancer.get_last_failure()
     ctx.kubewire_timed_out = status == ngx.HTTP_GATEWAY_TIMEOUT
   end
@@ -93,14 +97,16 @@ local function dial(backend, ctx)
   end
   if retries then
     ctx.kubewire_retries = retries - 1
-    if ctx.kubewire_timed_out or not limit_time(ctx, retries > 0 and #backend.peers > 1) then
+    local has_another_try = retries > 0 and #backend.peers > 1
+    if ctx.kubewire_timed_out or not apply_rule_timeouts(ctx, has_another_try) then
       ctx.kubewire_timed_out = true
       return ngx.exit(ngx.ERROR)
     end
   end
   -- Unless a rule limits retries, nginx enforces proxy_next_upstream_tries itself.
   ctx.kubewire_tries = (ctx.kubewire_tries or 0) + 1
-  if ctx.kubewire_tries < most_tries and (not retries or retries > 0) then
+  local rule_allows_retry = not retries or retries > 0
+  if ctx.kubewire_tries < max_tries and rule_allows_retry then
     ngx_balancer.set_more_tries(1)
   end
   local ok, err = ngx_balancer.set_current_peer(peer.dialled, peer.port)
@@ -120,7 +126,7 @@ function _M.balance()
     end
     ctx.kubewire_backend = backend
   end
-  return dial(backend, ctx)
+  return use_next_endpoint(backend, ctx)
 end
 
 -- Balances an auth subrequest, whose backend is named by $auth_upstream.
@@ -133,7 +139,7 @@ function _M.balance_question()
   ctx.kubewire_backend = backend
   -- The location of an auth subrequest has no proxy_next_upstream_tries, so limit the retries here.
   ctx.kubewire_retries = ctx.kubewire_retries or 2
-  return dial(backend, ctx)
+  return use_next_endpoint(backend, ctx)
 end
 
 return _M

@@ -6,8 +6,7 @@ local backends = require("kubewire.backends")
 
 local _M = {}
 
--- Returns true for the canary, false for the main backend, or nil to let the next rule decide. So does
--- `cookie_decides`.
+-- Returns true for the canary, false for the main backend, or nil to let the next rule decide.
 local function header_decides(policy)
   if not policy.header or policy.header == "" then
     return nil
@@ -42,6 +41,7 @@ local function header_decides(policy)
   return nil
 end
 
+-- Returns the same values as `header_decides`.
 local function cookie_decides(policy)
   if not policy.cookie or policy.cookie == "" then
     return nil
@@ -67,24 +67,26 @@ local function goes_to_canary(main, alternative)
   if not policy then
     return false
   end
-  local decided = header_decides(policy)
-  if decided == nil then
-    decided = cookie_decides(policy)
+  local is_canary = header_decides(policy)
+  if is_canary == nil then
+    is_canary = cookie_decides(policy)
   end
-  if decided ~= nil then
-    return decided
+  if is_canary ~= nil then
+    return is_canary
   end
   return math.random(policy.weightTotal or 100) <= (policy.weight or 0)
 end
 
 -- Returns the backend for this request, or nil if the main backend is chosen and has no endpoints.
 function _M.choose(version)
-  local main, alternative_name = backends.of_request(version)
-  if not alternative_name then
+  local main, canary_name = backends.of_request(version)
+  if not canary_name then
     return main
   end
-  local alternative = backends.get(alternative_name, version)
-  if not alternative or alternative.ambiguous or not goes_to_canary(main, alternative) then
+  local alternative = backends.get(canary_name, version)
+  -- A name that several Services share is `ambiguous`, and has no endpoints itself.
+  local is_usable = alternative and not alternative.ambiguous
+  if not (is_usable and goes_to_canary(main, alternative)) then
     return main
   end
   ngx.var.proxy_alternative_upstream_name = alternative.name

@@ -1,6 +1,13 @@
 -- Chooses the TLS certificate by SNI, so that certificates change without a reload. One shared dictionary maps hosts to
 -- IDs, and another maps IDs to PEM. An ID is a content hash, so a parsed certificate never goes stale. A host without
 -- an entry gets the default certificate on disk.
+--
+-- The first dictionary has these keys:
+--
+-- - `shop.example`: an Ingress host
+-- - `C shop.example`: marks a name that an object claims
+-- - `Lhttps shop.example`: a Gateway listener, by scheme or port (its *socket*) and hostname
+-- - `M1 Lhttps shop.example`: the first extra certificate of that listener
 
 local hostnames = require("kubewire.hostnames")
 local lrucache = require("resty.lrucache")
@@ -21,10 +28,10 @@ local function id_of(host)
   if id then
     return id
   end
-  local mask = host:gsub("^[^.]+", "*", 1)
-  id = hosts:get(mask)
-  -- A wildcard alias does not cover a name that another object claims, which a "C " key marks.
-  if id and not hosts:get("C " .. host) and not hosts:get("C " .. mask) then
+  local wildcard = host:gsub("^[^.]+", "*", 1)
+  id = hosts:get(wildcard)
+  -- A wildcard alias does not cover a name that another object claims.
+  if id and not hosts:get("C " .. host) and not hosts:get("C " .. wildcard) then
     return id
   end
 end
@@ -43,7 +50,7 @@ end
 -- Caches `is_registered` for one version of the pushed data.
 local registered, registered_version, registered_count = {}, nil, 0
 -- Bounds the cache, because clients choose the host names.
-local most_hosts = 10000
+local max_hosts = 10000
 
 -- Reports whether the host has a certificate entry, even one for the default certificate. `version` is that of the
 -- pushed data.
@@ -51,16 +58,16 @@ function _M.is_registered(host, version)
   if not host then
     return false
   end
-  if version ~= registered_version or registered_count >= most_hosts then
+  if version ~= registered_version or registered_count >= max_hosts then
     registered, registered_version, registered_count = {}, version, 0
   end
-  local known = registered[host]
-  if known == nil then
-    known = id_of(host) ~= nil
-    registered[host] = known
+  local has_entry = registered[host]
+  if has_entry == nil then
+    has_entry = id_of(host) ~= nil
+    registered[host] = has_entry
     registered_count = registered_count + 1
   end
-  return known
+  return has_entry
 end
 
 -- Drops the parsed certificates that are no longer in the dictionary.
@@ -104,7 +111,7 @@ local function set_pair(id, pair)
 end
 
 -- Adds a listener's further certificates, which have other key types; OpenSSL picks one. Returns how many were added.
-local function set_more(key)
+local function add_extra_certificates(key)
   local count = 0
   while true do
     local id = hosts:get("M" .. (count + 1) .. " " .. key)
@@ -136,9 +143,9 @@ function _M.choose(name, staples, gateway_port)
   if not set_pair(id, pair) then
     return ngx.exit(ngx.ERROR)
   end
-  local has_more = listener_key and set_more(listener_key) > 0
+  local has_extra_certificates = listener_key and add_extra_certificates(listener_key) > 0
   -- An OCSP response covers one certificate, and with several, OpenSSL has not picked one yet.
-  if staples and not has_more then
+  if staples and not has_extra_certificates then
     ocsp.staple(id, pems:get(id))
   end
 end

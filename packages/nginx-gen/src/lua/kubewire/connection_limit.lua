@@ -16,7 +16,7 @@ local ESRCH = 3
 local counts = ngx.shared.connection_counts
 
 -- The dictionary key under which each request is counted, by request ID.
-local counted = {}
+local key_by_request = {}
 local own_slot
 
 local _M = {}
@@ -39,7 +39,7 @@ local function take_slot(pid)
   end
 end
 
-local function sum_of(key)
+local function total_of(key)
   local sum = 0
   for number = 1, counts:get("slots") or 0 do
     local pid = counts:get("slot " .. number)
@@ -50,24 +50,24 @@ end
 
 -- Only one worker writes each count, so reading and then writing is safe. `incr` would evict other counts from a full
 -- dictionary.
-local function add(own_key, change)
-  local count = (counts:get(own_key) or 0) + change
+local function add(worker_key, change)
+  local count = (counts:get(worker_key) or 0) + change
   if count <= 0 then
-    return counts:delete(own_key)
+    return counts:delete(worker_key)
   end
-  return counts:safe_set(own_key, count)
+  return counts:safe_set(worker_key, count)
 end
 
 -- Counts a request. Returns false instead if that would exceed the limit or the dictionary is full.
 function _M.count(id, pid, key, limit)
-  local own_key = pid .. " " .. key
-  if not (take_slot(pid) and add(own_key, 1)) then
+  local worker_key = pid .. " " .. key
+  if not (take_slot(pid) and add(worker_key, 1)) then
     return false
-  elseif sum_of(key) > limit then
-    add(own_key, -1)
+  elseif total_of(key) > limit then
+    add(worker_key, -1)
     return false
   end
-  counted[id] = own_key
+  key_by_request[id] = worker_key
   return true
 end
 
@@ -80,7 +80,7 @@ function _M.apply()
   end
   local limit, status, is_unlimited, key = text:match("^(%d+) (%d+) (%d) (.+)$")
   local id = requests.id()
-  if is_unlimited == "0" and not counted[id] and not _M.count(id, ngx.worker.pid(), key, tonumber(limit)) then
+  if is_unlimited == "0" and not key_by_request[id] and not _M.count(id, ngx.worker.pid(), key, tonumber(limit)) then
     ngx.log(ngx.ERR, "limiting connections by limit-connections: ", limit)
     return ngx.exit(tonumber(status))
   end
@@ -88,10 +88,10 @@ end
 
 -- log phase: releases the request's count.
 function _M.release(id)
-  local own_key = counted[id]
-  if own_key then
-    counted[id] = nil
-    add(own_key, -1)
+  local worker_key = key_by_request[id]
+  if worker_key then
+    key_by_request[id] = nil
+    add(worker_key, -1)
   end
 end
 

@@ -12,7 +12,7 @@ local hosts = ngx.shared.certificate_servers
 
 local _M = {}
 
-local function answer(status, text)
+local function respond(status, text)
   ngx.status = status
   ngx.print(text or "")
   return ngx.exit(status)
@@ -34,9 +34,9 @@ local function read_body()
   return data
 end
 
--- Stores `entries` under `prefix`; null removes a key. With `is_whole`, all other keys with the prefix are removed,
+-- Stores `entries` under `prefix`; null removes a key. With `is_full_push`, all other keys with the prefix are removed,
 -- after `linger_seconds` if given. An entry that does not fit does not stop the others; the first error is returned.
-local function apply(dict, prefix, entries, is_whole, linger_seconds)
+local function apply(dict, prefix, entries, is_full_push, linger_seconds)
   local first_err
   for name, value in pairs(entries) do
     if value == cjson.null then
@@ -46,7 +46,7 @@ local function apply(dict, prefix, entries, is_whole, linger_seconds)
       first_err = first_err or err
     end
   end
-  if is_whole then
+  if is_full_push then
     for _, key in ipairs(dict:get_keys(0)) do
       if key:sub(1, #prefix) == prefix and entries[key:sub(#prefix + 1)] == nil then
         if not linger_seconds then
@@ -60,7 +60,7 @@ local function apply(dict, prefix, entries, is_whole, linger_seconds)
   return first_err
 end
 
-local function take_backends(body)
+local function store_backends(body)
   -- A full push follows a reload. Old workers may still use the backends that it removes, so those expire after 10 s.
   local err = apply(configuration, "backend:", body.backends, body.whole, 10)
   configuration:incr("version", 1, 0)
@@ -70,7 +70,7 @@ local function take_backends(body)
   return err and "configuration_data: " .. err
 end
 
-local function take_certificates(body)
+local function store_certificates(body)
   -- Add certificates, then update hosts, then remove certificates, so that no host points at a missing one.
   local added = {}
   for id, pem in pairs(body.certificates) do
@@ -80,7 +80,10 @@ local function take_certificates(body)
   local hosts_err = apply(hosts, "", body.servers, body.whole)
   local pems_err = apply(pems, "", body.certificates, body.whole)
   configuration:incr("version", 1, 0)
-  return pems_err and "certificate_data: " .. pems_err or hosts_err and "certificate_servers: " .. hosts_err
+  if pems_err then
+    return "certificate_data: " .. pems_err
+  end
+  return hosts_err and "certificate_servers: " .. hosts_err
 end
 
 -- Loads the seed file, if any. A reload empties a dictionary whose size changes, so the controller leaves its data in
@@ -94,12 +97,12 @@ function _M.load_seed()
   file:close()
   if not configuration:get("generation") then
     configuration:set("generation", seed.generation)
-    take_backends({ backends = seed.backends, whole = true })
+    store_backends({ backends = seed.backends, whole = true })
   end
-  take_certificates(seed)
+  store_certificates(seed)
 end
 
-local function take_drain(body)
+local function start_drain(body)
   drain.start(tonumber(body.seconds) or 0)
 end
 
@@ -109,32 +112,32 @@ function _M.note_start()
 end
 
 -- Returns the regexes that do not compile, each with its error.
-local function refused_patterns(patterns)
-  local refused = {}
+local function invalid_patterns(patterns)
+  local errors = {}
   for _, pattern in ipairs(patterns) do
     local _, _, err = ngx.re.find("", pattern, "ij")
     if err then
-      refused[pattern] = err
+      errors[pattern] = err
     end
   end
-  return refused
+  return errors
 end
 
 -- The push handlers by path. Each returns an error message, or nil.
-local takers = {
-  ["/configuration/backends"] = take_backends,
+local push_handlers = {
+  ["/configuration/backends"] = store_backends,
   ["/configuration/routes"] = stage_routes.take,
-  ["/configuration/servers"] = take_certificates,
-  ["/drain"] = take_drain,
+  ["/configuration/servers"] = store_certificates,
+  ["/drain"] = start_drain,
 }
 
 -- Responds with the number of the controller whose pushes are accepted. A POST makes the caller the owner, so the newer
 -- of two controllers wins.
 local function owner()
   if ngx.req.get_method() == "POST" then
-    return answer(201, tostring(configuration:incr("owner", 1, 0)))
+    return respond(201, tostring(configuration:incr("owner", 1, 0)))
   end
-  return answer(200, tostring(configuration:get("owner") or 0))
+  return respond(200, tostring(configuration:get("owner") or 0))
 end
 
 -- Reports whether this worker could connect to a backend. The UDP socket takes a connection slot but sends nothing.
@@ -148,48 +151,48 @@ function _M.handle()
   local uri = ngx.var.uri
   if uri == "/is-dynamic-lb-initialized" then
     if not configuration:get("initialized") then
-      return answer(503)
+      return respond(503)
     end
-    return answer(has_free_connection() and 200 or 507)
+    return respond(has_free_connection() and 200 or 507)
   end
   if uri == "/generation" then
-    return answer(200, tostring(configuration:get("generation") or 0))
+    return respond(200, tostring(configuration:get("generation") or 0))
   end
   if uri == "/lua-heap" then
     collectgarbage()
-    return answer(200, tostring(math.floor(collectgarbage("count") * 1024)))
+    return respond(200, tostring(math.floor(collectgarbage("count") * 1024)))
   end
   if uri == "/owner" then
     return owner()
   end
   if uri == "/configuration/routes" and ngx.req.get_method() == "GET" then
-    return answer(200, cjson.encode(stage_routes.table()))
+    return respond(200, cjson.encode(stage_routes.table()))
   end
   if uri == "/patterns" then
-    local question = cjson.decode(read_body() or "")
-    return answer(200, cjson.encode(refused_patterns(type(question) == "table" and question or {})))
+    local patterns = cjson.decode(read_body() or "")
+    return respond(200, cjson.encode(invalid_patterns(type(patterns) == "table" and patterns or {})))
   end
-  local take = takers[uri]
-  if not take then
-    return answer(404)
+  local handler = push_handlers[uri]
+  if not handler then
+    return respond(404)
   end
   if ngx.req.get_method() ~= "POST" then
-    return answer(405)
+    return respond(405)
   end
   local text = read_body()
   local body = text and cjson.decode(text)
   if type(body) ~= "table" then
-    return answer(400, "expected JSON")
+    return respond(400, "expected JSON")
   end
   if body.owner and body.owner ~= configuration:get("owner") then
-    return answer(409, "another controller has taken over")
+    return respond(409, "another controller has taken over")
   end
-  local err = take(body)
+  local err = handler(body)
   if err then
     ngx.log(ngx.ERR, "pushed data does not fit into its dictionary: ", err)
-    return answer(507, err)
+    return respond(507, err)
   end
-  return answer(201)
+  return respond(201)
 end
 
 return _M

@@ -3,7 +3,7 @@
 
 local configuration = ngx.shared.configuration_data
 
-local expected
+local expected_hash
 
 local _M = {}
 
@@ -14,14 +14,14 @@ function _M.load()
   if file then
     file:close()
   end
-  expected = token and #token >= 32 and ngx.sha1_bin("Bearer " .. token) or nil
+  expected_hash = token and #token >= 32 and ngx.sha1_bin("Bearer " .. token) or nil
   -- If nginx already has an owner when this code first runs, that controller is from a release without tokens.
   if configuration:add("authenticates", true) and configuration:get("owner") then
     configuration:set("has_tokenless_owner", true)
   end
 end
 
-local function answer(status, text)
+local function respond(status, text)
   ngx.status = status
   ngx.print(text)
   return ngx.exit(status)
@@ -31,16 +31,16 @@ end
 function _M.check()
   local var = ngx.var
   -- Do not use $http_authorization, which a snippet can redefine for all servers.
-  local given = ngx.req.get_headers().authorization
-  if expected and type(given) == "string" and ngx.sha1_bin(given) == expected then
+  local authorization = ngx.req.get_headers().authorization
+  if expected_hash and type(authorization) == "string" and ngx.sha1_bin(authorization) == expected_hash then
     return
   end
   -- A controller from a release without tokens stops nginx on shutdown, unless this answer shows that it has been
   -- replaced.
   if var.request_method == "GET" and var.uri == "/owner" and configuration:get("has_tokenless_owner") then
-    return answer(200, "0")
+    return respond(200, "0")
   end
-  return answer(403, "expected the token of control/token in the header Authorization: Bearer\n")
+  return respond(403, "expected the token of control/token in the header Authorization: Bearer\n")
 end
 
 return _M

@@ -10,7 +10,7 @@ local _M = {}
 
 local entry, entry_version
 
-local function read(version)
+local function load_entry(version)
   if version ~= entry_version then
     entry = version and routes.get("Denied", version)
     entry_version = version
@@ -22,9 +22,10 @@ end
 -- it as sent and might read another spelling differently.
 local function is_challenge(var, uri)
   local method = var.request_method
-  return uri:find("^/%.well%-known/acme%-challenge/[%w_-]+$")
-    and var.request_uri == uri
-    and (method == "GET" or method == "HEAD")
+  if method ~= "GET" and method ~= "HEAD" then
+    return false
+  end
+  return uri:find("^/%.well%-known/acme%-challenge/[%w_-]+$") and var.request_uri == uri
 end
 
 local function is_denied(var, route, uri)
@@ -34,7 +35,7 @@ end
 
 -- Reports whether to deny a request that the running configuration routes to the Ingress host `name`.
 function _M.denies_host(var, name, uri, version)
-  local index = read(version) and (entry.hosts[var.host] or entry.hosts[name])
+  local index = load_entry(version) and (entry.hosts[var.host] or entry.hosts[name])
   return index and is_denied(var, find_route(index, uri), uri)
 end
 
@@ -42,7 +43,7 @@ end
 -- the location's rewrites.
 function _M.denies_location()
   local version = routes.version()
-  if not read(version) then
+  if not load_entry(version) then
     return false
   end
   local var = ngx.var
@@ -58,6 +59,7 @@ function _M.denies_location()
   return _M.denies_host(var, name, uri, version)
 end
 
+-- Returns the rules that nginx is running for a hostname. A `site` lists the entries that may match a request's host.
 local function running_entry(site, name)
   for i = 1, #site do
     if site[i].name == name then
@@ -69,11 +71,14 @@ end
 -- Reports whether to deny a request to a Gateway. The first hostname with a match decides, as in gateway_match.find.
 -- ACME solver routes are exempt, because they serve an Ingress's host, which no other route can take.
 function _M.denies_route(var, socket, site, uri, version)
-  if not (read(version) and site.listener) or site.is_solver then
+  if not load_entry(version) then
+    return false
+  elseif not site.listener or site.is_solver then
     return false
   end
   for _, name in ipairs(hostnames.covering(site.host)) do
-    local index = entry.rules["R" .. socket .. " " .. site.listener .. " " .. name] or running_entry(site, name)
+    local rules_key = "R" .. socket .. " " .. site.listener .. " " .. name
+    local index = entry.rules[rules_key] or running_entry(site, name)
     local route = index and find_route(index, uri)
     if route then
       return is_denied(var, route, uri)

@@ -21,7 +21,7 @@ function _M.start(seconds)
   configuration:incr("version", 1, 0)
 end
 
-local function is_due()
+local function is_draining_request()
   if until_time and now() > until_time then
     until_time = nil
   end
@@ -30,14 +30,18 @@ end
 
 -- Reports whether the router must restart the request in the location `@drain`, which disables keep-alive.
 function _M.must_restart()
-  return is_due() and not ngx.req.is_internal()
+  return is_draining_request() and not ngx.req.is_internal()
 end
 
 -- Adds `Connection: close` for a host with its own server block, where a request cannot restart. nginx sends its own
 -- header too.
 function _M.announce()
-  local var = ngx.var
-  if is_due() and (var.route_host or "") == "" and not var.http_upgrade and not ngx.worker.exiting() then
+  if not is_draining_request() or ngx.worker.exiting() then
+    return
+  end
+  -- Only the Lua router sets $route_host.
+  local has_server_block = (ngx.var.route_host or "") == ""
+  if has_server_block and not ngx.var.http_upgrade then
     ngx.header["Connection"] = "close"
   end
 end

@@ -2,7 +2,7 @@
 -- workers share the averages without a lock, because a lost update costs only a little accuracy.
 
 local averages = ngx.shared.balancer_ewma
-local touched = ngx.shared.balancer_ewma_last_touched_at
+local updated_at = ngx.shared.balancer_ewma_last_touched_at
 
 local decay_seconds = 10
 -- Averages expire after this time. They have decayed to zero by then, and the endpoint may be gone.
@@ -36,7 +36,7 @@ function _M:start_at_mean(old)
   for _, peer in ipairs(self.peers) do
     if not is_old[peer.key] then
       averages:set(self.prefix .. peer.key, sum / count, keep_seconds)
-      touched:set(self.prefix .. peer.key, ngx.now(), keep_seconds)
+      updated_at:set(self.prefix .. peer.key, ngx.now(), keep_seconds)
     end
   end
 end
@@ -46,7 +46,7 @@ function _M:score(peer)
   if not average then
     return 0
   end
-  local age = math.max(ngx.now() - (touched:get(self.prefix .. peer.key) or 0), 0)
+  local age = math.max(ngx.now() - (updated_at:get(self.prefix .. peer.key) or 0), 0)
   return average * math.exp(-age / decay_seconds)
 end
 
@@ -87,9 +87,9 @@ function _M:after(peer)
   local rtt = (connect and tonumber(connect:match("([%d.]+)%s*$")) or 0) + last
   local key = self.prefix .. peer.key
   local now = ngx.now()
-  local weight = math.exp(-math.max(now - (touched:get(key) or 0), 0) / decay_seconds)
+  local weight = math.exp(-math.max(now - (updated_at:get(key) or 0), 0) / decay_seconds)
   averages:set(key, (averages:get(key) or 0) * weight + rtt * (1 - weight), keep_seconds)
-  touched:set(key, now, keep_seconds)
+  updated_at:set(key, now, keep_seconds)
 end
 
 return _M

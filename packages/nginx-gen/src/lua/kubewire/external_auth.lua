@@ -9,26 +9,26 @@ end
 
 function _M.ask()
   local var = ngx.var
-  local answer = ngx.location.capture(var.auth_path, {
+  local response = ngx.location.capture(var.auth_path, {
     method = ngx.HTTP_GET,
     body = "",
     share_all_vars = var.auth_shares_variables == "true",
   })
-  if answer.status == ngx.HTTP_UNAUTHORIZED or answer.status == ngx.HTTP_FORBIDDEN then
-    return ngx.exit(answer.status)
+  if response.status == ngx.HTTP_UNAUTHORIZED or response.status == ngx.HTTP_FORBIDDEN then
+    return ngx.exit(response.status)
   end
-  if answer.status ~= ngx.HTTP_OK then
+  if response.status ~= ngx.HTTP_OK then
     return ngx.exit(ngx.HTTP_INTERNAL_SERVER_ERROR)
   end
   -- Record the passed authentication, for re-authorizing a long-running request later.
   if var.kubewire_login then
     var.kubewire_login = "external"
   end
-  var.auth_cookie = first_of(answer.header["Set-Cookie"])
-  local at = 0
+  var.auth_cookie = first_of(response.header["Set-Cookie"])
+  local index = 0
   for name in var.auth_response_headers:gmatch("[^,]+") do
-    var["authHeader" .. at] = first_of(answer.header[name])
-    at = at + 1
+    var["authHeader" .. index] = first_of(response.header[name])
+    index = index + 1
   end
 end
 

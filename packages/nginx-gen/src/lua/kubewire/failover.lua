@@ -10,7 +10,7 @@ local failures = ngx.shared.balancer_ewma_last_touched_at
 local _M = {}
 _M.__index = _M
 
-local first_wait, longest_wait = 10, 80
+local first_wait_seconds, max_wait_seconds = 10, 80
 
 function _M.new(peers, data)
   -- Failures are kept per backend, so that one route's timeouts do not mark the endpoint for another Service.
@@ -30,7 +30,7 @@ function _M:pick(failed)
     if not until_time then
       return peer
     elseif ngx.now() >= until_time then
-      avoid(key, math.min(2 * seconds, longest_wait))
+      avoid(key, math.min(2 * seconds, max_wait_seconds))
       ngx.ctx.kubewire_probed = peer
       return peer
     end
@@ -43,7 +43,7 @@ end
 -- Records a failed connection to the endpoint.
 function _M:note_failure(peer)
   if not failures:get(self.prefix .. peer.key) then
-    avoid(self.prefix .. peer.key, first_wait)
+    avoid(self.prefix .. peer.key, first_wait_seconds)
   end
 end
 

@@ -49,7 +49,7 @@ local function remainder(raw, prefix)
 end
 
 -- Returns the rewritten path, and the query with its question mark.
-local function changed_target(change)
+local function rewritten_target(change)
   local path, query = ngx.var.request_uri:match("^([^?#]*)([^#]*)")
   if change then
     path = change.isPrefix and change.value .. remainder(path, ngx.var.gateway_prefix) or change.value
@@ -60,13 +60,14 @@ end
 local default_ports = { http = 80, https = 443 }
 
 local function redirect(action)
-  local var, to = ngx.var, action.redirect
+  local var, filter = ngx.var, action.redirect
   local forwarded = var.gateway_forwarded_scheme
-  local scheme = to.scheme or forwarded ~= "" and forwarded or var.scheme
-  local port = to.port or default_ports[to.scheme] or tonumber(var.gateway_port)
-  local authority = (to.hostname or var.host) .. (port == default_ports[scheme] and "" or ":" .. port)
-  local path, query = changed_target(action.path)
-  return ngx.redirect(scheme .. "://" .. authority .. path .. query, to.statusCode or 302)
+  local request_scheme = forwarded ~= "" and forwarded or var.scheme
+  local scheme = filter.scheme or request_scheme
+  local port = filter.port or default_ports[filter.scheme] or tonumber(var.gateway_port)
+  local authority = (filter.hostname or var.host) .. (port == default_ports[scheme] and "" or ":" .. port)
+  local path, query = rewritten_target(action.path)
+  return ngx.redirect(scheme .. "://" .. authority .. path .. query, filter.statusCode or 302)
 end
 
 -- Reports whether this is a GET or HEAD with a normalized path and no query. The backend gets the path as sent, and
@@ -100,7 +101,7 @@ local function prepare_auth(var, action)
   for i = 1, action.auth.changesBefore do
     change_header(action.request[i])
   end
-  local target = action.auth.path and table.concat({ changed_target(action.auth.path) }) or var.request_uri
+  local target = action.auth.path and table.concat({ rewritten_target(action.auth.path) }) or var.request_uri
   var.gateway_auth_target = action.auth.pathPrefix .. target
 end
 
@@ -152,14 +153,15 @@ function _M.change_request()
   if action.redirect then
     return redirect(action)
   elseif action.path then
-    local path, query = changed_target(action.path)
+    local path, query = rewritten_target(action.path)
     ngx.var.gateway_target = path .. query
     -- grpc_pass takes no URI, so change the request's own.
     if action.isHttp2 then
       ngx.req.set_uri(decode(path), false, true)
     end
   end
-  for i = 1 + (action.auth and action.auth.changesBefore or 0), #(action.request or none) do
+  local already_applied = action.auth and action.auth.changesBefore or 0
+  for i = already_applied + 1, #(action.request or none) do
     change_header(action.request[i])
   end
 end
@@ -175,7 +177,8 @@ _M.note_answer = auth.note_answer
 function _M.mirror()
   local var = ngx.var
   local mirror = actions[var.gateway_action].mirrors[tonumber(var.uri:match("%d+$"))]
-  local backend = mirror and hops.may_mirror() and math.random() < mirror.fraction and backends.get(mirror.backend)
+  local is_sampled = mirror and hops.may_mirror() and math.random() < mirror.fraction
+  local backend = is_sampled and backends.get(mirror.backend)
   if not backend then
     return ngx.exit(ngx.HTTP_NO_CONTENT)
   end

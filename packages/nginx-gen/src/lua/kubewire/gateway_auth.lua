@@ -9,13 +9,12 @@ local response = require("ngx.resp")
 local _M = {}
 
 -- Headers that describe the service's own response or connection, and are never copied.
-local own = {}
+local never_copied = {}
 for name in ("host connection keep-alive transfer-encoding te trailer upgrade expect x-ingress-hops"):gmatch("%S+") do
-  own[name] = true
+  never_copied[name] = true
 end
-
-local function is_own(name)
-  return own[name] or name == "content-length" or name == "content-type" or name == "content-encoding"
+for name in ("content-length content-type content-encoding"):gmatch("%S+") do
+  never_copied[name] = true
 end
 
 -- rewrite phase of the subrequest. `seconds` is the rule's `timeouts.request`.
@@ -25,8 +24,9 @@ function _M.ask(auth, seconds)
   if not backend then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
-  for _, one in ipairs(auth.sent) do
-    var[one[1]] = var[one[2]] or ""
+  for _, pair in ipairs(auth.sent) do
+    local target, source = pair[1], pair[2]
+    var[target] = var[source] or ""
   end
   -- Use $host, which selected the route: an absolute request target overrides the Host header.
   var.gateway_auth_host = auth.host or var.host .. ((var.http_host or ""):match(":%d+$") or "")
@@ -38,7 +38,8 @@ end
 -- auth_request answers 500.
 function _M.note_answer()
   local var, status = ngx.var, ngx.status
-  if ngx.ctx.kubewire_timed_out or status == ngx.HTTP_GATEWAY_TIMEOUT and ngx.ctx.kubewire_action then
+  local hit_rule_timeout = status == ngx.HTTP_GATEWAY_TIMEOUT and ngx.ctx.kubewire_action
+  if ngx.ctx.kubewire_timed_out or hit_rule_timeout then
     status = ngx.HTTP_GATEWAY_TIMEOUT
   elseif status >= 500 then
     return
@@ -46,7 +47,7 @@ function _M.note_answer()
   local headers = {}
   for name, value in pairs(ngx.resp.get_headers(0)) do
     -- Skip the headers that nginx has added.
-    if not is_own(name) and var["upstream_http_" .. name:gsub("-", "_")] then
+    if not never_copied[name] and var["upstream_http_" .. name:gsub("-", "_")] then
       headers[name] = value
     end
   end
@@ -56,7 +57,7 @@ end
 
 local function copy(auth, name, value)
   local variable = auth.variables[name]
-  if is_own(name) then
+  if never_copied[name] then
     return
   elseif variable then
     ngx.var[variable] = type(value) == "table" and table.concat(value, ",") or value or ""
@@ -83,11 +84,11 @@ local function copy_all(auth, headers)
   end
 end
 
-local function deny(answer)
-  for name, value in pairs(answer.headers) do
+local function deny(reply)
+  for name, value in pairs(reply.headers) do
     ngx.header[name] = value
   end
-  ngx.status = answer.status >= 300 and answer.status or ngx.HTTP_FORBIDDEN
+  ngx.status = reply.status >= 300 and reply.status or ngx.HTTP_FORBIDDEN
   ngx.header["Content-Length"] = 0
   -- Send the headers now, so that no error page replaces a redirect to a sign-in page.
   ngx.send_headers()
@@ -96,20 +97,20 @@ end
 
 -- access phase, after the subrequest: only 200 lets the request pass.
 function _M.decide(auth)
-  local answer = cjson.decode(ngx.var.gateway_auth_answer)
-  if not answer then
+  local reply = cjson.decode(ngx.var.gateway_auth_answer)
+  if not reply then
     return ngx.exit(ngx.HTTP_INTERNAL_SERVER_ERROR)
-  elseif answer.status ~= ngx.HTTP_OK then
-    return deny(answer)
+  elseif reply.status ~= ngx.HTTP_OK then
+    return deny(reply)
   end
   if auth.copied then
     for _, name in ipairs(auth.copied) do
-      copy(auth, name, answer.headers[name])
+      copy(auth, name, reply.headers[name])
     end
   else
-    copy_all(auth, answer.headers)
+    copy_all(auth, reply.headers)
   end
-  ngx.ctx.kubewire_cookies = answer.headers["set-cookie"]
+  ngx.ctx.kubewire_cookies = reply.headers["set-cookie"]
 end
 
 -- header_filter phase: passes on the cookies that the service has set, for example to renew a session.

@@ -1,5 +1,8 @@
 -- Finds the Gateway listener, route match and target for a request, for route.lua. A *site* caches everything that the
--- routing table has for one socket and host. generate/routing/gateway-match.ts is the simulator's copy of this logic.
+-- routing table has for one socket and host. A *socket* is "http" or "https" on the address of the Ingresses, the port
+-- number of a Gateway with its own address, or "acme" for routes that solve ACME challenges.
+--
+-- generate/routing/gateway-match.ts is the simulator's copy of this logic.
 
 local affinity = require("kubewire.affinity")
 local backends = require("kubewire.backends")
@@ -24,7 +27,9 @@ end
 -- Says whether Ingresses serve the whole host (`is_ingress`), or only some ACME challenge paths (`challenges`).
 local function ingress_part(host, version)
   local entry = routes.of_host(host, version)
-  if not (entry and entry.challenges) or routes.get((host:gsub("^[^.]+", "*")), version) then
+  local has_only_challenges = entry and entry.challenges
+  -- An Ingress for the host's wildcard serves all other paths.
+  if not has_only_challenges or routes.get((host:gsub("^[^.]+", "*")), version) then
     return { is_ingress = entry ~= nil }
   end
   local challenges = {}
@@ -73,7 +78,8 @@ local function read_site(socket, host, version)
       return read_site(socket, host, latest)
     elseif entry then
       site[#site + 1] = entry
-      site.is_named = site.is_named or name ~= "*" or site.listener ~= "*"
+      local has_hostname = name ~= "*" or site.listener ~= "*"
+      site.is_named = site.is_named or has_hostname
     end
   end
   site.host, site.is_shared = host, not tonumber(socket)
@@ -86,23 +92,23 @@ end
 
 local sites, sites_version, site_bytes = {}, nil, 0
 -- Bounds the cache, because clients choose the host names.
-local most_site_bytes = 8 * 1024 * 1024
+local max_site_bytes = 8 * 1024 * 1024
 
 -- Returns the site of a socket and host: its routing table entries, most specific first, and the listener's hostname
 -- and port.
 function _M.site(socket, host, version)
-  if version ~= sites_version or site_bytes > most_site_bytes then
+  if version ~= sites_version or site_bytes > max_site_bytes then
     sites, sites_version, site_bytes = {}, version, 0
   end
-  local of_socket = sites[socket]
-  if not of_socket then
-    of_socket = {}
-    sites[socket] = of_socket
+  local by_host = sites[socket]
+  if not by_host then
+    by_host = {}
+    sites[socket] = by_host
   end
-  local site = of_socket[host]
+  local site = by_host[host]
   if not site then
     site = read_site(socket, host, version)
-    of_socket[host] = site
+    by_host[host] = site
     -- 600 bytes is an estimate for one site's tables.
     site_bytes = site_bytes + #host + 600
   end
@@ -146,10 +152,10 @@ function _M.draw(rule)
     total = total + targets[i].weight
   end
   rule.position = ((rule.position or math.random()) + golden_ratio) % 1
-  local left = rule.position * total
+  local remaining_weight = rule.position * total
   for i = 1, #targets - 1 do
-    left = left - targets[i].weight
-    if left < 0 then
+    remaining_weight = remaining_weight - targets[i].weight
+    if remaining_weight < 0 then
       return targets[i]
     end
   end

@@ -17,7 +17,8 @@ function _M.compile(expression)
     end
     parts[#parts + 1] = { name }
     -- A closing brace is part of the variable only if there was an opening one.
-    at = (open == "" and close ~= "") and to or to + 1
+    local has_stray_brace = open == "" and close ~= ""
+    at = has_stray_brace and to or to + 1
   end
   return parts
 end

@@ -7,8 +7,11 @@ local ring = require("kubewire.ring")
 local _M = {}
 _M.__index = _M
 
+local default_subset_size = 3
+
 function _M.new(peers, data)
-  local size = math.min(data.subsetSize and data.subsetSize > 0 and data.subsetSize or 3, #peers)
+  local has_size = data.subsetSize and data.subsetSize > 0
+  local size = math.min(has_size and data.subsetSize or default_subset_size, #peers)
   local nodes = {}
   local count = math.ceil(#peers / size)
   for set = 1, count do
@@ -24,14 +27,14 @@ end
 
 function _M:pick(failed)
   local peers = self.ring:find(hash_key.value(self.parts)).peers
-  local from = math.random(#peers)
+  local start = math.random(#peers)
   for i = 0, #peers - 1 do
-    local peer = peers[(from + i - 1) % #peers + 1]
+    local peer = peers[(start + i - 1) % #peers + 1]
     if not failed or not failed[peer.key] then
       return peer
     end
   end
-  return peers[from]
+  return peers[start]
 end
 
 return _M

@@ -3,17 +3,17 @@
 
 local _M = {}
 
-local most_hops = 10
+local max_hops = 10
 -- Lower, because each mirror multiplies the requests in a loop.
-local most_mirrored_hops = 2
+local max_mirrored_hops = 2
 
-local function passed()
+local function hop_count()
   local value = ngx.req.get_headers(0)["x-ingress-hops"]
   return tonumber(type(value) == "table" and value[1] or value) or 0
 end
 
-local function too_many()
-  ngx.log(ngx.WARN, "the request has passed the controller ", most_hops, " times: an auth-url, mirror or backend loops")
+local function reject_loop()
+  ngx.log(ngx.WARN, "the request has passed the controller ", max_hops, " times: an auth-url, mirror or backend loops")
   -- Send a body, so that no custom error page forwards the request again.
   ngx.status = 508
   ngx.header["Content-Type"] = "text/plain"
@@ -23,22 +23,23 @@ end
 
 -- rewrite phase: increments the counter, or answers 508 at the limit.
 function _M.count()
-  local hops = ngx.var.http_x_ingress_hops and passed() or 0
-  -- The condition is negated so that NaN counts as too many.
-  if not (hops >= 0 and hops < most_hops) then -- luacheck: ignore 581
-    return too_many()
+  local hops = ngx.var.http_x_ingress_hops and hop_count() or 0
+  -- This is also false for NaN, which a client can send.
+  local is_within_limit = hops >= 0 and hops < max_hops
+  if not is_within_limit then
+    return reject_loop()
   end
   ngx.req.set_header("X-Ingress-Hops", math.floor(hops) + 1)
 end
 
 -- Reports whether a header is the counter, which no filter may change.
 function _M.is_counter(name)
-  return #name == 14 and name:lower() == "x-ingress-hops"
+  return #name == #"x-ingress-hops" and name:lower() == "x-ingress-hops"
 end
 
 -- Reports, in a mirror subrequest, whether the request may still be mirrored.
 function _M.may_mirror()
-  return passed() <= most_mirrored_hops
+  return hop_count() <= max_mirrored_hops
 end
 
 return _M

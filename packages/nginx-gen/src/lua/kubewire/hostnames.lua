@@ -3,12 +3,12 @@
 local _M = {}
 
 -- The maximum length of a DNS name. It bounds the work, because each label costs a lookup.
-local longest = 253
+local max_name_length = 253
 
 -- Returns the hostnames that cover a host, most specific first: "a.b.c" gives "a.b.c", "*.b.c", "*.c" and "*".
 function _M.covering(host)
   local names = { host }
-  local at = host:find(".", math.max(1, #host - longest), true)
+  local at = host:find(".", math.max(1, #host - max_name_length), true)
   while at do
     names[#names + 1] = "*" .. host:sub(at)
     at = host:find(".", at + 1, true)

@@ -8,13 +8,13 @@ local ffi = require("ffi")
 
 ffi.cdef("extern int ngx_quit; extern uintptr_t ngx_exiting;")
 
-local is_needed, is_due = true, false
+local is_needed, is_scheduled = true, false
 
 local _M = {}
 
 -- Runs as a timer, at the end of an event loop iteration, just before nginx reads both flags.
 local function quit_again()
-  is_due = false
+  is_scheduled = false
   ffi.C.ngx_quit = 1
   ffi.C.ngx_exiting = 0
 end
@@ -27,8 +27,8 @@ end
 -- Schedules a GOAWAY when a request starts in an exiting worker. That request is served, and the client reconnects for
 -- the next.
 function _M.send_away()
-  if is_needed and not is_due and ngx.req.http_version() == 2 then
-    is_due = ngx.timer.at(0, quit_again)
+  if is_needed and not is_scheduled and ngx.req.http_version() == 2 then
+    is_scheduled = ngx.timer.at(0, quit_again)
   end
 end
 

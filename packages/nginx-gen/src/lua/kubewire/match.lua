@@ -7,43 +7,49 @@ local requests = require("kubewire.requests")
 local find_pattern = ngx.re.find
 local byte, sub = string.byte, string.sub
 
+local slash_byte = byte("/")
+
 local _M = {}
 
 local function test(pattern, text, flags)
-  local from, _, err = find_pattern(text, pattern, flags)
+  local found_at, _, err = find_pattern(text, pattern, flags)
   if err then
     -- Fail the request with 500, as nginx does, because a later route might lack this one's access rules.
     error("failed to match the regex " .. pattern .. ": " .. err, 0)
   end
-  return from ~= nil
+  return found_at ~= nil
 end
 
 -- Returns the value to match: repeated headers are joined, and of repeated query parameters the first is used.
-local function value_of(values, name, joins)
+local function value_of(values, name, is_header)
   local found = rawget(values, name)
   if type(found) == "table" then
-    found = joins and table.concat(found, ",") or found[1]
+    found = is_header and table.concat(found, ",") or found[1]
   end
   -- A query parameter without a value is `true`.
   return found == true and "" or found
 end
 
-local function all_hold(conditions, values, joins)
+local function all_conditions_match(conditions, values, is_header)
   for i = 1, #conditions do
-    local one = conditions[i]
-    local found = value_of(values, one.name, joins)
-    if not found or not (found == one.value or one.pattern and test(one.pattern, found, "sjo")) then
+    local condition = conditions[i]
+    local found = value_of(values, condition.name, is_header)
+    if not found then
+      return false
+    end
+    local is_match = found == condition.value or condition.pattern and test(condition.pattern, found, "sjo")
+    if not is_match then
       return false
     end
   end
   return true
 end
 
-local function fits(route, uri, headers, query)
+local function matches_conditions(route, uri, headers, query)
   return (not route.method or route.method == ngx.req.get_method())
     and (not route.suffix or sub(uri, -#route.suffix) == route.suffix)
-    and (not route.headers or all_hold(route.headers, headers, true))
-    and (not route.query or all_hold(route.query, query, false))
+    and (not route.headers or all_conditions_match(route.headers, headers, true))
+    and (not route.query or all_conditions_match(route.query, query, false))
 end
 
 local function child(parent, key)
@@ -57,13 +63,15 @@ local function index_chain(routes, at)
   local chain = { by_header = {}, names = {}, others = {}, tested = {} }
   while at do
     local route, list = routes[at + 1], chain.others
-    for _, one in ipairs(route.headers or {}) do
-      chain.tested[one.name] = true
+    for _, header in ipairs(route.headers or {}) do
+      chain.tested[header.name] = true
     end
-    for _, one in ipairs(route.headers or {}) do
-      if not one.pattern then
-        chain.names[#chain.names + 1] = not chain.by_header[one.name] and one.name or nil
-        list = child(child(chain.by_header, one.name), one.value)
+    for _, header in ipairs(route.headers or {}) do
+      if not header.pattern then
+        if not chain.by_header[header.name] then
+          chain.names[#chain.names + 1] = header.name
+        end
+        list = child(child(chain.by_header, header.name), header.value)
         break
       end
     end
@@ -80,25 +88,29 @@ end
 local function first_of(chain, lists, uri, headers, query)
   local cursors = {}
   while true do
-    local best, from
+    local best, best_list
     for i = 1, #lists do
       local position = lists[i][cursors[i] or 1]
       if position and (not best or position < best) then
-        best, from = position, i
+        best, best_list = position, i
       end
     end
-    if not best or fits(chain[best], uri, headers, query) then
+    if not best or matches_conditions(chain[best], uri, headers, query) then
       return chain[best]
     end
-    cursors[from] = (cursors[from] or 1) + 1
+    cursors[best_list] = (cursors[best_list] or 1) + 1
   end
 end
 
 -- Returns the first matching route in the chain that starts at the zero-based index `at`.
-local function first_fit(entry, at, uri)
+local function first_match(entry, at, uri)
   local first = at and entry.routes[at + 1]
-  if not first or not (first.next or first.headers or first.query) then
-    return first and fits(first, uri) and first or nil
+  if not first then
+    return nil
+  end
+  local needs_index = first.next or first.headers or first.query
+  if not needs_index then
+    return matches_conditions(first, uri) and first or nil
   end
   first.chain = first.chain or index_chain(entry.routes, at)
   local chain, lists = first.chain, { first.chain.others }
@@ -113,68 +125,74 @@ local function first_fit(entry, at, uri)
 end
 
 -- Looks up a path in the entry, or in its parts if it is large. `kind` is "exact" or "prefix".
-local function fit_of_path(entry, kind, path, uri)
+local function match_by_path(entry, kind, path, uri)
   for i = 1, #entry do
     local at = entry[i][kind][path]
     if at then
-      return first_fit(entry[i], at, uri)
+      return first_match(entry[i], at, uri)
     end
   end
-  return first_fit(entry, entry[kind][path], uri)
+  return first_match(entry, entry[kind][path], uri)
 end
 
 -- Returns the route of the first matching regex. `start` is the regex's literal prefix, which is cheaper to test.
 local function first_pattern(entry, uri)
   local patterns = entry.patterns
-  local low, flags = uri:lower(), entry.isCaseSensitive and "sjo" or "ijo"
+  local lower_uri, flags = uri:lower(), entry.isCaseSensitive and "sjo" or "ijo"
   for i = 1, #patterns do
-    local one = patterns[i]
-    local route = sub(low, 1, #one.start) == one.start
-      and test(one.pattern, uri, flags)
-      and first_fit(entry, one.route, uri)
+    local regex = patterns[i]
+    local is_match = sub(lower_uri, 1, #regex.start) == regex.start and test(regex.pattern, uri, flags)
+    local route = is_match and first_match(entry, regex.route, uri)
     if route then
       return route
     end
   end
 end
 
--- Finds the longest matching prefix. Indexed prefixes end with a slash; `odd` is the matching one that does not, if
--- any.
-local function longest_prefix(entry, uri, odd)
-  local path = entry.isBySegment and #uri < entry.longest and uri .. "/" or uri
-  for i = math.min(#path, entry.longest), odd and #odd[1] or 1, -1 do
-    -- Byte 47 is "/".
-    local route = byte(path, i) == 47 and fit_of_path(entry, "prefix", sub(path, 1, i), uri)
+-- Returns the longest matching prefix that does not end in a slash, and the zero-based index of its route. `entry.odd`
+-- lists such prefixes, longest first.
+local function find_slashless_prefix(entry, uri)
+  for i = 1, #entry.odd do
+    local prefix, route_index = entry.odd[i][1], entry.odd[i][2]
+    if sub(uri, 1, #prefix) == prefix then
+      return prefix, route_index
+    end
+  end
+end
+
+-- Finds the longest matching prefix that ends in a slash. It falls back to the result of `find_slashless_prefix`, and
+-- tries no prefix shorter than that.
+local function longest_prefix(entry, uri, slashless_prefix, slashless_index)
+  -- With segment matching, the path "/a" matches the prefix "/a/".
+  local adds_slash = entry.isBySegment and #uri < entry.longest
+  local path = adds_slash and uri .. "/" or uri
+  local min_length = slashless_prefix and #slashless_prefix or 1
+  for length = math.min(#path, entry.longest), min_length, -1 do
+    local route = byte(path, length) == slash_byte and match_by_path(entry, "prefix", sub(path, 1, length), uri)
     if route then
       return route
     end
   end
-  return odd and entry.routes[odd[2] + 1]
+  return slashless_index and entry.routes[slashless_index + 1]
 end
 
 -- Returns the route for a path, and true if the path lacks only its trailing slash and must be redirected.
 function _M.find(entry, uri)
-  local route = fit_of_path(entry, "exact", uri, uri)
+  local route = match_by_path(entry, "exact", uri, uri)
   if route then
     return route
   end
-  -- `entry.odd` lists the prefixes that do not end in a slash, longest first, as { path, route index }.
-  local odd
-  for i = 1, #entry.odd do
-    local one = entry.odd[i]
-    if sub(uri, 1, #one[1]) == one[1] then
-      odd = one
-      break
-    end
-  end
-  if byte(uri, -1) ~= 47 and not (odd and odd[1] == uri) then
-    local slashed = uri .. "/"
-    route = entry.routes[(entry.prefix[slashed] or entry.exact[slashed] or -1) + 1]
+  local slashless_prefix, slashless_index = find_slashless_prefix(entry, uri)
+  if byte(uri, -1) ~= slash_byte and slashless_prefix ~= uri then
+    local with_slash = uri .. "/"
+    local index = entry.prefix[with_slash] or entry.exact[with_slash]
+    route = index and entry.routes[index + 1]
     if route and route.slash then
       return route, true
     end
   end
-  return #entry.patterns > 0 and first_pattern(entry, uri) or longest_prefix(entry, uri, odd)
+  route = #entry.patterns > 0 and first_pattern(entry, uri)
+  return route or longest_prefix(entry, uri, slashless_prefix, slashless_index)
 end
 
 return _M

@@ -6,13 +6,13 @@ local batches = require("kubewire.batches")
 
 local batch
 -- The rows of the current batch, by their labels.
-local by_labels, indexed
+local by_labels, indexed_rows
 
 local _M = {}
 
 local function row_of(host, namespace, ingress, service, canary, path, method, status)
-  if indexed ~= batch.rows then
-    by_labels, indexed = {}, batch.rows
+  if indexed_rows ~= batch.rows then
+    by_labels, indexed_rows = {}, batch.rows
   end
   -- Only the path can contain a space, so it goes last to keep the key unambiguous.
   local labels = host .. " " .. namespace .. " " .. ingress .. " " .. service .. " " .. canary
@@ -36,7 +36,8 @@ function _M.note()
   local var = ngx.var
   local path, status = var.location_path or "", var.status or ""
   -- Skip internal servers, which set no path. Keep 413, which nginx sends before the location sets the path.
-  if path == "" and status ~= "413" or not batch:has_room() then
+  local is_internal = path == "" and status ~= "413"
+  if is_internal or not batch:has_room() then
     return
   end
   local row = row_of(

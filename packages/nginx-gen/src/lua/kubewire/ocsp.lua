@@ -4,12 +4,12 @@
 local ocsp = require("ngx.ocsp")
 local ssl = require("ngx.ssl")
 
-local answers = ngx.shared.ocsp_response_cache
+local responses = ngx.shared.ocsp_response_cache
 
 local keep_seconds = 3 * 24 * 60 * 60
 -- The minimum time between two fetches for one certificate, so that a failed or running fetch is not repeated.
 local pause_seconds = 300
-local most_bytes = 64 * 1024
+local max_response_bytes = 64 * 1024
 
 local _M = {}
 
@@ -45,12 +45,16 @@ local function post(url, body)
     end
     length = tonumber(line:lower():match("^content%-length:%s*(%d+)")) or length
   end
-  if length and length > most_bytes then
+  if length and length > max_response_bytes then
     return nil, "the answer is too long"
   end
-  local text, receive_err, part = socket:receive(length or most_bytes)
+  local text, receive_err, partial = socket:receive(length or max_response_bytes)
   socket:close()
-  return text or (not length and part) or nil, receive_err
+  -- Without Content-Length, the body ends when the responder closes the connection.
+  if not text and not length then
+    text = partial
+  end
+  return text, receive_err
 end
 
 local function fetch(_, id, pem)
@@ -60,28 +64,28 @@ local function fetch(_, id, pem)
     -- Many certificates, such as self-signed ones, name no responder.
     return
   end
-  local question, answer
-  question, err = ocsp.create_ocsp_request(chain, 4096)
-  if question then
-    answer, err = post(url, question)
+  local request, response
+  request, err = ocsp.create_ocsp_request(chain, 4096)
+  if request then
+    response, err = post(url, request)
   end
-  local is_good = false
-  if answer then
-    is_good, err = ocsp.validate_ocsp_response(answer, chain, 256)
+  local is_valid = false
+  if response then
+    is_valid, err = ocsp.validate_ocsp_response(response, chain, 256)
   end
-  if not is_good then
+  if not is_valid then
     ngx.log(ngx.WARN, "certificate ", id, " is served without an OCSP answer of ", url, ": ", err)
     return
   end
-  answers:set(id, answer, keep_seconds)
+  responses:set(id, response, keep_seconds)
 end
 
 -- Staples the cached response to this handshake, or starts fetching it for later ones.
 function _M.staple(id, pem)
-  local answer = answers:get(id)
-  if answer then
-    if answer ~= "" then
-      local _, err = ocsp.set_ocsp_status_resp(answer)
+  local response = responses:get(id)
+  if response then
+    if response ~= "" then
+      local _, err = ocsp.set_ocsp_status_resp(response)
       if err and err ~= "no ocsp status req" then
         ngx.log(ngx.ERR, "the OCSP answer for certificate ", id, " cannot be set: ", err)
       end
@@ -89,7 +93,7 @@ function _M.staple(id, pem)
     return
   end
   -- The empty entry acts as a lock, so only one worker fetches.
-  if pem and answers:add(id, "", pause_seconds) then
+  if pem and responses:add(id, "", pause_seconds) then
     ngx.timer.at(0, fetch, id, pem)
   end
 end

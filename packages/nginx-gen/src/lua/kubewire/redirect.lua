@@ -3,17 +3,21 @@
 
 local certificates = require("kubewire.certificates")
 
+local disabled_modes = { [""] = true, off = true, ["false"] = true }
+
 local _M = {}
 
 -- Sends the redirect if the location requires one, and otherwise returns. `version` is that of the pushed data.
 function _M.to_https(version)
   local var = ngx.var
-  local wish = var.ssl_redirect
-  if not wish or wish == "off" or wish == "false" or wish == "" or var.pass_access_scheme ~= "http" then
+  local mode = var.ssl_redirect
+  if not mode or disabled_modes[mode] then
+    return
+  elseif var.pass_access_scheme ~= "http" then
     return
   end
   -- "tls" redirects only hosts that have a certificate.
-  if wish == "tls" and not certificates.is_registered(var.host, version) then
+  if mode == "tls" and not certificates.is_registered(var.host, version) then
     return
   end
   local host = ngx.var.best_http_host or ngx.var.host
@@ -21,12 +25,14 @@ function _M.to_https(version)
   host = host:match("^(%[[^%]]*%])") or host:match("^([^:]*)")
   local uri = ngx.var.request_uri
   -- COMPAT: the URI's trailing slash is dropped, unless the Ingress sets `preserve-trailing-slash`.
-  if ngx.var.redirect_slash ~= "keep" and uri:byte(-1) == 47 then
+  if ngx.var.redirect_slash ~= "keep" and uri:sub(-1) == "/" then
     uri = uri:sub(1, -2)
   end
   local port = ngx.var.redirect_port
-  local target = "https://" .. host .. (port and port ~= "" and ":" .. port or "") .. uri
-  return ngx.redirect(target, tonumber(ngx.var.redirect_code) or 308)
+  if port and port ~= "" then
+    host = host .. ":" .. port
+  end
+  return ngx.redirect("https://" .. host .. uri, tonumber(ngx.var.redirect_code) or 308)
 end
 
 return _M

@@ -44,9 +44,15 @@ function _M.drop_aliases(reserved)
   local headers = ngx.req.get_headers(0)
   for name in pairs(headers) do
     local dashed = find(name, "_", 1, true) and name:gsub("_", "-") or name
-    local own = reserved and reserved.names[dashed]
-    local is_suspect = dashed ~= name and (not reserved or rawget(headers, dashed) or find(dashed, "^x%-forwarded%-"))
-    if (own or is_suspect) and own ~= name then
+    local nginx_spelling = reserved and reserved.names[dashed]
+    local must_drop = false
+    if nginx_spelling then
+      must_drop = name ~= nginx_spelling
+    elseif dashed ~= name then
+      -- Without a list of reserved names, every name with an underscore is dropped.
+      must_drop = not reserved or rawget(headers, dashed) or find(dashed, "^x%-forwarded%-")
+    end
+    if must_drop then
       ngx.req.clear_header(name)
     end
   end

@@ -6,11 +6,10 @@ local get_request = require("resty.core.base").get_request
 
 local uintptr = ffi.typeof("uintptr_t")
 
--- New requests, requests that are sessions, and recorded headers, each by request ID. Most requests end while still in
--- `young`.
-local young, watched, headers = {}, {}, {}
+-- Each is keyed by request ID. Most requests end while still in `new_requests`.
+local new_requests, session_requests, headers = {}, {}, {}
 -- This worker's sessions (see sessions.lua).
-local known
+local worker_sessions
 
 local _M = {}
 
@@ -27,42 +26,42 @@ end
 -- Records the names of all headers and the values of the `tested` ones, so that re-authorization finds the same rule as
 -- the router. Subrequests are skipped, because a cancelled one has no log phase to clean up.
 function _M.note_headers(all, tested)
-  if not known or ngx.is_subrequest then
+  if not worker_sessions or ngx.is_subrequest then
     return
   end
   local id = _M.id()
-  local noted = headers[id] or {}
+  local recorded = headers[id] or {}
   for name, value in pairs(all) do
     if tested[name] then
-      noted[name] = type(value) == "table" and table.concat(value, ",") or value
+      recorded[name] = type(value) == "table" and table.concat(value, ",") or value
     else
-      noted[name] = noted[name] or true
+      recorded[name] = recorded[name] or true
     end
   end
-  headers[id] = noted
+  headers[id] = recorded
 end
 
 -- End of the rewrite phase: starts tracking the request, before nginx waits for authentication or for the body.
 function _M.begin(backend)
-  local text = known and not ngx.is_subrequest and ngx.var.kubewire_session
+  local text = worker_sessions and not ngx.is_subrequest and ngx.var.kubewire_session
   if not text or text == "" then
     return
   end
   local id = _M.id()
-  local request, first = { text = text, backend = backend.name }, young[id] or watched[id]
+  local request, tracked = { text = text, backend = backend.name }, new_requests[id] or session_requests[id]
   if headers[id] then
     request.headers, headers[id] = headers[id], nil
   end
-  -- After an internal redirect, keep both rules. `doubt` has the session re-authorized.
-  if first and ngx.req.is_internal() and socket_of(first) == socket_of(request) then
-    first.redirected = request
-    known:doubt(first)
+  -- After an internal redirect, keep both rules. `doubt` marks the session for re-authorization.
+  if tracked and ngx.req.is_internal() and socket_of(tracked) == socket_of(request) then
+    tracked.redirected = request
+    worker_sessions:doubt(tracked)
   else
-    if first then
+    if tracked then
       -- An earlier request with this ID was never finished, because a snippet replaced its log phase.
       _M.finish(id)
     end
-    young[id] = request
+    new_requests[id] = request
   end
 end
 
@@ -70,25 +69,27 @@ end
 -- $kubewire_login.
 function _M.note_admission()
   local var = ngx.var
-  local login = var.kubewire_login
-  if not login or login == "" then
+  local auth_method = var.kubewire_login
+  if not auth_method or auth_method == "" then
     return
   end
   local id = _M.id()
-  local first = young[id] or watched[id]
-  local request = first and (first.redirected or first)
+  local tracked = new_requests[id] or session_requests[id]
+  local request = tracked and (tracked.redirected or tracked)
   if request and not request.client then
-    request.client, request.login = var.remote_addr, login:find("^kubewire_") and var[login] or login
-    known:doubt(first)
+    request.client = var.remote_addr
+    -- The value is either the method itself, or the name of a variable that holds it.
+    request.login = auth_method:find("^kubewire_") and var[auth_method] or auth_method
+    worker_sessions:doubt(tracked)
   end
 end
 
 -- log phase: stops tracking the request.
 function _M.finish(id)
-  young[id] = nil
-  if watched[id] then
-    known:remove(watched[id])
-    watched[id] = nil
+  new_requests[id] = nil
+  if session_requests[id] then
+    worker_sessions:remove(session_requests[id])
+    session_requests[id] = nil
   end
   if headers[id] then
     headers[id] = nil
@@ -97,15 +98,15 @@ end
 
 -- init_worker phase: enables tracking. Long requests are added to `sessions`.
 function _M.start(sessions)
-  known = sessions
+  worker_sessions = sessions
 end
 
 -- Turns the requests that were already open at the previous call into sessions.
 function _M.follow()
-  for id, request in pairs(young) do
+  for id, request in pairs(new_requests) do
     if request.is_seen then
-      young[id], watched[id] = nil, request
-      known:add(request, socket_of(request))
+      new_requests[id], session_requests[id] = nil, request
+      worker_sessions:add(request, socket_of(request))
     end
     request.is_seen = true
   end
@@ -114,7 +115,7 @@ end
 -- Returns the set of sockets whose requests are not yet sessions.
 function _M.young_sockets()
   local found = {}
-  for _, request in pairs(young) do
+  for _, request in pairs(new_requests) do
     found[socket_of(request)] = true
   end
   return found

@@ -61,12 +61,12 @@ function _M:find(key)
   local hash = crc32(key)
   local bucket = rshift(hash, 32 - self.bits)
   while true do
-    local best, least = nil, 2 ^ 32
+    local best, best_point = nil, 2 ^ 32
     local link = self.heads[bucket]
     while link ~= 0 do
       local point = points[link - 1] % 2 ^ 32
-      if point >= hash and point < least then
-        best, least = link - 1, point
+      if point >= hash and point < best_point then
+        best, best_point = link - 1, point
       end
       link = links[link - 1]
     end

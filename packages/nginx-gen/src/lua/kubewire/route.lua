@@ -17,10 +17,12 @@ local find_route = require("kubewire.match").find
 local match_pattern = ngx.re.match
 local byte = string.byte
 
+local asterisk_byte = byte("*")
+
 local _M = {}
 
-local function redirect(answer)
-  return ngx.redirect(template.fill(answer.target), answer.status)
+local function redirect(entry)
+  return ngx.redirect(template.fill(entry.target), entry.status)
 end
 
 -- Sets the variables whose values are templates, which may use the capture groups of the route's regex.
@@ -33,14 +35,14 @@ local function fill(var, route, uri)
     end
   end
   for i = 1, #route.fill do
-    local one = route.fill[i]
-    var[one.variable] = template.fill(one.parts, groups)
+    local assignment = route.fill[i]
+    var[assignment.variable] = template.fill(assignment.parts, groups)
   end
 end
 
--- Sets only the $route_* variables, which replace per-path directives. An early response in a real location would see
--- those directives, but not the location's other variables.
-local function set_carried(var, set)
+-- Sets only the $route_* variables, which replace per-path directives. It is for responses that nginx sends before a
+-- location sets its variables. `set` is a flat list: name, value, name, value, and so on.
+local function set_route_variables(var, set)
   for i = 1, #set, 2 do
     if set[i]:find("^route_") then
       var[set[i]] = set[i + 1]
@@ -57,10 +59,10 @@ local function enter(var, route, uri, lacks_slash)
     var.route_too_large = "1"
     ngx.req.clear_header("Expect")
     ngx.req.discard_body()
-    set_carried(var, route.set)
+    set_route_variables(var, route.set)
   elseif lacks_slash then
     var.route_slash = route.slash .. (var.is_args or "") .. (var.args or "")
-    set_carried(var, route.set)
+    set_route_variables(var, route.set)
   else
     local set = route.set
     for i = 1, #set, 2 do
@@ -110,8 +112,8 @@ function _M.route()
     end
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
-  -- Byte 42 is "*": a wildcard host exposes the matched label.
-  if label and byte(entry.name, 1) == 42 then
+  -- A wildcard host exposes the matched label.
+  if label and byte(entry.name, 1) == asterisk_byte then
     var.subdomain = label
   end
   return enter(var, route, uri, lacks_slash)
@@ -125,7 +127,7 @@ local function is_misdirected(var, socket, site, version)
 end
 
 -- Returns the target's WebSocket or gRPC variant, if it has one and the request needs it.
-local function by_protocol(var, target)
+local function variant_for_protocol(var, target)
   local upgrade = target.websocket and (var.http_upgrade or ""):lower()
   if upgrade and (upgrade == "websocket" or upgrade:find("^spdy/")) then
     return target.websocket
@@ -137,7 +139,7 @@ end
 
 -- Returns the client's port for a route on the address of the Ingresses. With use-forwarded-headers, it also sets the
 -- scheme and port, which only a trusted proxy can override. generate/routing/forwarded-origin.ts defines the variables.
-local function take_shared_origin(var, site)
+local function apply_shared_origin(var, site)
   local port = site.is_solver and var.https == "on" and "443" or site.port
   local scheme = var.gateway_scheme_shared
   if not scheme then
@@ -168,14 +170,18 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   local rule = routes.get(match.targets, version)
   local target = rule and gateway_match.draw(rule)
   local action = target and target.action and routes.get(target.action, version)
-  local route = target and by_protocol(var, target)
-  local is_whole = target and (action or not target.action) and route_data.load(route, version)
+  local route = target and variant_for_protocol(var, target)
+  local lacks_action = target and target.action and not action
+  local is_complete = target and not lacks_action and route_data.load(route, version)
+  local lacks_backend = is_complete and target.backend and not backends.get(target.backend)
   -- A push may have replaced the route and removed its parts since the version was read.
-  if not (is_whole and (not target.backend or backends.get(target.backend))) and routes.latest_version() ~= version then
+  local may_be_outdated = not is_complete or lacks_backend
+  if may_be_outdated and routes.latest_version() ~= version then
     return restart(...)
-  elseif not is_whole then
+  elseif not is_complete then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   elseif hostname == "*" and gateway_match.is_foreign(site, rule.source[2], version) then
+    -- Another namespace owns the host. `rule.source[2]` is the namespace of the route.
     return ngx.exit(ngx.HTTP_NOT_FOUND)
   end
   request_headers.drop_aliases(target.reserved and routes.get(target.reserved, version))
@@ -184,8 +190,8 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   end
   var.location_path = match.path or match.prefix
   -- The auth cache key includes this variable, so a wildcard must be replaced by the actual host.
-  var.route_host = byte(hostname) == 42 and var.host or hostname
-  local port = site.is_shared and take_shared_origin(var, site)
+  var.route_host = byte(hostname) == asterisk_byte and var.host or hostname
+  local port = site.is_shared and apply_shared_origin(var, site)
   if action then
     gateway_action.hand_over(action, match.prefix, port or var.pass_port)
   end
@@ -196,16 +202,21 @@ local function not_found()
   return ngx.exit(ngx.HTTP_NOT_FOUND)
 end
 
--- Reports whether an Ingress without a host, or nginx's health check, serves this path. `route.set[4]` is the value of
--- $ingress_name.
-local function is_caught(uri, version)
+-- Reports whether an Ingress without a host, or nginx's health check, serves this path.
+local function is_served_by_catch_all(uri, version)
   local entry = routes.get("_", version)
   local route = entry and find_route(entry, uri)
-  if route and route.set[4] then
-    return route.set[4] ~= ""
+  if not route then
+    return false
   end
-  for _, odd in ipairs(route and entry.odd or {}) do
-    if odd[1] == uri then
+  -- `route.set` begins with the names and values of $namespace and $ingress_name.
+  local ingress_name = route.set[4]
+  if ingress_name then
+    return ingress_name ~= ""
+  end
+  -- nginx's own paths set no variables. They are in `odd`, the list of { prefix without a final slash, route index }.
+  for _, prefix in ipairs(entry.odd) do
+    if prefix[1] == uri then
       return true
     end
   end
@@ -238,18 +249,24 @@ function _M.route_shared(...)
   local version, var = routes.version(), ngx.var
   local socket = var.scheme
   local site = version and gateway_match.site(socket, var.host, version)
-  if site and site.has_solver then
+  if not site then
+    return route_ingress(...)
+  elseif site.has_solver then
     return route_solver(_M.route_shared, route_ingress, ...)
-  elseif not site or site.is_ingress or site.challenges and site.challenges[var.uri] then
+  elseif site.is_ingress or (site.challenges and site.challenges[var.uri]) then
     return route_ingress(...)
   elseif site.is_passthrough then
     return ngx.exit(421)
   elseif site.is_closed then
+    -- The host belongs to an invalid listener.
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
-  elseif not site.is_named and (not site[1] or is_caught(var.uri, version)) then
+  elseif site.is_named then
+    -- A listener or route has a hostname for this host, so no Ingress gets its requests.
+    return route_site(var, socket, site, version, _M.route_shared, not_found, ...)
+  elseif #site == 0 or is_served_by_catch_all(var.uri, version) then
     return route_ingress(...)
   end
-  return route_site(var, socket, site, version, _M.route_shared, site.is_named and not_found or route_ingress, ...)
+  return route_site(var, socket, site, version, _M.route_shared, route_ingress, ...)
 end
 
 -- rewrite phase on the ports of Gateways that have their own Service.

@@ -12,7 +12,7 @@ local dict = ngx.shared.route_table
 local keep_old_seconds = 60
 local handover_seconds = 2
 
-local own
+local own_table
 
 local _M = {}
 
@@ -22,7 +22,8 @@ end
 
 local function drop(is_dropped)
   for _, key in ipairs(dict:get_keys(0)) do
-    if key ~= "current" and key ~= "tables" and is_dropped(tonumber(key:match("^T(%d+):")) or 0) then
+    local belongs_to_table = key ~= "current" and key ~= "tables"
+    if belongs_to_table and is_dropped(tonumber(key:match("^T(%d+):")) or 0) then
       dict:delete(key)
     end
   end
@@ -34,7 +35,9 @@ local function fill(file, prefix)
     -- Skip a last line that is still being written. Appended entries are pushed again after the reload.
     local entry = cjson.decode(line)
     if entry then
-      local ok, err = dict:safe_set(prefix .. "host:" .. entry[1], entry[2] ~= cjson.null and entry[2] or nil, 0, 1)
+      local name, text = entry[1], entry[2] ~= cjson.null and entry[2] or nil
+      -- The entry never expires (0), and its flags hold the table's first version (1).
+      local ok, err = dict:safe_set(prefix .. "host:" .. name, text, 0, 1)
       if not ok then
         return nil, "the routes do not fit into route_table: " .. err
       end
@@ -51,14 +54,14 @@ end
 -- init phase: loads this configuration's table and returns its prefix. Without a file, the current table is kept.
 function _M.load()
   local current = dict:get("current") or 0
-  own = current
+  own_table = current
   local file = io.open(ngx.config.prefix() .. "control/routes", "rb")
   if file then
     drop(function(number)
       return number ~= current and not dict:get(in_use_key(number))
     end)
-    own = dict:incr("tables", 1, 0)
-    local is_filled = fill(file, prefix_of(own))
+    own_table = dict:incr("tables", 1, 0)
+    local is_filled = fill(file, prefix_of(own_table))
     -- Drop older tables if space is short: a push may need half the dictionary, and matters more than old workers'
     -- requests.
     if not is_filled or dict:free_space() < dict:capacity() / 2 then
@@ -67,15 +70,15 @@ function _M.load()
       end)
     end
     -- If the table still does not fit, drop the current one too.
-    if not is_filled and not fill(file, prefix_of(own)) then
+    if not is_filled and not fill(file, prefix_of(own_table)) then
       drop(function(number)
-        return number ~= own
+        return number ~= own_table
       end)
-      assert(fill(file, prefix_of(own)))
+      assert(fill(file, prefix_of(own_table)))
     end
     file:close()
   end
-  return prefix_of(own)
+  return prefix_of(own_table)
 end
 
 -- init_worker phase: directs pushes to this table. Every worker does so, because any of them may receive the first
@@ -84,10 +87,10 @@ function _M.activate()
   -- A new worker's cached time is from when the master began loading, which may be more than `handover_seconds` ago.
   ngx.update_time()
   local replaced = dict:get("current") or 0
-  if replaced < own then
+  if replaced < own_table then
     dict:safe_set(in_use_key(replaced), true, keep_old_seconds)
   end
-  dict:set("current", own)
+  dict:set("current", own_table)
 end
 
 -- init_worker phase of the first worker: schedules the removal of older tables.
@@ -95,7 +98,7 @@ function _M.drop_old_later()
   ngx.timer.at(keep_old_seconds, function(is_exiting)
     if not is_exiting then
       drop(function(number)
-        return number < own
+        return number < own_table
       end)
     end
   end)
@@ -104,8 +107,8 @@ end
 -- Returns the prefix of the table that replaced this worker's. It returns nil for the first `handover_seconds`, so that
 -- requests in flight during the reload are still routed.
 function _M.successor()
-  local seconds_left = dict:ttl(in_use_key(own)) or 0
-  local is_replaced = (dict:get("current") or 0) > own and keep_old_seconds - seconds_left >= handover_seconds
+  local seconds_left = dict:ttl(in_use_key(own_table)) or 0
+  local is_replaced = (dict:get("current") or 0) > own_table and keep_old_seconds - seconds_left >= handover_seconds
   return is_replaced and _M.current() or nil
 end
 

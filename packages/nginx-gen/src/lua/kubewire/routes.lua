@@ -6,12 +6,13 @@ local cjson = require("cjson.safe")
 
 local dict = ngx.shared.route_table
 local now = ngx.now
-local seen_version, seen_at
+local cached_version, cached_at
 -- The key prefixes of this worker's table (see route_tables.lua).
 local version_key, host_key, next_key
--- In an old worker: the prefix of the new workers' table, and a fraction that is added to the version to invalidate all
--- caches.
-local successor, rereads = nil, 0
+-- In an old worker: the prefix of the new workers' table.
+local successor
+-- A small fraction that is added to the version. Raising it invalidates all caches, but activates no staged entry.
+local version_offset = 0
 
 -- Defaults for the empty fields that the controller omits (generate/routing/table.ts). A metatable supplies them,
 -- because extra fields in thousands of entries cost CPU cache.
@@ -19,9 +20,9 @@ local none = {}
 local empty_parts = { redirects = none, exact = none, prefix = none, odd = none, patterns = none }
 local host_entry = { __index = empty_parts }
 
--- The cache has two generations. An entry that is not used while `young` fills up is dropped.
-local most_hosts = 20000
-local young, old, count = {}, {}, 0
+-- The cache has two generations. An entry that is not used while `recent` fills up is dropped.
+local max_hosts = 20000
+local recent, older, count = {}, {}, 0
 
 local _M = {}
 
@@ -31,21 +32,21 @@ function _M.use(prefix)
 end
 
 local function remember(name, entry)
-  if count >= most_hosts then
-    young, old, count = {}, young, 0
+  if count >= max_hosts then
+    recent, older, count = {}, recent, 0
   end
-  young[name] = entry
+  recent[name] = entry
   count = count + 1
 end
 
-local function known(name)
-  local entry = young[name]
+local function cached_entry(name)
+  local entry = recent[name]
   if entry then
     return entry
   end
-  entry = old[name]
+  entry = older[name]
   if entry then
-    old[name] = nil
+    older[name] = nil
     remember(name, entry)
   end
   return entry
@@ -75,29 +76,29 @@ end
 -- Called before an old worker routes a request. If an entry that it reads differs in the table with this prefix, the
 -- connection is closed like an idle one, so that the client retries on a new worker.
 function _M.compare_with(prefix)
-  successor, rereads, seen_at = prefix, rereads + 2 ^ -20, nil
+  successor, version_offset, cached_at = prefix, version_offset + 2 ^ -20, nil
 end
 
 -- Returns the table's version, read at most once a millisecond; nil before the first push.
 function _M.version()
   local time = now()
-  if time ~= seen_at then
-    seen_at = time
-    seen_version = dict:get(version_key)
-    seen_version = seen_version and seen_version + rereads
+  if time ~= cached_at then
+    cached_at = time
+    cached_version = dict:get(version_key)
+    cached_version = cached_version and cached_version + version_offset
   end
-  return seen_version
+  return cached_version
 end
 
 -- Returns the entry with exactly this name, or nil.
 function _M.get(name, version)
-  local entry = known(name)
+  local entry = cached_entry(name)
   if entry and entry.version == version then
     return entry
   end
   local text, stamp = read(name, version)
   if not text then
-    young[name] = nil
+    recent[name] = nil
     return nil
   end
   if entry and entry.stamp == stamp then
@@ -133,7 +134,7 @@ end
 
 -- Drops the cached entries that are no longer in the table.
 function _M.forget_deleted(version)
-  for _, entries in ipairs({ young, old }) do
+  for _, entries in ipairs({ recent, older }) do
     for name, entry in pairs(entries) do
       if entry.version ~= version and not dict:ttl(host_key .. name) and not read(name, version) then
         entries[name] = nil
@@ -144,7 +145,7 @@ end
 
 -- Returns the table's version, bypassing the cache.
 function _M.latest_version()
-  seen_at = nil
+  cached_at = nil
   return _M.version()
 end
 

@@ -12,34 +12,34 @@ local sockets = require("kubewire.sockets")
 local streams = require("kubewire.streams")
 
 -- The maximum numbers of stuck sessions and of sessions to check in one query.
-local most_reported = 20
-local most_per_question = 250
+local max_reported_stuck = 20
+local max_sessions_per_query = 250
 -- With a tick every second, this polls on every second tick.
 local poll_seconds = 1.5
 
 -- This worker's open sessions (see sessions.lua).
-local known = sessions.new()
+local open_sessions = sessions.new()
 local address, own_file
 local exit_time, client_fd
 -- The controller's last response, and its time.
-local orders, answer_time = {}, 0
+local last_response, response_time = {}, 0
 local sequence = 0
 -- For the next query: the reasons of denied sessions that cannot be ended yet, and the number of ended sessions by
 -- cause.
 local stuck, ended = {}, {}
-local told_refused_count = 0
+local reported_refused_count = 0
 local has_closed_clients, is_checking, is_failing = false, false, false
 
 local _M = {}
 
-local function exchange(question)
+local function exchange(query)
   local socket = ngx.socket.tcp()
   socket:settimeouts(1000, 2000, 2000)
   local ok, err = socket:connect(address)
   if not ok then
     return nil, err
   end
-  if socket:send({ cjson.encode(question), "\n" }) then
+  if socket:send({ cjson.encode(query), "\n" }) then
     ended = {}
   end
   local line
@@ -49,45 +49,47 @@ local function exchange(question)
 end
 
 -- Sends one query. Returns the number of sessions that the controller decided on, or nil if it did not answer.
-local function ask(asked)
+local function send_query(submitted)
   sequence = sequence + 1
-  local question = known:question(asked)
-  question.pid, question.sequence, question.stuck, question.ended = ngx.worker.pid(), sequence, stuck, ended
-  local answer, err = exchange(question)
-  if not answer and not is_failing then
+  local query = open_sessions:question(submitted)
+  query.pid, query.sequence, query.stuck, query.ended = ngx.worker.pid(), sequence, stuck, ended
+  local response, err = exchange(query)
+  if not response and not is_failing then
     ngx.log(ngx.WARN, "failed to ask the controller which sessions are refused, retrying: ", err)
   end
-  is_failing = not answer
-  known:take(asked, answer, ngx.now())
-  if not answer then
+  is_failing = not response
+  open_sessions:take(submitted, response, ngx.now())
+  if not response then
     -- Skip a number, to tell the controller that this worker may have missed a change.
     sequence = sequence + 1
     return nil
   end
-  orders, answer_time, told_refused_count = answer, ngx.now(), question.refusedCount
+  last_response, response_time, reported_refused_count = response, ngx.now(), query.refusedCount
   -- Some rules have changed, so drop the ended streams before their sessions are submitted again.
-  if not answer.changed or answer.changed[1] then
-    streams.forget_closed(known)
+  if not response.changed or response.changed[1] then
+    streams.forget_closed(open_sessions)
   end
-  return #answer.refusals
+  return #response.refusals
 end
 
 -- Asks which rules have changed, and then submits every session that has no valid decision.
 local function catch_up()
-  local judged = ask({})
-  local list, first, count = judged and known:doubted() or {}, 1, most_per_question
-  while judged and list[first] do
-    judged = ask({ unpack(list, first, math.min(#list, first + count - 1)) })
+  local decided_count = send_query({})
+  local list = decided_count and open_sessions:doubted() or {}
+  local first, count = 1, max_sessions_per_query
+  while decided_count and list[first] do
+    decided_count = send_query({ unpack(list, first, math.min(#list, first + count - 1)) })
     -- The controller decides on only as many sessions as it has time for, so adapt the batch size.
-    local step = math.max(judged or 0, 1)
-    first, count = first + step, math.min(2 * step, most_per_question)
+    local step = math.max(decided_count or 0, 1)
+    first, count = first + step, math.min(2 * step, max_sessions_per_query)
   end
 end
 
 -- Sends an empty query if the counts of ended or denied sessions have changed.
 local function report()
-  if not is_failing and (next(ended) or known.refused_count ~= told_refused_count) then
-    ask({})
+  local have_counts_changed = next(ended) or open_sessions.refused_count ~= reported_refused_count
+  if have_counts_changed and not is_failing then
+    send_query({})
   end
 end
 
@@ -97,7 +99,7 @@ local function end_sessions(list)
     local key = sockets.key_of(session.socket) or ""
     by_key[key] = by_key[key] or {}
     table.insert(by_key[key], session)
-    known:remove(session)
+    open_sessions:remove(session)
   end
   for fd, key in sockets.connected() do
     if by_key[key] then
@@ -122,23 +124,28 @@ local function close_all()
 end
 
 local function must_close_all(now)
-  return exit_time and (orders.stop or orders.timeoutSeconds and now - exit_time >= orders.timeoutSeconds)
+  if not exit_time then
+    return false
+  end
+  local is_overdue = last_response.timeoutSeconds and now - exit_time >= last_response.timeoutSeconds
+  return last_response.stop or is_overdue
 end
 
 local function check()
   local now = ngx.now()
   requests.follow()
-  streams.follow(own_file, known)
-  local is_poll_due = now - answer_time >= math.min(poll_seconds, known.grace_seconds / 20)
-  if known:has_news() or is_poll_due and (exit_time or not known:is_empty()) then
+  streams.follow(own_file, open_sessions)
+  local is_poll_due = now - response_time >= math.min(poll_seconds, open_sessions.grace_seconds / 20)
+  local needs_polling = exit_time or not open_sessions:is_empty()
+  if open_sessions:has_news() or (is_poll_due and needs_polling) then
     catch_up()
   end
   stuck = {}
   if must_close_all(now) then
     close_all()
-  elseif known.refused_count > 0 then
-    local ending, waiting = known:to_end(now, orders.endsShared, requests.young_sockets())
-    for i = 1, math.min(#waiting, most_reported) do
+  elseif open_sessions.refused_count > 0 then
+    local ending, waiting = open_sessions:to_end(now, last_response.endsShared, requests.young_sockets())
+    for i = 1, math.min(#waiting, max_reported_stuck) do
       stuck[i] = waiting[i].reason
     end
     if ending[1] then
@@ -157,7 +164,7 @@ local function has_clients()
   if client_fd and serves_client(sockets.describe(client_fd)) then
     return true
   end
-  streams.follow(own_file, known)
+  streams.follow(own_file, open_sessions)
   for fd, key, is_client in sockets.connected() do
     if serves_client(key, is_client) then
       client_fd = fd
@@ -211,10 +218,9 @@ local function tick(is_exiting)
   return check_once()
 end
 
--- init_worker phase: starts the checks. `way_up` is the relative path from nginx's prefix to the controller's run
--- directory.
-function _M.start(way_up)
-  local directory = ngx.config.prefix() .. way_up
+-- init_worker phase: starts the checks. `path_to_run_directory` is relative to nginx's prefix.
+function _M.start(path_to_run_directory)
+  local directory = ngx.config.prefix() .. path_to_run_directory
   address, own_file = "unix:" .. directory .. "sessions.sock", directory .. "sessions/" .. ngx.worker.pid()
   local file, err = io.open(own_file, "wb")
   if file then
@@ -223,7 +229,7 @@ function _M.start(way_up)
     ngx.log(ngx.ERR, "failed to create the file of this worker's sessions: ", err)
   end
   sockets.note_listeners()
-  requests.start(known)
+  requests.start(open_sessions)
   -- Unlike a timer that schedules its successor, this survives a tick at which the worker has no free connection.
   ngx.timer.every(1, tick)
 end

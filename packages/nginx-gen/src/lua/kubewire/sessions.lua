@@ -10,10 +10,11 @@ _M.__index = _M
 
 function _M.new()
   return setmetatable({
-    -- The sessions that need a decision, that are denied, and of each *site* (the controller's name for a protocol,
-    -- port and host).
+    -- The set of sessions that need a decision.
     in_doubt = {},
+    -- For each denied session, the time at which it was first denied.
     refused = {},
+    -- The sessions of each *site*: the controller's name for a protocol, port and host.
     by_site = {},
     -- The sites whose last session has ended since the last query.
     left = {},
@@ -24,7 +25,12 @@ function _M.new()
 end
 
 local function set_refused_time(self, session, time)
-  self.refused_count = self.refused_count + (time and 1 or 0) - (self.refused[session] and 1 or 0)
+  if self.refused[session] then
+    self.refused_count = self.refused_count - 1
+  end
+  if time then
+    self.refused_count = self.refused_count + 1
+  end
   self.refused[session] = time
 end
 
@@ -94,9 +100,9 @@ function _M:doubted()
 end
 
 -- Builds the query for these sessions, in the format of control/sessions/worker-query.ts. Call `take` afterwards.
-function _M:question(asked)
+function _M:question(submitted)
   local described, left = {}, keys_of(self.left)
-  for i, session in ipairs(asked) do
+  for i, session in ipairs(submitted) do
     self.in_doubt[session] = nil
     described[i] = {
       text = session.text,
@@ -115,7 +121,7 @@ end
 
 -- Stores the decision on one session. `reason` is false if it is allowed, and `heir` is an object that has taken it
 -- over.
-local function take_verdict(self, session, reason, note, now)
+local function store_decision(self, session, reason, note, now)
   if not session.site then
     join_site(self, session, note.site or "")
   end
@@ -124,35 +130,42 @@ local function take_verdict(self, session, reason, note, now)
     return leave_site(self, session)
   end
   session.reason, session.cause, session.heir = reason, note.cause or "", note.heir or session.heir
-  set_refused_time(self, session, reason and (self.refused[session] or now) or nil)
+  local refused_since = self.refused[session] or now
+  set_refused_time(self, session, reason and refused_since or nil)
 end
 
 -- Applies the controller's response. Without one, denied sessions stay denied, because nginx cannot have received a
 -- change either.
-function _M:take(asked, answer, now)
-  -- If the query was lost, report its ended sites again.
-  for _, name in ipairs(not answer and self.told_left or {}) do
-    self.left[name] = not self.by_site[name] or nil
+function _M:take(submitted, response, now)
+  if not response then
+    -- The query was lost, so report its sites without sessions again.
+    for _, name in ipairs(self.told_left or {}) do
+      if self.by_site[name] then
+        self.left[name] = nil
+      else
+        self.left[name] = true
+      end
+    end
+    response = { changed = {}, refusals = {} }
   end
-  answer = answer or { changed = {}, refusals = {} }
-  self.grace_seconds = answer.graceSeconds or self.grace_seconds
-  for _, name in ipairs(answer.changed or keys_of(self.by_site)) do
+  self.grace_seconds = response.graceSeconds or self.grace_seconds
+  for _, name in ipairs(response.changed or keys_of(self.by_site)) do
     for session in pairs(self.by_site[name] and self.by_site[name].sessions or {}) do
       self:doubt(session)
     end
   end
-  for i, session in ipairs(asked) do
-    if answer.refusals[i] == nil then
+  for i, session in ipairs(submitted) do
+    if response.refusals[i] == nil then
       self:doubt(session)
     else
-      take_verdict(self, session, answer.refusals[i], answer.notes and answer.notes[i] or {}, now)
+      store_decision(self, session, response.refusals[i], response.notes and response.notes[i] or {}, now)
     end
   end
 end
 
 -- Returns the sessions to end now, and those that are *stuck*: due to end, but on an HTTP/2 connection that also
--- carries a permitted request. `busy` is the set of sockets with requests that are not yet sessions.
-function _M:to_end(now, ends_shared, busy)
+-- carries a permitted request. `busy_sockets` is the set of sockets with requests that are not yet sessions.
+function _M:to_end(now, ends_shared_connections, busy_sockets)
   local due, due_by_socket = {}, {}
   for session, time in pairs(self.refused) do
     if now - time >= self.grace_seconds then
@@ -163,7 +176,8 @@ function _M:to_end(now, ends_shared, busy)
   local ending, stuck = {}, {}
   for _, session in ipairs(due) do
     local socket = session.socket
-    if ends_shared or due_by_socket[socket] == self.count_by_socket[socket] and not busy[socket] then
+    local has_only_due_sessions = due_by_socket[socket] == self.count_by_socket[socket] and not busy_sockets[socket]
+    if ends_shared_connections or has_only_due_sessions then
       ending[#ending + 1] = session
     elseif now - self.refused[session] >= self.grace_seconds + stuck_after_seconds then
       stuck[#stuck + 1] = session

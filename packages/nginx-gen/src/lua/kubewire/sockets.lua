@@ -27,7 +27,7 @@ local listening_ports = {}
 local _M = {}
 
 -- Returns the address bytes and the port of one end of an IP socket. `call` is getsockname or getpeername.
-local function read_end(call, fd)
+local function read_address(call, fd)
   length[0] = ffi.sizeof(buffer)
   if call(fd, buffer, length) ~= 0 then
     return nil
@@ -61,7 +61,7 @@ end
 function _M.note_listeners()
   for fd = 0, last_descriptor() do
     if read_option(fd, SO_ACCEPTCONN) == 1 then
-      local _, port = read_end(ffi.C.getsockname, fd)
+      local _, port = read_address(ffi.C.getsockname, fd)
       listening_ports[port or 0] = true
     end
   end
@@ -71,24 +71,24 @@ end
 -- LOCAL-PORT" of the client's connection. UDP clients share a socket, so it is "ADDRESS PORT fdN LOCAL-PORT" of the
 -- socket to the backend.
 function _M.key_of(name)
-  local peer, peer_port, own, own_port = name:match("^(%S+) (%d+) (%S+) (%d+)$")
+  local peer, peer_port, local_address, local_port = name:match("^(%S+) (%d+) (%S+) (%d+)$")
   local peer_bytes = peer and address_ranges.parse(peer)
   if not peer_bytes then
     return nil
   end
-  local own_bytes = address_ranges.parse(own)
-  return peer_bytes .. peer_port .. " " .. (own_bytes and own_bytes .. own_port or own)
+  local local_bytes = address_ranges.parse(local_address)
+  return peer_bytes .. peer_port .. " " .. (local_bytes and local_bytes .. local_port or local_address)
 end
 
 -- Returns the key of a connected IP socket, and whether it is a TCP client's connection. Returns nothing for other
 -- descriptors.
 function _M.describe(fd)
-  local peer, peer_port = read_end(ffi.C.getpeername, fd)
+  local peer, peer_port = read_address(ffi.C.getpeername, fd)
   if peer and read_option(fd, SO_TYPE) ~= SOCK_STREAM then
     return peer .. peer_port .. " fd" .. fd, false
   elseif peer then
-    local own, own_port = read_end(ffi.C.getsockname, fd)
-    return peer .. peer_port .. " " .. own .. own_port, listening_ports[own_port] == true
+    local local_address, local_port = read_address(ffi.C.getsockname, fd)
+    return peer .. peer_port .. " " .. local_address .. local_port, listening_ports[local_port] == true
   end
 end
 

@@ -55,7 +55,7 @@ local function current(name)
 end
 
 -- Stages the entries that differ, with "" for a removal. Returns their names and the first error.
-local function stage(hosts, is_whole, version)
+local function stage(hosts, is_full_push, version)
   local staged = {}
   local function put(name, text)
     if (current(name) or "") == text then
@@ -73,7 +73,7 @@ local function stage(hosts, is_whole, version)
       return staged, err
     end
   end
-  if is_whole then
+  if is_full_push then
     each_key("host:", function(name)
       if hosts[name] == nil then
         put(name, "")
@@ -84,7 +84,7 @@ local function stage(hosts, is_whole, version)
 end
 
 -- Stores the first push directly. Workers read nothing until there is a version, so no staging is needed.
-local function take_first(hosts)
+local function store_first_push(hosts)
   for name, text in pairs(hosts) do
     if text ~= cjson.null then
       local ok, err = dict:safe_set(prefix .. "host:" .. name, text, 0, 1)
@@ -104,7 +104,7 @@ end
 local function take(body)
   local before = dict:get(prefix .. "version")
   if not before then
-    return take_first(body.hosts)
+    return store_first_push(body.hosts)
   end
   if dict:get(prefix .. "staging") then
     clean_up()

@@ -23,14 +23,14 @@ end
 
 function _M:pick_new(failed)
   local count = #self.peers
-  local from = math.random(count)
+  local start = math.random(count)
   for i = 0, count - 1 do
-    local at = (from + i - 1) % count + 1
+    local at = (start + i - 1) % count + 1
     if not failed or not failed[self.peers[at].key] then
       return self.peers[at], self.keys[at]
     end
   end
-  return self.peers[from], self.keys[from]
+  return self.peers[start], self.keys[start]
 end
 
 return _M

@@ -5,11 +5,11 @@
 local sockets = require("kubewire.sockets")
 
 -- The maximum share of a worker's time to spend scanning sockets.
-local most_busy = 0.01
+local max_scan_share = 0.01
 
 -- The open sessions, by socket key.
 local open = {}
-local next_scan_time, has_grown = 0, false
+local next_scan_time, has_new_sessions = 0, false
 
 local _M = {}
 
@@ -21,6 +21,7 @@ local function take_lines(path)
   end
   local lines = file:read("*a") or ""
   file:close()
+  -- Opening the file for writing truncates it.
   file = lines ~= "" and io.open(path, "wb")
   if file then
     file:close()
@@ -28,8 +29,8 @@ local function take_lines(path)
   return lines
 end
 
--- Removes from `known` the sessions whose socket is gone.
-function _M.forget_closed(known)
+-- Removes from `sessions` the sessions whose socket is gone.
+function _M.forget_closed(sessions)
   if not next(open) then
     return
   end
@@ -39,29 +40,29 @@ function _M.forget_closed(known)
   end
   for key, session in pairs(open) do
     if not still_open[key] then
-      known:remove(session)
+      sessions:remove(session)
     end
   end
-  open, has_grown = still_open, false
-  next_scan_time = ngx.now() + (os.clock() - start_seconds) / most_busy
+  open, has_new_sessions = still_open, false
+  next_scan_time = ngx.now() + (os.clock() - start_seconds) / max_scan_share
 end
 
--- Adds the sessions in the worker's file to `known`. Ended sessions are removed only when new ones arrive or some are
--- denied.
-function _M.follow(path, known)
+-- Adds the sessions in the worker's file to `sessions`. Ended sessions are removed only when new ones arrive or some
+-- are denied.
+function _M.follow(path, sessions)
   for line in take_lines(path):gmatch("([^\n]+)\n") do
     local socket = line:match("^[^\t]*")
     local key = sockets.key_of(socket)
     if key then
       if open[key] then
-        known:remove(open[key])
+        sessions:remove(open[key])
       end
-      open[key], has_grown = { text = line }, true
-      known:add(open[key], socket)
+      open[key], has_new_sessions = { text = line }, true
+      sessions:add(open[key], socket)
     end
   end
-  if (has_grown or known.refused_count > 0) and ngx.now() >= next_scan_time then
-    _M.forget_closed(known)
+  if (has_new_sessions or sessions.refused_count > 0) and ngx.now() >= next_scan_time then
+    _M.forget_closed(sessions)
   end
 end
 

@@ -14,9 +14,14 @@ local traceparent = "^([0-9a-f]{2})-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{1
 -- Parses a traceparent header; nil if it is invalid. Only versions after 00 may have extra fields.
 local function read_parent(header)
   local fields = header and ngx.re.match(header, traceparent, "jo")
-  if fields and fields[1] ~= "ff" and not (fields[1] == "00" and fields[5]) then
-    return { trace_id = fields[2], span_id = fields[3], is_sampled = tonumber(fields[4], 16) % 2 == 1 }
+  if not fields then
+    return nil
   end
+  local version, extra_fields = fields[1], fields[5]
+  if version == "ff" or (version == "00" and extra_fields) then
+    return nil
+  end
+  return { trace_id = fields[2], span_id = fields[3], is_sampled = tonumber(fields[4], 16) % 2 == 1 }
 end
 
 -- set_by_lua: starts the span, and returns the traceparent for the backend.
@@ -56,7 +61,9 @@ end
 -- log phase: ends the span, and queues it if it is sampled.
 function _M.finish()
   local var = ngx.var
-  if not batch or ngx.is_subrequest or var.opentelemetry_sampled ~= "1" or not batch:has_room() then
+  if not batch or ngx.is_subrequest then
+    return
+  elseif var.opentelemetry_sampled ~= "1" or not batch:has_room() then
     return
   end
   batch:add({
