@@ -31,7 +31,7 @@ export interface AdmissionParts {
    * Returns the reason why `--host-ownership` rejects the Ingress or route, such as a host name that another namespace
    * owns, or `undefined` if it does not.
    */
-  readonly whyForeign: (claimant: Claimant) => string | undefined
+  readonly ownershipError: (claimant: Claimant) => string | undefined
   /**
    * Waits until newly referenced Secrets have been read. Resolves to true if there were any, in which case the check
    * must be repeated.
@@ -91,13 +91,15 @@ interface Review {
 async function answerReview(body: string, parts: AdmissionParts): Promise<EndpointReply> {
   const review = parseReview(body)
   const { uid, kind, object } = review?.request ?? {}
-  if (review === undefined || uid === undefined || object === undefined || object === null) {
+  const hasRequest = uid !== undefined && object !== undefined && object !== null
+  if (review === undefined || !hasRequest) {
     return { status: 400, body: 'expected an AdmissionReview with a request\n' }
   }
-  if (kind?.group === gatewayGroup && (kind.kind === 'HTTPRoute' || kind.kind === 'GRPCRoute')) {
+  const isRoute = kind?.kind === 'HTTPRoute' || kind?.kind === 'GRPCRoute'
+  if (isRoute && kind.group === gatewayGroup) {
     const route = { ...(object as GatewayRoute), kind: kind.kind }
     // The empty Ingress is a placeholder, because a route is not checked against a particular Ingress.
-    return reply(review, uid, admitRoute(parts.snapshot({}), route, parts.options, parts.whyForeign))
+    return reply(review, uid, admitRoute(parts.snapshot({}), route, parts.options, parts.ownershipError))
   }
   if (kind?.kind !== 'Ingress' || kind.group !== 'networking.k8s.io') {
     return reply(review, uid, {
@@ -108,7 +110,7 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
     })
   }
   const admit = (): Admission =>
-    admitAmong(withoutGatewayKinds(parts.snapshot(object)), object, parts.options, parts.whyForeign)
+    admitAmong(withoutGatewayKinds(parts.snapshot(object)), object, parts.options, parts.ownershipError)
   const startMs = systemClock.nowMs()
   let lastCheckStartMs = startMs
   let admission = admit()

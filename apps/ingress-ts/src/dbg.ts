@@ -13,6 +13,10 @@ import { ingressFlags, inspectState } from '@kubewire/nginx-gen'
 const usage =
   'Usage: dbg [--run-directory DIR] backends all|list|get NAME | certs get HOST | conf | general | end-sessions\n'
 
+// The exit status, which is the first character of a response.
+const success = '0'
+const failure = '1'
+
 const socketIn = (runDir: string): string => join(runDir, 'debug/dbg.sock')
 
 /** The controller's state and actions that the commands use. */
@@ -40,10 +44,11 @@ export async function serveDbg(runDir: string, { running, endSessions }: DbgPart
     socket.on('error', () => socket.destroy())
     socket.once('data', (command) => {
       const line = String(command).trim()
-      if (line === 'end-sessions') return void socket.end(`0${endSessions()}`)
+      if (line === 'end-sessions') return void socket.end(`${success}${endSessions()}`)
       const state = running()
-      const output = state && inspectState(state, line.split(' '))
-      socket.end(output === undefined ? `1${state ? usage : 'nginx has not started yet\n'}` : `0${output}`)
+      if (state === undefined) return void socket.end(`${failure}nginx has not started yet\n`)
+      const output = inspectState(state, line.split(' '))
+      socket.end(output === undefined ? `${failure}${usage}` : `${success}${output}`)
     })
   })
   await once(server.listen(path).unref(), 'listening')
@@ -61,8 +66,9 @@ export async function runDbg(argv: readonly string[]): Promise<number> {
   const socketPath = socketIn(String(values['run-directory'] ?? ingressFlags['run-directory'].default))
   try {
     const answer = await text(connect(socketPath).end(`${positionals.join(' ')}\n`))
-    const isOk = answer.startsWith('0')
-    process[isOk ? 'stdout' : 'stderr'].write(answer.slice(1))
+    const isOk = answer.startsWith(success)
+    const output = isOk ? process.stdout : process.stderr
+    output.write(answer.slice(1))
     return isOk ? 0 : 1
   } catch (error) {
     process.stderr.write(`failed to reach the controller at ${socketPath}: ${error}\n`)

@@ -32,7 +32,7 @@ import { startWatching, type WatchedInputs } from './startup/start-watching.ts'
 export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Log): Promise<number> {
   // An nginx left by a previous controller is taken over. It has the ports open, so the port check is then skipped.
   const found = await usableNginx(flags['run-directory'], log)
-  const foundStreams = await usableNginx(streamDirectoryOf(flags['run-directory']), log)
+  const foundStreamNginx = await usableNginx(streamDirectoryOf(flags['run-directory']), log)
   const portErrors = found === undefined ? await checkPorts(flags) : []
   for (const error of portErrors) log.error(error)
   if (portErrors.length > 0) return 1
@@ -47,7 +47,7 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
     const { signal, done } = context.shutdown
     await Promise.race([checkCluster(context.cluster, flags, log, { signal }), done])
     if (signal.aborted) await done
-    else await run(context, { found, foundStreams, fallbackCertificate })
+    else await run(context, { found, foundStreamNginx, fallbackCertificate })
     return 0
   } catch (error) {
     if (!(error instanceof StartError)) throw error
@@ -60,11 +60,14 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
 /** The nginx instances to take over (HTTP and TCP/UDP), and the default certificate that is being generated. */
 interface StartupState {
   readonly found: RunningNginx | undefined
-  readonly foundStreams: RunningNginx | undefined
+  readonly foundStreamNginx: RunningNginx | undefined
   readonly fallbackCertificate: Promise<string>
 }
 
-async function run(context: DaemonContext, { found, foundStreams, fallbackCertificate }: StartupState): Promise<void> {
+async function run(
+  context: DaemonContext,
+  { found, foundStreamNginx, fallbackCertificate }: StartupState,
+): Promise<void> {
   const { flags, log, shutdown } = context
   const extension = flags.extension === '' ? undefined : await loadInitialExtension(flags.extension)
   const nginxVersion = nginxVersionOf(flags['nginx-binary'], log)
@@ -78,7 +81,7 @@ async function run(context: DaemonContext, { found, foundStreams, fallbackCertif
   const pipeline = await startPipeline(context, watched, { files, nginxVersion, fallbackCertificate })
 
   // Apply
-  const applying = startApplying(context, { ...watched, pipeline, files, feedback, found, foundStreams })
+  const applying = startApplying(context, { ...watched, pipeline, files, feedback, found, foundStreamNginx })
   const { controller } = applying
   const sessions = await startSessions(context, applying, { pipeline, files })
 
@@ -188,7 +191,9 @@ async function followCluster(
   }
   if (!shutdown.signal.aborted) log.info('informer caches are synced')
   // `previous` marks an update that cannot affect the configuration, such as a status update.
-  const changes = state.changes$.subscribe((change) => change.previous === undefined && controller.note(change))
+  const changes = state.changes$.subscribe((change) => {
+    if (change.previous === undefined) controller.note(change)
+  })
   shutdown.defer('changes', () => changes.unsubscribe())
   feedback.changes$.subscribe(controller.note)
   feedback.losses$.subscribe((kind) => controller.synchronizer.dispatch({ kind }))
@@ -205,7 +210,7 @@ async function followCluster(
     certificateFile: flags['validating-webhook-certificate'],
     keyFile: flags['validating-webhook-key'],
     snapshot: (ingress) => pipeline.snapshotAround(ingress),
-    whyForeign: (claimant) => pipeline.whyNotAdmitted(claimant),
+    ownershipError: (claimant) => pipeline.whyNotAdmitted(claimant),
     settle: state.settle,
     // This is a getter because the options change when IngressClasses become readable.
     get options() {

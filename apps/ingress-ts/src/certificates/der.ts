@@ -1,5 +1,6 @@
 // A minimal ASN.1 DER encoder (ITU-T X.690), with only the types that `createSelfSigned` needs for a certificate.
 
+// The first argument of `encode` is the type's tag.
 export const sequence = (...items: readonly Buffer[]): Buffer => encode(0x30, ...items)
 export const setOfOne = (item: Buffer): Buffer => encode(0x31, item)
 export const booleanTrue: Buffer = encode(0x01, Buffer.of(0xff))
@@ -32,8 +33,11 @@ export function objectIdentifier(dotted: string): Buffer {
 /** Encodes a time as UTCTime through 2049, and as GeneralizedTime from 2050 (RFC 5280, section 4.1.2.5). */
 export function time(unixMs: number): Buffer {
   const date = new Date(unixMs)
+  // The format is YYYYMMDDHHMMSSZ.
   const text = `${date.toISOString().replaceAll(/\D/g, '').slice(0, 14)}Z`
-  return date.getUTCFullYear() < 2050 ? encode(0x17, Buffer.from(text.slice(2))) : encode(0x18, Buffer.from(text))
+  if (date.getUTCFullYear() >= 2050) return encode(0x18, Buffer.from(text))
+  // UTCTime has a two-digit year.
+  return encode(0x17, Buffer.from(text.slice(2)))
 }
 
 /** Encodes a tag, a length and the content. A length of 128 or more uses the long form. */

@@ -17,7 +17,9 @@ export function caBundleFor(
     const certificate = new X509Certificate(Buffer.from(serverCertificate, 'base64'))
     // Only subjectAltName counts. The common name is ignored.
     const hasHost = certificate.checkHost(host, { subject: 'never' }) !== undefined
-    return hasHost && Date.parse(certificate.validTo) > nowMs ? caCertificate || serverCertificate : undefined
+    const isUnexpired = Date.parse(certificate.validTo) > nowMs
+    if (!hasHost || !isUnexpired) return undefined
+    return caCertificate || serverCertificate
   } catch {
     return undefined
   }

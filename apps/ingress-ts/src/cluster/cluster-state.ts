@@ -157,7 +157,9 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
     settle: secrets.settle,
     sweep: secrets.sweep,
     unreadSecrets: secrets.unread,
-    synced: async () => void (await Promise.all([factory.synced(), secrets.synced(), gateways?.synced()])),
+    synced: async () => {
+      await Promise.all([factory.synced(), secrets.synced(), gateways?.synced()])
+    },
     close: async () => {
       closing.abort()
       await Promise.all([factory.close(), secrets.close(), gateways?.close()])
@@ -174,12 +176,12 @@ function changesOf<T extends KubeObject>(
 
 function ingressChange(event: InformerEvent<Ingress>): StateChange {
   const { object } = event
-  const identityOf = ({ metadata }: Ingress): unknown => [metadata?.uid, metadata?.labels]
-  const isSameConfig =
-    event.type === 'updated' &&
-    isSameIngress(event.previous, object) &&
-    deepEqual(identityOf(event.previous), identityOf(object))
-  return { kind: 'ingresses', key: keyOf(object), ...(isSameConfig && { previous: event.previous }) }
+  const uidAndLabelsOf = ({ metadata }: Ingress): unknown => [metadata?.uid, metadata?.labels]
+  const change: StateChange = { kind: 'ingresses', key: keyOf(object) }
+  if (event.type !== 'updated') return change
+  const { previous } = event
+  const isSameConfig = isSameIngress(previous, object) && deepEqual(uidAndLabelsOf(previous), uidAndLabelsOf(object))
+  return isSameConfig ? { ...change, previous } : change
 }
 
 function serviceOf({ metadata }: EndpointSlice): ObjectKey {
@@ -205,7 +207,8 @@ async function mayListIngressClasses(cluster: Cluster, tries = 1): Promise<boole
     await cluster.request({ method: 'GET', path: '/apis/networking.k8s.io/v1/ingressclasses', query: { limit: 1 } })
     return true
   } catch (error) {
-    if (!(error instanceof WatchError && error.status?.code === 403)) return true
+    const isForbidden = error instanceof WatchError && error.status?.code === 403
+    if (!isForbidden) return true
   }
   if (tries <= 1) return false
   await systemClock.sleep(500)

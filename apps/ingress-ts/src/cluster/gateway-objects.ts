@@ -71,21 +71,17 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     for (const [kind] of discovered) requested.add(kind)
     // An older RBAC role may forbid reading TCP, UDP and TLS routes. Each of these kinds gets its own informer factory,
     // so that it cannot block the others.
-    const streams = discovered
+    const streamWatches = discovered
       .filter(([kind]) => isStreamKind(kind))
-      .map((kind) => {
+      .map((kindAndVersion) => {
         const kindFactory = createInformerFactory(cluster)
         factories.push(kindFactory)
         kindFactory.errors$.subscribe(logError)
-        return Promise.race([watch(kindFactory, [kind]), firstValueFrom(kindFactory.errors$)]).catch(() => {})
+        // Wait only until the kind has synced or its first request has failed.
+        return Promise.race([watch(kindFactory, [kindAndVersion]), firstValueFrom(kindFactory.errors$)]).catch(() => {})
       })
-    await Promise.all([
-      watch(
-        factory,
-        discovered.filter(([kind]) => !isStreamKind(kind)),
-      ),
-      ...streams,
-    ])
+    const otherKinds = discovered.filter(([kind]) => !isStreamKind(kind))
+    await Promise.all([watch(factory, otherKinds), ...streamWatches])
   }
   const watch = async (
     informerFactory: typeof factory,
@@ -123,11 +119,10 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     }
   }
   void discoverUntilComplete()
-  void synced.then(
-    () =>
-      stores.size > 0 ||
-      log.info('the Gateway API CRDs are missing or not readable; serving only Ingresses until they are'),
-  )
+  void synced.then(() => {
+    if (stores.size === 0)
+      log.info('the Gateway API CRDs are missing or not readable; serving only Ingresses until they are')
+  })
   return {
     changes$: changes,
     collections: () => ({

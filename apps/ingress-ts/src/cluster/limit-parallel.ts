@@ -32,15 +32,16 @@ export type NamespaceLimit = <T>(namespace: string, task: () => Promise<T>) => P
 export function limitByNamespace(maxPerNamespace: number, max: number): NamespaceLimit {
   const overallLimit = limitParallel(max)
   // The limit of each namespace that has tasks, with the number of its waiting and running tasks.
-  const lanes = new Map<string, { readonly limit: ParallelLimit; tasks: number }>()
+  const namespaceLimits = new Map<string, { readonly limit: ParallelLimit; tasks: number }>()
   return async (namespace, task) => {
-    const lane = lanes.get(namespace) ?? { limit: limitParallel(maxPerNamespace), tasks: 0 }
-    lanes.set(namespace, lane)
-    lane.tasks++
+    const namespaceLimit = namespaceLimits.get(namespace) ?? { limit: limitParallel(maxPerNamespace), tasks: 0 }
+    namespaceLimits.set(namespace, namespaceLimit)
+    namespaceLimit.tasks++
     try {
-      return await lane.limit(() => overallLimit(task))
+      return await namespaceLimit.limit(() => overallLimit(task))
     } finally {
-      if (--lane.tasks === 0) lanes.delete(namespace)
+      namespaceLimit.tasks--
+      if (namespaceLimit.tasks === 0) namespaceLimits.delete(namespace)
     }
   }
 }

@@ -47,9 +47,9 @@ interface Entry {
   readonly name: string
   secret: Secret | undefined
   /** The sequence number of the latest read. The results of earlier reads are discarded. */
-  reading: number
+  latestRead: number
   /** The number of sweeps since the Secret was last referenced. */
-  idle: number
+  unreferencedSweeps: number
   /** The watch of this one Secret, used only while the metadata watch is forbidden. */
   watch: Informer<Secret> | undefined
 }
@@ -92,19 +92,19 @@ class SecretReader {
   readonly #metadata: SecretMetadata
   readonly #timers = new Set<NodeJS.Timeout>()
   /** Resolves once the metadata watch has synced or is found to be forbidden, or on `close`. */
-  readonly #left: Promise<void>
+  readonly #synced: Promise<void>
   readonly #limit = limitByNamespace(maxParallel / 2, maxParallel)
   /** The namespaces where RBAC allows `list` but not `get` on Secrets. */
-  readonly #listed = new Set<string>()
+  readonly #listOnlyNamespaces = new Set<string>()
   /** The first reads that no `settle` call has waited for yet. */
-  #first: Promise<void>[] = []
-  /** Resolves `#left`, the promise that `synced` returns. */
-  #leaveList = (): void => {}
+  #firstReads: Promise<void>[] = []
+  /** Resolves `#synced`. */
+  #markSynced = (): void => {}
   /** Whether each Secret has its own watch, because the metadata watch is forbidden. */
   #isByName = false
   #isClosed = false
   /** The number of reads in flight. */
-  #readings = 0
+  #readsInFlight = 0
   /** The resource version of the metadata watch at the last `seenVersion` call that found no read in flight. */
   #settledVersion = ''
 
@@ -112,11 +112,11 @@ class SecretReader {
     this.#options = options
     this.#metadata = watchSecretMetadata({
       ...options,
-      onEvent: (object) => this.#notice(object),
+      onEvent: (object) => this.#onMetadataEvent(object),
       onAccess: (isAllowed) => this.#watchByName(!isAllowed),
     })
-    this.#left = new Promise<void>((resolve) => {
-      this.#leaveList = resolve
+    this.#synced = new Promise<void>((resolve) => {
+      this.#markSynced = resolve
     })
   }
 
@@ -124,14 +124,14 @@ class SecretReader {
   lookUp(name: string, namespace: string): Secret | undefined {
     const isWatched = this.#options.namespace === undefined || namespace === this.#options.namespace
     if (name === '' || !isWatched) return undefined
-    const entry = this.entries.get(objectKey(namespace, name)) ?? this.#open(name, namespace)
-    entry.idle = 0
+    const entry = this.entries.get(objectKey(namespace, name)) ?? this.#addEntry(name, namespace)
+    entry.unreferencedSweeps = 0
     return entry.secret
   }
 
   async settle(): Promise<boolean> {
-    const firstReads = this.#first
-    this.#first = []
+    const firstReads = this.#firstReads
+    this.#firstReads = []
     if (firstReads.length === 0) return false
     let limit: NodeJS.Timeout | undefined
     const timeout = new Promise((resolve) => {
@@ -144,8 +144,8 @@ class SecretReader {
 
   sweep(isReferenced: (secret: ObjectKey) => boolean): void {
     for (const [key, entry] of this.entries) {
-      entry.idle = isReferenced(key) ? 0 : entry.idle + 1
-      if (entry.idle < 2) continue
+      entry.unreferencedSweeps = isReferenced(key) ? 0 : entry.unreferencedSweeps + 1
+      if (entry.unreferencedSweeps < 2) continue
       this.entries.delete(key)
       this.unread.delete(key)
       void entry.watch?.close()
@@ -153,17 +153,17 @@ class SecretReader {
   }
 
   seenVersion(): string {
-    if (this.#readings === 0) this.#settledVersion = this.#metadata.informer.store.resourceVersion ?? ''
+    if (this.#readsInFlight === 0) this.#settledVersion = this.#metadata.informer.store.resourceVersion ?? ''
     return this.#settledVersion
   }
 
   synced(): Promise<void> {
-    return this.#left
+    return this.#synced
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#leaveList()
+    this.#markSynced()
     for (const timer of this.#timers) clearTimeout(timer)
     await Promise.all([this.#metadata.close(), ...[...this.entries.values()].map(({ watch }) => watch?.close())])
     this.changes.complete()
@@ -171,7 +171,7 @@ class SecretReader {
 
   /** Switches between one watch per Secret and the metadata watch of all Secrets. */
   #watchByName(isByName: boolean): void {
-    this.#leaveList()
+    this.#markSynced()
     if (this.#isByName === isByName || this.#isClosed) return
     this.#isByName = isByName
     for (const entry of this.entries.values()) {
@@ -184,28 +184,28 @@ class SecretReader {
   }
 
   /** Handles an event of the metadata watch: fetches a cached Secret again if it was deleted or has a new version. */
-  #notice({ metadata = {} }: KubeObject): void {
+  #onMetadataEvent({ metadata = {} }: KubeObject): void {
     const entry = this.entries.get(objectKey(metadata.namespace, metadata.name ?? ''))
-    const isGone = entry !== undefined && this.#metadata.informer.store.get(entry.name, entry.namespace) === undefined
-    if (entry !== undefined && (isGone || entry.secret?.metadata?.resourceVersion !== metadata.resourceVersion)) {
-      void this.#read(entry, 0)
-    }
+    if (entry === undefined) return
+    const isDeleted = this.#metadata.informer.store.get(entry.name, entry.namespace) === undefined
+    const hasNewVersion = entry.secret?.metadata?.resourceVersion !== metadata.resourceVersion
+    if (isDeleted || hasNewVersion) void this.#read(entry, 0)
   }
 
   /** Creates the entry for a newly referenced Secret, and starts its first read. */
-  #open(name: string, namespace: string): Entry {
-    const entry: Entry = { namespace, name, secret: undefined, reading: 0, idle: 0, watch: undefined }
+  #addEntry(name: string, namespace: string): Entry {
+    const entry: Entry = { namespace, name, secret: undefined, latestRead: 0, unreferencedSweeps: 0, watch: undefined }
     this.entries.set(objectKey(namespace, name), entry)
     this.unread.add(objectKey(namespace, name))
     if (this.#isByName) this.#watch(entry)
-    this.#first.push(this.#read(entry, 0))
+    this.#firstReads.push(this.#read(entry, 0))
     return entry
   }
 
   /**
    * Stores a result, where `undefined` means that the Secret does not exist. Emits a change for a first or new result.
    */
-  #accept(entry: Entry, secret: Secret | undefined): void {
+  #storeResult(entry: Entry, secret: Secret | undefined): void {
     const isNew = entry.secret?.metadata?.resourceVersion !== secret?.metadata?.resourceVersion
     entry.secret = secret
     const isFirstRead = this.unread.delete(objectKey(entry.namespace, entry.name))
@@ -214,31 +214,28 @@ class SecretReader {
 
   /** Fetches the Secret into its entry, and retries with back-off after any error other than 404. */
   async #read(entry: Entry, failures: number): Promise<void> {
-    const { onError } = this.#options
-    const reading = ++entry.reading
-    this.#readings++
+    const readNumber = ++entry.latestRead
+    this.#readsInFlight++
     try {
       const secret = await this.#limit(entry.namespace, () => this.#fetch(entry))
-      if (reading === entry.reading) this.#accept(entry, secret)
+      if (readNumber === entry.latestRead) this.#storeResult(entry, secret)
     } catch (error) {
-      const isMissing = (error as WatchError).status?.code === 404
-      if (isMissing && reading === entry.reading) this.#accept(entry, undefined)
-      else if (!isMissing && !this.#isClosed) {
-        onError(error as WatchError)
-        // The 403 for GET may have been temporary, so try GET again next time.
-        this.#listed.delete(entry.namespace)
-        const failed = {
-          status: (error as WatchError).status?.code,
-          earlierFailures: failures,
-          listing: this.#listingOf(entry),
-        }
-        if (countsAsMissing(failed) && this.unread.has(objectKey(entry.namespace, entry.name)))
-          this.#accept(entry, undefined)
-        this.#retry(entry, failures)
-      }
+      if ((error as WatchError).status?.code !== 404) this.#handleFailure(entry, error as WatchError, failures)
+      else if (readNumber === entry.latestRead) this.#storeResult(entry, undefined)
     } finally {
-      this.#readings--
+      this.#readsInFlight--
     }
+  }
+
+  #handleFailure(entry: Entry, error: WatchError, earlierFailures: number): void {
+    if (this.#isClosed) return
+    this.#options.onError(error)
+    // The 403 for GET may have been temporary, so try GET again next time.
+    this.#listOnlyNamespaces.delete(entry.namespace)
+    const failed = { status: error.status?.code, earlierFailures, listing: this.#listingOf(entry) }
+    const isUnread = this.unread.has(objectKey(entry.namespace, entry.name))
+    if (isUnread && countsAsMissing(failed)) this.#storeResult(entry, undefined)
+    this.#retry(entry, earlierFailures)
   }
 
   /** Returns what the metadata watch knows about this Secret. */
@@ -255,7 +252,7 @@ class SecretReader {
    */
   async #fetch({ namespace, name }: Entry): Promise<Secret | undefined> {
     const { cluster } = this.#options
-    if (!this.#listed.has(namespace)) {
+    if (!this.#listOnlyNamespaces.has(namespace)) {
       try {
         return await cluster.request<Secret>({ method: 'GET', path: resourcePath(Secrets, { namespace, name }) })
       } catch (error) {
@@ -267,7 +264,7 @@ class SecretReader {
       path: resourcePath(Secrets, { namespace }),
       query: { fieldSelector: `metadata.name=${name}` },
     })
-    this.#listed.add(namespace)
+    this.#listOnlyNamespaces.add(namespace)
     return list.items?.find((item) => item.metadata?.name === name)
   }
 
@@ -287,7 +284,7 @@ class SecretReader {
     const watch = createInformer(this.#options.cluster.source(Secrets, scope))
     entry.watch = watch
     watch.errors$.subscribe(this.#options.onError)
-    watch.changes$.subscribe(() => this.#accept(entry, watch.store.get(entry.name, entry.namespace)))
+    watch.changes$.subscribe(() => this.#storeResult(entry, watch.store.get(entry.name, entry.namespace)))
     watch.start()
   }
 }

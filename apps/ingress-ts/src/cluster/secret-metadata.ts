@@ -50,7 +50,8 @@ export function watchSecretMetadata({
       onError(error)
       if (error.status?.code !== 403) return
       // A 403 that comes long after the previous one starts a new count.
-      denials = systemClock.nowMs() - deniedAtMs > 2 * maxRetryMs ? 1 : denials + 1
+      if (systemClock.nowMs() - deniedAtMs > 2 * maxRetryMs) denials = 0
+      denials++
       deniedAtMs = systemClock.nowMs()
       if (newInformer.hasSynced && denials < maxDenials) return
       void newInformer.close()

@@ -20,5 +20,6 @@ export interface FailedRead {
  * read got a 400, 403 or 422. A Secret that RBAC hides, or whose name is invalid, then cannot block startup.
  */
 export function countsAsMissing({ status = 0, earlierFailures, listing }: FailedRead): boolean {
-  return listing === 'forbidden' ? [400, 403, 422].includes(status) && earlierFailures >= 2 : listing === 'absent'
+  if (listing !== 'forbidden') return listing === 'absent'
+  return [400, 403, 422].includes(status) && earlierFailures >= 2
 }

@@ -79,6 +79,7 @@ function readCpuQuota(): string {
  */
 export function configPaths(flags: IngressFlags, files: NginxFiles, luaDir: string): Partial<ConfigPaths> {
   const stdout = linkStandardOutput(files.runDir)
+  const hasLogVolume = readText('/proc/self/mountinfo').includes(' /var/log/nginx ')
   return {
     luaDir,
     modulesDir: flags['nginx-modules-directory'],
@@ -89,7 +90,7 @@ export function configPaths(flags: IngressFlags, files: NginxFiles, luaDir: stri
     stdout,
     // COMPAT: in the ingress-nginx image, the files in /var/log/nginx are links to stdout and stderr. A volume mounted
     // there hides the links, so nginx writes real files that a sidecar can read.
-    ...(readText('/proc/self/mountinfo').includes(' /var/log/nginx ') ? {} : { accessLog: stdout, errorLog: 'stderr' }),
+    ...(hasLogVolume ? {} : { accessLog: stdout, errorLog: 'stderr' }),
     resolvers: resolversOf(readText('/etc/resolv.conf')),
     // nginx can switch to another user only if it is started as root.
     user: process.getuid?.() === 0 ? flags['nginx-user'] : undefined,
@@ -121,9 +122,7 @@ export function wantedTempDirectory(flags: IngressFlags, isTakeover: boolean): s
   const runDir = flags['run-directory']
   // Keep the directory of an nginx that is being taken over, because nginx rejects a reload that moves a cache.
   if (isTakeover && readText(join(runDir, 'nginx.conf')).includes(join(runDir, 'temp/auth-cache'))) return undefined
+  if (flags['temp-directory']) return flags['temp-directory']
   // The default temporary directory applies only together with the default run directory.
-  return (
-    flags['temp-directory'] ||
-    (runDir === ingressFlags['run-directory'].default ? defaultConfigPaths.tempDir : undefined)
-  )
+  return runDir === ingressFlags['run-directory'].default ? defaultConfigPaths.tempDir : undefined
 }

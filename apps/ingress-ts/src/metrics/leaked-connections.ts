@@ -50,10 +50,10 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
  * itself is one active, writing connection, and is excluded.
  */
 function leakedShare(gauges: Gauges, realConnections: number): Gauges {
-  const others = gauges.active - 1
-  const active = others - realConnections
+  const clientConnections = gauges.active - 1
+  const active = clientConnections - realConnections
   if (active <= 0) return noLeak
-  const shareOf = (count: number): number => Math.round((count * active) / others)
+  const shareOf = (count: number): number => Math.round((count * active) / clientConnections)
   return {
     active,
     reading: shareOf(gauges.reading),
@@ -63,25 +63,35 @@ function leakedShare(gauges: Gauges, realConnections: number): Gauges {
 }
 
 /** Socket states as /proc/net/tcp and /proc/net/udp print them. */
-const [established, listening] = ['01', '0A']
+const established = '01'
+const listening = '0A'
+
+interface KernelSocket {
+  readonly localPort: number
+  readonly state: string | undefined
+  readonly inode: string | undefined
+}
+
+/** Parses a line of /proc/net/tcp or /proc/net/udp. The local address has the form `HEX_ADDRESS:HEX_PORT`. */
+function parseSocket(line: string): KernelSocket {
+  const columns = line.trim().split(/\s+/)
+  const hexPort = columns[1]?.split(':')[1] ?? ''
+  return { localPort: Number.parseInt(hexPort, 16), state: columns[3], inode: columns[9] }
+}
 
 /** Counts the client connections and UDP sessions of the nginx with this configuration. Source: proc_net(5). */
 function countConnections(config: string, read: (path: string) => string): number {
   const listens = listensOf(config)
-  const socketsOf = (protocol: string): readonly string[][] =>
-    `${read(`/proc/net/${protocol}`)}${read(`/proc/net/${protocol}6`)}`
-      .split('\n')
-      // The columns include the local address (index 1) as `HEX_ADDRESS:HEX_PORT`, the state (3) and the inode (9).
-      .map((line) => line.trim().split(/\s+/))
+  const socketsOf = (protocol: string): readonly KernelSocket[] =>
+    `${read(`/proc/net/${protocol}`)}${read(`/proc/net/${protocol}6`)}`.split('\n').map(parseSocket)
   const ports = new Set(listens.map(({ port }) => port))
-  // A connection has inode 0 before it is accepted and after it is closed.
-  const accepted = socketsOf('tcp').filter(([, local = '', , state, , , , , , inode]) => {
-    const port = Number.parseInt(local.split(':')[1] ?? '', 16)
-    return ports.has(`TCP ${port}`) && state !== listening && inode !== '0'
-  })
+  const accepted = socketsOf('tcp')
+    .filter(({ localPort }) => ports.has(`TCP ${localPort}`))
+    // A connection has inode 0 before it is accepted and after it is closed.
+    .filter(({ state, inode }) => state !== listening && inode !== '0')
   // UDP clients share one socket, so sessions are counted by their connected sockets to backends. A UDP listener on
   // loopback does not count, because it is the DNS server that nginx's njs script runs internally.
   const hasUdp = listens.some(({ port, host }) => port.startsWith('UDP') && host !== '127.0.0.1')
-  const sessions = hasUdp ? socketsOf('udp').filter(([, , , state]) => state === established) : []
+  const sessions = hasUdp ? socketsOf('udp').filter(({ state }) => state === established) : []
   return accepted.length + sessions.length
 }

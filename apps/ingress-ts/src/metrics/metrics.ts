@@ -91,17 +91,17 @@ export function createControllerMetrics(
   className: string,
 ): ControllerMetrics {
   const series = registerSeries(metrics)
-  const { hash, build, successful, successTime, success, errors, because: reloadReasons } = series
-  const { checks, cost, leader, orphan, quarantine, expire, info } = series
+  const { hash, build, lastReloadSuccessful, lastReloadTime, reloads, reloadErrors, reloadReasons } = series
+  const { checks, cost, leader, setOrphans, setQuarantined, setExpiryTimes, setCertificateInfo } = series
   build.set({ ...labels, release: version, build: 'kubewire', repository: 'kubewire' }, 1)
-  success.inc({ ...labels }, 0)
-  errors.inc({ ...labels }, 0)
-  const failing = metrics.gauge({
+  reloads.inc({ ...labels }, 0)
+  reloadErrors.inc({ ...labels }, 0)
+  const pushFailing = metrics.gauge({
     name: `${prefix}data_push_failing`,
     help: 'Whether nginx rejected the last update of this kind of data (backends, routes, servers).',
     labelNames: [...commonLabelNames, 'kind'],
   })
-  const rejected = lazyGauge(
+  const setRejectedSettings = lazyGauge(
     metrics,
     'rejected_setting',
     'ConfigMap keys whose value is invalid or rejected by nginx.',
@@ -112,7 +112,7 @@ export function createControllerMetrics(
   const isCurrent = { http: true, streams: true }
   const setCurrent = (nginx: Nginx, isAccepted: boolean): void => {
     isCurrent[nginx] = isAccepted
-    successful.set({ ...labels }, Number(isCurrent.http && isCurrent.streams))
+    lastReloadSuccessful.set({ ...labels }, Number(isCurrent.http && isCurrent.streams))
   }
   // When the webhook last checked each Ingress.
   const lastCheckMs = new Map<ObjectKey, number>()
@@ -125,14 +125,15 @@ export function createControllerMetrics(
         lastCheckMs.delete(key)
       }
     },
-    pushed: (kind, isAccepted) => failing.set({ ...labels, kind }, isAccepted ? 0 : 1),
-    rejectedSettings: (keys) => rejected(() => keys.map((key) => ({ labels: { ...labels, key }, value: 1 }))),
+    pushed: (kind, isAccepted) => pushFailing.set({ ...labels, kind }, isAccepted ? 0 : 1),
+    rejectedSettings: (keys) =>
+      setRejectedSettings(() => keys.map((key) => ({ labels: { ...labels, key }, value: 1 }))),
     reloaded: (isAccepted, causes, nginx = 'http') => {
       setCurrent(nginx, isAccepted)
-      if (isAccepted) for (const reason of new Set(causes)) reloadReasons.inc({ ...labels, reason })
-      if (!isAccepted) return errors.inc({ ...labels })
-      successTime.set({ ...labels }, Math.floor(Date.now() / 1000))
-      success.inc({ ...labels })
+      if (!isAccepted) return reloadErrors.inc({ ...labels })
+      for (const reason of new Set(causes)) reloadReasons.inc({ ...labels, reason })
+      lastReloadTime.set({ ...labels }, Math.floor(Date.now() / 1000))
+      reloads.inc({ ...labels })
     },
     oldWorkers: (running, stopped) => {
       series.oldWorkers.set({ ...labels }, running)
@@ -153,22 +154,22 @@ export function createControllerMetrics(
     },
     isLeader: (name, isLeader) => leader.set({ ...labels, name }, isLeader ? 1 : 0),
     orphans: (list) =>
-      orphan(() =>
+      setOrphans(() =>
         list().map(({ isOrphan, ...objectLabels }) => ({
           labels: { ...labels, ...objectLabels },
           value: isOrphan ? 1 : 0,
         })),
       ),
     quarantined: (list) =>
-      quarantine(() => list.map((objectLabels) => ({ labels: { ...labels, ...objectLabels }, value: 1 }))),
+      setQuarantined(() => list.map((objectLabels) => ({ labels: { ...labels, ...objectLabels }, value: 1 }))),
     certificates: (list) => {
-      expire(() =>
+      setExpiryTimes(() =>
         list.map((details) => ({
           labels: certificateLabels(details, className),
           value: Math.floor(details.notAfterMs / 1000),
         })),
       )
-      info(() =>
+      setCertificateInfo(() =>
         list.map((details) => ({
           labels: {
             ...certificateLabels(details, className),
@@ -223,16 +224,16 @@ function registerSeries(metrics: Metrics) {
     'repository',
   ])
   const hash = gauge('config_hash', 'Running configuration hash actually running')
-  const successful = gauge(
+  const lastReloadSuccessful = gauge(
     'config_last_reload_successful',
     'Whether the last configuration reload attempt was successful',
   )
-  const successTime = gauge(
+  const lastReloadTime = gauge(
     'config_last_reload_successful_timestamp_seconds',
     'Timestamp of the last successful configuration reload.',
   )
-  const success = counter('success', 'Cumulative number of Ingress controller reload operations')
-  const errors = counter('errors', 'Cumulative number of Ingress controller errors during reload operations')
+  const reloads = counter('success', 'Cumulative number of Ingress controller reload operations')
+  const reloadErrors = counter('errors', 'Cumulative number of Ingress controller errors during reload operations')
   const reloadReasons = counter('reload_reasons', 'Reloads by cause.', ['reason'])
   const checks = {
     success: counter('check_success', 'Cumulative number of Ingress controller syntax check operations', [
@@ -250,44 +251,47 @@ function registerSeries(metrics: Metrics) {
     'Gauge reporting status of the leader election, 0 indicates follower, 1 indicates leader.',
     ['name'],
   )
-  const orphan = lazyGauge(
+  const setOrphans = lazyGauge(
     metrics,
     'orphan_ingress',
     'Gauge reporting status of ingress orphanity, 1 indicates orphaned ingress.',
     [...commonLabelNames, 'namespace', 'ingress', 'type'],
   )
-  const quarantine = lazyGauge(
+  const setQuarantined = lazyGauge(
     metrics,
     'quarantined_ingress',
     'Ingresses that are quarantined because nginx rejects their configuration.',
     [...commonLabelNames, 'namespace', 'ingress'],
   )
-  const secret = ['class', 'host', 'namespace', 'secret_name', 'identifier']
-  const expire = lazyGauge(
+  const certificateLabelNames = ['class', 'host', 'namespace', 'secret_name', 'identifier']
+  const setExpiryTimes = lazyGauge(
     metrics,
     'ssl_expire_time_seconds',
     'Number of seconds since 1970 to the SSL Certificate expire.',
-    secret,
+    certificateLabelNames,
   )
-  const info = lazyGauge(metrics, 'ssl_certificate_info', 'Hold all labels associated to a certificate', [
-    ...secret,
-    ...['issuer_common_name', 'issuer_organization', 'serial_number', 'public_key_algorithm'],
+  const setCertificateInfo = lazyGauge(metrics, 'ssl_certificate_info', 'Hold all labels associated to a certificate', [
+    ...certificateLabelNames,
+    'issuer_common_name',
+    'issuer_organization',
+    'serial_number',
+    'public_key_algorithm',
   ])
   return {
     hash,
     build,
-    successful,
-    successTime,
-    success,
-    errors,
-    because: reloadReasons,
+    lastReloadSuccessful,
+    lastReloadTime,
+    reloads,
+    reloadErrors,
+    reloadReasons,
     checks,
     cost,
     leader,
-    orphan,
-    quarantine,
-    expire,
-    info,
+    setOrphans,
+    setQuarantined,
+    setExpiryTimes,
+    setCertificateInfo,
     oldWorkers: gauge('old_workers', 'Workers that a reload has replaced and that still have sessions.'),
     stoppedWorkers: counter(
       'old_workers_stopped_total',
@@ -318,9 +322,9 @@ function registerAdmissionCost(metrics: Metrics, gauge: (name: string, help: str
     ),
     // ingress-nginx has only the prefixed name. The name without the prefix is kept because an earlier release of
     // ingress-ts exported it.
-    configSizes: [prefix, ''].map((start) =>
+    configSizes: [prefix, ''].map((namePrefix) =>
       metrics.gauge({
-        name: `${start}admission_config_size`,
+        name: `${namePrefix}admission_config_size`,
         help: 'The size of the tested configuration',
         labelNames: [...commonLabelNames],
       }),

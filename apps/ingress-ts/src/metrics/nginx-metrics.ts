@@ -67,8 +67,8 @@ export function registerNginxMetrics(
 }
 
 async function fetchStatus({ status, masterPid, leak }: NginxSources): Promise<Status | undefined> {
-  const read = await status().then(readStatus, () => undefined)
-  return read && { ...read, ...leak?.apply(read, masterPid()) }
+  const parsed = await status().then(readStatus, () => undefined)
+  return parsed && { ...parsed, ...leak?.apply(parsed, masterPid()) }
 }
 
 function registerProcessMetrics(metrics: Metrics, labels: ControllerLabels, sources: readonly NginxSources[]): void {
@@ -127,7 +127,8 @@ export function createStatusSum(): (statuses: readonly (Status | undefined)[]) =
     for (const [at, status] of statuses.entries()) {
       if (status === undefined) continue
       // A lower count means that this nginx has restarted, so its counters began again at 0.
-      const before = status.accepted < (last[at]?.accepted ?? 0) ? undefined : last[at]
+      const hasRestarted = status.accepted < (last[at]?.accepted ?? 0)
+      const before = hasRestarted ? undefined : last[at]
       for (const name of ['accepted', 'handled', 'requests'] as const)
         totals[name] += Math.max(status[name] - (before?.[name] ?? 0), 0)
       for (const name of ['active', 'reading', 'writing', 'waiting'] as const) gauges[name] += status[name]
@@ -197,19 +198,19 @@ interface ProcessStat {
 
 function processTreeStats(masters: readonly number[]): readonly ProcessStat[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
-  const stats = pids.flatMap((pid) => {
+  return pids.flatMap((pid) => {
     const stat = statOf(pid)
-    return stat !== undefined && (masters.includes(stat.parent) || masters.includes(Number(pid))) ? [stat] : []
+    if (stat === undefined) return []
+    return masters.includes(stat.parent) || masters.includes(Number(pid)) ? [stat] : []
   })
-  return stats
 }
 
 function statOf(pid: string): ProcessStat | undefined {
   const text = readText(`/proc/${pid}/stat`)
+  if (text === '') return undefined
   // The command name in parentheses may contain spaces, so split after it. `field` takes the field numbers of proc(5),
   // in which the first field after the name is number 3.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-  if (text === '') return undefined
   const field = (at: number): number => Number(fields[at - 3] ?? 0)
   const io = readText(`/proc/${pid}/io`)
   return {

@@ -52,6 +52,15 @@ const methods: ReadonlySet<string> = new Set(
 
 const labelCount = 8
 const valueCount = 7
+/** The position of each of a request's values. Position 5 is unused. */
+const valueIndex = {
+  requestLength: 0,
+  requestTime: 1,
+  connectTime: 2,
+  headerTime: 3,
+  responseTime: 4,
+  bytesSent: 6,
+} as const
 
 const prefix = 'nginx_ingress_controller_'
 
@@ -60,8 +69,6 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
   const labelNames = [...Object.keys(options.labels), ...names, ...(options.perHost ? ['host'] : [])]
   const excluded = new Set(options.excluded.map((name) => name.replace(prefix, '')))
   const { timeBuckets, lengthBuckets, sizeBuckets } = options
-  // `at` is the index among a request's seven values: request length (0), request time (1), upstream connect, header
-  // and response time (2 to 4), and bytes sent (6). Index 5 is unused.
   const histogram = (name: string, at: number, buckets: readonly number[], help: string): MetricColumn => ({
     name,
     help,
@@ -69,38 +76,43 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
   })
   const columns = [
     { name: 'requests', help: 'The total number of client requests' },
-    histogram('request_duration_seconds', 1, timeBuckets, 'The request processing time in seconds'),
+    histogram(
+      'request_duration_seconds',
+      valueIndex.requestTime,
+      timeBuckets,
+      'The request processing time in seconds',
+    ),
     histogram(
       'connect_duration_seconds',
-      2,
+      valueIndex.connectTime,
       timeBuckets,
       'The time spent on establishing a connection with the upstream server',
     ),
     histogram(
       'header_duration_seconds',
-      3,
+      valueIndex.headerTime,
       timeBuckets,
       'The time spent on receiving first header from the upstream server',
     ),
     histogram(
       'response_duration_seconds',
-      4,
+      valueIndex.responseTime,
       timeBuckets,
       'The time spent on receiving the response from the upstream server',
     ),
     histogram(
       'request_size',
-      0,
+      valueIndex.requestLength,
       lengthBuckets,
       'The request length (including request line, header, and request body)',
     ),
     histogram(
       'response_size',
-      6,
+      valueIndex.bytesSent,
       lengthBuckets,
       'The response length (including request line, header, and request body)',
     ),
-    histogram('bytes_sent', 6, sizeBuckets, 'DEPRECATED The number of bytes sent to a client'),
+    histogram('bytes_sent', valueIndex.bytesSent, sizeBuckets, 'DEPRECATED The number of bytes sent to a client'),
   ].flatMap((column) => (excluded.has(column.name) ? [] : { ...column, name: prefix + column.name }))
   const table = createSeriesTable(metrics, labelNames, columns)
   let hosts: KnownHosts = new Set()
@@ -138,7 +150,9 @@ function numberOf(value: string | number = '-'): number {
   if (typeof value === 'number') return value
   if (value === '-' || value === '') return -1
   const number = Number(value)
-  return Number.isNaN(number) ? Number(/([\d.]+)[^\d.]*$/.exec(value)?.[1] ?? -1) : number
+  if (!Number.isNaN(number)) return number
+  const lastNumber = /([\d.]+)[^\d.]*$/.exec(value)?.[1]
+  return lastNumber === undefined ? -1 : Number(lastNumber)
 }
 
 /** Returns the labels for a row of a batch, or `undefined` if its requests are not counted. */
@@ -172,13 +186,14 @@ function labelsOf(
  */
 function hostLabelOf(
   host: string,
-  isRouted: boolean,
+  hasMatchedRule: boolean,
   { perUndefinedHost }: RequestMetricsOptions,
   hosts: KnownHosts,
 ): string | undefined {
   if (hosts.has(host) || perUndefinedHost) return host
   const wildcard = host.replace(/^[^.]+/, '*')
-  // A Gateway API wildcard can match several DNS labels, and `*` represents a route without a hostname. These wider
-  // matches are tried only if the request matched an Ingress or route (`isRouted`).
-  return hosts.has(wildcard) ? wildcard : isRouted ? coveringHostnames(host).find((name) => hosts.has(name)) : undefined
+  if (hosts.has(wildcard)) return wildcard
+  if (!hasMatchedRule) return undefined
+  // A Gateway API wildcard can match several DNS labels, and `*` represents a route without a hostname.
+  return coveringHostnames(host).find((name) => hosts.has(name))
 }

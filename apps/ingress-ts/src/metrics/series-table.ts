@@ -72,21 +72,23 @@ export function createSeriesTable(
     for (const { at, buckets, start } of layout) {
       // A counter has no buckets, so the code below increments its first cell.
       const value = at === undefined ? 0 : (row[at] ?? -1)
-      // Unlike `value < 0`, this also skips NaN.
-      if (!(value >= 0)) continue
+      if (value < 0 || Number.isNaN(value)) continue
       let index = 0
       while (index < buckets.length && value > (buckets[index] ?? 0)) index++
-      const sum = start + buckets.length + 1
+      const sumIndex = start + buckets.length + 1
       cells[start + index] = (cells[start + index] ?? 0) + 1
-      cells[sum] = (cells[sum] ?? 0) + value
+      cells[sumIndex] = (cells[sumIndex] ?? 0) + value
     }
   }
   return {
     observerOf: (labels) => {
       const key = Object.values(labels).join('\n')
-      const { cells } =
-        series.get(key) ??
-        (series.set(key, { labels, cells: new Float64Array(size) }).get(key) as { cells: Float64Array })
+      let entry = series.get(key)
+      if (entry === undefined) {
+        entry = { labels, cells: new Float64Array(size) }
+        series.set(key, entry)
+      }
+      const { cells } = entry
       return (row) => observe(cells, row)
     },
     keep: (isKept) => {

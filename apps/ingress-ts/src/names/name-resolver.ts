@@ -59,8 +59,8 @@ export function createNameResolver(
   onChange: (name: string) => void,
   clock: Clock = systemClock,
 ): NameResolver {
-  // The names passed to `follow`. Aborting `ending` stops the refreshing of one name.
-  const followed = new Map<string, Entry & { readonly ending: AbortController }>()
+  // The names passed to `follow`.
+  const followed = new Map<string, Entry & { readonly stopRefreshing: AbortController }>()
   const caches = new Map<string, NamespaceCache>()
   const closing = new AbortController()
   const refresh = (entry: Entry, host: string, isAbsoluteFirst: boolean): Promise<void> => {
@@ -100,16 +100,16 @@ export function createNameResolver(
     resolve: (name) => followed.get(name)?.addresses ?? [],
     follow: async (names) => {
       const wanted = new Set(names)
-      for (const [name, { ending }] of followed) {
+      for (const [name, { stopRefreshing }] of followed) {
         // A name that is still wanted keeps its entry. After this loop, `wanted` has only the new names.
         if (wanted.delete(name)) continue
-        ending.abort()
+        stopRefreshing.abort()
         followed.delete(name)
       }
       const lookups = [...wanted].map((name) => {
-        const entry = { ...newEntry(), ending: new AbortController() }
+        const entry = { ...newEntry(), stopRefreshing: new AbortController() }
         followed.set(name, entry)
-        void keepFresh(name, entry, entry.ending.signal)
+        void keepFresh(name, entry, entry.stopRefreshing.signal)
         return entry.lookup
       })
       if (lookups.length > 0) await waitFor(Promise.all(lookups), 2000)
@@ -126,10 +126,11 @@ export function createNameResolver(
           cache.inFlight++
           void refresh(entry, host, isAbsoluteFirst).then(() => cache.inFlight--)
         }
-        // Without cached addresses, wait for the whole lookup. With expired ones, wait only briefly.
-        if (entry.lookup !== undefined)
-          await (entry.addresses.length === 0 ? entry.lookup : waitFor(entry.lookup, staleAfterMs))
-        else if (entry.addresses.length === 0) return undefined
+        const hasAddresses = entry.addresses.length > 0
+        if (entry.lookup === undefined) {
+          if (!hasAddresses) return undefined
+        } else if (hasAddresses) await waitFor(entry.lookup, staleAfterMs)
+        else await entry.lookup
       }
       return {
         addresses: entry.addresses,
@@ -138,7 +139,7 @@ export function createNameResolver(
     },
     close: () => {
       closing.abort()
-      for (const { ending } of followed.values()) ending.abort()
+      for (const { stopRefreshing } of followed.values()) stopRefreshing.abort()
     },
   }
 }

@@ -20,21 +20,21 @@ const rcodes = { noError: 0, serverFailure: 2, nameError: 3, refused: 5 } as con
  */
 const maxAddresses = 12
 
-type Sources = Pick<NameResolver, 'query'>
+type Resolver = Pick<NameResolver, 'query'>
 
 /**
  * Listens on UDP at the number of `--status-port`. The address is reusable, so that a new controller can bind it while
  * the one that it replaces still runs.
  */
-export async function serveNames(resolver: Sources, options: ControllerOptions, log: Log): Promise<Socket> {
-  const socket = createSocket({ type: 'udp4', reuseAddr: true, recvBufferSize: 1 << 20 })
+export async function serveNames(resolver: Resolver, options: ControllerOptions, log: Log): Promise<Socket> {
+  const socket = createSocket({ type: 'udp4', reuseAddr: true, recvBufferSize: 1024 * 1024 })
   const reply = async (message: Buffer): Promise<Buffer | undefined> => {
     const { id, type, questions = [] } = decode(message)
     if (type !== 'query' || questions[0] === undefined) return undefined
     const result = await answer(questions[0], resolver, options)
     // A number is an error response code, which occupies the low bits of the header flags.
-    const [flags, answers] = typeof result === 'number' ? [result, []] : [rcodes.noError, result]
-    return encode({ id, type: 'response', flags, questions, answers })
+    if (typeof result === 'number') return encode({ id, type: 'response', flags: result, questions, answers: [] })
+    return encode({ id, type: 'response', flags: rcodes.noError, questions, answers: result })
   }
   socket.on('message', (message, { port, address }) => {
     reply(message)
@@ -52,7 +52,7 @@ export async function serveNames(resolver: Sources, options: ControllerOptions, 
  */
 async function answer(
   { name, type }: Question,
-  resolver: Sources,
+  resolver: Resolver,
   options: ControllerOptions,
 ): Promise<Answer[] | number> {
   if (type !== 'A' && type !== 'AAAA') return rcodes.refused

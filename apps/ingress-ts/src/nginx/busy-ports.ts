@@ -22,16 +22,16 @@ interface Listen {
   readonly number: number
 }
 
+/** Matches directives such as `listen 80;` and `listen "[::]:53" udp;`. Captures the address, the port and ` udp`. */
+const listenDirective = /^ *listen "?(?:\[?([\da-f:.]*?)\]?:)?(\d+)"?( udp)?[ ;]/gm
+
 /** Returns the IP addresses and ports of the `listen` directives in an nginx configuration. */
 export function listensOf(text: string): readonly Listen[] {
-  return Array.from(
-    text.matchAll(/^ *listen "?(?:\[?([\da-f:.]*?)\]?:)?(\d+)"?( udp)?[ ;]/gm),
-    ([, host = '0.0.0.0', number, udp]) => ({
-      port: `${udp ? 'UDP' : 'TCP'} ${number}`,
-      host,
-      number: Number(number),
-    }),
-  )
+  return Array.from(text.matchAll(listenDirective), ([, host = '0.0.0.0', number, udp]) => ({
+    port: `${udp ? 'UDP' : 'TCP'} ${number}`,
+    host,
+    number: Number(number),
+  }))
 }
 
 /**
@@ -44,7 +44,8 @@ export function createBusyPorts(onChange: () => void, retryMs = 2000): BusyPorts
     const isBusy = !(await canBind(listen))
     if (isBusy) setTimeout(() => void check(listen), retryMs).unref()
     if (isBusy === busy.has(listen.port)) return
-    busy[isBusy ? 'add' : 'delete'](listen.port)
+    if (isBusy) busy.add(listen.port)
+    else busy.delete(listen.port)
     onChange()
   }
   return {

@@ -61,16 +61,16 @@ export type PushListener = (kind: string, error: PushError | undefined) => void
 export function createDataPush(socket: ControlSocket, onResult?: PushListener): DataPush {
   // The number that nginx assigned to this controller in `takeOver`. It is sent with every push.
   let ownerId: number | undefined
-  const send = async (path: string, body: object): Promise<string> => {
+  const post = async (path: string, body: object): Promise<string> => {
     const result = await sendRequest(socket, 'POST', path, JSON.stringify(body))
     if (result.status !== 201)
       throw new PushError(`nginx answered ${result.status} to ${path}: ${result.body.trim()}`, result.status)
     return result.body
   }
-  const post = async (path: string, body: object): Promise<void> => {
+  const pushData = async (path: string, body: object): Promise<void> => {
     const kind = path.slice(path.lastIndexOf('/') + 1)
     try {
-      await send(path, ownerId === undefined ? body : { owner: ownerId, ...body })
+      await post(path, ownerId === undefined ? body : { owner: ownerId, ...body })
       // `whole` marks a full push, which replaces all data of its kind. Only that repairs an earlier failure, so
       // incremental pushes do not report success.
       if ('whole' in body) onResult?.(kind, undefined)
@@ -87,35 +87,38 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
   }
   return {
     takeOver: async () => {
-      ownerId = Number(await send('/owner', {}))
+      ownerId = Number(await post('/owner', {}))
     },
     isOwner: async () => ownerId === undefined || Number(await get('/owner')) === ownerId,
     // A route must never refer to a missing backend, so backends are added before the routes and removed after them.
     pushAll: async ({ backends, servers, certificates, routes }) => {
-      await post('/configuration/servers', { whole: true, servers, certificates })
+      await pushData('/configuration/servers', { whole: true, servers, certificates })
       if (routes !== undefined) {
-        await post('/configuration/backends', { backends })
-        await post('/configuration/routes', { whole: true, hosts: routes })
+        await pushData('/configuration/backends', { backends })
+        await pushData('/configuration/routes', { whole: true, hosts: routes })
       }
-      await post('/configuration/backends', { whole: true, backends })
+      await pushData('/configuration/backends', { whole: true, backends })
     },
     pushChange: async ({ backends, servers, certificates, routes }) => {
-      if (!isEmpty(servers) || !isEmpty(certificates)) await post('/configuration/servers', { servers, certificates })
+      if (!isEmpty(servers) || !isEmpty(certificates))
+        await pushData('/configuration/servers', { servers, certificates })
       if (isEmpty(routes)) {
-        if (!isEmpty(backends)) await post('/configuration/backends', { backends })
+        if (!isEmpty(backends)) await pushData('/configuration/backends', { backends })
         return
       }
-      const [present, gone] = splitDeletions(backends)
-      if (!isEmpty(present)) await post('/configuration/backends', { backends: present })
-      await post('/configuration/routes', { hosts: routes })
-      if (!isEmpty(gone)) await post('/configuration/backends', { backends: gone })
+      const { updated, deleted } = splitDeletions(backends)
+      if (!isEmpty(updated)) await pushData('/configuration/backends', { backends: updated })
+      await pushData('/configuration/routes', { hosts: routes })
+      if (!isEmpty(deleted)) await pushData('/configuration/backends', { backends: deleted })
     },
     refusedPatterns: async (patterns) => {
       const result = await sendRequest(socket, 'POST', '/patterns', JSON.stringify(patterns))
       if (result.status !== 200) throw new PushError(`nginx answered ${result.status} to /patterns`, result.status)
       return new Map(Object.entries(JSON.parse(result.body) as { readonly [pattern: string]: string }))
     },
-    drain: async (milliseconds) => void (await send('/drain', { seconds: milliseconds / 1000 })),
+    drain: async (milliseconds) => {
+      await post('/drain', { seconds: milliseconds / 1000 })
+    },
     // Checking for the file is cheaper than a failed connection, and a starting nginx is polled every few milliseconds.
     generation: async () => (existsSync(socket.path) ? Number(await get('/generation')) : 0),
     whyNotServing: async () => {
@@ -165,12 +168,12 @@ function sendRequest(
 }
 
 /** Splits a change into the backends to set and those to delete, whose value is `null`. */
-function splitDeletions(entries: DataChange['backends']): readonly [DataChange['backends'], DataChange['backends']] {
+function splitDeletions(entries: DataChange['backends']): Record<'updated' | 'deleted', DataChange['backends']> {
   const all = Object.entries(entries)
-  return [
-    Object.fromEntries(all.filter(([, text]) => text !== null)),
-    Object.fromEntries(all.filter(([, text]) => text === null)),
-  ]
+  return {
+    updated: Object.fromEntries(all.filter(([, text]) => text !== null)),
+    deleted: Object.fromEntries(all.filter(([, text]) => text === null)),
+  }
 }
 
 function isEmpty(entries: object): boolean {

@@ -1,6 +1,7 @@
 // Checks whether a user can traverse the directories of a path. `createNginxFiles` uses it to detect that nginx's
 // workers cannot reach the run directory. Source: path_resolution(7).
 
+import { constants } from 'node:fs'
 import { dirname } from 'node:path'
 
 /** The owner and mode of a directory, as `stat` returns them. */
@@ -22,8 +23,12 @@ export function inaccessibleDirectory(
   const parent = dirname(path)
   const above = parent === path ? undefined : inaccessibleDirectory(parent, user, stat)
   if (above !== undefined) return above
-  const { uid, gid, mode } = stat(path)
-  // The execute bit of the owner, the group or others, whichever applies to `user`.
-  const bit = uid === user.uid ? 0o100 : gid === user.gid ? 0o010 : 0o001
-  return (mode & bit) === 0 ? path : undefined
+  return mayEnter(user, stat(path)) ? undefined : path
+}
+
+/** Tests the execute bit of the owner, the group or others, whichever applies to `user`. */
+function mayEnter(user: Pick<DirectoryMode, 'uid' | 'gid'>, { uid, gid, mode }: DirectoryMode): boolean {
+  if (uid === user.uid) return (mode & constants.S_IXUSR) !== 0
+  if (gid === user.gid) return (mode & constants.S_IXGRP) !== 0
+  return (mode & constants.S_IXOTH) !== 0
 }

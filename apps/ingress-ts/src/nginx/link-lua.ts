@@ -22,9 +22,8 @@ export function linkLua(runDir: string, directory: string, keepsOthers = false):
   const hash = createHash('sha256')
   for (const name of luaFiles) hash.update(`${name}\n`).update(readFileSync(join(directory, name)))
   const link = join(resolve(runDir), `lua-${hash.digest('hex').slice(0, 12)}`)
-  // This version's own link is removed in both cases, and then created again.
-  for (const name of readdirSync(runDir))
-    if (keepsOthers ? name === basename(link) : linkName.test(name)) rmSync(join(runDir, name), { force: true })
+  const oldLinks = keepsOthers ? [basename(link)] : readdirSync(runDir).filter((name) => linkName.test(name))
+  for (const name of oldLinks) rmSync(join(runDir, name), { force: true })
   symlinkSync(resolve(directory), link)
   return link
 }

@@ -76,7 +76,9 @@ export function createNginxProcess(options: NginxOptions, runningPid?: number): 
     const timer = setInterval(() => {
       const isServing = hasWorker(supervised.pid)
       hasServed ||= isServing === true
-      checksWithoutWorker = hasServed && !isExitExpected && isServing === false ? checksWithoutWorker + 1 : 0
+      const expectsWorkers = hasServed && !isExitExpected
+      if (expectsWorkers && isServing === false) checksWithoutWorker++
+      else checksWithoutWorker = 0
       if (checksWithoutWorker > 1) reloadToStartWorkers(supervised.pid, options.log)
     }, workerCheckMs).unref()
     void supervised.ended.then((status) => {
@@ -107,12 +109,12 @@ export function createNginxProcess(options: NginxOptions, runningPid?: number): 
     },
     hasReloadFailed: () => hasReloadFailed(),
     quit: async (limitMs) => {
-      const ending = master
+      const quitting = master
       isExitExpected = true
-      if (ending === undefined) return
-      signalMaster(ending.pid, 'SIGQUIT')
-      const timer = setTimeout(() => killGroup(ending.pid), limitMs)
-      await ending.ended
+      if (quitting === undefined) return
+      signalMaster(quitting.pid, 'SIGQUIT')
+      const timer = setTimeout(() => killGroup(quitting.pid), limitMs)
+      await quitting.ended
       clearTimeout(timer)
     },
     leave: () => {
@@ -186,7 +188,8 @@ async function testFile(options: NginxOptions, file: string): Promise<NginxTestE
   if (code === 0) return undefined
   if (signal === 'SIGKILL' || signal === 'SIGTERM') throw new Error(`nginx -t was stopped by ${signal}`)
   const text = readFileSync(outputFile, 'utf8') || `nginx -t ended with ${signal ?? `status ${code}`} and no message`
-  const message = (/\[emerg\] (?:\d+#\d+: )?(.*)/.exec(text)?.[1] ?? text.trim()).slice(0, 500)
+  const emergMessage = /\[emerg\] (?:\d+#\d+: )?(.*)/.exec(text)?.[1]
+  const message = (emergMessage ?? text.trim()).slice(0, 500)
   const line = new RegExp(`${escapeRegExp(file)}:(\\d+)`).exec(message)?.[1]
   return { message: message.replaceAll(file, 'nginx.conf'), line: line === undefined ? undefined : Number(line) }
 }
@@ -201,13 +204,15 @@ function escapeRegExp(text: string): string {
  */
 export async function nginxVersionOf(binary: string, log?: Log): Promise<string | undefined> {
   // The version is read only once and affects the configuration, so retry while the machine is short of resources.
-  for (; ; await sleep(1000, undefined, { ref: false })) {
+  while (true) {
     try {
       const { stderr, signal } = await runCommand(binary, ['-v'])
       if (signal !== 'SIGKILL') return /\d+\.\d+\.\d+/.exec(stderr)?.[0]
     } catch (error) {
-      if (!(error instanceof CommandError && error.isRetryable)) return undefined
+      const isRetryable = error instanceof CommandError && error.isRetryable
+      if (!isRetryable) return undefined
     }
     log?.warn('nginx -v could not run to its end, retrying')
+    await sleep(1000, undefined, { ref: false })
   }
 }

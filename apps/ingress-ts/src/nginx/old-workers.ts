@@ -30,13 +30,13 @@ export interface OldWorkerCheck {
 const stopLimitMs = 4500
 
 /**
- * Creates the check. A worker for which `isWatching` is true polls the controller and ends its sessions (open requests
+ * Creates the check. A worker for which `endsOwnSessions` is true polls the controller and ends its sessions (open requests
  * and streams) itself, so that nginx logs them and releases their entries in shared memory. SIGTERM does neither, so it
  * is used only for the other workers and for those that do not stop in time.
  */
 export function createOldWorkerCheck(
   { log, controllerMetrics }: Reporting,
-  isWatching: (pid: number) => boolean,
+  endsOwnSessions: (pid: number) => boolean,
 ): OldWorkerCheck {
   // When each old worker was first seen shutting down, by PID.
   let replacedMs = new Map<number, number>()
@@ -87,7 +87,7 @@ export function createOldWorkerCheck(
         logFields,
       )
       stopping.set(pid, nowMs)
-      if (!isWatching(pid)) terminate(pid)
+      if (!endsOwnSessions(pid)) terminate(pid)
     }
     controllerMetrics.oldWorkers(workers.length - stopped.length, stopped.length)
     return workers.filter(({ pid }) => !stopping.has(pid))
@@ -105,7 +105,8 @@ export function createOldWorkerCheck(
 
 function memoryUse(nginxPids: readonly number[]): MemoryUse {
   // Without a limit, Node returns undefined, 0 or a huge number, depending on its version.
-  const [limit, machineBytes] = [process.constrainedMemory(), totalmem()]
+  const limit = process.constrainedMemory()
+  const machineBytes = totalmem()
   return {
     limitBytes: limit > 0 && limit < machineBytes ? limit : undefined,
     machineBytes,
@@ -121,7 +122,8 @@ function memoryUse(nginxPids: readonly number[]): MemoryUse {
 function bytesOf(pid: number): number {
   const kibIn = (file: string, fields: RegExp): number =>
     [...readText(`/proc/${pid}/${file}`).matchAll(fields)].reduce((sum, [, kib]) => sum + Number(kib), 0)
-  return 1024 * (kibIn('smaps_rollup', /^Pss_(?:Anon|Shmem):\s+(\d+)/gm) || kibIn('status', /^RssAnon:\s+(\d+)/gm))
+  const pssKib = kibIn('smaps_rollup', /^Pss_(?:Anon|Shmem):\s+(\d+)/gm)
+  return 1024 * (pssKib || kibIn('status', /^RssAnon:\s+(\d+)/gm))
 }
 
 function terminate(pid: number): void {

@@ -9,14 +9,14 @@ import { join } from 'node:path'
 import { startProgram } from '@kubewire/daemon-kit/internal'
 
 /** The name of this process's FIFO in `logs/`, once one has been needed. */
-let relay: string | undefined
+let fifoName: string | undefined
 
 /** Creates the link and returns its path. Call it again if another controller may have replaced the link. */
 export function linkStandardOutput(runDir: string): string {
   const path = join(runDir, 'logs/stdout')
-  if (!canOpenForWriting('/dev/stdout')) relay ??= startRelay(join(runDir, 'logs'))
+  if (!canOpenForWriting('/dev/stdout')) fifoName ??= startRelay(join(runDir, 'logs'))
   rmSync(path, { force: true })
-  symlinkSync(relay ?? '/dev/stdout', path)
+  symlinkSync(fifoName ?? '/dev/stdout', path)
   return path
 }
 

@@ -37,8 +37,9 @@ export const streamDirectoryOf = (runDir: string): string => resolve(runDir, 'st
 /** Creates the directory and its subdirectories inside the main run directory, `parent`. */
 export function createStreamFiles(parent: string): StreamFiles {
   const runDir = streamDirectoryOf(parent)
-  const [control, directory] = [join(runDir, 'control'), join(runDir, 'tables')]
-  for (const path of [runDir, control, directory]) {
+  const control = join(runDir, 'control')
+  const tablesDir = join(runDir, 'tables')
+  for (const path of [runDir, control, tablesDir]) {
     mkdirSync(path, { recursive: true })
     chmodSync(path, path === control ? 0o700 : 0o755)
   }
@@ -50,20 +51,24 @@ export function createStreamFiles(parent: string): StreamFiles {
     configFile: join(runDir, 'nginx.conf'),
     statusSocket: join(control, 'status.sock'),
     writeTables: (tables) => {
-      const tempFile = join(directory, `.${process.pid}`)
+      const tempFile = join(tablesDir, `.${process.pid}`)
       for (const [name, content] of tables) {
         if (written.get(name) === content) continue
         writeWithReserve(tempFile, content, reserve)
         chmodSync(tempFile, 0o644)
-        renameSync(tempFile, join(directory, name))
+        renameSync(tempFile, join(tablesDir, name))
         written.set(name, content)
       }
       // `tables/` has a file per port (`tcp-*`, `udp-*`), whose rows refer to files of backends. Keep a removed
       // backend's file until the next call, because a worker may just have read such a row. A port's file is removed at
       // once.
-      const isKept = (name: string): boolean => tables.has(name) || (previous.has(name) && !/^(?:tcp|udp)-/.test(name))
-      for (const name of readdirSync(directory).filter((fileName) => !isKept(fileName))) {
-        rmSync(join(directory, name), { force: true })
+      const isKept = (name: string): boolean => {
+        if (tables.has(name)) return true
+        const isPortFile = /^(?:tcp|udp)-/.test(name)
+        return previous.has(name) && !isPortFile
+      }
+      for (const name of readdirSync(tablesDir).filter((fileName) => !isKept(fileName))) {
+        rmSync(join(tablesDir, name), { force: true })
         written.delete(name)
       }
       previous = tables
@@ -76,7 +81,7 @@ export function createStreamFiles(parent: string): StreamFiles {
   }
 }
 
-const reserveBytes = 1 << 20
+const reserveBytes = 1024 * 1024
 const blockBytes = 4096
 const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0
 

@@ -26,8 +26,10 @@ export function createClusterMetrics(
 ): ClusterMetrics {
   // COMPAT: requests to the catch-all server `_` count as requests for an undefined host.
   const hosts = {
-    has: (host: string) =>
-      host !== '_' && (pipeline.outputs.hosts.get(host) ?? pipeline.gateway.hostnames.get(host)) !== undefined,
+    has: (host: string): boolean => {
+      if (host === '_') return false
+      return pipeline.outputs.hosts.get(host) !== undefined || pipeline.gateway.hostnames.get(host) !== undefined
+    },
   }
   requestMetrics?.countHosts(hosts)
   let isStale = false
@@ -52,7 +54,7 @@ export function createClusterMetrics(
         .values()
         .filter(isRejectedSetting)
         // The path of such a problem is `data["KEY"]`. Extract the key.
-        .map(({ path }) => path.slice('data["'.length, -2))
+        .map(({ path }) => path.slice('data["'.length, -'"]'.length))
       metrics.rejectedSettings([...quarantine.list('setting').map(({ key }) => key), ...invalid])
     },
   }

@@ -4,19 +4,21 @@ import type { KubeObject, ObjectRef } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 
-const collections = Object.entries({ Ingress: 'ingresses', Service: 'services', ...gatewayKinds } as const)
+const collectionByKind = new Map(
+  Object.entries({ Ingress: 'ingresses', Service: 'services', ...gatewayKinds } as const),
+)
 
 /**
  * Returns the cached object, because `kubectl describe` finds Events by UID. If it is not cached, returns a stub
  * without a UID.
  */
 export function eventObject({ kind, namespace, name }: ObjectRef, { view }: Pick<Pipeline, 'view'>): KubeObject {
-  const [, collection] = collections.find(([collectionKind]) => collectionKind === kind) ?? []
-  return (
-    (collection && view.snapshot()[collection]?.get(name, namespace)) ?? {
-      apiVersion: kind === 'Ingress' ? 'networking.k8s.io/v1' : 'v1',
-      kind,
-      metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
-    }
-  )
+  const collection = collectionByKind.get(kind)
+  const cached = collection && view.snapshot()[collection]?.get(name, namespace)
+  if (cached !== undefined) return cached
+  return {
+    apiVersion: kind === 'Ingress' ? 'networking.k8s.io/v1' : 'v1',
+    kind,
+    metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
+  }
 }

@@ -58,9 +58,9 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
       void limit(namespace, () => send(cluster, event, host))
         .catch((error: unknown) => log.debug('event', { error: String(error) }))
         .finally(() => {
-          const left = (waiting.get(namespace) ?? 1) - 1
-          if (left === 0) waiting.delete(namespace)
-          else waiting.set(namespace, left)
+          const remaining = (waiting.get(namespace) ?? 1) - 1
+          if (remaining === 0) waiting.delete(namespace)
+          else waiting.set(namespace, remaining)
         })
     },
   }

@@ -81,7 +81,10 @@ export function createGatewayStatusWriter({
       }
     })
     // Keep the pending writes of the routes that were not checked this time.
-    queue.replace(writes, (object) => !object.kind.endsWith('Route') || (checkedRoutes?.has(printRef(object)) ?? true))
+    queue.replace(writes, (object) => {
+      if (checkedRoutes === undefined || !object.kind.endsWith('Route')) return true
+      return checkedRoutes.has(printRef(object))
+    })
   })
   return {
     check,

@@ -57,9 +57,9 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
       })),
     )
   })
-  // With `isLeaving`, the writes remove this controller's finalizer from the GatewayClasses.
-  const finalizerWrites = (isLeaving: boolean): readonly Write[] =>
-    planClassFinalizers(pipeline.view.snapshot(), pipeline.options.options, isLeaving).map((object) => {
+  // With `isLastReplicaStopping`, the writes remove this controller's finalizer from the GatewayClasses.
+  const finalizerWrites = (isLastReplicaStopping: boolean): readonly Write[] =>
+    planClassFinalizers(pipeline.view.snapshot(), pipeline.options.options, isLastReplicaStopping).map((object) => {
       const { name = '', resourceVersion, finalizers } = object.metadata ?? {}
       const path = resourcePath(gatewayResource('GatewayClass', object.apiVersion?.split('/')[1] ?? 'v1'), { name })
       const body = { metadata: { resourceVersion, finalizers } }
@@ -81,22 +81,21 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
     },
     onAddresses: statuses.setAddresses,
     onAccepted: ({ routes: changed, haveGatewaysChanged }) => {
-      if (haveGatewaysChanged) infrastructure.markDirty()
-      if (haveGatewaysChanged || changed.length > 0) statuses.check(haveGatewaysChanged ? undefined : changed)
+      if (haveGatewaysChanged) {
+        infrastructure.markDirty()
+        statuses.check(undefined)
+      } else if (changed.length > 0) statuses.check(changed)
     },
     onChange: ({ kind, key, previous }) => {
       if (['gatewayClasses', 'gateways', 'kinds'].includes(kind)) finalizers.markDirty()
       // `previous` is set if the spec is unchanged, as in a status update. Check that status again, unless this writer
       // made the update itself.
-      if (previous !== undefined && kind !== 'ingresses' && !statuses.hasWritten(previous))
-        statuses.check([`${previous.kind} ${key}`])
-      // The rest concerns only the controller's own Service, and the Services of Gateways, whose names start with
-      // `gateway-`.
-      if (
-        (kind !== 'services' && kind !== 'endpointSlices') ||
-        (key !== controllerService && !key.includes('/gateway-'))
-      )
-        return
+      const isStatusUpdate = previous !== undefined && kind !== 'ingresses'
+      if (isStatusUpdate && !statuses.hasWritten(previous)) statuses.check([`${previous.kind} ${key}`])
+      if (kind !== 'services' && kind !== 'endpointSlices') return
+      // The names of the Services of Gateways start with `gateway-`.
+      const affectsGateways = key === controllerService || key.includes('/gateway-')
+      if (!affectsGateways) return
       infrastructure.markDirty()
       statuses.check([])
     },
@@ -105,6 +104,8 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
       await finalizers.close()
       await Promise.all(finalizerWrites(true).map(({ send }) => send()))
     },
-    close: async () => void (await Promise.all([statuses.close(), infrastructure.close(), finalizers.close()])),
+    close: async () => {
+      await Promise.all([statuses.close(), infrastructure.close(), finalizers.close()])
+    },
   }
 }

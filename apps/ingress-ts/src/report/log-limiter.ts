@@ -35,8 +35,12 @@ export function createLogLimiter(log: Log, nowMs: () => number): LogLimiter {
     admits: (name, level, object) => {
       const group = groups.get(name) ?? { level, windowEndMs: 0, lines: 0, nextSummaryMs: 0, omitted: new Set() }
       groups.set(name, group)
-      if (nowMs() >= group.windowEndMs) Object.assign(group, { windowEndMs: nowMs() + windowMs, lines: 0 })
-      if (group.lines++ < linesPerWindow) return true
+      if (nowMs() >= group.windowEndMs) {
+        group.windowEndMs = nowMs() + windowMs
+        group.lines = 0
+      }
+      group.lines++
+      if (group.lines <= linesPerWindow) return true
       group.omitted.add(object)
       return false
     },

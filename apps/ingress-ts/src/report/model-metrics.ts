@@ -17,7 +17,7 @@ export function servedSeries(model: Model): (labels: SeriesLabels) => boolean {
         for (const { backend } of targets)
           paths.add([ref.namespace, ref.name, backend?.service.metadata?.name, path || '/'].join())
   // A backend's name may have a `~` suffix that makes it unique. The `canary` label has no such suffix.
-  const canaries = new Set(model.backends.flatMap(({ name, canary }) => (canary ? (name.split('~')[0] ?? []) : [])))
+  const canaries = new Set(model.backends.filter(({ canary }) => canary).map(({ name }) => name.split('~')[0]))
   return ({ namespace, ingress, service, path, canary }) =>
     paths.has([namespace, ingress, service, path].join()) && (!canary || canaries.has(canary))
 }
@@ -35,16 +35,21 @@ export function servedCertificates(model: Model): readonly CertificateDetails[] 
 }
 
 /** Extracts the metric labels and the expiry time from one host's certificate. */
-export function certificateDetails([host, { facts, secret }]: readonly [string, Certificate]): CertificateDetails {
-  const { issuerCommonName, issuerOrganization, serialNumber, publicKeyAlgorithm, notAfterMs } = facts
+export function certificateDetails([host, { facts: parsed, secret }]: readonly [
+  string,
+  Certificate,
+]): CertificateDetails {
+  const { issuerCommonName, issuerOrganization, serialNumber, publicKeyAlgorithm, notAfterMs } = parsed
   return {
-    ...{
-      host,
-      namespace: secret.namespace ?? '',
-      secretName: secret.name,
-      identifier: `-${serialNumber}`,
-    },
-    ...{ issuerCommonName, issuerOrganization, serialNumber, publicKeyAlgorithm, notAfterMs },
+    host,
+    namespace: secret.namespace ?? '',
+    secretName: secret.name,
+    identifier: `-${serialNumber}`,
+    issuerCommonName,
+    issuerOrganization,
+    serialNumber,
+    publicKeyAlgorithm,
+    notAfterMs,
   }
 }
 

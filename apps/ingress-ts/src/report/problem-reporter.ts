@@ -37,9 +37,12 @@ export function createProblemReporter(
   const { problems: accepted, diagnostics } = pipeline.outputs
   const limiter = createLogLimiter(log, nowMs)
   // A deferred problem starts in `newlyDeferred`, moves to `dueAtNextPoll` at the next poll, and is reported at the poll after that.
-  let [newlyDeferred, dueAtNextPoll]: [Problem[], Problem[]] = [[], []]
+  let newlyDeferred: Problem[] = []
+  let dueAtNextPoll: Problem[] = []
   const report = (problem: Problem): void => {
-    const [level, group, fix] = [levelOf(problem), groupOf(problem), suggestFix(problem, flags)]
+    const level = levelOf(problem)
+    const group = groupOf(problem)
+    const fix = suggestFix(problem, flags)
     const isLogged = group === undefined || limiter.admits(group, level, printRef(problem.object))
     log[isLogged ? level : 'debug'](printProblem(problem), fix === undefined ? {} : { fix })
     const reason = eventReason(problem)
@@ -104,13 +107,13 @@ function groupOf(problem: Problem): string | undefined {
  */
 function eventReason(problem: Problem): string | undefined {
   const { object, severity, code } = problem
-  if (isRejectedSetting(problem) || (object.kind === 'Ingress' && severity === 'error'))
+  const isIngressError = object.kind === 'Ingress' && severity === 'error'
+  if (isRejectedSetting(problem) || isIngressError)
     return code.startsWith('NGX_ANNOTATION') ? 'AnnotationParsingFailed' : 'Rejected'
   if (object.kind.endsWith('Route') && severity === 'error') return problem.reason ?? 'Rejected'
   if (object.kind === 'Ingress' && code === 'NGX_BACKEND') return 'BackendNotFound'
-  const isIgnored =
-    ['NGX_CONFLICT', 'NGX_HOST_OWNED', 'NGX_DESTINATION', 'NGX_CANARY'].includes(code) ||
-    (object.kind === 'Secret' && code === 'NGX_CERTIFICATE') ||
-    (object.kind === 'Ingress' && (code === 'NGX_ANNOTATION_VALUE' || code === 'NGX_ANNOTATION_UNAVAILABLE'))
-  return isIgnored ? 'Ignored' : undefined
+  if (['NGX_CONFLICT', 'NGX_HOST_OWNED', 'NGX_DESTINATION', 'NGX_CANARY'].includes(code)) return 'Ignored'
+  if (object.kind === 'Secret' && code === 'NGX_CERTIFICATE') return 'Ignored'
+  const isIgnoredAnnotation = code === 'NGX_ANNOTATION_VALUE' || code === 'NGX_ANNOTATION_UNAVAILABLE'
+  return object.kind === 'Ingress' && isIgnoredAnnotation ? 'Ignored' : undefined
 }

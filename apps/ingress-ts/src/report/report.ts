@@ -42,22 +42,22 @@ export function createReporter(
   requestMetrics: RequestMetrics | undefined,
 ): Reporter {
   const { log, events, controllerMetrics: metrics, flags } = context
-  const expiries = createExpiryReport(log)
+  const warnAboutExpiry = createExpiryReport(log)
   const problemReporter = createProblemReporter(context, pipeline, systemClock.nowMs)
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: context.pod }
   let hasAccepted = false
   const clusterMetrics = createClusterMetrics(metrics, pipeline, requestMetrics)
-  const accepted = ({ ingresses, problems, certificates }: Accepted): void => {
+  const reportAccepted = ({ ingresses, problems, certificates }: Accepted): void => {
     if (!hasAccepted) log.info('initial sync is complete', { ingresses: ingresses.length })
     hasAccepted = true
     clusterMetrics.invalidate()
     metrics.accepted()
-    // `expiries` warns once about each expiring certificate. `true` marks the list as partial, so that it still
-    // remembers the warnings about other certificates.
-    expiries(certificates.map(certificateDetails), wallMs(), true)
+    // `true` marks the list as partial, so that the warnings about other certificates are not repeated later.
+    warnAboutExpiry(certificates.map(certificateDetails), wallMs(), true)
     problemReporter.add(problems)
     // COMPAT: each new or changed Ingress gets a `Sync` Event (ingress-nginx 1.15 store.go).
-    for (const object of flags['disable-sync-events'] ? [] : ingresses)
+    if (flags['disable-sync-events']) return
+    for (const object of ingresses)
       events.record({ object, type: 'Normal', reason: 'Sync', message: 'Scheduled for sync' })
   }
   let previousKind: SyncReport['kind'] | undefined
@@ -71,7 +71,7 @@ export function createReporter(
   const report = (result: SyncReport): void => {
     switch (result.kind) {
       case 'accepted':
-        accepted(result)
+        reportAccepted(result)
         break
       case 'reloaded': {
         lastFailure = undefined
@@ -132,7 +132,7 @@ export function createReporter(
     if (!hasAccepted) return
     const model = pipeline.model()
     clusterMetrics.update(model)
-    expiries(servedCertificates(model), wallMs())
+    warnAboutExpiry(servedCertificates(model), wallMs())
   }
   return { report, refresh, poll: problemReporter.poll }
 }
@@ -147,11 +147,7 @@ function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pip
       message: `nginx rejected the resulting configuration: ${why}`,
     })
   if (entry.kind === 'ingress') {
-    const outcome = entry.servesLastGood
-      ? 'its last good version is served'
-      : entry.isDenied
-        ? deniedPaths
-        : 'it is not served'
+    const outcome = whatIsServed(entry)
     log.error(`Ingress is quarantined until nginx accepts it, ${outcome}`, { ingress: key, message })
     recordEvent(entry.ingress, `${message}; ${outcome}`)
   } else if (entry.kind === 'setting') {
@@ -159,6 +155,11 @@ function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pip
     log.error('nginx rejected a ConfigMap value, it is not applied until nginx accepts it', { key, message })
     recordEvent(eventObject({ kind: 'ConfigMap', namespace, name }, pipeline), `setting ${key}: ${message}`)
   }
+}
+
+function whatIsServed({ servesLastGood, isDenied }: Extract<Quarantined, { kind: 'ingress' }>): string {
+  if (servesLastGood) return 'its last good version is served'
+  return isDenied ? deniedPaths : 'it is not served'
 }
 
 /** Warns that an object's new or changed access rule is not active, because nginx fails to reload. */

@@ -24,8 +24,8 @@ import { createWriteQueue, type Write } from './write-queue.ts'
 export interface StatusWriterParts {
   readonly cluster: Cluster
   readonly pod: { readonly name: string; readonly namespace: string }
-  /** Returns the Ingresses that are currently served, limited to `keys` if given. */
-  readonly served: (keys?: ReadonlySet<string>) => readonly Ingress[]
+  /** Returns the Ingresses that are currently served, limited to `keysToCheck` if given. */
+  readonly served: (keysToCheck?: ReadonlySet<string>) => readonly Ingress[]
   /** The value of `--publish-status-address`, or empty. */
   readonly published: string
   /** The `namespace/name` of `--publish-service`, or empty. */
@@ -43,8 +43,8 @@ export interface StatusWriterParts {
 }
 
 export interface StatusWriter {
-  /** Triggers a status check of these Ingresses. Without `keys`, reads the addresses again and checks all Ingresses. */
-  wake(keys?: readonly string[]): void
+  /** Triggers a status check of these Ingresses. Without `keysToCheck`, reads the addresses again and checks all Ingresses. */
+  wake(keysToCheck?: readonly string[]): void
   /** Gives up leadership. With `clearsOnShutdown`, the last replica first clears the statuses. */
   close(): Promise<void>
 }
@@ -56,7 +56,7 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
   // `wake` aborts this controller to end the leader's sleep early.
   let waker = new AbortController()
   /** The Ingresses to check in the next iteration. `undefined` means all. */
-  let keys: Set<string> | undefined
+  let keysToCheck: Set<string> | undefined
   const lead = async (signal: AbortSignal): Promise<void> => {
     isLeader = true
     parts.onLeader(true)
@@ -69,16 +69,17 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
     let addresses: readonly LoadBalancerIngress[] | undefined
     while (!signal.aborted) {
       // Unless `wake` ended the sleep early, a new interval begins, in which all Ingresses are checked.
-      if (!waker.signal.aborted || systemClock.nowMs() >= intervalEndMs) {
+      const wasWoken = waker.signal.aborted
+      if (!wasWoken || systemClock.nowMs() >= intervalEndMs) {
         written.clear()
-        keys = undefined
+        keysToCheck = undefined
         intervalEndMs = systemClock.nowMs() + parts.intervalMs
       }
       waker = new AbortController()
       // The Ingresses to check now, or `undefined` for all. If the addresses could not be read last time, no Ingress
       // was checked then, so check all of them.
-      const checkedKeys = addresses && keys
-      keys = new Set()
+      const checkedKeys = addresses === undefined ? undefined : keysToCheck
+      keysToCheck = new Set()
       try {
         if (checkedKeys === undefined || addresses === undefined) {
           // Clear the addresses first, so that they stay unset if the read fails.
@@ -104,8 +105,8 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
   const running = runElection(parts, closing.signal, lead)
   return {
     wake: (changed) => {
-      if (changed === undefined || !isLeader) keys = undefined
-      for (const key of changed ?? []) keys?.add(key)
+      if (changed === undefined || !isLeader) keysToCheck = undefined
+      for (const key of changed ?? []) keysToCheck?.add(key)
       waker.abort()
     },
     close: async () => {
@@ -168,7 +169,7 @@ async function currentAddresses(parts: StatusWriterParts): Promise<readonly Load
   const needsPods = parts.published === '' && parts.publishService === ''
   const [namespace = '', name = ''] = parts.publishService.split('/')
   const service =
-    name === '' ? undefined : await read<Service>(parts.cluster, resourcePath(Services, { namespace, name }))
+    name === '' ? undefined : await getIfExists<Service>(parts.cluster, resourcePath(Services, { namespace, name }))
   // Fail instead of returning no addresses, so that the existing statuses, which may be correct, are kept.
   if (name !== '' && service === undefined) throw new Error(`the Service ${parts.publishService} does not exist`)
   const pods = needsPods ? await controllerPods(parts) : []
@@ -184,7 +185,7 @@ async function currentAddresses(parts: StatusWriterParts): Promise<readonly Load
 
 // Returns the controller's replicas: the Pods with the same labels as its own.
 async function controllerPods({ cluster, pod }: StatusWriterParts): Promise<readonly Pod[]> {
-  const ownPod = await read<Pod>(cluster, resourcePath(Pods, pod))
+  const ownPod = await getIfExists<Pod>(cluster, resourcePath(Pods, pod))
   if (ownPod === undefined) {
     const fix = 'correct POD_NAME and POD_NAMESPACE, or outside a Pod set --publish-status-address'
     throw new Error(`the controller's Pod ${pod.namespace}/${pod.name} does not exist; ${fix}`)
@@ -202,19 +203,18 @@ function dueWrites(
   parts: StatusWriterParts,
   addresses: readonly LoadBalancerIngress[],
   written: Map<string, string>,
-  keys?: ReadonlySet<string>,
+  keysToCheck?: ReadonlySet<string>,
 ): readonly Write[] {
   const content = JSON.stringify(addresses)
-  const idOf = (item: Ingress): string => item.metadata?.uid ?? keyOf(item)
+  const idOf = (ingress: Ingress): string => ingress.metadata?.uid ?? keyOf(ingress)
   return parts
-    .served(keys)
-    .filter(
-      (item) => !deepEqual(item.status?.loadBalancer?.ingress ?? [], addresses) && written.get(idOf(item)) !== content,
-    )
-    .map((item) => ({
-      object: refOf(item, 'Ingress'),
+    .served(keysToCheck)
+    .filter((ingress) => !deepEqual(ingress.status?.loadBalancer?.ingress ?? [], addresses))
+    .filter((ingress) => written.get(idOf(ingress)) !== content)
+    .map((ingress) => ({
+      object: refOf(ingress, 'Ingress'),
       content,
-      send: () => writeIngressStatus(parts, item, addresses).then(() => written.set(idOf(item), content)),
+      send: () => writeIngressStatus(parts, ingress, addresses).then(() => written.set(idOf(ingress), content)),
     }))
 }
 
@@ -235,7 +235,8 @@ async function writeIngressStatus(
       try {
         return await parts.cluster.request({ method: 'PATCH', path, contentType, body: { status } })
       } catch (error) {
-        if (!(error instanceof WatchError) || error.status?.code !== 403) throw error
+        const isForbidden = error instanceof WatchError && error.status?.code === 403
+        if (!isForbidden) throw error
       }
     }
     const current = await parts.cluster.request<Ingress>({
@@ -264,7 +265,7 @@ async function isAlone(parts: StatusWriterParts): Promise<boolean> {
   return isLastReplica(parts.pod.name, await controllerPods(parts))
 }
 
-async function read<T>(cluster: Cluster, path: string): Promise<T | undefined> {
+async function getIfExists<T>(cluster: Cluster, path: string): Promise<T | undefined> {
   return cluster.request<T>({ method: 'GET', path }).catch((error: unknown) => {
     if (error instanceof WatchError && error.status?.code === 404) return undefined
     throw error

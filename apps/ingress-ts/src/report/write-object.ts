@@ -11,7 +11,8 @@ export function writeObject(cluster: Cluster, { verb, object }: InfrastructureWr
   const { namespace = '', name = '' } = object.metadata ?? {}
   const path = resourcePath(resource, verb === 'create' ? { namespace } : { namespace, name })
   if (verb === 'delete') return cluster.request({ method: 'DELETE', path })
-  if (verb !== 'apply') return cluster.request({ method: verb === 'create' ? 'POST' : 'PUT', path, body: object })
+  if (verb === 'create') return cluster.request({ method: 'POST', path, body: object })
+  if (verb === 'update') return cluster.request({ method: 'PUT', path, body: object })
   return cluster.request({
     method: 'PATCH',
     path,

@@ -38,7 +38,8 @@ export function createWriteQueue(what: string, log: Log): WriteQueue {
     } catch (error) {
       // A 404 or 409 is not retried: the object was deleted or changed, and its watch event makes the caller compute
       // its writes again.
-      if (!(error instanceof WatchError && [404, 409].includes(error.status?.code ?? 0))) {
+      const isOutdated = error instanceof WatchError && [404, 409].includes(error.status?.code ?? 0)
+      if (!isOutdated) {
         const level = lastErrors.get(key) === String(error) ? 'debug' : 'warn'
         lastErrors.set(key, String(error))
         log[level](`failed to update ${what}, retrying`, { object: key, error: String(error) })
@@ -54,9 +55,10 @@ export function createWriteQueue(what: string, log: Log): WriteQueue {
     await limit(pendingWrites.get(key)?.object.namespace ?? '', () => attempt(key))
     queue.done(key)
   }
-  void (async () => {
+  const dispatchUntilClosed = async (): Promise<void> => {
     for (let key = await queue.take(); key !== undefined; key = await queue.take()) void dispatch(key)
-  })()
+  }
+  void dispatchUntilClosed()
   return {
     replace: (writes, isReplaced = () => true) => {
       const wanted = new Map(Array.from(writes, (write) => [printRef(write.object), write]))

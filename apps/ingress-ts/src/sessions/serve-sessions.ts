@@ -22,7 +22,7 @@ export interface SessionParts {
    */
   readonly rules: () => SessionRules | undefined
   /** Returns the additional instructions for a worker, such as to end all its sessions. */
-  readonly ordersFor: (pid: number) => WorkerInstructions
+  readonly instructionsFor: (pid: number) => WorkerInstructions
   readonly report: SessionReport
   readonly log: Log
 }
@@ -35,7 +35,10 @@ const timeSliceMs = 25
 const sweepIntervalMs = 2000
 
 /** Listens on `path`. A worker that gets no response keeps its previous decisions, and tries again. */
-export async function serveSessions(path: string, { rules, ordersFor, report, log }: SessionParts): Promise<Server> {
+export async function serveSessions(
+  path: string,
+  { rules, instructionsFor, report, log }: SessionParts,
+): Promise<Server> {
   const answers = new WorkerAnswers()
   const pids = new Set<number>()
   const answerLine = (line: string): string => {
@@ -47,7 +50,7 @@ export async function serveSessions(path: string, { rules, ordersFor, report, lo
     // An empty response makes the worker keep its previous decisions and try again.
     if (current === undefined) return ''
     const endMs = performance.now() + timeSliceMs
-    const answered = answers.answer(request, ordersFor(request.pid), current, () => performance.now() < endMs)
+    const answered = answers.answer(request, instructionsFor(request.pid), current, () => performance.now() < endMs)
     report.noteResponse(answered)
     return `${JSON.stringify(answered.answer)}\n`
   }

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers'
 import { parseSettings } from '@kubewire/nginx-gen'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { serveSessions } from './serve-sessions.ts'
-import { isWatching, takeCrashedWorkers } from './worker-files.ts'
+import { reauthorizesSessions, takeCrashedWorkers } from './worker-files.ts'
 
 vi.mock('node:fs', { spy: true })
 
@@ -25,7 +25,7 @@ async function start(rules) {
   mkdirSync(join(path, '../files'))
   const parts = {
     rules,
-    ordersFor: (pid) => ({ stop: pid === 7, endsShared: false }),
+    instructionsFor: (pid) => ({ stop: pid === 7, endsShared: false }),
     report: { noteRequest: vi.fn(), noteResponse: vi.fn(), forget: vi.fn() },
     log: { error: vi.fn() },
   }
@@ -65,7 +65,7 @@ it('takeCrashedWorkers returns an exited worker with a leftover file only once',
   for (const name of [process.pid, ended]) writeFileSync(join(directory, String(name)), '')
   expect([takeCrashedWorkers(directory), takeCrashedWorkers(directory)]).toEqual([[ended], []])
   expect(readdirSync(directory)).toEqual([String(process.pid)])
-  expect([isWatching(directory, process.pid), isWatching(directory, 1)]).toEqual([true, false])
+  expect([reauthorizesSessions(directory, process.pid), reauthorizesSessions(directory, 1)]).toEqual([true, false])
 })
 
 it('takeCrashedWorkers finds a crashed worker on the next call after EMFILE', () => {

@@ -6,7 +6,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** Reports whether a worker re-authorizes its sessions. Workers without Lua, and those of earlier releases, do not. */
-export function isWatching(directory: string, pid: number): boolean {
+export function reauthorizesSessions(directory: string, pid: number): boolean {
   return existsSync(join(directory, String(pid)))
 }
 
@@ -17,9 +17,9 @@ export function takeCrashedWorkers(directory: string): readonly number[] {
   const crashed: number[] = []
   try {
     for (const name of readdirSync(directory)) {
-      // Check again that the file exists, because the worker may have removed it and exited normally since the
-      // directory was read.
-      if (!/^\d+$/.test(name) || isRunning(Number(name)) || !existsSync(join(directory, name))) continue
+      if (!/^\d+$/.test(name) || isRunning(Number(name))) continue
+      // The worker may have removed its file and exited normally since the directory was read.
+      if (!existsSync(join(directory, name))) continue
       rmSync(join(directory, name), { force: true, recursive: true })
       crashed.push(Number(name))
     }

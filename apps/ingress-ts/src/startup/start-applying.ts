@@ -18,7 +18,7 @@ import { type Streams, startStreams } from './start-streams.ts'
 import type { WatchedInputs } from './start-watching.ts'
 
 /**
- * The inputs of `startApplying`. `found` and `foundStreams` are the HTTP and TCP/UDP nginx that a previous controller
+ * The inputs of `startApplying`. `found` and `foundStreamNginx` are the HTTP and TCP/UDP nginx that a previous controller
  * left running, if any.
  */
 export interface ApplyingParts extends WatchedInputs {
@@ -26,7 +26,7 @@ export interface ApplyingParts extends WatchedInputs {
   readonly files: NginxFiles
   readonly feedback: Feedback
   readonly found: RunningNginx | undefined
-  readonly foundStreams: RunningNginx | undefined
+  readonly foundStreamNginx: RunningNginx | undefined
 }
 
 /** The components that apply the configuration. */
@@ -45,7 +45,8 @@ export interface Applying {
 export function startApplying(context: DaemonContext, parts: ApplyingParts): Applying {
   const { flags, log } = context
   const { files, feedback } = parts
-  const [reports$, streamPorts$] = [new Subject<SyncReport>(), new Subject<void>()]
+  const reports$ = new Subject<SyncReport>()
+  const streamPorts$ = new Subject<void>()
   const beforeRestart = (): void => restoreLinks(files.runDir, luaDirectory(), log)
   const onExit = (status: string): void => {
     log.error('nginx exited, restarting it', { status })
@@ -62,7 +63,7 @@ export function startApplying(context: DaemonContext, parts: ApplyingParts): App
     ? createDataPush({ path: files.controlSocket, token: files.controlToken }, onResult)
     : createStaticPush(() => nginx.pid)
   const onPorts = (): void => streamPorts$.next()
-  const streams = startStreams(context, { ...parts, found: parts.foundStreams, push, onPorts, beforeRestart })
+  const streams = startStreams(context, { ...parts, found: parts.foundStreamNginx, push, onPorts, beforeRestart })
   const report = (result: SyncReport): void => reports$.next(result)
   const controller = createController({ ...parts, nginx, push, flags, log, streams, report })
   return { nginx, push, streams, controller, reports$, streamPorts$ }

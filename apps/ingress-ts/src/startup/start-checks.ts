@@ -70,17 +70,14 @@ export async function checkCluster(
   { clock = systemClock, random = systemRandom, signal }: CheckOptions = {},
 ): Promise<void> {
   let delayMs = 1000
-  for (let left = serverTries - 1; ; left--) {
-    // `error` is `undefined` if the server responded at all, even with an HTTP error.
-    const error = await cluster.request<ServerVersion>({ method: 'GET', path: '/version' }).then(
-      (version) => mustBeRecent(version),
-      (reason: unknown) => (isHttpResponse(reason) ? undefined : textOf(reason)),
-    )
+  for (let triesLeft = serverTries - 1; ; triesLeft--) {
+    const error = await whyUnreachable(cluster)
     if (signal?.aborted) return
     if (error === undefined) break
-    if (left === 0) throw new StartError(`the API server is unreachable: ${error}`)
-    log.warn('the API server is unreachable, retrying', { error, left })
-    await clock.sleep(delayMs * (1 + (random() - 0.5) / 5), signal)
+    if (triesLeft === 0) throw new StartError(`the API server is unreachable: ${error}`)
+    log.warn('the API server is unreachable, retrying', { error, left: triesLeft })
+    const jitter = (random() - 0.5) / 5
+    await clock.sleep(delayMs * (1 + jitter), signal)
     if (signal?.aborted) return
     delayMs *= 1.5
   }
@@ -96,6 +93,17 @@ export async function checkCluster(
     await mustExist(cluster, resourcePath(Namespaces, { name: namespace }), `Namespace ${namespace}`, 'watch-namespace')
 }
 
+/** Returns `undefined` if the API server responds at all, even with an HTTP error. Throws if it is too old. */
+function whyUnreachable(cluster: Cluster): Promise<string | undefined> {
+  return cluster.request<ServerVersion>({ method: 'GET', path: '/version' }).then(
+    (version) => {
+      mustBeRecent(version)
+      return undefined
+    },
+    (error: unknown) => (isHttpResponse(error) ? undefined : textOf(error)),
+  )
+}
+
 interface ServerVersion {
   readonly major?: string
   readonly minor?: string
@@ -104,8 +112,7 @@ interface ServerVersion {
 // Throws for Kubernetes before 1.19, which added the networking.k8s.io/v1 Ingress. Managed clusters report a minor
 // version such as `27+`.
 function mustBeRecent({ major, minor }: ServerVersion): void {
-  const [first, second] = [major, minor].map((text) => Number.parseInt(text ?? '', 10))
-  if (first === 1 && second !== undefined && second < 19)
+  if (Number.parseInt(major ?? '', 10) === 1 && Number.parseInt(minor ?? '', 10) < 19)
     throw new StartError(`expected Kubernetes 1.19 or newer, the API server is ${major}.${minor}`)
 }
 

@@ -88,7 +88,8 @@ function startStatus(
     served: (keys) => {
       // `lastGood` lists the Ingresses that nginx has accepted. Return their current objects, which have the latest
       // status.
-      const [{ ingresses: served }, { ingresses }] = [quarantine.lastGood, view.snapshot()]
+      const served = quarantine.lastGood.ingresses
+      const { ingresses } = view.snapshot()
       return [...(keys ?? served.keys())].flatMap((key) => {
         const { name = '', namespace } = served.get(key)?.metadata ?? {}
         return ingresses.get(name, namespace) ?? []

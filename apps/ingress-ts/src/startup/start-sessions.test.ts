@@ -5,7 +5,7 @@ import { Subject } from 'rxjs'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createOldWorkerCheck } from '../nginx/old-workers.ts'
 import { serveSessions } from '../sessions/serve-sessions.ts'
-import { isWatching, takeCrashedWorkers } from '../sessions/worker-files.ts'
+import { reauthorizesSessions, takeCrashedWorkers } from '../sessions/worker-files.ts'
 import { startSessions } from './start-sessions.ts'
 
 vi.mock('../nginx/old-workers.ts')
@@ -14,7 +14,7 @@ vi.mock('../sessions/worker-files.ts')
 
 async function start({ ageMs = 3_600_000, watches = false, endsSessions = true, crashed = [] } = {}) {
   createOldWorkerCheck.mockReturnValue({ check: () => [{ pid: 7, ageMs }], isStopping: () => false })
-  isWatching.mockReturnValue(watches)
+  reauthorizesSessions.mockReturnValue(watches)
   takeCrashedWorkers.mockReturnValue(crashed)
   const [shutdown, reports$, tell, warn] = [new AbortController(), new Subject(), vi.fn(), vi.fn()]
   onTestFinished(() => shutdown.abort())
@@ -42,9 +42,9 @@ it.each([[[]], [[8]]])('logs a warning only if workers have crashed: %j', async 
 })
 
 it('provides no session rules before the first sync, and closes shared HTTP/2 connections only after endStuck', async () => {
-  const { rules, reports$, ordersFor, endStuck } = await start()
-  expect([rules(), ordersFor(7).endsShared]).toEqual([undefined, false])
+  const { rules, reports$, instructionsFor, endStuck } = await start()
+  expect([rules(), instructionsFor(7).endsShared]).toEqual([undefined, false])
   reports$.next({ kind: 'accepted' })
   endStuck()
-  expect([rules(), ordersFor(7).endsShared]).toEqual(['rules', true])
+  expect([rules(), instructionsFor(7).endsShared]).toEqual(['rules', true])
 })

@@ -11,7 +11,7 @@ import type { NginxFiles } from '../nginx/nginx-files.ts'
 import { createOldWorkerCheck } from '../nginx/old-workers.ts'
 import { serveSessions } from '../sessions/serve-sessions.ts'
 import { createSessionReport } from '../sessions/session-report.ts'
-import { isWatching, takeCrashedWorkers } from '../sessions/worker-files.ts'
+import { reauthorizesSessions, takeCrashedWorkers } from '../sessions/worker-files.ts'
 import type { Applying } from './start-applying.ts'
 
 /** The operations that `/dbg` can trigger. */
@@ -54,16 +54,16 @@ export async function startSessions(
   }
   registerNginxMetrics(context.metrics, context.labels, sources, noteCrashes)
 
-  const oldWorkers = createOldWorkerCheck(context, (pid) => isWatching(files.sessionsDir, pid))
+  const oldWorkers = createOldWorkerCheck(context, (pid) => reauthorizesSessions(files.sessionsDir, pid))
   const checkWorkers = (): void => {
     noteCrashes()
     const settings = pipeline.settings?.model.settings
-    const masters = [nginx.pid ?? [], streams.nginx.pid ?? []].flat()
+    const masters = [nginx.pid, streams.nginx.pid].filter((pid) => pid !== undefined)
     for (const { pid, ageMs } of oldWorkers.check(masters, settings?.['worker-shutdown-timeout'] ?? '0')) {
       // Warn about an old worker that has outlived the grace period and cannot re-authorize its sessions, such as one
       // without Lua.
-      if (!settings?.['end-refused-sessions'] || ageMs < graceMs(settings) || isWatching(files.sessionsDir, pid))
-        continue
+      if (!settings?.['end-refused-sessions']) continue
+      if (ageMs < graceMs(settings) || reauthorizesSessions(files.sessionsDir, pid)) continue
       const text = `the old nginx worker ${pid} cannot tell which of its sessions would now be refused. This ends all of them`
       report.warnNotEnded(text, `sh -c 'kill ${pid}'`)
     }
@@ -80,7 +80,7 @@ export async function startSessions(
   await serveSessions(join(files.runDir, 'sessions.sock'), {
     log,
     rules: () => (hasSynced ? pipeline.sessionRules() : undefined),
-    ordersFor: (pid): WorkerInstructions => ({
+    instructionsFor: (pid): WorkerInstructions => ({
       stop: oldWorkers.isStopping(pid),
       // While this is true, a revoked HTTP/2 stream ends its whole connection, even if other requests share it.
       endsShared: performance.now() < endStuckUntilMs,

@@ -69,7 +69,9 @@ export function createController(parts: ControllerParts): SyncController {
       const following = names && resolver.follow(names)
       // Wait for DNS only before nginx has started, when the wait delays no other update.
       if (!hasStarted) await following
-      return (await state.settle()) || (!hasStarted && names !== undefined)
+      const hasWaitedForDns = !hasStarted && names !== undefined
+      const hasNewSecrets = await state.settle()
+      return hasNewSecrets || hasWaitedForDns
     },
     writeFiles: files.writeFiles,
     pushChange: (change) => retryPush(parts, () => push.pushChange(change), onRetry),
@@ -85,8 +87,12 @@ export function createController(parts: ControllerParts): SyncController {
         await files.writeCandidate(candidate.text, file)
         const startMs = systemClock.nowMs()
         const rejection = await nginx.test(file)
-        if (rejection === undefined) testMs = systemClock.nowMs() - startMs
-        return rejection && { ...rejection, statement: candidate.text.split('\n')[(rejection.line ?? 0) - 1]?.trim() }
+        if (rejection === undefined) {
+          testMs = systemClock.nowMs() - startMs
+          return undefined
+        }
+        const statement = rejection.line === undefined ? undefined : candidate.text.split('\n')[rejection.line - 1]
+        return { ...rejection, statement: statement?.trim() }
       } finally {
         freeCandidateFiles.push(file)
       }
@@ -112,7 +118,7 @@ export function createController(parts: ControllerParts): SyncController {
     parallelTests,
     found: parts.found,
   })
-  const retries = setInterval(() => synchronizer.tick(), 1000).unref()
+  const tickTimer = setInterval(() => synchronizer.tick(), 1000).unref()
   return {
     synchronizer,
     note: (change) => {
@@ -121,15 +127,15 @@ export function createController(parts: ControllerParts): SyncController {
     progress: () => {
       // A sync counts once both nginx instances have applied it. An irrelevant change starts no sync, so when idle,
       // report the latest resource versions.
-      if (synchronizer.state.phase === 'idle' && syncs > 0 && streams.isSettled())
-        Object.assign(progress, { syncs, versions: state.seenVersions() })
+      const isIdle = synchronizer.state.phase === 'idle' && syncs > 0
+      if (isIdle && streams.isSettled()) Object.assign(progress, { syncs, versions: state.seenVersions() })
       const quarantined = pipeline.quarantine.list('ingress').map(({ key }) => key)
       return { ...progress, pid: nginx.pid, streams: streams.progress(), quarantined }
     },
     close: async () => {
       await Promise.all([synchronizer.close(), streams.close()])
       clearTimeout(timer)
-      clearInterval(retries)
+      clearInterval(tickTimer)
     },
   }
 }

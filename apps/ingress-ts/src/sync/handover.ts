@@ -88,7 +88,8 @@ export function createHandover(
       'await-old-workers': () => systemClock.sleep(oldWorkersMs),
       'take-over': () => push.takeOver(),
     }
-    textBefore = nginx.pid === undefined ? undefined : (textBefore ?? readFileSync(files.configFile, 'utf8'))
+    if (nginx.pid === undefined) textBefore = undefined
+    else textBefore ??= readFileSync(files.configFile, 'utf8')
     // `isForeign` means that another controller process started this nginx, so its dynamic data is unknown.
     const running = textBefore === undefined ? undefined : { text: textBefore, isForeign }
     for (const step of handoverSteps(text, running)) await steps[step]()
@@ -122,6 +123,11 @@ function linesOf(routes: DataChange['routes']): string[] {
   return Object.entries(routes).map((entry) => `${JSON.stringify(entry)}\n`)
 }
 
+/** Reports whether nginx's status page shows any connection other than the status request itself. */
+function hasClients(statusPage: string): boolean {
+  return Number(/Active connections: (\d+)/.exec(statusPage)?.[1] ?? 0) > 1
+}
+
 /**
  * Creates the function that drains keep-alive connections before a reload. A reload closes idle connections, which
  * loses any request that a client has just sent on one. So for `--reload-drain`, nginx first responds with `Connection:
@@ -135,8 +141,7 @@ function createDrain({ push, flags, log }: NginxParts): () => Promise<void> {
     try {
       // During the previous reload's drain, all clients may be reconnecting, so a low connection count proves nothing.
       const isDraining = systemClock.nowMs() < drainsUntilMs
-      // Skip the drain if the status request itself is the only connection.
-      if (!isDraining && Number(/Active connections: (\d+)/.exec(await push.status())?.[1] ?? 0) <= 1) return
+      if (!isDraining && !hasClients(await push.status())) return
       // Add a second, because the old workers keep serving while the new ones start.
       await push.drain(drainMs + 1000)
       drainsUntilMs = systemClock.nowMs() + drainMs + 1000
@@ -157,14 +162,14 @@ export async function retryPush(
   onRetry?: (error: unknown) => void,
 ): Promise<void> {
   let delayMs = 1000
-  for (let left = parts.flags['dynamic-configuration-retries']; ; left--) {
+  for (let retriesLeft = parts.flags['dynamic-configuration-retries']; ; retriesLeft--) {
     try {
       return await attempt()
     } catch (error) {
       // Retrying is pointless if another controller has taken over, or if nginx has exited; the next sync restarts it.
-      const isRetryUseless =
-        parts.nginx.pid === undefined || (error instanceof PushError && error.status === takenOverStatus)
-      if (left <= 0 || isRetryUseless) throw error
+      const isTakenOver = error instanceof PushError && error.status === takenOverStatus
+      const isRetryUseless = isTakenOver || parts.nginx.pid === undefined
+      if (retriesLeft <= 0 || isRetryUseless) throw error
       onRetry?.(error)
       parts.log.warn('failed to push data to nginx, retrying', {
         error: error instanceof Error ? error.message : '',

@@ -59,7 +59,8 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   const isServed = ({ text, hasStreams }: WantedStreams): boolean =>
     nginx.pid === undefined ? !hasStreams : nginx.loaded === text
   const acceptIfServed = (): void => {
-    if (written === undefined || written === accepted || !isServed(written)) return
+    if (written === undefined || written === accepted) return
+    if (!isServed(written)) return
     accepted = written
     report({ kind: 'accepted', streams: written })
   }
@@ -71,9 +72,13 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   // Starts or reloads nginx if needed. A reload first waits for the rate limit and, with `enable-serial-reloads`, for
   // the old workers to exit.
   const configure = async (signal: AbortSignal): Promise<void> => {
-    const mustWait = (): boolean => written?.model.settings['enable-serial-reloads'] === true && nginx.hasOldWorkers()
-    while (!signal.aborted && nginx.pid !== undefined && (clock.nowMs() < nextReloadMs || mustWait()))
-      await clock.sleep(mustWait() ? oldWorkersPollMs : nextReloadMs - clock.nowMs(), signal)
+    const awaitsOldWorkers = (): boolean =>
+      written?.model.settings['enable-serial-reloads'] === true && nginx.hasOldWorkers()
+    while (!signal.aborted && nginx.pid !== undefined) {
+      if (awaitsOldWorkers()) await clock.sleep(oldWorkersPollMs, signal)
+      else if (clock.nowMs() < nextReloadMs) await clock.sleep(nextReloadMs - clock.nowMs(), signal)
+      else break
+    }
     await requireOwnership()
     if (signal.aborted || written === undefined || isServed(written)) return
     const kind = nginx.pid === undefined ? 'started' : 'reloaded'
@@ -84,8 +89,10 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   // When no streams remain, nginx keeps running without ports until its last session has ended. Quitting earlier would
   // block a new stream, because a quitting nginx cannot be reloaded.
   const stopWhenEmpty = async (signal: AbortSignal): Promise<void> => {
-    const isUnused = (): boolean =>
-      !signal.aborted && nginx.pid !== undefined && written?.hasStreams === false && isServed(written)
+    const isUnused = (): boolean => {
+      if (signal.aborted || nginx.pid === undefined) return false
+      return written?.hasStreams === false && isServed(written)
+    }
     if (!isUnused()) return
     do await clock.sleep(oldWorkersPollMs, signal)
     while (isUnused() && nginx.hasOldWorkers())
@@ -118,7 +125,8 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     }
     written = next
     acceptIfServed()
-    if (!isServed(next) || (!next.hasStreams && nginx.pid !== undefined)) processLoop.markDirty()
+    const mustStop = !next.hasStreams && nginx.pid !== undefined
+    if (!isServed(next) || mustStop) processLoop.markDirty()
   })
   return {
     note: () => {
@@ -129,10 +137,10 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
       if (written !== undefined) processLoop.markDirty()
     },
     freePortsFor: async (text) => {
-      const listened = new Set(listensOf(text).map(({ port }) => port))
+      const neededPorts = new Set(listensOf(text).map(({ port }) => port))
+      const usesNeededPort = (): boolean => listensOf(accepted?.text ?? '').some(({ port }) => neededPorts.has(port))
       const untilMs = clock.nowMs() + portLimitMs
-      while (listensOf(accepted?.text ?? '').some(({ port }) => listened.has(port)) && clock.nowMs() < untilMs)
-        await clock.sleep(portPollMs)
+      while (usesNeededPort() && clock.nowMs() < untilMs) await clock.sleep(portPollMs)
     },
     isSettled: () => accepted !== undefined && accepted === wanted() && isServed(accepted),
     whyNotServing: async () => {
@@ -143,6 +151,8 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
       if (hasExited || nginx.pid === undefined) return 'the nginx for streams is not running'
       return (await nginx.isAnswering()) ? undefined : 'the nginx for streams does not answer'
     },
-    close: async () => void (await Promise.all([tableLoop.close(), processLoop.close()])),
+    close: async () => {
+      await Promise.all([tableLoop.close(), processLoop.close()])
+    },
   }
 }

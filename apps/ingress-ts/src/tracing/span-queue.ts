@@ -25,7 +25,7 @@ export function createSpanQueue(
   const count = (result: 'exported' | 'dropped', spans: number): void => {
     if (spans > 0) counter.inc({ ...labels, result }, spans)
   }
-  let current: { readonly key: string; readonly exporting: Promise<SpanExport | undefined> } | undefined
+  let current: { readonly key: string; readonly exporter: Promise<SpanExport | undefined> } | undefined
   const open = async (settings: Settings): Promise<SpanExport | undefined> => {
     try {
       return (await import('./spans.ts')).exportSpans(settings, { count, log })
@@ -34,17 +34,18 @@ export function createSpanQueue(
       return undefined
     }
   }
-  const close = async (): Promise<void> => (await current?.exporting)?.close()
+  const close = async (): Promise<void> => (await current?.exporter)?.close()
   return {
     take: (rows) => {
       const settings = settingsOf()
       if (settings === undefined) return count('dropped', rows.length)
-      const key = JSON.stringify(Object.entries(settings).filter(([name]) => /^ot(?:el|lp)-/.test(name)))
+      const tracingSettings = Object.entries(settings).filter(([name]) => /^(?:otel|otlp)-/.test(name))
+      const key = JSON.stringify(tracingSettings)
       if (current?.key !== key) {
         void close()
-        current = { key, exporting: open(settings) }
+        current = { key, exporter: open(settings) }
       }
-      void current.exporting.then((exporting) => (exporting ? exporting.add(rows) : count('dropped', rows.length)))
+      void current.exporter.then((exporter) => (exporter ? exporter.add(rows) : count('dropped', rows.length)))
     },
     dropped: (spans) => count('dropped', spans),
     close,

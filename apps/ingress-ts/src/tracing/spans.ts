@@ -94,7 +94,11 @@ export function exportSpans(
     },
     close: async () => {
       // Send batches until the queue is empty or an export fails.
-      for (sendNextBatch(true); running !== undefined && !isFailing; sendNextBatch(true)) await running
+      sendNextBatch(true)
+      while (running !== undefined && !isFailing) {
+        await running
+        sendNextBatch(true)
+      }
       count('dropped', queue.splice(0).length)
       await exporter.shutdown().catch(() => {})
     },
@@ -122,11 +126,22 @@ function spanOf(
   const time = (ms: number): HrTime => [Math.floor(ms / 1000), (ms % 1000) * 1e6]
   const context = { traceId, spanId, traceFlags: TraceFlags.SAMPLED, traceState: createTraceState(row.traceState) }
   return {
-    ...{ name, attributes, resource, kind: SpanKind.SERVER, spanContext: () => context },
+    name,
+    attributes,
+    resource,
+    kind: SpanKind.SERVER,
+    spanContext: () => context,
     ...(parentId !== '' && { parentSpanContext: { ...context, spanId: parentId, isRemote: true } }),
-    ...{ startTime: time(startMs), endTime: time(endMs), duration: time(endMs - startMs), ended: true },
+    startTime: time(startMs),
+    endTime: time(endMs),
+    duration: time(endMs - startMs),
+    ended: true,
     status: { code: Number(attributes['http.status_code']) >= 500 ? SpanStatusCode.ERROR : SpanStatusCode.UNSET },
     instrumentationScope: { name: 'nginx' },
-    ...{ links: [], events: [], droppedAttributesCount: 0, droppedEventsCount: 0, droppedLinksCount: 0 },
+    links: [],
+    events: [],
+    droppedAttributesCount: 0,
+    droppedEventsCount: 0,
+    droppedLinksCount: 0,
   }
 }
