@@ -6,7 +6,7 @@ import { InputError } from '@kubewire/analysis'
 import { parseOrText } from '@kubewire/analysis/internal'
 import * as v from 'valibot'
 import { readFileText } from './read-file.ts'
-import { escapedValue } from './release.ts'
+import { escapeCommas } from './release.ts'
 
 const imageParameter = v.strictObject({
   name: v.pipe(v.string(), v.regex(/^(?:[\w.-]+\.)?\w*image(?:\.?(?:tag|name|repository|registry|digest))?$/i)),
@@ -37,6 +37,6 @@ export function imageParameters(directory: string): readonly string[] {
   return overrideFiles(directory).flatMap((file) => {
     const { success, output } = v.safeParse(onlyImages, parseOrText(readFileText(file)))
     if (!success) throw new InputError('a file .argocd-source overrides its parameters')
-    return (output.helm?.parameters ?? []).map(({ name, value }) => `${name}=${escapedValue(value)}`)
+    return (output.helm?.parameters ?? []).map(({ name, value }) => `${name}=${escapeCommas(value)}`)
   })
 }

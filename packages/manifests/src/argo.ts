@@ -2,20 +2,16 @@
 // releases.ts.
 // Source: the Application specification reference of argoproj.io/v1alpha1.
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
-import { type Fields, fieldsOf, isEmpty, listOf, picked, stringsOf, textOf } from './fields.ts'
-import { escapedValue, isRoot, type Owner, type Release } from './release.ts'
+import { type Fields, fieldsOf, isEmpty, listOf, nonEmptyFields, stringsOf, textOf } from './fields.ts'
+import { escapeCommas, isRoot, type Owner, type Release } from './release.ts'
 
 /** Returns one release for each of the Application's sources that has a path or a chart. */
 export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
-  const { namespace: written, server, name } = fieldsOf(spec['destination'])
-  const namespace = textOf(written)
-  const destination = textOf(name ?? server)
-  const cluster = /^in-cluster$|kubernetes\.default\.svc/.test(destination ?? '') ? undefined : destination
-  const metadata = picked(fieldsOf(fieldsOf(spec['syncPolicy'])['managedNamespaceMetadata']))
-  const extra =
-    metadata && namespace && hasSyncOption(spec, 'CreateNamespace')
-      ? [{ apiVersion: 'v1', kind: 'Namespace', metadata: { ...metadata, name: namespace } }]
-      : []
+  const destination = fieldsOf(spec['destination'])
+  const namespace = textOf(destination['namespace'])
+  const clusterName = textOf(destination['name'] ?? destination['server'])
+  const isLocalCluster = /^in-cluster$|kubernetes\.default\.svc/.test(clusterName ?? '')
+  const cluster = isLocalCluster ? undefined : clusterName
   const sources = (isEmpty(spec['sources']) ? [spec['source']] : listOf(spec['sources'])).map(fieldsOf)
   const origin = sources
     .map(({ repoURL, path, chart, targetRevision = 'HEAD' }) =>
@@ -30,8 +26,15 @@ export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
       namespace,
       cluster,
       origin: cluster === undefined ? origin : `${origin} to ${cluster}`,
-      extra: at === 0 ? extra : [],
+      extra: at === 0 ? managedNamespace(spec, namespace) : [],
     }))
+}
+
+/** Returns the Namespace that Argo CD creates for an Application, if the Application sets metadata on it. */
+function managedNamespace(spec: Fields, name: string | undefined): NonNullable<Release['extra']> {
+  if (!name || !hasSyncOption(spec, 'CreateNamespace')) return []
+  const metadata = nonEmptyFields(fieldsOf(fieldsOf(spec['syncPolicy'])['managedNamespaceMetadata']))
+  return metadata ? [{ apiVersion: 'v1', kind: 'Namespace', metadata: { ...metadata, name } }] : []
 }
 
 /** Reports whether an Application's `syncPolicy.syncOptions` contains `NAME=true`. */
@@ -40,10 +43,11 @@ export function hasSyncOption(spec: Fields, name: string): boolean {
 }
 
 /** Returns why a source cannot be rendered as Argo CD would render it, or `undefined` if it can. */
-function whyNotRenderable(source: Fields, inline: string | undefined): string | undefined {
+function whyNotRenderable(source: Fields, inlineValues: string | undefined): string | undefined {
   const { parameters, valueFiles } = fieldsOf(source['helm'])
   if (source['plugin'] !== undefined) return 'it uses a plugin'
-  if (![...decodeDocuments(inline ?? '')].every((document) => 'value' in document)) return 'its values do not parse'
+  if (![...decodeDocuments(inlineValues ?? '')].every((document) => 'value' in document))
+    return 'its values do not parse'
   if (stringsOf(parameters).some((text) => /\$[\w{$]/.test(text))) return 'its parameters use the build environment'
   // Reject values files that are URLs or globs, or have a variable. With `ignoreMissingValueFiles`, they would
   // otherwise be mistaken for missing files and skipped.
@@ -55,23 +59,27 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
   const helm = fieldsOf(source['helm'])
   const kustomize = fieldsOf(source['kustomize'])
   const { recurse, include, exclude } = fieldsOf(source['directory'])
-  const [path, chart, repo = '', version] = ['path', 'chart', 'repoURL', 'targetRevision'].map((key) =>
-    textOf(source[key]),
-  )
-  const inline = isEmpty(helm['valuesObject']) ? textOf(helm['values']) : JSON.stringify(helm['valuesObject'])
-  const pairs = (isString: boolean): readonly string[] =>
+  const path = textOf(source['path'])
+  const chart = textOf(source['chart'])
+  const repo = textOf(source['repoURL']) ?? ''
+  const version = textOf(source['targetRevision'])
+  const inlineValues = isEmpty(helm['valuesObject']) ? textOf(helm['values']) : JSON.stringify(helm['valuesObject'])
+  const setArguments = (isString: boolean): readonly string[] =>
     listOf(helm['parameters'])
       .map(fieldsOf)
       .filter(({ forceString }) => (forceString === true) === isString)
-      .map(({ name: key, value }) => `${key}=${/^\{.*\}$/.test(String(value)) ? value : escapedValue(value)}`)
+      .map(({ name: key, value }) => {
+        const isList = /^\{.*\}$/.test(String(value))
+        return `${key}=${isList ? value : escapeCommas(value)}`
+      })
   const remote = /^https?:/.test(repo)
     ? { chart: chart ?? '', repo, version }
     : { chart: `oci://${repo.replace(/^oci:\/\//, '')}/${chart}`, version }
   const isChart = !isEmpty(helm)
-  const mayBeElsewhere = chart === undefined && !isChart && isRoot(path ?? '')
+  const mayBeOtherRepository = chart === undefined && !isChart && isRoot(path ?? '')
   return {
     name: ref,
-    path: chart !== undefined || mayBeElsewhere ? undefined : path,
+    path: chart !== undefined || mayBeOtherRepository ? undefined : path,
     isChart,
     remote: chart === undefined ? undefined : remote,
     isRecursive: recurse === true,
@@ -79,24 +87,24 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
     exclude: textOf(exclude),
     edits: kustomizeEdits(kustomize),
     ignoresMissing: helm['ignoreMissingValueFiles'] === true || kustomize['ignoreMissingComponents'] === true,
-    obstacle: mayBeElsewhere
+    obstacle: mayBeOtherRepository
       ? 'its path is the root, which may be that of another repository'
-      : whyNotRenderable(source, inline),
+      : whyNotRenderable(source, inlineValues),
     helm: {
       release: textOf(helm['releaseName']) ?? name,
       namespace: textOf(helm['namespace']),
-      // A path that starts with `$ref/` or `/` is relative to the repository root. Any other is relative to the
-      // source's path.
-      files: listOf(helm['valueFiles'])
-        .map(String)
-        .map((file) =>
-          /^(?:\$[\w-]+)?\//.test(file) ? file.replace(/^(?:\$[\w-]+)?\//, '') : `${path ?? '.'}/${file}`,
-        ),
-      values: inline === undefined ? [] : [inline],
-      set: pairs(false),
-      setString: pairs(true),
+      files: listOf(helm['valueFiles']).map((file) => pathFromRoot(String(file), path)),
+      values: inlineValues === undefined ? [] : [inlineValues],
+      set: setArguments(false),
+      setString: setArguments(true),
     },
   }
+}
+
+/** A values file that starts with `$ref/` or `/` is relative to the repository root. Any other is relative to its source. */
+function pathFromRoot(valuesFile: string, sourcePath = '.'): string {
+  const rootPrefix = /^(?:\$[\w-]+)?\//
+  return rootPrefix.test(valuesFile) ? valuesFile.replace(rootPrefix, '') : `${sourcePath}/${valuesFile}`
 }
 
 function kustomizeEdits(kustomize: Fields): Fields | undefined {
@@ -109,7 +117,16 @@ function kustomizeEdits(kustomize: Fields): Fields | undefined {
   const replicas = listOf(kustomize['replicas'])
     .map(fieldsOf)
     .map(({ name, count }) => ({ name, count: Number(count) }))
-  return picked({ namePrefix, nameSuffix, namespace, patches, components, commonAnnotations, replicas, ...labels })
+  return nonEmptyFields({
+    namePrefix,
+    nameSuffix,
+    namespace,
+    patches,
+    components,
+    commonAnnotations,
+    replicas,
+    ...labels,
+  })
 }
 
 /** Reports whether a path matches a glob of `directory.include` or `exclude`, in which `*` also matches `/`. */
@@ -118,7 +135,9 @@ export function matchesGlob(glob: string, path: string): boolean {
   if (choices !== undefined) return choices.split(',').some((choice) => matchesGlob(`${before}${choice}${after}`, path))
   const pattern = glob.replaceAll(/\[!?[\w-]+\]|\*+|[^\w]/g, (token) => {
     if (token.startsWith('*')) return '.*'
-    return token === '?' ? '.' : token.length > 1 ? token.replace('!', '^') : `\\${token}`
+    if (token === '?') return '.'
+    const isCharacterClass = token.length > 1
+    return isCharacterClass ? token.replace('!', '^') : `\\${token}`
   })
   return new RegExp(`^${pattern}$`).test(path)
 }

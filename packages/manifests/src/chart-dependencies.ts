@@ -34,11 +34,8 @@ export function absentDependencies(chart: string, root: string): readonly Depend
     .map((fields) => {
       const [, local] = /^file:\/\/(.+)/.exec(String(fields['repository'])) ?? []
       const path = local === undefined ? undefined : resolve(chart, local)
-      return {
-        fields,
-        name: String(fields['name']),
-        path: path && isChart(path) && isInside(realpathSync(path), realpathSync(root)) ? path : undefined,
-      }
+      const isLocalChart = path !== undefined && isChart(path) && isInside(realpathSync(path), realpathSync(root))
+      return { fields, name: String(fields['name']), path: isLocalChart ? path : undefined }
     })
 }
 
@@ -52,8 +49,9 @@ export function offlineChart(workspace: Workspace, chart: string, absent: readon
     if (path !== undefined)
       cpSync(path, join(copy, 'charts', `dependency-${at}`), { recursive: true, dereference: true })
   const metadata = metadataOf(chart)
+  const remoteNames: readonly unknown[] = absent.filter(({ path }) => path === undefined).map(({ name }) => name)
   const dependencies = listOf(metadata['dependencies']).filter(
-    (one) => !absent.some(({ name, path }) => path === undefined && name === fieldsOf(one)['name']),
+    (entry) => !remoteNames.includes(fieldsOf(entry)['name']),
   )
   writeFileSync(join(copy, 'Chart.yaml'), JSON.stringify({ ...metadata, dependencies }))
   return copy
@@ -70,10 +68,12 @@ export function dependencyValues(
 ): Skipped['values'] {
   const key = textOf(fields['alias']) ?? name
   const conditions = (textOf(fields['condition'])?.split(',') ?? []).map((path) => path.trim())
-  const isEnabled = conditions
-    .map((path) => path.split('.').reduce<unknown>((part, step) => fieldsOf(part)[step], values))
-    .find((one) => typeof one === 'boolean')
-  if (isEnabled === false && !set.some((pair) => conditions.some((path) => pair.includes(path)))) return undefined
+  const valueAt = (path: string): unknown =>
+    path.split('.').reduce<unknown>((parent, name) => fieldsOf(parent)[name], values)
+  // As in Helm, the first condition that has a boolean value decides.
+  const isEnabled = conditions.map(valueAt).find((value) => typeof value === 'boolean')
+  const mayBeOverridden = set.some((pair) => conditions.some((path) => pair.includes(path)))
+  if (isEnabled === false && !mayBeOverridden) return undefined
   return leafDigests({
     chart: fields,
     values: { [key]: values[key], global: values['global'], tags: values['tags'] },

@@ -69,15 +69,21 @@ export function templateLocator(chart: string, output: string): NonNullable<Mani
     const [, path] = sourceLine.exec(line) ?? []
     if (path === undefined) return []
     const file = join(chart, path)
-    const isThere = isInside(file, chart) && existsSync(file) && !isDirectory(file)
-    return { start, file: isThere ? file : undefined, keys: isThere ? readFileText(file).split('\n').map(keyOf) : [] }
+    const isTemplateFile = isInside(file, chart) && existsSync(file) && !isDirectory(file)
+    return {
+      start,
+      file: isTemplateFile ? file : undefined,
+      keys: isTemplateFile ? readFileText(file).split('\n').map(keyOf) : [],
+    }
   })
   return (line) => {
     // Find the document that contains the line. `start` counts from 0 and `line` from 1, so the `---` above a `#
     // Source` comment already belongs to that comment's document.
     const { file = join(chart, 'Chart.yaml'), keys = [] } = documents.findLast(({ start }) => start <= line) ?? {}
     const key = keyOf(lines[line - 1])
-    const at = keys.indexOf(key)
-    return { file, line: key !== undefined && at >= 0 && at === keys.lastIndexOf(key) ? at + 1 : 1 }
+    if (key === undefined) return { file, line: 1 }
+    const index = keys.indexOf(key)
+    const isUnique = index >= 0 && index === keys.lastIndexOf(key)
+    return { file, line: isUnique ? index + 1 : 1 }
   }
 }

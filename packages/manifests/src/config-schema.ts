@@ -37,18 +37,20 @@ const source = v.pipe(
     'one of chart, kustomization, directory and file',
   ),
   v.check(
-    ({ chart, values, set, release }) => chart !== undefined || (values ?? set ?? release) === undefined,
+    ({ chart, values, set, release }) =>
+      chart !== undefined || [values, set, release].every((value) => value === undefined),
     'a chart for values, set and release',
   ),
 )
 
+/** An invalid value is recognized by setting no option. */
+const isValidFlagValue = (name: string, value: string): boolean =>
+  value === '' || Object.keys(optionsOfControllerFlags({ [name]: value })).length > 0
+
 const controllerFlags = v.pipe(
   mappingOf(scalar, v.picklist(controllerFlagNames, 'a flag of the controller, such as ingress-class')),
   v.check(
-    (flags) =>
-      Object.entries(flags).every(
-        ([name, value]) => value === '' || Object.keys(optionsOfControllerFlags({ [name]: value })).length > 0,
-      ),
+    (flags) => Object.entries(flags).every(([name, value]) => isValidFlagValue(name, value)),
     'values that these flags take',
   ),
 )

@@ -59,8 +59,8 @@ export function borrowedConfig({ settings: { environments, exclude = [] } }: Con
   const existsInCheckout = (path: string): boolean => existsSync(join(directory, path)) && staysInside(location, path)
   const entries = Object.entries(environments).map(([name, environment]) => {
     const sources = environment.sources
-      .filter((one) => existsInCheckout(pathOfSource(one)))
-      .map((one) => (one.values ? { ...one, values: one.values.filter(existsInCheckout) } : one))
+      .filter((source) => existsInCheckout(pathOfSource(source)))
+      .map((source) => (source.values ? { ...source, values: source.values.filter(existsInCheckout) } : source))
     return [name, { ...environment, sources }]
   })
   return { ...location, settings: { environments: Object.fromEntries(entries), exclude } }
@@ -78,11 +78,11 @@ export function environmentsOf(config: Config): readonly Environment[] {
  */
 export function chooseEnvironment(config: Config, name = ''): Environment {
   const all = environmentsOf(config)
-  const found = name === '' && all.length === 1 ? all[0] : all.find((one) => one.name === name)
+  const found = name === '' && all.length === 1 ? all[0] : all.find((environment) => environment.name === name)
   if (found !== undefined) return found
-  throw new ArgumentError(
-    `expected --env (env, in a program) with one of ${all.map((one) => one.name).join(', ')}${name && `, found ${quoteFound(name)}`}`,
-  )
+  const names = all.map((environment) => environment.name).join(', ')
+  const given = name === '' ? '' : `, found ${quoteFound(name)}`
+  throw new ArgumentError(`expected --env (env, in a program) with one of ${names}${given}`)
 }
 
 /** Returns the path of a source, whichever kind it is. */
@@ -92,10 +92,11 @@ export const pathOfSource = ({ chart, kustomization, directory, file }: Environm
 /** Returns the paths of an environment's sources and values files. */
 export function declaredPaths({ sources, config }: Environment): readonly string[] {
   return sources
-    .flatMap((one) => [pathOfSource(one), ...(one.values ?? [])])
+    .flatMap((source) => [pathOfSource(source), ...(source.values ?? [])])
     .map((path) => join(config.directory, path))
 }
 
+/** Returns each file path in the settings (`text`), with its position in kubewire.yaml (`path`). */
 function namedPaths({
   environments,
   diff,
@@ -103,8 +104,8 @@ function namedPaths({
 }: ProjectSettings): readonly { readonly path: SchemaError['path']; readonly text: string }[] {
   return [
     ...Object.entries(environments).flatMap(([name, { sources }]) =>
-      sources.flatMap((one, at) =>
-        [pathOfSource(one), ...(one.values ?? [])].map((text) => ({
+      sources.flatMap((source, at) =>
+        [pathOfSource(source), ...(source.values ?? [])].map((text) => ({
           path: ['environments', name, 'sources', at],
           text,
         })),
@@ -125,6 +126,7 @@ function staysInside({ directory, root }: Omit<Config, 'settings'>, path: string
   while (!isDirectory(dirname(existing)) || lstatSync(existing, { throwIfNoEntry: false }) === undefined)
     existing = dirname(existing)
   if (!isInside(wanted, root) || !existsSync(existing)) return false
-  const [real, home] = [realpathSync(existing), realpathSync(root)]
-  return isInside(real, home) && !isInside(real, join(home, '.git'))
+  const real = realpathSync(existing)
+  const realRoot = realpathSync(root)
+  return isInside(real, realRoot) && !isInside(real, join(realRoot, '.git'))
 }

@@ -36,7 +36,7 @@ export function indexFiles(config: Config): FileIndex {
   const kustomizer = createKustomizer(createWorkspace(), root, false)
   const textAt = memoized((file) => readFileSync(file, 'latin1'))
   const hashAt = memoized((file) => createHash('sha256').update(textAt(file), 'latin1').digest('hex'))
-  const below = memoized((path) => linkedFiles(path, []))
+  const filesBelow = memoized((path) => linkedFiles(path, []))
   const pathsIn = memoized((file) => namedPaths(readFileText(file), file))
   const filesOf = (environment: Environment): ReadonlySet<string> => {
     const files = new Set<string>()
@@ -45,13 +45,16 @@ export function indexFiles(config: Config): FileIndex {
       if (paths.has(path) || !existsSync(path)) return
       paths.add(path)
       const isKustomization = isDirectory(path) && kustomizer.at(path) !== undefined
-      for (const one of isKustomization ? [...kustomizer.pathsOf(path), ...overrideFiles(path)] : []) add(one)
-      if (isKustomization && !isChart(path) && !hasPlugins(kustomizer.at(path))) return
-      for (const file of below(path)) {
+      if (isKustomization) {
+        for (const usedPath of [...kustomizer.pathsOf(path), ...overrideFiles(path)]) add(usedPath)
+        const mayReadOtherFiles = isChart(path) || hasPlugins(kustomizer.at(path))
+        if (!mayReadOtherFiles) return
+      }
+      for (const file of filesBelow(path)) {
         files.add(file)
         if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) add(dirname(file))
         if (basename(file) === 'Chart.yaml')
-          for (const one of absentDependencies(dirname(file), root)) add(one.path ?? file)
+          for (const dependency of absentDependencies(dirname(file), root)) add(dependency.path ?? file)
       }
     }
     for (const path of declaredPaths(environment)) add(resolve(path))
@@ -60,16 +63,19 @@ export function indexFiles(config: Config): FileIndex {
     add(join(root, '.sourceignore'))
     // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path is computed at
     // deployment, any file of the repository may be used.
-    for (let known = 0; known < files.size; ) {
-      known = files.size
+    let previousSize = 0
+    while (previousSize < files.size) {
+      previousSize = files.size
       const named = [...files].filter(isYaml).map(pathsIn)
-      if (named.some(({ isComputed }) => isComputed)) return new Set([...files, ...below(root)])
-      const words = [...new Set(named.flatMap(({ words }) => words))]
-      const sources = words.map((candidate) => join(root, candidate)).filter((path) => isInside(path, root))
+      if (named.some(({ isComputed }) => isComputed)) return new Set([...files, ...filesBelow(root)])
+      const fromRoot = [...new Set(named.flatMap(({ fromRoot }) => fromRoot))]
+      const sources = fromRoot.map((candidate) => join(root, candidate)).filter((path) => isInside(path, root))
       // Components and values files are relative to the release's source directory.
       const relativeToSources = sources
         .filter(isDirectory)
-        .flatMap((source) => named.flatMap(({ relatives }) => relatives).map((candidate) => resolve(source, candidate)))
+        .flatMap((source) =>
+          named.flatMap(({ fromSource }) => fromSource).map((candidate) => resolve(source, candidate)),
+        )
       for (const path of [...sources, ...relativeToSources]) if (isInside(path, root)) add(resolve(path))
     }
     return files
@@ -86,7 +92,7 @@ export function indexFiles(config: Config): FileIndex {
     },
     unread: (readPaths, isWanted) => {
       const named = new Set(readPaths.map((path) => resolve(root, path)))
-      return unreadFiles(config, { used: new Set([...named].flatMap(below)), named }, textAt, isWanted)
+      return unreadFiles(config, { used: new Set([...named].flatMap(filesBelow)), named }, textAt, isWanted)
     },
   }
 }
@@ -103,46 +109,48 @@ function hasPlugins(kustomization: Kustomization | undefined): boolean {
 
 /**
  * Finds the paths in a file that may be the source of a Flux or Argo CD release, whether in the release itself or in a
- * patch for it. `words` are relative to the repository root, and `relatives` to a source. `isComputed` means that a
+ * patch for it. `fromRoot` are relative to the repository root, and `fromSource` to a source. `isComputed` means that a
  * path may come from a template or variable.
  */
 function namedPaths(
   text: string,
   file: string,
-): { readonly words: readonly string[]; readonly relatives: readonly string[]; readonly isComputed: boolean } {
-  const isRelease = releasePattern.test(text) && !/^kind: CustomResourceDefinition/m.test(text)
-  const isPatch =
-    /spec[/.](?:path|chart|sources?|components)\b/.test(text) && !/^kind: CustomResourceDefinition/m.test(text)
+): { readonly fromRoot: readonly string[]; readonly fromSource: readonly string[]; readonly isComputed: boolean } {
+  const isCrd = /^kind: CustomResourceDefinition/m.test(text)
+  const isRelease = !isCrd && releasePattern.test(text)
+  const isPatch = !isCrd && /spec[/.](?:path|chart|sources?|components)\b/.test(text)
   const releases = isRelease ? releasesIn(text, file) : []
-  const exact = releases.flatMap(({ path, helm }) => [path ?? [], helm?.files ?? []].flat())
-  const loose = [
-    ...text.matchAll(
-      /\b(?:path|chart|value)[\\"]*: *[\\"']*([\w./-]*\w[\w./-]*)|(?:\$\w+\/)?((?<![\w./-])[\w./-]+\.ya?ml)/g,
-    ),
-  ].map(([, candidate, name]) => candidate ?? name ?? '')
+  const releasePaths = releases.flatMap(({ path, helm }) => [path ?? [], helm?.files ?? []].flat())
   const components = releases.flatMap(({ edits }) => stringsOf(edits?.['components']))
+
+  const isKustomizationFile = (path: string): boolean => /kustomization\.ya?ml$/.test(path)
+  const possiblePaths = [...text.matchAll(possiblePath)].map(([, value, fileName]) => value ?? fileName ?? '')
+  const mayNameParentPaths = (isRelease || isPatch) && !isKustomizationFile(file)
+  const parentPaths = mayNameParentPaths ? (text.match(/\.\.\/[\w./-]+/g) ?? []) : []
+
+  const isTemplate = isRelease && file.includes('/templates/')
+  const hasVariable = [...releasePaths, ...components].some((path) => path.includes('$'))
+  const isIndirectPatch = isPatch && /\$\{|fieldPaths|\/spec\/(?:components|\S*valueFiles)/.test(text)
   return {
-    words: [...exact, ...loose.filter((candidate) => !/kustomization\.ya?ml$/.test(candidate))],
-    relatives: [
-      ...components,
-      ...((isRelease || isPatch) && !/kustomization\.ya?ml$/.test(file) ? (text.match(/\.\.\/[\w./-]+/g) ?? []) : []),
-    ],
-    isComputed:
-      (isRelease && file.includes('/templates/')) ||
-      [...exact, ...components].some((path) => path.includes('$')) ||
-      (isPatch && /\$\{|fieldPaths|\/spec\/(?:components|\S*valueFiles)/.test(text)),
+    fromRoot: [...releasePaths, ...possiblePaths.filter((path) => !isKustomizationFile(path))],
+    fromSource: [...components, ...parentPaths],
+    isComputed: isTemplate || hasVariable || isIndirectPatch,
   }
 }
 
+/** Captures either the value of a key `path`, `chart` or `value`, or any name of a YAML file. */
+const possiblePath =
+  /\b(?:path|chart|value)[\\"]*: *[\\"']*([\w./-]*\w[\w./-]*)|(?:\$\w+\/)?((?<![\w./-])[\w./-]+\.ya?ml)/g
+
 /**
- * Lists the files at or below a path, following symbolic links as helm does. `above` has the directories being visited,
+ * Lists the files at or below a path, following symbolic links as helm does. `ancestors` has the directories being visited,
  * to stop at a cycle.
  */
-function linkedFiles(path: string, above: readonly string[]): readonly string[] {
+function linkedFiles(path: string, ancestors: readonly string[]): readonly string[] {
   if (!isDirectory(path)) return existsSync(path) && statSync(path).isFile() ? [path] : []
   const real = realpathSync(path)
-  if (above.some((one) => isInside(one, real))) return []
+  if (ancestors.some((ancestor) => isInside(ancestor, real))) return []
   return readdirSync(path)
     .filter((name) => name !== '.git' && name !== 'node_modules')
-    .flatMap((name) => linkedFiles(join(path, name), [...above, real]))
+    .flatMap((name) => linkedFiles(join(path, name), [...ancestors, real]))
 }

@@ -19,7 +19,7 @@ export const isEmpty = (value: unknown): boolean =>
   !value || (typeof value === 'object' && Object.keys(value).length === 0)
 
 /** Returns the non-empty fields, or `undefined` if there are none. */
-export function picked(fields: Fields): Fields | undefined {
+export function nonEmptyFields(fields: Fields): Fields | undefined {
   const entries = Object.entries(fields).filter(([, value]) => !isEmpty(value))
   return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }

@@ -17,7 +17,7 @@ import { releasesIn } from './releases.ts'
 import { type ChartValues, startChart } from './render.ts'
 import { renderTree } from './render-repository.ts'
 import type { Tree } from './start-release.ts'
-import { fitOf, isChartTest, isReadByHelm, valueKeysOf } from './values-files.ts'
+import { isChartTest, isReadByHelm, knownKeyCount, valueKeysOf } from './values-files.ts'
 import { createWorkspace, type Workspace } from './workspace.ts'
 
 /** The flag values that select files. */
@@ -65,8 +65,9 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
     templates: [],
     hasSubdirectories: false,
   }
-  const add = (file: ManifestFile): unknown =>
+  const add = (file: ManifestFile): void => {
     found.files.push({ ...file, text: substituted(file.text, undefined, values.variables) })
+  }
   try {
     for (const path of values.filename) {
       if (!isDirectory(path))
@@ -76,10 +77,9 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
         const text = startChart(workspace, path, values)()
         add({ name: join(path, '(rendered)'), text, locate: templateLocator(path, text) })
         found.templates.push(...templatesOf(path, path, text))
+        const usedValuesFiles = (values.values ?? []).map((file) => resolve(file))
         found.skipped.push(
-          ...otherValuesFiles(path, path).filter(
-            ({ name }) => !values.values?.some((file) => resolve(file) === resolve(name)),
-          ),
+          ...otherValuesFiles(path, path).filter(({ name }) => !usedValuesFiles.includes(resolve(name))),
         )
       } else if (values.recursive) readRepository(workspace, walk(path, values, found), values, hooks, found)
       else for (const file of walk(path, values, found).files) add(file)
@@ -110,7 +110,8 @@ export function checkChartValues(
   { values = [], set = [], release = 'release-name' }: ChartValues,
   paths: readonly string[],
 ): void {
-  if ((values.length > 0 || set.length > 0 || release !== 'release-name') && !paths.some(isChart))
+  const hasHelmOptions = values.length > 0 || set.length > 0 || release !== 'release-name'
+  if (hasHelmOptions && !paths.some(isChart))
     throw new ArgumentError(
       'values, set and release apply only if a path is the chart itself; name the chart, or give it its values in kubewire.yaml',
     )
@@ -133,9 +134,9 @@ function readRepository(
   const isUnused = ({ name }: { readonly name: string }): boolean => !valuesFiles.has(resolve(name))
   const otherValues = tree.charts.flatMap((chart) => otherValuesFiles(chart, tree.directory))
   for (const file of files.filter(isUnused)) found.files.push(file)
-  for (const one of [...skipped, ...otherValues.filter(isUnused)]) found.skipped.push(one)
+  for (const entry of [...skipped, ...otherValues.filter(isUnused)]) found.skipped.push(entry)
   found.problems.push(...problems)
-  for (const one of templates) found.templates.push(one)
+  for (const entry of templates) found.templates.push(entry)
   for (const name of followed) found.followed.add(name)
   for (const [id, origin] of origins) found.origins.set(id, origin)
 }
@@ -151,11 +152,12 @@ export function otherValuesFiles(chart: string, root: string): readonly Skipped[
       const name = join(directory, entry.name)
       const path = relative(chart, name) + (entry.isDirectory() ? '/' : '')
       if (isReadByHelm(path) || isChartTest(path) || ['.git', 'node_modules'].includes(entry.name)) return []
-      return entry.isDirectory() ? filesIn(name) : /\.ya?ml$/.test(name) ? name : []
+      if (entry.isDirectory()) return filesIn(name)
+      return /\.ya?ml$/.test(name) ? name : []
     })
   return filesIn(chart).flatMap((name) => {
     const text = readFileText(name)
-    if (!relative(chart, name).includes('values') && fitOf(text, keys) === 0) return []
+    if (!relative(chart, name).includes('values') && knownKeyCount(text, keys) === 0) return []
     const values = leafDigests(parseOrText(text))
     return { name, id: relative(root, name), reason: 'not-manifest', digest: digestOf(values), values }
   })
@@ -175,12 +177,12 @@ export function walk(
   const excluded = ignore({ ignorecase: false, allowRelativePaths: true }).add(['.git', 'node_modules'])
   // A pattern may be relative to the `-f` directory, or start with that directory's path.
   const prefix = join(root, '/')
-  excluded.add(
-    patterns.flatMap((pattern) => [
-      pattern,
-      ...[prefix, `/${prefix}`].filter((one) => pattern.startsWith(one)).map((one) => pattern.slice(one.length - 1)),
-    ]),
-  )
+  for (const pattern of patterns) {
+    excluded.add([pattern])
+    // Keep the prefix's last slash, which anchors the pattern at the directory.
+    for (const start of [prefix, `/${prefix}`])
+      if (pattern.startsWith(start)) excluded.add([pattern.slice(start.length - 1)])
+  }
   const otherFiles: string[] = []
   const visit = (directory: string): void => {
     if (kustomizationFile(directory) !== undefined) tree.kustomizations.push(directory)
@@ -199,7 +201,7 @@ export function walk(
     }
   }
   visit(root)
-  for (const one of generatorSources(otherFiles, root)) found.skipped.push(one)
+  for (const entry of generatorSources(otherFiles, root)) found.skipped.push(entry)
   return tree
 }
 

@@ -14,17 +14,23 @@ export function clusterDirectories(
   entries: readonly { readonly name: string; readonly file: string }[],
   root: string,
 ): readonly string[] {
-  const conventional = entries.flatMap(({ file }) => {
-    const [below] = /^(?:.*\/)?clusters\/[^/]+(?=\/)/.exec(file.slice(root.length)) ?? []
-    return below === undefined ? [] : root + below
+  const underClusters = entries.flatMap(({ file }) => {
+    const [pathFromRoot] = /^(?:.*\/)?clusters\/[^/]+(?=\/)/.exec(file.slice(root.length)) ?? []
+    return pathFromRoot === undefined ? [] : root + pathFromRoot
   })
-  if (new Set(conventional).size > 1) return [...new Set(conventional)]
-  const diverging = [...groupBy(entries, ({ name }) => name).values()].flatMap((sameName) => {
-    const paths = sameName.map(({ file }) => dirname(file).split(sep))
-    const at = (paths[0] ?? []).findIndex((part, index) => paths.some((other) => other[index] !== part))
-    return at < 0 || paths.some(({ length }) => length <= at)
-      ? []
-      : paths.map((parts) => parts.slice(0, at + 1).join(sep))
-  })
-  return [...new Set(diverging)].sort((a, b) => a.length - b.length)
+  if (new Set(underClusters).size > 1) return [...new Set(underClusters)]
+  const entriesByName = groupBy(entries, ({ name }) => name)
+  const roots = [...entriesByName.values()].flatMap((sameName) =>
+    divergingDirectories(sameName.map(({ file }) => file)),
+  )
+  return [...new Set(roots)].sort((a, b) => a.length - b.length)
+}
+
+/** Cuts each file's directory after the first segment in which they differ. Returns none if one has no such segment. */
+function divergingDirectories(files: readonly string[]): readonly string[] {
+  const paths = files.map((file) => dirname(file).split(sep))
+  const [first = []] = paths
+  const depth = first.findIndex((segment, index) => paths.some((other) => other[index] !== segment))
+  if (depth < 0 || paths.some((segments) => segments.length <= depth)) return []
+  return paths.map((segments) => segments.slice(0, depth + 1).join(sep))
 }

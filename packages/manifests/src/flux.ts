@@ -3,8 +3,8 @@
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1 and helm.toolkit.fluxcd.io/v2.
 import { createHash } from 'node:crypto'
 import { parseOrText } from '@kubewire/analysis/internal'
-import { type Fields, fieldsOf, isEmpty, listOf, picked, textOf } from './fields.ts'
-import { escapedValue, isRoot, type ObjectLookup, type Owner, type Release } from './release.ts'
+import { type Fields, fieldsOf, isEmpty, listOf, nonEmptyFields, textOf } from './fields.ts'
+import { escapeCommas, isRoot, type ObjectLookup, type Owner, type Release } from './release.ts'
 
 /** Returns the release of a Flux Kustomization. `find` looks up the objects that it refers to. */
 export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find: ObjectLookup): Release {
@@ -12,22 +12,23 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
   const { substitute, substituteFrom, substituteStrategy } = fieldsOf(postBuild)
   // If no variable is configured, Flux skips substitution altogether, so `${name:=default}` stays as it is.
   const substitutes = substituteStrategy === 'Always' || !isEmpty(substitute) || !isEmpty(substituteFrom)
-  const shared = listOf(substituteFrom)
+  const referencedVariables = listOf(substituteFrom)
     .map(fieldsOf)
     .map(({ kind, name }) => dataOf(find(kind, name, namespace)))
   const { kind, name, namespace: sourceNamespace = namespace } = fieldsOf(spec['sourceRef'])
   const path = textOf(spec['path']) ?? '.'
   // The source may be another repository. The path `.` exists in every repository, so it is assumed to mean the local
   // one only if the source is Flux's bootstrap GitRepository, `flux-system`.
-  const isElsewhere = isRoot(path) && (kind !== 'GitRepository' || name !== 'flux-system')
+  const isBootstrapSource = kind === 'GitRepository' && name === 'flux-system'
+  const mayBeOtherRepository = isRoot(path) && !isBootstrapSource
   return {
     name: ref,
-    path: isElsewhere ? undefined : path,
+    path: mayBeOtherRepository ? undefined : path,
     origin: `${path} of ${kind} ${name}`,
     isRecursive: true,
     sourceIgnore: textOf(fieldsOf(find(kind, name, sourceNamespace)?.spec)['ignore']) ?? '',
     namespace: textOf(targetNamespace),
-    edits: picked({
+    edits: nonEmptyFields({
       namespace: targetNamespace,
       patches,
       components,
@@ -36,7 +37,7 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
       ...metadataEdits(commonMetadata),
     }),
     ignoresMissing: spec['ignoreMissingComponents'] === true,
-    variables: substitutes ? Object.assign({}, ...shared, substitute) : undefined,
+    variables: substitutes ? Object.assign({}, ...referencedVariables, substitute) : undefined,
   }
 }
 
@@ -47,10 +48,12 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
   const chartName = textOf(chart['chart']) ?? ''
   const isLocal = kind === 'GitRepository'
   const layers = listOf(spec['valuesFrom']).map((entry) => valuesLayer(fieldsOf(entry), owner, find))
-  const pairs = (isQuoted: boolean): readonly string[] =>
+  const setArguments = (isQuoted: boolean): readonly string[] =>
     layers.flatMap(({ text, targetPath }) => {
-      if (text === undefined || targetPath === undefined || /^(["']).*\1$/s.test(text) !== isQuoted) return []
-      return `${targetPath}=${isQuoted ? escapedValue(text.slice(1, -1)) : text}`
+      if (text === undefined || targetPath === undefined) return []
+      const hasQuotes = /^(["']).*\1$/s.test(text)
+      if (hasQuotes !== isQuoted) return []
+      return `${targetPath}=${isQuoted ? escapeCommas(text.slice(1, -1)) : text}`
     })
   const files = listOf(chart['valuesFiles']).map(String)
   const target = textOf(spec['targetNamespace'])
@@ -65,7 +68,7 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
     remote: isLocal ? undefined : remoteChart(chartName, chart['version'], fieldsOf(find(kind, name, namespace)?.spec)),
     namespace: target ?? owner.namespace,
     postRenderers: [...renderers, metadataEdits(spec['commonMetadata'])]
-      .map(picked)
+      .map(nonEmptyFields)
       .filter((fields) => fields !== undefined),
     ignoresMissing: chart['ignoreMissingValuesFiles'] === true,
     obstacle:
@@ -77,12 +80,12 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
       ),
       files,
       values: [
-        ...layers.flatMap(({ text, targetPath }) => (targetPath === undefined ? (text ?? []) : [])),
+        ...layers.filter(({ targetPath }) => targetPath === undefined).flatMap(({ text }) => text ?? []),
         JSON.stringify(spec['values'] ?? {}),
       ],
       // A `valuesFrom` entry with a `targetPath` is passed as `--set`, because it overrides inline values too.
-      set: pairs(false),
-      setString: pairs(true),
+      set: setArguments(false),
+      setString: setArguments(true),
     },
   }
 }
@@ -97,10 +100,10 @@ function shortened(name: string): string {
     : `${name.slice(0, 40)}-${createHash('sha256').update(name).digest('hex').slice(0, 12)}`
 }
 
-function remoteChart(name: string, written: unknown, source: Fields): Release['remote'] {
+function remoteChart(name: string, chartVersion: unknown, source: Fields): Release['remote'] {
   const url = textOf(source['url'])
   const { tag, semver } = fieldsOf(source['ref'])
-  const version = textOf(written ?? tag ?? semver)
+  const version = textOf(chartVersion ?? tag ?? semver)
   if (url?.startsWith('oci://')) return { chart: [url.replace(/\/$/, ''), name].filter(Boolean).join('/'), version }
   return url === undefined ? undefined : { chart: name, repo: url, version }
 }
@@ -116,7 +119,9 @@ function valuesLayer(
 } {
   const source = find(kind, name, namespace)
   const text = dataOf(source)[String(valuesKey)]
-  const isLacking = text === undefined && (optional !== true || source !== undefined)
+  // `optional` excuses a missing object, but not a missing key.
+  const isExcused = optional === true && source === undefined
+  const isLacking = text === undefined && !isExcused
   return {
     text,
     targetPath: textOf(targetPath),
@@ -150,13 +155,19 @@ function dataOf(object: object | undefined): { readonly [key: string]: string } 
  * @param variables - the Kustomization's variables, or `undefined` if it does not substitute
  * @param given - the user's variables, which also apply where no Kustomization substitutes
  */
-export function substituted(text: string, variables: Release['variables'], given: Release['variables'] = {}): string {
-  if (variables === undefined && isEmpty(given)) return text
-  const all = { ...given, ...variables }
+export function substituted(
+  text: string,
+  variables: Release['variables'],
+  userVariables: Release['variables'] = {},
+): string {
+  if (variables === undefined && isEmpty(userVariables)) return text
+  const all = { ...userVariables, ...variables }
   const replace = (document: string): string =>
     document.replaceAll(/(?<!\$)\$\{(\w+)([^}\n]*)\}/g, (whole, name: string, operation: string) => {
       const value = Object.hasOwn(all, name) ? String(all[name]) : undefined
-      return (value === undefined && variables === undefined ? undefined : expanded(value, operation)) ?? whole
+      // Where Flux does not substitute, only the user's variables are replaced, and defaults do not apply.
+      if (value === undefined && variables === undefined) return whole
+      return expanded(value, operation) ?? whole
     })
   return text
     .split(/^(?=---)/m)
@@ -187,7 +198,9 @@ function expanded(value: string | undefined, operation: string): string | undefi
 export function unresolvedVariables(text: string): readonly string[] {
   // Skip snippet annotations, which use the same syntax for nginx variables.
   const withoutSnippets = (key: string, value: unknown): unknown => (key.endsWith('-snippet') ? undefined : value)
-  return (text.includes('${') ? text.split(/^---/m) : [])
+  if (!text.includes('${')) return []
+  return text
+    .split(/^---/m)
     .filter((document) => document.includes('${') && networkingKind.test(document))
     .flatMap((document) => [
       ...JSON.stringify(parseOrText(document), withoutSnippets).matchAll(/(?<!\$)\$\{([A-Za-z_]\w*)/g),

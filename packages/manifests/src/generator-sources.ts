@@ -8,9 +8,9 @@ import { readFileText } from './read-file.ts'
 interface Language {
   readonly names: RegExp
   /** Patterns that must all occur in a file that generates networking objects. */
-  readonly signs: readonly RegExp[]
+  readonly markers: readonly RegExp[]
   /**
-   * Whether files import each other. If one file matches `signs`, any other may then contain its settings, such as
+   * Whether files import each other. If one file matches `markers`, any other may then contain its settings, such as
    * `public: true`.
    */
   readonly hasImports: boolean
@@ -21,37 +21,38 @@ const networking = /ingress|route|gateway|network_?polic|LoadBalancer|NodePort|\
 const languages: readonly Language[] = [
   ...[/\.(?:jsonnet|libsonnet)$/, /\.cue$/, /\.dhall$/, /\.pkl$/, /\.k$/, /\.ncl$/].map((names) => ({
     names,
-    signs: [networking],
+    markers: [networking],
     hasImports: true,
   })),
   {
     names: /\.(?:tf|tfvars)$/,
-    signs: [
+    markers: [
       /^resource "(?:helm_release|kubectl_manifest|kubernetes_(?:manifest|ingress|network_policy|service(?:_v1)?"))/m,
     ],
     hasImports: true,
   },
-  { names: /\.nix$/, signs: [/kubenix|nixidy|kubernetes\.resources|k3s\.manifests/, networking], hasImports: false },
-  { names: /\.(?:j2|jinja2?|gotmpl|tmpl|tpl|tftpl|ya?ml\.\w+)$/, signs: [networking], hasImports: false },
+  { names: /\.nix$/, markers: [/kubenix|nixidy|kubernetes\.resources|k3s\.manifests/, networking], hasImports: false },
+  { names: /\.(?:j2|jinja2?|gotmpl|tmpl|tpl|tftpl|ya?ml\.\w+)$/, markers: [networking], hasImports: false },
   {
     names: /\.(?:[jt]s|py|go|java|cs)$/,
-    signs: [/^\s*(?:import|from|using|\} from|"github\.com\/).*(?:cdk8s|pulumi[-_/.]kubernetes)/im, networking],
+    markers: [/^\s*(?:import|from|using|\} from|"github\.com\/).*(?:cdk8s|pulumi[-_/.]kubernetes)/im, networking],
     hasImports: false,
   },
 ]
 
 /** Returns a skipped entry, with a digest of the content, for each file that may generate networking objects. */
 export function generatorSources(paths: readonly string[], root: string): readonly Skipped[] {
-  return languages.flatMap(({ names, signs, hasImports }) => {
+  return languages.flatMap(({ names, markers, hasImports }) => {
     const files = paths
       .filter((name) => names.test(name))
       .map((name) => {
         const text = readFileText(name)
-        const hasSigns = signs.every((sign) => sign.test(text))
-        return { name, hasSigns, digest: hasSigns || hasImports ? digestOf(text) : '' }
+        const hasMarkers = markers.every((marker) => marker.test(text))
+        return { name, hasMarkers, digest: hasMarkers || hasImports ? digestOf(text) : '' }
       })
-    const generating = files.filter(({ hasSigns }) => hasSigns)
-    return (hasImports && generating.length > 0 ? files : generating).map(
+    const generating = files.filter(({ hasMarkers }) => hasMarkers)
+    const reported = hasImports && generating.length > 0 ? files : generating
+    return reported.map(
       ({ name, digest }): Skipped => ({ name, id: relative(root, name), reason: 'not-manifest', digest }),
     )
   })

@@ -77,22 +77,12 @@ export function edited({ file, fields }: Kustomization, edits: Fields): Kustomiz
 /** Analyses the fields of a kustomization. `file` only locates its relative paths, and need not exist. */
 export function kustomizationOf(file: string, fields: Fields): Kustomization {
   const directory = dirname(file)
-  const below = (keys: readonly string[], parts: readonly string[]): readonly string[] =>
-    keys
-      .flatMap((key) => [fields[key] ?? []].flat())
-      .flatMap((entry) => parts.flatMap((part) => stringsOf((entry as Fields | null)?.[part])))
-  const paths = [
-    ...pathFields.flatMap((key) => stringsOf(fields[key])),
-    ...below(['patches', 'patchesJson6902', 'replacements', 'openapi'], ['path']),
-    ...below(['configMapGenerator', 'secretGenerator'], ['files', 'envs', 'env']).map((entry) =>
-      entry.replace(/^[^=/]*=/, ''),
-    ),
-    ...below(['helmCharts'], ['valuesFile', 'additionalValuesFiles']),
-  ].filter((path) => !path.includes('\n'))
-  const isRemote = (path: unknown): boolean =>
-    typeof path === 'string' &&
-    /:\/\/|^git(?:@|::)|^[\w-]+(?:\.[\w-]+)+[:/]/.test(path) &&
-    !existsSync(resolve(directory, path))
+  const paths = pathsIn(fields)
+  const isRemote = (path: unknown): boolean => {
+    if (typeof path !== 'string') return false
+    const looksLikeUrl = /:\/\/|^git(?:@|::)|^[\w-]+(?:\.[\w-]+)+[:/]/.test(path)
+    return looksLikeUrl && !existsSync(resolve(directory, path))
+  }
   const chartHome = resolve(directory, String((fields['helmGlobals'] as Fields | undefined)?.['chartHome'] ?? 'charts'))
   const charts = listOf(fields['helmCharts']).map((entry) => {
     const { name, version, repo } = (entry ?? {}) as Fields
@@ -101,22 +91,40 @@ export function kustomizationOf(file: string, fields: Fields): Kustomization {
   })
   const remoteResources = resourceFields.flatMap((key) => stringsOf(fields[key])).filter(isRemote)
   const otherRemotes = paths.filter((path) => isRemote(path) && !remoteResources.includes(path))
-  const remoteCharts = charts.filter((one) => one.isRemote).map(({ name }) => name)
-  const kept = [
+  const remoteCharts = charts.filter((chart) => chart.isRemote).map(({ name }) => name)
+  const localFields = [
     ...resourceFields.map((key) => [key, listOf(fields[key]).filter((path) => !isRemote(path))]),
-    ['helmCharts', charts.filter((one) => !one.isRemote).map(({ entry }) => entry)],
+    ['helmCharts', charts.filter((chart) => !chart.isRemote).map(({ entry }) => entry)],
   ]
   const usesPlugins = ['generators', 'helmChartInflationGenerator'].some((key) => fields[key] !== undefined)
+  // Only resources and charts can be omitted. A remote path in another field, such as a patch, cannot.
+  const hasOtherRemotePath = paths.filter(isRemote).length > remoteResources.length
+  const needsDownload = hasOtherRemotePath || (usesPlugins && charts.length > 0)
+  const absolutePaths = [...paths.map((path) => resolve(directory, path)), ...charts.map(({ path }) => path)]
   return {
     file,
     fields,
-    uses: [...paths.map((path) => resolve(directory, path)), ...charts.map(({ path }) => path)].filter((path) =>
-      existsSync(path),
-    ),
+    uses: absolutePaths.filter((path) => existsSync(path)),
     remote: [...otherRemotes, ...remoteResources, ...remoteCharts],
-    offline:
-      paths.filter(isRemote).length > remoteResources.length || (usesPlugins && charts.length > 0)
-        ? undefined
-        : { ...fields, ...Object.fromEntries(kept) },
+    offline: needsDownload ? undefined : { ...fields, ...Object.fromEntries(localFields) },
   }
+}
+
+/** Returns the paths and URLs in a kustomization's fields, as they are written. */
+function pathsIn(fields: Fields): readonly string[] {
+  // Returns the strings under `entryKeys` in each entry of the fields `keys`.
+  const inEntries = (keys: readonly string[], entryKeys: readonly string[]): readonly string[] => {
+    const entries = keys.flatMap((key) => [fields[key] ?? []].flat())
+    return entries.flatMap((entry) => entryKeys.flatMap((key) => stringsOf(fieldsOf(entry)[key])))
+  }
+  const generatorFiles = inEntries(['configMapGenerator', 'secretGenerator'], ['files', 'envs', 'env'])
+  const values = [
+    ...pathFields.flatMap((key) => stringsOf(fields[key])),
+    ...inEntries(['patches', 'patchesJson6902', 'replacements', 'openapi'], ['path']),
+    // A generator's file may be written as `KEY=PATH`.
+    ...generatorFiles.map((entry) => entry.replace(/^[^=/]*=/, '')),
+    ...inEntries(['helmCharts'], ['valuesFile', 'additionalValuesFiles']),
+  ]
+  // A value with a line break is inline YAML.
+  return values.filter((value) => !value.includes('\n'))
 }

@@ -66,72 +66,88 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
     return known.get(path)
   }
   /** Returns a kustomization and all that it includes, transitively. */
-  const closure = (one: Kustomization | undefined, seen = new Set<Kustomization>()): readonly Kustomization[] => {
-    if (one !== undefined && !seen.has(one)) {
-      seen.add(one)
-      for (const path of one.uses.filter(isDirectory)) closure(at(path), seen)
+  const withIncluded = (
+    kustomization: Kustomization | undefined,
+    seen = new Set<Kustomization>(),
+  ): readonly Kustomization[] => {
+    if (kustomization !== undefined && !seen.has(kustomization)) {
+      seen.add(kustomization)
+      for (const path of kustomization.uses.filter(isDirectory)) withIncluded(at(path), seen)
     }
     return [...seen]
   }
   // Returns the files and charts that the kustomizations use, as opposed to other kustomizations.
-  const leavesOf = (all: readonly Kustomization[]): readonly string[] =>
+  const usedFilesOf = (all: readonly Kustomization[]): readonly string[] =>
     all.flatMap(({ uses }) => uses).filter((path) => !isDirectory(path) || at(path) === undefined)
 
+  // Describes the remote parts of `withRemoteParts`, which are among `all`. Local patches and values for an omitted part
+  // have no visible effect, so they go into its digest.
+  const describeOmitted = (
+    directory: string,
+    all: readonly Kustomization[],
+    withRemoteParts: readonly Kustomization[],
+    resources: readonly string[],
+  ): Kustomized['omitted'] => {
+    if (withRemoteParts.length === 0) return []
+    const withoutResources = ({ fields }: Kustomization): Fields => ({ ...fields, resources: undefined })
+    const patchesAndValues = usedFilesOf(all).filter((path) => !resources.includes(path))
+    const digest = digestOf([all.map(withoutResources), patchesAndValues.flatMap(textsAt)])
+    return withRemoteParts.flatMap((owner) => {
+      // Only the kustomizations that include the remote part, and components, can modify it.
+      const modifiers = all.filter(
+        (other) => other.fields['kind'] === 'Component' || withIncluded(other).includes(owner),
+      )
+      const fields = modifiers.map((modifier) => [relative(directory, modifier.file), withoutResources(modifier)])
+      const paths = usedFilesOf(modifiers).filter((path) => patchesAndValues.includes(path))
+      const files = parsedFiles(paths.flatMap(filesAt), directory)
+      return owner.remote.map((part) => ({ part, digest, settings: { ...Object.fromEntries(fields), ...files } }))
+    })
+  }
+
   const start = (directory: string, edits: Fields | undefined): Kustomized => {
-    const written = at(directory)
+    const onDisk = at(directory)
     // Do not edit a file that does not parse, so that kubectl reports its error.
-    const isEdited = edits !== undefined && !(written && isEmpty(written.fields))
+    const isUnparsable = onDisk !== undefined && isEmpty(onDisk.fields)
+    const isEdited = edits !== undefined && !isUnparsable
     const top = isEdited
-      ? edited(written ?? kustomizationOf(resolve(directory, 'kustomization.yaml'), {}), edits)
-      : written
-    const all = closure(top)
-    const omitting = allowsDownloads ? [] : all.filter(({ remote }) => remote.length > 0)
-    const needsDownload = omitting.find(({ offline }) => offline === undefined)
+      ? edited(onDisk ?? kustomizationOf(resolve(directory, 'kustomization.yaml'), {}), edits)
+      : onDisk
+    const all = withIncluded(top)
+    const withRemoteParts = allowsDownloads ? [] : all.filter(({ remote }) => remote.length > 0)
+    const needsDownload = withRemoteParts.find(({ offline }) => offline === undefined)
     if (needsDownload !== undefined) throw new InputError(`it needs ${needsDownload.remote[0]} (see --allow-downloads)`)
     const staysInside = all.every(({ uses }) => uses.every((path) => isInside(realpathSync(path), realpathSync(root))))
     const hasPlugins = all.some(
       ({ fields }) => fields['generators'] !== undefined || fields['transformers'] !== undefined,
     )
-    const fieldsFor = (one: Kustomization): Fields => (omitting.includes(one) ? (one.offline ?? {}) : one.fields)
+    const fieldsFor = (kustomization: Kustomization): Fields =>
+      withRemoteParts.includes(kustomization) ? (kustomization.offline ?? {}) : kustomization.fields
     const options = {
-      usesHelm: all.some((one) => listOf(fieldsFor(one)['helmCharts']).length > 0),
+      usesHelm: all.some((kustomization) => listOf(fieldsFor(kustomization)['helmCharts']).length > 0),
       allowsAnyPath: staysInside && !hasPlugins,
       allowsDownloads,
     }
     const resources = all.flatMap(({ file, fields }) =>
       stringsOf(fields['resources']).map((path) => resolve(dirname(file), path)),
     )
-    // Local patches and values for an omitted part have no visible effect, so they go into its digest.
-    const settings = omitting.length === 0 ? [] : leavesOf(all).filter((path) => !resources.includes(path))
-    const digest = digestOf([all.map(({ fields }) => ({ ...fields, resources: undefined })), settings.flatMap(textsAt)])
-    const omitted = omitting.flatMap((owner) => {
-      // Only the kustomizations that include the remote part, and components, can modify it.
-      const above = all.filter((one) => one.fields['kind'] === 'Component' || closure(one).includes(owner))
-      const fields = above.map(({ file, fields }) => [relative(directory, file), { ...fields, resources: undefined }])
-      const files = parsedFiles(
-        leavesOf(above)
-          .filter((path) => settings.includes(path))
-          .flatMap(filesAt),
-        directory,
-      )
-      return owner.remote.map((part) => ({ part, digest, settings: { ...Object.fromEntries(fields), ...files } }))
-    })
+    const omitted = describeOmitted(directory, all, withRemoteParts, resources)
     if (!isEdited && all.every(({ remote }) => remote.length === 0))
       return { text: startKustomize(workspace, directory, resolve(directory), options), omitted, resources }
-    if (omitting.length > 0 && leavesOf(all).length === 0) return { text: () => '', omitted, resources }
+    if (withRemoteParts.length > 0 && usedFilesOf(all).length === 0) return { text: () => '', omitted, resources }
 
     /** Renders a temporary copy. `change` gives the new fields of each kustomization that includes an omitted part. */
-    const run = (change: (one: Kustomization) => Fields): Rendering => {
+    const renderCopy = (change: (kustomization: Kustomization) => Fields): Rendering => {
       const copy = workspace.directory()
-      for (const one of all) {
+      for (const kustomization of all) {
         // With plugins, copy whole directories, because a plugin's configuration may name any file next to it.
-        for (const path of hasPlugins ? one.uses : leavesOf([one]))
-          copyInto(copy, requireInsideRepository(path, one, root))
-        const target = join(copy, one.file)
+        for (const path of hasPlugins ? kustomization.uses : usedFilesOf([kustomization]))
+          copyInto(copy, requireInsideRepository(path, kustomization, root))
+        const target = join(copy, kustomization.file)
         mkdirSync(dirname(target), { recursive: true })
-        if (closure(one).some((part) => omitting.includes(part))) writeFileSync(target, JSON.stringify(change(one)))
-        else if (one === top && isEdited) writeFileSync(target, JSON.stringify(one.fields))
-        else copyInto(copy, one.file)
+        if (withIncluded(kustomization).some((part) => withRemoteParts.includes(part)))
+          writeFileSync(target, JSON.stringify(change(kustomization)))
+        else if (kustomization === top && isEdited) writeFileSync(target, JSON.stringify(kustomization.fields))
+        else copyInto(copy, kustomization.file)
       }
       const text = startKustomize(workspace, directory, join(copy, resolve(directory)), options)
       return () => {
@@ -142,21 +158,22 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
         }
       }
     }
-    const first = run(fieldsFor)
-    const again = (absent: readonly string[]): Rendering =>
-      run((one) => {
-        const replicas = listOf(one.fields['replicas']).filter(
+    const first = renderCopy(fieldsFor)
+    const retry = (absent: readonly string[]): Rendering =>
+      renderCopy((kustomization) => {
+        const replicas = listOf(kustomization.fields['replicas']).filter(
           (entry) => !absent.includes(String(fieldsOf(entry)['name'])),
         )
-        return { ...withTargetedPatches(dirname(one.file), fieldsFor(one)), replicas }
+        return { ...withTargetedPatches(dirname(kustomization.file), fieldsFor(kustomization)), replicas }
       })
-    return { text: omitting.length === 0 ? first : once(() => withoutAbsentTargets(first, again)), omitted, resources }
+    if (withRemoteParts.length === 0) return { text: first, omitted, resources }
+    return { text: once(() => withoutAbsentTargets(first, retry)), omitted, resources }
   }
 
   const started = new Map<string, Kustomized>()
   const pathsOf = (directory: string): readonly string[] => {
-    const all = closure(at(directory))
-    return [...all.map(({ file }) => file), ...leavesOf(all)]
+    const all = withIncluded(at(directory))
+    return [...all.map(({ file }) => file), ...usedFilesOf(all)]
   }
   return {
     at,
@@ -176,24 +193,25 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
  * links into files, so kustomize can no longer check that itself.
  */
 function requireInsideRepository(path: string, { file }: Kustomization, root: string): string {
-  const allowedRoots = [root, dirname(file)].map((home) => realpathSync(home))
-  if (isDirectory(path) || allowedRoots.some((home) => isInside(realpathSync(path), home))) return path
+  const allowedRoots = [root, dirname(file)].map((allowedRoot) => realpathSync(allowedRoot))
+  if (isDirectory(path) || allowedRoots.some((allowedRoot) => isInside(realpathSync(path), allowedRoot))) return path
   throw new InputError(`${path} is outside the repository`)
 }
 
 /**
- * Runs `first`, and retries with `again` if a patch or a `replicas` entry fails because its object is in an omitted
- * part. `again` gives patches explicit targets, and drops the `replicas` entries that are named in `absent`.
+ * Runs `first`, and retries with `retry` if a patch or a `replicas` entry fails because its object is in an omitted
+ * part. `retry` gives patches explicit targets, and drops the `replicas` entries that are named in `absent`.
  */
-function withoutAbsentTargets(first: Rendering, again: (absent: readonly string[]) => Rendering): string {
+function withoutAbsentTargets(first: Rendering, retry: (absent: readonly string[]) => Rendering): string {
   const absent: string[] = []
-  for (let text = first; ; text = again(absent)) {
+  for (let text = first; ; text = retry(absent)) {
     try {
       return text()
     } catch (error) {
       const [, name] = /resource with name (\S+) does not match/.exec(String(error)) ?? []
+      const isFirstPatchFailure = text === first && /no matches for|no resource matches/.test(String(error))
       if (name !== undefined && !absent.includes(name)) absent.push(name)
-      else if (text !== first || !/no matches for|no resource matches/.test(String(error))) throw error
+      else if (!isFirstPatchFailure) throw error
     }
   }
 }
@@ -214,12 +232,12 @@ export function sourcePositionsOf(
   { resources }: Pick<Kustomized, 'resources'>,
   directory: string,
 ): Pick<ManifestFile, 'sources' | 'locate'> {
-  const shown = (path: string): string => join(directory, relative(directory, path))
+  const displayPath = (path: string): string => join(directory, relative(directory, path))
   const file = kustomizationFile(directory) ?? directory
   return {
     sources: resources
       .filter((path) => existsSync(path) && !isDirectory(path))
-      .map((path) => ({ name: shown(path), text: readFileText(path) })),
+      .map((path) => ({ name: displayPath(path), text: readFileText(path) })),
     locate: () => ({ file, line: 1 }),
   }
 }

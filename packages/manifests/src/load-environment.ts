@@ -15,7 +15,7 @@ import { kustomizationFile } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
 import { readFound } from './load-files.ts'
 import { isChart, isDirectory } from './read-file.ts'
-import { escapedValue, type Release } from './release.ts'
+import { escapeCommas, type Release } from './release.ts'
 import { renderSources } from './render-repository.ts'
 import { createWorkspace } from './workspace.ts'
 
@@ -31,24 +31,27 @@ export interface EnvironmentOptions {
 }
 
 /** The name of the ConfigMap that is generated from the environment's `controller.config`. */
-const settingsName = { namespace: 'kubewire', name: 'ingress-nginx-controller' }
+const configMapName = { namespace: 'kubewire', name: 'ingress-nginx-controller' }
 
 /** Returns the ingress controller options that the environment declares. */
 export function controllerOptionsIn({ controller: { flags = {}, config } = {} }: Environment): IngressOptions {
   return {
     ...optionsOfControllerFlags(flags),
-    ...(config && { configMap: `${settingsName.namespace}/${settingsName.name}` }),
+    ...(config && { configMap: `${configMapName.namespace}/${configMapName.name}` }),
   }
 }
 
 /**
- * Returns a predicate for the paths to skip: kubewire.yaml itself, and matches of its `exclude` patterns or of `more`.
+ * Returns a predicate for the paths to skip: kubewire.yaml itself, and matches of its `exclude` patterns or of `extraPatterns`.
  */
-export function excludedBy({ directory, settings }: Config, more: readonly string[] = []): (path: string) => boolean {
+export function excludedBy(
+  { directory, settings }: Config,
+  extraPatterns: readonly string[] = [],
+): (path: string) => boolean {
   const patterns = ignore({ ignorecase: false, allowRelativePaths: true }).add([
     `/${configName}`,
     ...(settings.exclude ?? []),
-    ...more,
+    ...extraPatterns,
   ])
   return (path) => patterns.ignores((relative(directory, path) || '.') + (isDirectory(path) ? '/' : ''))
 }
@@ -86,7 +89,7 @@ export function loadEnvironment(
     for (const file of found.files)
       if (!isExcluded(file.name)) files.set(resolve(file.name), { ...file, id: relative(root, file.name) })
     tree.kustomizations.push(
-      ...found.kustomizations.filter((one) => !isExcluded(one) && !tree.kustomizations.includes(one)),
+      ...found.kustomizations.filter((path) => !isExcluded(path) && !tree.kustomizations.includes(path)),
     )
   }
   try {
@@ -104,19 +107,19 @@ export function loadEnvironment(
     if (controller?.config)
       rendered.files.push({
         name: join(config.directory, configName),
-        text: JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: settingsName, data: controller.config }),
+        text: JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: configMapName, data: controller.config }),
       })
     const input = readFound(
       { ...rendered, files: rendered.files.filter(({ name }) => !rendered.valuesFiles.has(resolve(name))) },
       namespace,
       hooks,
     )
-    const others = new Set(
+    const nonManifests = new Set(
       input.skipped?.flatMap(({ name, reason }) => (reason === 'not-manifest' ? resolve(name) : [])),
     )
     return {
       ...input,
-      readPaths: rendered.readPaths.filter((path) => !others.has(path)).map((path) => relative(root, path)),
+      readPaths: rendered.readPaths.filter((path) => !nonManifests.has(path)).map((path) => relative(root, path)),
       unresolvedVariables: [...new Set(rendered.files.flatMap(({ text }) => unresolvedVariables(text)))].sort(),
       harmlessValues: config.settings.diff?.harmlessValues ?? [],
       podCidrs: environment.networks?.pods ?? [],
@@ -146,10 +149,8 @@ export function checkedWhole({ name }: Environment, input: Input): Input {
   const chart = skipped.find(({ reason }) => reason === 'chart')
   if (chart !== undefined)
     throw new InputError(`environment ${name}: ${chart.why}; its dependencies need --allow-downloads`)
-  if (
-    objects.length + problems.length === 0 &&
-    !skipped.some(({ reason }) => reason === 'release' || reason === 'remote')
-  )
+  const hasSkippedSource = skipped.some(({ reason }) => reason === 'release' || reason === 'remote')
+  if (objects.length + problems.length === 0 && !hasSkippedSource)
     throw new InputError(`environment ${name}: expected Kubernetes objects, found none`)
   return input
 }
@@ -158,11 +159,11 @@ function releaseOf(source: EnvironmentSource, { directory, root }: Config): Rele
   const { chart, kustomization, file, values = [], set = {}, release = 'release-name', namespace } = source
   const name = pathOfSource(source)
   const path = resolve(directory, name)
-  const fromRoot = (one: string): string => relative(root, resolve(directory, one))
+  const fromRoot = (declared: string): string => relative(root, resolve(directory, declared))
   if (!existsSync(path)) throw new InputError(`${name} does not exist`)
   if (chart !== undefined) {
     if (!isChart(path) && !path.endsWith('.tgz')) throw new InputError(`${name} has no Chart.yaml`)
-    const pairs = Object.entries(set).map(([key, value]) => `${key}=${escapedValue(value)}`)
+    const pairs = Object.entries(set).map(([key, value]) => `${key}=${escapeCommas(value)}`)
     return {
       name,
       path: fromRoot(name),
@@ -173,7 +174,8 @@ function releaseOf(source: EnvironmentSource, { directory, root }: Config): Rele
   }
   if (kustomization !== undefined && kustomizationFile(path) === undefined)
     throw new InputError(`${name} has no kustomization.yaml`)
-  if (isDirectory(path) === (file !== undefined))
-    throw new InputError(`${name} is not a ${file === undefined ? 'directory' : 'file'}`)
+  const expectedType = file === undefined ? 'directory' : 'file'
+  const actualType = isDirectory(path) ? 'directory' : 'file'
+  if (actualType !== expectedType) throw new InputError(`${name} is not a ${expectedType}`)
   return { name, path: fromRoot(name), namespace, isRecursive: true }
 }

@@ -7,7 +7,7 @@ import { type FileValues, type FoundFiles, findFiles, type ReadHooks } from './f
 import { validateObject } from './validate-object.ts'
 
 // Parsing a larger file may block for seconds, so its progress message is shown beforehand.
-const manyBytes = 1_000_000
+const largeFileBytes = 1_000_000
 
 /**
  * Reads, renders, decodes and validates the given paths.
@@ -18,20 +18,14 @@ export function loadFiles(values: FileValues, hooks: ReadHooks = {}): Input {
   const found = findFiles(values, hooks)
   const input = readFound(found, values.namespace, hooks)
   const { skipped = [] } = input
-  if (
-    input.objects.length === 0 &&
-    input.problems.length === found.problems.length &&
-    !skipped.some(({ reason }) => ['release', 'encrypted', 'remote', 'field'].includes(reason))
-  ) {
-    const hints = [...describeSkipped(skipped), ...(found.hasSubdirectories ? ['-R reads subdirectories too'] : [])]
-    throw new InputError(
-      [
-        `expected Kubernetes objects in ${[...values.filename, ...(values.kustomize ?? [])].join(', ')}, found none`,
-        ...hints,
-      ].join('; '),
-    )
-  }
-  return input
+  if (input.objects.length > 0) return input
+  // An empty result is not an error if a manifest was invalid, or if something that may contain objects was skipped.
+  const hasInvalidManifest = input.problems.length > found.problems.length
+  const hasSkippedObjects = skipped.some(({ reason }) => ['release', 'encrypted', 'remote', 'field'].includes(reason))
+  if (hasInvalidManifest || hasSkippedObjects) return input
+  const paths = [...values.filename, ...(values.kustomize ?? [])].join(', ')
+  const hints = [...describeSkipped(skipped), ...(found.hasSubdirectories ? ['-R reads subdirectories too'] : [])]
+  throw new InputError([`expected Kubernetes objects in ${paths}, found none`, ...hints].join('; '))
 }
 
 /** Decodes and validates the manifests that were found or rendered. */
@@ -43,7 +37,7 @@ export function readFound(
   const input = readManifests(found.files, {
     namespace: namespace ?? '',
     validate: validateObject,
-    onFile: ({ name, text }) => hooks.progress?.(`reading ${name}`, text.length > manyBytes),
+    onFile: ({ name, text }) => hooks.progress?.(`reading ${name}`, text.length > largeFileBytes),
   })
   const skipped = [...found.skipped, ...(input.skipped ?? []).filter(({ name }) => !found.followed.has(name))]
   return {

@@ -22,8 +22,11 @@ import type { ManifestObject } from '@kubewire/kube-model/manifest'
 function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
   const { kind = '', spec } = object as KubeObject & { readonly spec?: { replicas?: unknown; template?: unknown } }
   const version = builtInVersions.get(kind)
-  if (version !== undefined)
-    return checkStoredShape(object as never, `${version === 'v1' ? 'core' : version.split(/[./]/)[0]}.${kind}`)
+  if (version !== undefined) {
+    // A schema's name begins with the first label of its API group, as in `networking.Ingress`.
+    const group = version === 'v1' ? 'core' : version.split(/[./]/)[0]
+    return checkStoredShape(object as never, `${group}.${kind}`)
+  }
   if (!workloadKinds.has(kind)) {
     const { metadata, ...rest } = object
     const checked = checkShape({ metadata } as never, 'core.Namespace')
@@ -41,8 +44,8 @@ export function shapeObject({ object, positionOf }: ManifestObject): {
   readonly object?: KubeObject
   readonly problems: readonly Problem[]
 } {
-  const { object: shaped, misfits, unknown } = checkKind(object)
-  const { name, namespace } = textsOf(shaped['metadata'])
+  const { object: shaped, misfits: typeErrors, unknown } = checkKind(object)
+  const { name, namespace } = nameAndNamespaceOf(shaped['metadata'])
   const problem = (path: string, message: string): Problem => ({
     code: 'CLI_OBJECT_SHAPE',
     severity: 'error',
@@ -52,16 +55,15 @@ export function shapeObject({ object, positionOf }: ManifestObject): {
     fallback: 'this object is skipped',
     position: positionOf(parseFieldPath(path)),
   })
-  if (misfits.length === 0 && name === '' && !('generateName' in (object.metadata ?? {}))) {
-    return { problems: [problem('metadata.name', 'expected a name, found none')] }
-  }
-  if (misfits.length === 0) {
-    const whole = shaped as unknown as KubeObject
-    const ref = refOf(withDefaultNamespace(whole))
-    return { object: whole, problems: unknown.map((field) => unknownProblem(field, ref, positionOf)) }
+  if (typeErrors.length === 0) {
+    const hasName = name !== '' || 'generateName' in (object.metadata ?? {})
+    if (!hasName) return { problems: [problem('metadata.name', 'expected a name, found none')] }
+    const valid = shaped as unknown as KubeObject
+    const ref = refOf(withDefaultNamespace(valid))
+    return { object: valid, problems: unknown.map((field) => unknownProblem(field, ref, positionOf)) }
   }
   return {
-    problems: misfits.map(({ path, expected, found }) => {
+    problems: typeErrors.map(({ path, expected, found }) => {
       // Never print a Secret's value, because problems end up in CI logs.
       const isSecret = object.kind === 'Secret' && /^(?:data|stringData)\b/.test(path) && typeof found !== 'object'
       return problem(path, `expected ${expected}, found ${isSecret ? `a ${typeof found}` : describeValue(found)}`)
@@ -87,7 +89,7 @@ function unknownProblem(
   }
 }
 
-function textsOf(metadata: unknown): { readonly name: string; readonly namespace: string } {
+function nameAndNamespaceOf(metadata: unknown): { readonly name: string; readonly namespace: string } {
   const { name, namespace } = (metadata ?? {}) as { readonly [key: string]: unknown }
   return { name: typeof name === 'string' ? name : '', namespace: typeof namespace === 'string' ? namespace : '' }
 }

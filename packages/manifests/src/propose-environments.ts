@@ -15,7 +15,11 @@ import { isChart, readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
 import { mentionsRelease, releasesIn } from './releases.ts'
 import { sourcePath } from './start-release.ts'
-import { fitOf, valueKeysOf } from './values-files.ts'
+import { knownKeyCount, valueKeysOf } from './values-files.ts'
+
+const networkingOrWorkloadKind =
+  /^kind: *(?:Service|Ingress|\w+Route|Gateway|NetworkPolicy|Deployment|StatefulSet)\s*$/m
+const isManifest = (text: string): boolean => /^kind:/m.test(text) && /^apiVersion:/m.test(text)
 
 /**
  * Proposes one environment for each Flux cluster, kustomize overlay and directory of manifests, and for each chart with
@@ -47,22 +51,22 @@ export function proposeEnvironments(
   const index = indexFiles(config)
   const filesOf = (source: EnvironmentSource): ReadonlySet<string> =>
     index.filesOf({ name: '', config, sources: [source] })
-  let chosen: readonly { readonly source: EnvironmentSource; readonly own: readonly string[] }[] = []
+  let chosen: readonly { readonly source: EnvironmentSource; readonly definingFiles: readonly string[] }[] = []
   const used = new Set<string>()
   /**
-   * Adds a source, unless the chosen sources already read all of its `own` files (those that define it). In turn, a
-   * chosen source is removed if the new one reads all of its `own` files. A source with no `own` files is always kept.
+   * Adds a source, unless the chosen sources already read all of its defining files. In turn, a chosen source is removed
+   * if the new one reads all of its defining files. A source without any is always kept.
    */
-  const choose = (source: EnvironmentSource, own: readonly string[]): void => {
+  const choose = (source: EnvironmentSource, definingFiles: readonly string[]): void => {
     const isIn = (paths: ReadonlySet<string>, files: readonly string[]): boolean =>
       files.length > 0 && files.every((file) => paths.has(resolve(file)))
-    if (isIn(used, own)) return
-    const read = pathsReadBy({ name: '', config, sources: [source] }, render)
-    chosen = [...chosen.filter((one) => !isIn(read, one.own)), { source, own }]
-    for (const path of read) used.add(path)
+    if (isIn(used, definingFiles)) return
+    const readPaths = pathsReadBy({ name: '', config, sources: [source] }, render)
+    chosen = [...chosen.filter((one) => !isIn(readPaths, one.definingFiles)), { source, definingFiles }]
+    for (const path of readPaths) used.add(path)
   }
   const manifests = tree.files.filter(
-    ({ text, name }) => /^kind:/m.test(text) && /^apiVersion:/m.test(text) && !/^kustomization\./.test(basename(name)),
+    ({ text, name }) => isManifest(text) && !basename(name).startsWith('kustomization.'),
   )
   const kustomizations = tree.kustomizations.flatMap((one) => readKustomization(one) ?? [])
   const isDeployedFromOutside = (manifest: string, path: string): boolean =>
@@ -76,43 +80,39 @@ export function proposeEnvironments(
   for (const path of new Set(bootstrapped)) choose({ directory: local(path) }, [])
 
   const included = new Set(kustomizations.flatMap(({ uses }) => uses))
-  const loose = manifests.filter(
-    ({ name, text }) =>
-      !included.has(resolve(name)) &&
-      !tree.kustomizations.includes(dirname(name)) &&
-      (/^kind: *(?:Service|Ingress|\w+Route|Gateway|NetworkPolicy|Deployment|StatefulSet)\s*$/m.test(text) ||
-        mentionsRelease.test(text)),
-  )
+  const standaloneManifests = manifests
+    .filter(({ name }) => !included.has(resolve(name)) && !tree.kustomizations.includes(dirname(name)))
+    .filter(({ text }) => networkingOrWorkloadKind.test(text) || mentionsRelease.test(text))
   const candidates = [
     ...kustomizations
       .filter(({ file, fields }) => fields['kind'] !== 'Component' && !included.has(resolve(dirname(file))))
-      .map(({ file }) => ({ own: [file], source: { kustomization: local(dirname(file)) } })),
-    ...[...groupBy(loose, ({ name }) => dirname(name))].flatMap(
-      ([path, files]): readonly { own: string[]; source: EnvironmentSource }[] =>
+      .map(({ file }) => ({ definingFiles: [file], source: { kustomization: local(dirname(file)) } })),
+    ...[...groupBy(standaloneManifests, ({ name }) => dirname(name))].flatMap(
+      ([path, files]): readonly { definingFiles: string[]; source: EnvironmentSource }[] =>
         // A directory source includes its subdirectories, so list the files individually if a chart or kustomization is
         // below it.
         [...tree.kustomizations, ...tree.charts].some((one) => isInside(one, path))
-          ? files.map(({ name }) => ({ own: [name], source: { file: local(name) } }))
-          : [{ own: files.map(({ name }) => name), source: { directory: local(path) } }],
+          ? files.map(({ name }) => ({ definingFiles: [name], source: { file: local(name) } }))
+          : [{ definingFiles: files.map(({ name }) => name), source: { directory: local(path) } }],
     ),
   ].map((one) => ({ ...one, size: filesOf(one.source).size }))
   // Try the largest candidates first. They may include smaller ones, which then need not be rendered.
-  for (const { own, source } of candidates.sort((a, b) => b.size - a.size)) choose(source, own)
+  for (const { definingFiles, source } of candidates.sort((a, b) => b.size - a.size)) choose(source, definingFiles)
 
-  const others = tree.files.filter(
+  const possibleValuesFiles = tree.files.filter(
     (file) => !manifests.includes(file) && !used.has(resolve(file.name)) && /\.ya?ml$/.test(file.name),
   )
   const charts = [...(isChart(directory) ? [directory] : []), ...tree.charts].filter(
     (chart) => !/^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml'))),
   )
   const keysByChart = new Map(charts.map((chart) => [chart, valueKeysOf(chart)]))
-  const valuesByChart = groupBy(others, (file) => chartOfValues(file, keysByChart))
+  const valuesByChart = groupBy(possibleValuesFiles, (file) => chartOfValues(file, keysByChart))
   for (const chart of charts) {
     const outside = (valuesByChart.get(chart) ?? []).filter((file) => !isInside(file.name, chart))
     const files = [...otherValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart)), ...outside]
     const defaults = { chart: local(chart) }
     if (files.length === 0) choose(defaults, [chart])
-    // Pass no `own` files. Each values file's source reads the chart too, and would otherwise replace the defaults.
+    // Pass no `definingFiles` files. Each values file's source reads the chart too, and would otherwise replace the defaults.
     else if (!used.has(resolve(chart)) && isDeployable({ name: '', config, sources: [defaults] }, render))
       choose(defaults, [])
     for (const { name } of files) choose({ ...defaults, values: [local(name)] }, [name])
@@ -168,14 +168,14 @@ function chartOfValues(
   { name, text }: ManifestFile,
   keysByChart: ReadonlyMap<string, ReadonlySet<string>>,
 ): string | undefined {
-  const fitting = [...keysByChart]
-    .map(([chart, keys]) => ({ chart, fit: fitOf(text, keys) }))
-    .filter(({ fit }) => fit > 0)
-    .sort((a, b) => b.fit - a.fit)
-  const [best, second] = fitting
-  const named = fitting.find(({ chart }) => name.includes(basename(resolve(chart))))
+  const matchingCharts = [...keysByChart]
+    .map(([chart, keys]) => ({ chart, knownKeys: knownKeyCount(text, keys) }))
+    .filter(({ knownKeys }) => knownKeys > 0)
+    .sort((a, b) => b.knownKeys - a.knownKeys)
+  const [best, second] = matchingCharts
+  const named = matchingCharts.find(({ chart }) => name.includes(basename(resolve(chart))))
   if (named !== undefined) return named.chart
-  if (best === undefined || best.fit === second?.fit) return undefined
+  if (best === undefined || best.knownKeys === second?.knownKeys) return undefined
   // Several charts are siblings of the file's directory, so each application has its own directory. This values.yaml
   // then probably belongs to a remote chart.
   const neighbours = [...keysByChart.keys()].filter((chart) => resolve(chart, '..') === resolve(name, '../..'))
@@ -191,23 +191,34 @@ function withNames(all: readonly EnvironmentSource[]): ProjectSettings['environm
     all.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
   const joined = all.flatMap(companionDirectories)
   const sources = all.filter((one) => !joined.includes(one))
-  const nameParts = sources.map((source) =>
-    (source.values?.[0] ?? pathOfSource(source))
-      .replace(/\.ya?ml$/, '')
-      .split('/')
-      .map((segment) => segment.replace(/[.-]?values[._-]?/, '').replaceAll(/^\W+|[^\w.-]/g, ''))
-      .filter(Boolean),
-  )
-  const entries = sources.map((source, at) => {
-    const own = nameParts[at] ?? []
-    const end = (parts: readonly string[], count: number): string => parts.slice(-count).join('-') || 'default'
-    const count = [1, ...own.map((_, index) => index + 2)].find((length) =>
-      nameParts.every((other) => other === own || end(other, length) !== end(own, length)),
-    )
-    return [
-      count === undefined ? `${end(own, 1)}-${at + 1}` : end(own, count),
-      { sources: [source].concat(companionDirectories(source)) },
-    ] as const
+  const nameParts = sources.map(namePartsOf)
+  const entries = sources.map((source, index) => {
+    const parts = nameParts[index] ?? []
+    const name = shortestUniqueSuffix(parts, nameParts) ?? `${suffixOf(parts, 1)}-${index + 1}`
+    return [name, { sources: [source, ...companionDirectories(source)] }] as const
   })
   return Object.fromEntries(entries.sort(([a], [b]) => compareText(a, b)))
+}
+
+/** Splits a source's path into words for its name: `charts/web/values-prod.yaml` gives `charts`, `web` and `prod`. */
+function namePartsOf(source: EnvironmentSource): readonly string[] {
+  const path = source.values?.[0] ?? pathOfSource(source)
+  return path
+    .replace(/\.ya?ml$/, '')
+    .split('/')
+    .map((segment) => segment.replace(/[.-]?values[._-]?/, '').replaceAll(/^\W+|[^\w.-]/g, ''))
+    .filter(Boolean)
+}
+
+function suffixOf(parts: readonly string[], length: number): string {
+  return parts.slice(-length).join('-') || 'default'
+}
+
+function shortestUniqueSuffix(parts: readonly string[], all: readonly (readonly string[])[]): string | undefined {
+  const others = all.filter((other) => other !== parts)
+  for (let length = 1; length <= parts.length + 1; length++) {
+    const suffix = suffixOf(parts, length)
+    if (others.every((other) => suffixOf(other, length) !== suffix)) return suffix
+  }
+  return undefined
 }

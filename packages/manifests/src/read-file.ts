@@ -32,7 +32,9 @@ export function checkSize(bytes: number, name: string): void {
 /** Converts a file system error into an InputError for `path`. */
 export function unreadable(path: string, cause: unknown): InputError {
   const { code } = cause as NodeJS.ErrnoException
-  const why = code === 'ENOENT' ? 'it does not exist' : code === 'EACCES' ? 'permission denied' : String(cause)
+  let why = String(cause)
+  if (code === 'ENOENT') why = 'it does not exist'
+  if (code === 'EACCES') why = 'permission denied'
   return new InputError(`expected a readable file or directory at ${path}: ${why}`, { cause })
 }
 
@@ -53,8 +55,9 @@ export function isChart(directory: string): boolean {
 export function filesAt(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [path]
   return readdirSync(path, { withFileTypes: true })
-    .filter((entry) => (entry.isFile() || entry.isDirectory()) && !['.git', 'node_modules'].includes(entry.name))
+    .filter((entry) => entry.isFile() || entry.isDirectory())
     .map(({ name }) => name)
+    .filter((name) => name !== '.git' && name !== 'node_modules')
     .sort()
     .flatMap((name) => filesAt(join(path, name)))
 }

@@ -61,7 +61,8 @@ const known: { readonly [kind: string]: KnownFields } = {
 }
 
 // An image override of the ingress controller matters, because its version determines the defaults for snippets.
-const namesController = (images: unknown): boolean => stringsOf(images).some((one) => /ingress-(?:nginx|ts)/.test(one))
+const namesController = (images: unknown): boolean =>
+  stringsOf(images).some((image) => /ingress-(?:nginx|ts)/.test(image))
 // With `preserveValues`, a value that is deleted from the spec stays in the cluster. With `disableHooks`, the hook
 // objects that are rendered here are not deployed.
 const altersRelease = (action: unknown): boolean =>
@@ -72,8 +73,8 @@ const networkingKind = /^(?:\*|Service|Ingress|Gateway|\w+Route|NetworkPolicy)$/
 /** The conditions under which a field that is listed as harmless does matter. */
 const exceptions: { readonly [path: string]: (value: unknown, spec: Fields) => boolean } = {
   ...Object.fromEntries(
-    ['images', 'postRenderers.kustomize.images', ...ofSources('kustomize.', 'images')].map((one) => [
-      one,
+    ['images', 'postRenderers.kustomize.images', ...ofSources('kustomize.', 'images')].map((path) => [
+      path,
       namesController,
     ]),
   ),
@@ -107,7 +108,9 @@ export function classifyFields(
     const isHarmless = harmless.includes(path) && !exceptions[path]?.(value, spec)
     if (isHarmless || isEmpty(value)) return undefined
     if (handled.includes(path)) return value
-    if (path !== '' && ![...handled, ...harmless].some((one) => one.startsWith(`${path}.`))) {
+    const hasKnownChildren =
+      path === '' || [...handled, ...harmless].some((knownPath) => knownPath.startsWith(`${path}.`))
+    if (!hasKnownChildren) {
       unread.add(`spec.${path}`)
       return value
     }

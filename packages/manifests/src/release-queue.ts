@@ -7,7 +7,7 @@ import type { ObjectLookup, Release } from './release.ts'
 import { mentionsRelease, releasesOf } from './releases.ts'
 
 /** A release that is ready to render, with the absolute path of the file or directory that defines it. */
-export interface DueRelease {
+export interface ReadyRelease {
   readonly release: Release
   readonly origin: string
 }
@@ -48,17 +48,18 @@ export class ReleaseQueue {
    *
    * @param isFirst - identifies a release that modifies other releases, and must be rendered before them
    */
-  take(isFirst: (due: DueRelease) => boolean): readonly DueRelease[] {
+  take(isFirst: (ready: ReadyRelease) => boolean): readonly ReadyRelease[] {
     const ranked = this.#waiting.flatMap((entry) => {
       const { object, file, origin } = entry
-      let lacking = 0
+      let missingWeight = 0
       const find: ObjectLookup = (kind, name, namespace) => {
         const found = this.#find(`${kind} ${namespace}/${name}`, file.cluster)
         // A missing ConfigMap weighs more than a missing Secret, so a release that lacks one waits longer.
-        if (found === undefined && (kind === 'ConfigMap' || kind === 'Secret')) lacking += kind === 'Secret' ? 1 : 10
+        if (found === undefined && kind === 'Secret') missingWeight += 1
+        if (found === undefined && kind === 'ConfigMap') missingWeight += 10
         return found
       }
-      const dues = releasesOf(object, find).map((release) => ({
+      const releases = releasesOf(object, find).map((release) => ({
         release: {
           ...release,
           cluster: release.cluster ?? file.cluster,
@@ -66,24 +67,27 @@ export class ReleaseQueue {
         },
         origin,
       }))
-      const rank = dues.some(isFirst) ? -1 : object.kind === 'HelmRelease' ? Number.MAX_VALUE : lacking
-      return dues.length === 0 ? [] : { entry, dues, rank }
+      if (releases.length === 0) return []
+      if (releases.some(isFirst)) return { entry, releases, rank: -1 }
+      return { entry, releases, rank: object.kind === 'HelmRelease' ? Number.MAX_VALUE : missingWeight }
     })
     const lowest = ranked.reduce((min, { rank }) => Math.min(min, rank), Number.MAX_VALUE)
     this.#waiting = ranked.filter(({ rank }) => rank > lowest).map(({ entry }) => entry)
-    return ranked.filter(({ rank }) => rank === lowest).flatMap(({ dues }) => dues)
+    return ranked.filter(({ rank }) => rank === lowest).flatMap(({ releases }) => releases)
   }
 
   #find(ref: string, cluster: string | undefined): KubeObject | undefined {
     for (const file of this.#unparsed.splice(0)) this.#index(file)
     const byCluster = this.#objects.get(ref)
-    const only = cluster === undefined && byCluster?.size === 1 ? [...byCluster.values()][0] : undefined
-    return byCluster?.get(cluster) ?? byCluster?.get(undefined) ?? only
+    if (byCluster === undefined) return undefined
+    // A release without a cluster may use the object of any cluster, if only one has it.
+    if (cluster === undefined && byCluster.size === 1) return [...byCluster.values()][0]
+    return byCluster.get(cluster) ?? byCluster.get(undefined)
   }
 
   #index({ text, name, namespace, cluster }: ManifestFile): readonly KubeObject[] {
-    return parseManifests(text, name).objects.map((given) => {
-      const object = namespace === undefined ? given : { ...given, metadata: { namespace, ...given.metadata } }
+    return parseManifests(text, name).objects.map((parsed) => {
+      const object = namespace === undefined ? parsed : { ...parsed, metadata: { namespace, ...parsed.metadata } }
       const ref = printRef(refOf(withDefaultNamespace(object)))
       this.#objects.set(ref, (this.#objects.get(ref) ?? new Map()).set(cluster, object))
       return object

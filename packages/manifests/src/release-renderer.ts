@@ -13,7 +13,7 @@ import { isInside } from './kustomizations.ts'
 import { isChart, isDirectory, readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
 import { mayAlter } from './release-fields.ts'
-import { type DueRelease, ReleaseQueue } from './release-queue.ts'
+import { type ReadyRelease, ReleaseQueue } from './release-queue.ts'
 import {
   chartPart,
   contentsOf,
@@ -88,7 +88,7 @@ export class ReleaseRenderer {
   /**
    * The files that were read on their own, by absolute path. An entry is removed when a release turns out to deploy it.
    */
-  readonly #alone = new Map<string, ManifestFile>()
+  readonly #standaloneFiles = new Map<string, ManifestFile>()
   /** Directories that failed to render on their own. */
   readonly #failed = new Set<string>()
   /** Files that were read on their own, and were then superseded by a release's rendering of them. */
@@ -127,7 +127,7 @@ export class ReleaseRenderer {
 
   /** Reports whether a file or directory was processed on its own, and no release deploys it. */
   standsAlone(path: string): boolean {
-    return this.#alone.has(path) || this.#failed.has(path)
+    return this.#standaloneFiles.has(path) || this.#failed.has(path)
   }
 
   /** Renders the queued releases, and those found in their output, until none is left. */
@@ -135,22 +135,22 @@ export class ReleaseRenderer {
     const { followed, origins, valuesFiles } = this.result
     // A bootstrap release names its own directory, which has already been read. It is rendered only if it modifies
     // those files, and only once.
-    const namesItself = ({ release, origin }: DueRelease): boolean => {
+    const isBootstrap = ({ release, origin }: ReadyRelease): boolean => {
       const path = sourcePath(this.#repository, release)
       return path !== undefined && isInside(origin, path)
     }
     for (;;) {
-      const dues = this.#queue.take((due) => namesItself(due) && this.#changesFiles(due.release))
-      if (dues.length === 0) return
+      const batch = this.#queue.take((ready) => isBootstrap(ready) && this.#changesFiles(ready.release))
+      if (batch.length === 0) return
       const jobs: Job[] = []
       const bootstraps: string[] = []
-      for (const due of dues) {
-        const { release } = due
+      for (const ready of batch) {
+        const { release } = ready
         const key = JSON.stringify({ ...release, position: undefined })
         followed.add(release.name)
         origins.set(idOfRelease(release), release.origin ?? '')
         if (this.#releases.has(key)) continue
-        if (namesItself(due)) {
+        if (isBootstrap(ready)) {
           if (this.#bootstraps.has(bootstrapKey(release)) || !this.#changesFiles(release)) continue
           bootstraps.push(bootstrapKey(release))
         }
@@ -166,7 +166,8 @@ export class ReleaseRenderer {
   /** Reports whether a release's output may differ from the files of its directory as they are written. */
   #changesFiles(release: Release): boolean {
     const { edits, variables, helm, unread = [] } = release
-    if ((edits ?? variables ?? helm) !== undefined || unread.length > 0) return true
+    const hasParameters = [edits, variables, helm].some((parameter) => parameter !== undefined)
+    if (hasParameters || unread.length > 0) return true
     const path = sourcePath(this.#repository, release) ?? ''
     return contentsOf(this.#repository, path, release).some(ignoredBy(this.#repository, release))
   }
@@ -175,50 +176,56 @@ export class ReleaseRenderer {
   render(jobs: readonly Job[]): void {
     const started = jobs.map((job) => ({ job, parts: this.#try(job, () => this.#start(job)) ?? [] }))
     for (const [at, { job, parts }] of started.entries()) {
-      const { release, path, reason } = job
+      const { release, reason } = job
       this.#options.progress?.(`rendering ${at + 1} of ${jobs.length}: ${release.name}`, true)
-      const files =
-        this.#try(job, () =>
-          parts.map((part) =>
-            this.#add(part, release, reason !== 'release' || (job.isDeclared === true && !release.isChart)),
-          ),
-        ) ?? []
-      const { unread = [], extra = [], namespace = 'default' } = release
-      for (const object of files.length === 0 ? [] : extra)
-        this.result.files.push({ ...files[0], name: files[0]?.name ?? '', sources: [], text: JSON.stringify(object) })
-      if (unread.length === 0 || files.length === 0) continue
-      const objects = files.flatMap(({ text, name }) => parseManifests(text, name).objects)
-      this.result.skipped.push({
-        name: release.name,
-        id: idOfRelease(release),
-        reason: 'field',
-        why: `${unread.join(' and ')} ${unread.length > 1 ? 'are' : 'is'} not evaluated`,
-        digest: digestOf([release.relevant, path && files.map(({ text }) => text)]),
-        values: unevaluatedDigests(release, path === undefined ? [] : objects),
-        alters: [...new Set(objects.map(({ metadata }) => metadata?.namespace ?? namespace))],
-      })
+      const isDeclaredManifest = job.isDeclared === true && !release.isChart
+      const isStandalone = reason !== 'release' || isDeclaredManifest
+      const files = this.#try(job, () => parts.map((part) => this.#add(part, release, isStandalone))) ?? []
+      const [firstFile] = files
+      if (firstFile === undefined) continue
+      for (const object of release.extra ?? [])
+        this.result.files.push({ ...firstFile, sources: [], text: JSON.stringify(object) })
+      this.#reportUnevaluatedFields(job, files)
     }
+  }
+
+  /** Adds a skipped entry if the release sets fields that rendering ignores. `files` is the release's output. */
+  #reportUnevaluatedFields({ release, path }: Job, files: readonly ManifestFile[]): void {
+    const { unread = [], namespace = 'default' } = release
+    if (unread.length === 0) return
+    const objects = files.flatMap(({ text, name }) => parseManifests(text, name).objects)
+    this.result.skipped.push({
+      name: release.name,
+      id: idOfRelease(release),
+      reason: 'field',
+      why: `${unread.join(' and ')} ${unread.length > 1 ? 'are' : 'is'} not evaluated`,
+      digest: digestOf([release.relevant, path && files.map(({ text }) => text)]),
+      values: unevaluatedDigests(release, path === undefined ? [] : objects),
+      alters: [...new Set(objects.map(({ metadata }) => metadata?.namespace ?? namespace))],
+    })
   }
 
   #start({ release, path, reason, isDeclared }: Job): readonly ReleasePart[] {
     if (this.#releases.size > maxReleases) throw new InputError(`there are more than ${maxReleases} releases`)
     if (path === undefined) return startRelease(this.#repository, release, path)
-    if (isDeclared && !release.isChart && !isDirectory(path))
+    const isSingleFile = !release.isChart && !isDirectory(path)
+    if (isDeclared && isSingleFile)
       return [{ origin: path, file: () => ({ name: shownPath(this.#repository, path), text: readFileText(path) }) }]
     const isKustomization = this.#repository.kustomizer.at(path) !== undefined
-    if (!isKustomization && isDirectory(path) && !isChart(path)) this.#repository.explore?.(path)
+    const isPlainDirectory = isDirectory(path) && !isKustomization && !isChart(path)
+    if (isPlainDirectory) this.#repository.explore?.(path)
     if (isDeclared) return startRelease(this.#repository, release, path)
     if (reason === 'release' && isKustomization && !this.hasKubectl) return []
     this.#done.add(resolve(path))
-    if (reason !== 'release')
-      return [(reason === 'chart' ? chartPart : kustomizationPart)(this.#repository, path, release)]
+    if (reason === 'chart') return [chartPart(this.#repository, path, release)]
+    if (reason === 'kustomization') return [kustomizationPart(this.#repository, path, release)]
     // Mark everything that the release covers as done. A file that it excludes or fails to render is not deployed as a
     // plain manifest either.
     const covered = isKustomization ? [] : contentsOf(this.#repository, path, release)
     for (const origin of [path, ...covered]) {
       this.#done.add(origin)
-      const earlier = this.#alone.get(origin)
-      this.#alone.delete(origin)
+      const earlier = this.#standaloneFiles.get(origin)
+      this.#standaloneFiles.delete(origin)
       this.#failed.delete(origin)
       if (earlier === undefined) continue
       this.#replaced.add(earlier)
@@ -239,11 +246,10 @@ export class ReleaseRenderer {
       // A declared chart is skipped too if it fails only for lack of a template from a dependency that was not
       // downloaded.
       const { root, allowsDownloads, workspace } = this.#repository
-      const needsDownload = (): boolean =>
-        !allowsDownloads &&
-        workspace.isInstalled('helm') &&
-        /no template "/.test(String(error)) &&
-        absentDependencies(path ?? root, root).length > 0
+      const needsDownload = (): boolean => {
+        if (allowsDownloads || !workspace.isInstalled('helm')) return false
+        return /no template "/.test(String(error)) && absentDependencies(path ?? root, root).length > 0
+      }
       if (isDeclared && !needsDownload()) throw error
       if (reason !== 'release' && path !== undefined) this.#failed.add(resolve(path))
       const values = (release.helm?.files ?? []).map((file) => join(root, file))
@@ -263,17 +269,17 @@ export class ReleaseRenderer {
   #add(
     { origin, reads = [origin], file: wait, skipped = [], templates }: ReleasePart,
     { variables, namespace, cluster }: Release,
-    isAlone: boolean,
+    isStandalone: boolean,
   ): ManifestFile {
-    const written = wait()
+    const rendered = wait()
     const file = {
-      ...written,
-      text: substituted(written.text, variables, this.#options.variables),
+      ...rendered,
+      text: substituted(rendered.text, variables, this.#options.variables),
       ...(namespace === undefined ? {} : { namespace }),
       ...(cluster === undefined ? {} : { cluster }),
     }
     this.#done.add(origin)
-    if (isAlone) this.#alone.set(origin, file)
+    if (isStandalone) this.#standaloneFiles.set(origin, file)
     this.result.files.push(file)
     this.result.readPaths.push(...reads)
     this.result.skipped.push(...skipped)

@@ -13,10 +13,11 @@ import { isMapping } from './schema.ts'
  * single value.
  */
 export function mergedValues(texts: readonly string[]): Fields {
-  const merge = (base: unknown, over: unknown): unknown =>
-    isMapping(base) && isMapping(over)
-      ? { ...base, ...Object.fromEntries(Object.entries(over).map(([key, value]) => [key, merge(base[key], value)])) }
-      : over
+  const merge = (base: unknown, override: unknown): unknown => {
+    if (!isMapping(base) || !isMapping(override)) return override
+    const merged = Object.entries(override).map(([key, value]) => [key, merge(base[key], value)])
+    return { ...base, ...Object.fromEntries(merged) }
+  }
   const layers = texts
     .map(parseOrText)
     .map((layer, at) => (isMapping(layer) ? layer : { [`(values file ${at + 1})`]: layer }))
@@ -31,7 +32,8 @@ export function parsedFiles(files: readonly string[], root: string): Fields {
   return Object.fromEntries(
     files.map((file) => {
       const text = readFileSync(file, 'latin1')
-      return [relative(root, file), /\.(?:ya?ml|json)$/.test(file) && !text.includes('{{') ? parseOrText(text) : text]
+      const isParsable = /\.(?:ya?ml|json)$/.test(file) && !text.includes('{{')
+      return [relative(root, file), isParsable ? parseOrText(text) : text]
     }),
   )
 }
@@ -68,19 +70,27 @@ export function releaseValues(
  * separately.
  */
 function withoutValues(spec: unknown, remote: Release['remote']): Fields {
-  const ofSource = (source: unknown): Fields => {
+  const sourceWithoutValues = (source: unknown): Fields => {
     const { values: _text, valuesObject: _object, parameters: _set, ...helm } = fieldsOf(fieldsOf(source)['helm'])
     const isChart = fieldsOf(source)['chart'] !== undefined
     return { ...fieldsOf(source), helm, ...(isChart && { targetRevision: undefined }) }
   }
   const { values: _, valuesFrom, source, sources, ...rest } = fieldsOf(spec)
   // Strip the content hash that kustomize appends to a ConfigMap's name, because it changes with every value.
-  const from = listOf(valuesFrom)
+  const references = listOf(valuesFrom)
     .map(fieldsOf)
-    .map((one) =>
-      one['kind'] === 'ConfigMap' ? { ...one, name: String(one['name']).replace(/-[2-9bcdfghkmt]{10}$/, '') } : one,
+    .map((reference) =>
+      reference['kind'] === 'ConfigMap'
+        ? { ...reference, name: String(reference['name']).replace(/-[2-9bcdfghkmt]{10}$/, '') }
+        : reference,
     )
-  const { version, ...ofChart } = fieldsOf(fieldsOf(rest['chart'])['spec'])
-  const chart = version !== undefined && remote?.version !== undefined ? { spec: ofChart } : rest['chart']
-  return { ...rest, chart, valuesFrom: from, source: ofSource(source), sources: listOf(sources).map(ofSource) }
+  const { version, ...chartWithoutVersion } = fieldsOf(fieldsOf(rest['chart'])['spec'])
+  const chart = version !== undefined && remote?.version !== undefined ? { spec: chartWithoutVersion } : rest['chart']
+  return {
+    ...rest,
+    chart,
+    valuesFrom: references,
+    source: sourceWithoutValues(source),
+    sources: listOf(sources).map(sourceWithoutValues),
+  }
 }

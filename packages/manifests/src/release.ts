@@ -84,4 +84,4 @@ export interface Owner {
 export const isRoot = (path: string): boolean => /^\.?\/?$/.test(path)
 
 /** Escapes the commas in a value for Helm's `--set`. */
-export const escapedValue = (value: unknown): string => String(value).replaceAll(/(?<!\\),/g, '\\,')
+export const escapeCommas = (value: unknown): string => String(value).replaceAll(/(?<!\\),/g, '\\,')

@@ -48,6 +48,9 @@ export function renderSources(
   return renderer.finished()
 }
 
+/** The limit that Helm enforces. */
+const maxReleaseNameLength = 53
+
 /** Determines what a repository without a kubewire.yaml deploys, and in which order to render it. */
 class Discovery {
   readonly #repository: Repository
@@ -58,76 +61,84 @@ class Discovery {
    * The files with a release that deploys their own directory. Something else applies such a file, so it is read even
    * if that directory's kustomization does not list it.
    */
-  readonly #besideSource: ReadonlySet<string>
+  readonly #bootstrapFiles: ReadonlySet<string>
   readonly #clusters: readonly string[]
 
   constructor(repository: Repository, options: RepositoryRenderOptions) {
     this.#repository = repository
     this.#renderer = new ReleaseRenderer(repository, options)
-    const written = [...repository.files].flatMap(([file, { text }]) =>
+    const releases = [...repository.files].flatMap(([file, { text }]) =>
       releasesIn(text, file).map((release) => ({ ...release, file })),
     )
-    this.#besideSource = new Set(
-      written.filter((release) => sourcePath(repository, release) === dirname(release.file)).map(({ file }) => file),
+    this.#bootstrapFiles = new Set(
+      releases.filter((release) => sourcePath(repository, release) === dirname(release.file)).map(({ file }) => file),
     )
-    this.#targets = written.flatMap((release) =>
-      [sourcePath(repository, release) ?? []].flat().filter((one) => !isInside(release.file, one)),
-    )
-    const entries = written.filter(({ name, file }) => name.startsWith('Kustomization ') && !this.#isTarget(file))
+    this.#targets = releases.flatMap((release) => {
+      const path = sourcePath(repository, release)
+      return path === undefined || isInside(release.file, path) ? [] : path
+    })
+    const entries = releases.filter(({ name, file }) => name.startsWith('Kustomization ') && !this.#isTarget(file))
     this.#clusters = clusterDirectories(entries, repository.root)
   }
 
   run(): RenderedTree {
     const { tree, kustomizer, files } = this.#repository
     const directories = this.#renderer.hasKubectl ? tree.kustomizations : []
-    const used = new Set(directories.flatMap((one) => kustomizer.at(one)?.uses ?? []))
-    const kustomizationDirectories = new Set(directories.map((one) => resolve(one)))
-    const tops = directories.filter(
-      (one) => !used.has(resolve(one)) && kustomizer.at(one)?.fields['kind'] !== 'Component',
+    const used = new Set(directories.flatMap((directory) => kustomizer.at(directory)?.uses ?? []))
+    const kustomizationDirectories = new Set(directories.map((directory) => resolve(directory)))
+    const topLevel = directories.filter(
+      (directory) => !used.has(resolve(directory)) && kustomizer.at(directory)?.fields['kind'] !== 'Component',
     )
-    const loose = [...files].filter(([path]) => !used.has(path))
+    const unusedFiles = [...files].filter(([path]) => !used.has(path))
+    // Reports whether an unused file lies next to a kustomization, which could have listed it.
     const isUnlisted = (path: string): boolean =>
-      kustomizationDirectories.has(dirname(path)) && !this.#besideSource.has(path)
-    const isDeploying = (directory: string): boolean =>
+      kustomizationDirectories.has(dirname(path)) && !this.#bootstrapFiles.has(path)
+    const containsReleases = (directory: string): boolean =>
       kustomizer.textsOf(directory).some((text) => /kustomize\.toolkit|argoproj/.test(text))
 
     // The first pass renders what no release names, and follows its releases. The second pass renders the release
     // targets that were not reached.
-    for (const isLate of [false, true]) {
-      const isDue = (path: string): boolean =>
-        !this.#renderer.isDone(resolve(path)) && (isLate || !this.#isTarget(resolve(path)))
-      for (const [origin, file] of loose)
-        if (!isUnlisted(origin) && isDue(origin)) this.#renderer.readAlone(origin, file, this.#ownRelease(origin))
-      // Render kustomizations that contain releases one at a time, because each may deploy one of the others.
-      for (const directory of isLate ? tops.filter(isDue).filter(isDeploying) : []) {
-        this.#renderer.follow()
-        if (isDue(directory)) this.#renderAlone([directory], 'kustomization')
+    for (const isSecondPass of [false, true]) {
+      const shouldRender = (path: string): boolean => {
+        if (this.#renderer.isDone(resolve(path))) return false
+        return isSecondPass || !this.#isTarget(resolve(path))
       }
-      if (isLate) this.#renderer.follow()
-      this.#renderAlone(tops.filter(isDue), 'kustomization')
+      for (const [origin, file] of unusedFiles)
+        if (!isUnlisted(origin) && shouldRender(origin))
+          this.#renderer.readAlone(origin, file, this.#defaultRelease(origin))
+      if (isSecondPass) {
+        // Render kustomizations that contain releases one at a time, because each may deploy one of the others.
+        for (const directory of topLevel.filter(shouldRender).filter(containsReleases)) {
+          this.#renderer.follow()
+          if (shouldRender(directory)) this.#renderAlone([directory], 'kustomization')
+        }
+        this.#renderer.follow()
+      }
+      this.#renderAlone(topLevel.filter(shouldRender), 'kustomization')
       this.#renderer.follow()
     }
-    this.#readBases(tops)
+    this.#readBases(topLevel)
     const isLibrary = (chart: string): boolean => /^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml')))
+    const isCovered = (path: string): boolean => used.has(path) || this.#renderer.isDone(path)
     this.#renderAlone(
-      tree.charts.filter((one) => !used.has(resolve(one)) && !this.#renderer.isDone(resolve(one)) && !isLibrary(one)),
+      tree.charts.filter((chart) => !isCovered(resolve(chart)) && !isLibrary(chart)),
       'chart',
     )
     this.#renderer.follow()
 
     const { skipped, origins, valuesFiles } = this.#renderer.result
-    for (const [path, { name }] of loose)
-      if (
-        isUnlisted(path) &&
-        !this.#renderer.isDone(path) &&
-        !/^kustomization\.ya?ml$/.test(basename(name)) &&
-        !valuesFiles.has(path)
-      )
-        skipped.push({ name, reason: 'unlisted' })
-    for (const path of [...files.keys(), ...kustomizationDirectories, ...tree.charts.map((one) => resolve(one))]) {
+    for (const [path, { name }] of unusedFiles) {
+      if (!isUnlisted(path) || this.#renderer.isDone(path)) continue
+      const isKustomizationFile = /^kustomization\.ya?ml$/.test(basename(name))
+      if (!isKustomizationFile && !valuesFiles.has(path)) skipped.push({ name, reason: 'unlisted' })
+    }
+    for (const path of [
+      ...files.keys(),
+      ...kustomizationDirectories,
+      ...tree.charts.map((directory) => resolve(directory)),
+    ]) {
       if (this.#renderer.standsAlone(path)) origins.set(idOf(this.#repository, path), 'included by nothing')
-      else if (used.has(path) || this.#renderer.isDone(path))
-        origins.set(idOf(this.#repository, path), 'included by a kustomization or release')
+      else if (isCovered(path)) origins.set(idOf(this.#repository, path), 'included by a kustomization or release')
     }
     return this.#renderer.finished()
   }
@@ -140,12 +151,12 @@ class Discovery {
    * Returns a default release for a path that no Flux or Argo CD object deploys. The Helm release name is derived from
    * the directory name.
    */
-  #ownRelease(path: string): Release {
-    const cluster = this.#clusters.find((one) => isInside(resolve(path), one))
+  #defaultRelease(path: string): Release {
+    const cluster = this.#clusters.find((directory) => isInside(resolve(path), directory))
     const release = basename(resolve(path))
       .toLowerCase()
       .replaceAll(/[^a-z0-9]+/g, '-')
-      .slice(0, 53)
+      .slice(0, maxReleaseNameLength)
       .replaceAll(/^-|-$/g, '')
     return {
       name: path,
@@ -155,40 +166,42 @@ class Discovery {
   }
 
   #renderAlone(paths: readonly string[], reason: Job['reason']): void {
-    this.#renderer.render(paths.map((path) => ({ release: this.#ownRelease(path), path, reason })))
+    this.#renderer.render(paths.map((path) => ({ release: this.#defaultRelease(path), path, reason })))
   }
 
   /**
    * If every top-level kustomization failed, renders their bases instead. If a base renders, the failures become
    * errors, because the bases are not what is deployed.
    */
-  #readBases(tops: readonly string[]): void {
+  #readBases(topLevel: readonly string[]): void {
     const { skipped, problems, files } = this.#renderer.result
     const { kustomizer } = this.#repository
     const failed = skipped.filter(({ reason }) => reason === 'kustomization')
-    if (tops.length === 0 || !tops.every((top) => failed.some(({ name }) => name === top))) return
+    if (topLevel.length === 0 || !topLevel.every((top) => failed.some(({ name }) => name === top))) return
     const descend = (directory: string): void => {
       for (const path of kustomizer.at(directory)?.uses ?? []) {
         const base = kustomizer.at(path)
         if (base === undefined || base.fields['kind'] === 'Component' || this.#renderer.isDone(path)) continue
-        const { length } = files
+        const countBefore = files.length
         this.#renderAlone([shownPath(this.#repository, path)], 'kustomization')
-        if (files.length === length) descend(path)
+        const hasFailed = files.length === countBefore
+        if (hasFailed) descend(path)
       }
     }
-    const { length } = files
-    for (const top of tops) descend(top)
-    if (files.length === length) return
-    for (const one of failed) {
-      skipped.splice(skipped.indexOf(one), 1)
+    const countWithoutBases = files.length
+    for (const top of topLevel) descend(top)
+    if (files.length === countWithoutBases) return
+    for (const failure of failed) {
+      const { name, why = '' } = failure
+      skipped.splice(skipped.indexOf(failure), 1)
       problems.push({
         code: 'CLI_NOT_RENDERED',
         severity: 'error',
-        object: { kind: 'Kustomization', name: one.name },
+        object: { kind: 'Kustomization', name },
         path: '',
-        message: one.why ?? '',
+        message: why,
         fallback: 'its base is read without it',
-        position: { file: shownPath(this.#repository, kustomizer.at(one.name)?.file ?? one.name), line: 1, column: 1 },
+        position: { file: shownPath(this.#repository, kustomizer.at(name)?.file ?? name), line: 1, column: 1 },
       })
     }
     this.#renderer.follow()

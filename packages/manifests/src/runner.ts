@@ -63,7 +63,7 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
   let thread: { readonly worker: Worker; readonly port: MessagePort } | undefined
   // The first job is held back. If no second one is started before it is awaited, it runs synchronously and no worker
   // is needed.
-  let held: Job | undefined
+  let heldJob: Job | undefined
   let count = 0
 
   const send = (job: Job): void => {
@@ -79,17 +79,17 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
   }
 
   const waitFor = (job: Job): Exit => {
-    if (held === job) {
-      held = undefined
-      exits.set(job.id, runAlone(job))
+    if (heldJob === job) {
+      heldJob = undefined
+      exits.set(job.id, runSynchronously(job))
     }
     for (;;) {
-      const seen = Atomics.load(finished, 0)
+      const finishedCount = Atomics.load(finished, 0)
       const exit = exits.get(job.id)
       if (exit !== undefined) return exit
       const { message } = (thread && receiveMessageOnPort(thread.port)) ?? {}
       if (message !== undefined) exits.set(message.id, message)
-      else if (Atomics.wait(finished, 0, seen, 2 * timeoutMs) === 'timed-out')
+      else if (Atomics.wait(finished, 0, finishedCount, 2 * timeoutMs) === 'timed-out')
         throw new Error(`${job.program} was never started`)
     }
   }
@@ -103,10 +103,11 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
         timeout: timeoutMs,
       } as const
       const job = { id: count++, program, args, options }
-      if (thread === undefined && held === undefined) held = job
+      if (thread === undefined && heldJob === undefined) heldJob = job
       else {
-        for (const one of held === undefined ? [job] : [held, job]) send(one)
-        held = undefined
+        if (heldJob !== undefined) send(heldJob)
+        send(job)
+        heldJob = undefined
       }
       return () => waitFor(job)
     },
@@ -117,7 +118,7 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
   }
 }
 
-function runAlone({ program, args, options }: Job): Exit {
+function runSynchronously({ program, args, options }: Job): Exit {
   const { status, stdout, stderr, error } = spawnSync(program, args, options)
   const { code = status, message = '' } = (error ?? {}) as Partial<NodeJS.ErrnoException>
   return {

@@ -20,29 +20,31 @@ type Output<Entries extends v.ObjectEntries> = { readonly [Key in keyof Entries]
  * unless `rejectsNull` is set.
  */
 export function mapping<
-  const Needed extends Record<string, v.GenericSchema>,
+  const RequiredEntries extends Record<string, v.GenericSchema>,
   const Optional extends Record<string, v.GenericSchema>,
 >(
-  required: Needed,
+  required: RequiredEntries,
   optional: Optional,
   { rejectsNull = false } = {},
-): v.GenericSchema<unknown, Output<Needed> & Partial<Output<Optional>>> {
+): v.GenericSchema<unknown, Output<RequiredEntries> & Partial<Output<Optional>>> {
   const entries = {
     ...required,
     ...Object.fromEntries(Object.entries(optional).map(([key, schema]) => [key, v.exactOptional(schema)])),
   }
   const keys = Object.keys(entries).join(', ')
+  const countsAsAbsent = (key: string, value: unknown): boolean => {
+    if (rejectsNull) return false
+    return value === null && Object.hasOwn(optional, key)
+  }
   const schema: v.GenericSchema = v.pipe(
     v.custom<object>(isMapping, `a mapping with ${keys}`),
     v.transform((value) =>
-      Object.fromEntries(
-        Object.entries(value).filter(([key, one]) => one !== null || rejectsNull || !Object.hasOwn(optional, key)),
-      ),
+      Object.fromEntries(Object.entries(value).filter(([key, field]) => !countsAsAbsent(key, field))),
     ),
     v.objectWithRest(entries, v.never(`one of ${keys}`), 'this key'),
   )
   // The cast restores the key types that `Object.fromEntries` loses.
-  return schema as v.GenericSchema<unknown, Output<Needed> & Partial<Output<Optional>>>
+  return schema as v.GenericSchema<unknown, Output<RequiredEntries> & Partial<Output<Optional>>>
 }
 
 /** Returns the schema of a mapping with arbitrary keys. */
@@ -91,20 +93,20 @@ const typeNames: { readonly [type: string]: string } = {
   boolean: 'true or false',
 }
 
-function schemaErrorsOf(issue: v.BaseIssue<unknown>, above: FieldPath): readonly SchemaError[] {
-  const path = [...above, ...(issue.path ?? []).map(({ key }) => (typeof key === 'number' ? key : String(key)))]
+function schemaErrorsOf(issue: v.BaseIssue<unknown>, parentPath: FieldPath): readonly SchemaError[] {
+  const path = [...parentPath, ...(issue.path ?? []).map(({ key }) => (typeof key === 'number' ? key : String(key)))]
   // For a union, report the errors of the alternatives whose outer type matched, because one of those was meant.
-  const inner = issue.issues?.filter((one) => one.path !== undefined) ?? []
-  if (inner.length > 0) return inner.flatMap((one) => schemaErrorsOf(one, path))
+  const inner = issue.issues?.filter((innerIssue) => innerIssue.path !== undefined) ?? []
+  if (inner.length > 0) return inner.flatMap((innerIssue) => schemaErrorsOf(innerIssue, path))
+  // The type `never` marks an unknown key, so show the key rather than its value.
   const found = issue.type === 'never' ? path.at(-1) : issue.input
-  const shown = Array.isArray(found)
-    ? 'a list'
-    : isMapping(found)
-      ? `{${Object.keys(found).slice(0, 8).join(', ')}}`
-      : typeof found === 'string'
-        ? quoteFound(found)
-        : String(found ?? 'nothing')
-  return [{ path, message: `expected ${issue.message}, found ${shown}` }]
+  return [{ path, message: `expected ${issue.message}, found ${describeValue(found)}` }]
+}
+
+function describeValue(value: unknown): string {
+  if (Array.isArray(value)) return 'a list'
+  if (isMapping(value)) return `{${Object.keys(value).slice(0, 8).join(', ')}}`
+  return typeof value === 'string' ? quoteFound(value) : String(value ?? 'nothing')
 }
 
 /** Formats a validation error, such as `a.yaml:4: queries[0].expect: expected …`. */
@@ -125,8 +127,10 @@ export function readYamlFile<T>(
   const parsed = parseYaml(readFileText(file))
   if ('error' in parsed) throw new InputError(`${file}:${parsed.line}: expected YAML: ${parsed.error}`)
   const decoded = decodeValue(schema, parsed.value)
-  const misfits = 'misfits' in decoded ? decoded.misfits : check(decoded.value)
-  if ('misfits' in decoded || misfits.length > 0)
-    throw new InputError(misfits.map((one) => printSchemaError(file, parsed, one)).join('; '))
+  const invalid = (errors: readonly SchemaError[]): InputError =>
+    new InputError(errors.map((error) => printSchemaError(file, parsed, error)).join('; '))
+  if (!('value' in decoded)) throw invalid(decoded.misfits)
+  const errors = check(decoded.value)
+  if (errors.length > 0) throw invalid(errors)
   return decoded.value
 }

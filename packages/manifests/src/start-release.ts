@@ -7,7 +7,7 @@ import { digestOf, leafDigests } from '@kubewire/analysis/internal'
 import ignore from 'ignore'
 import { matchesGlob } from './argo.ts'
 import { imageParameters } from './argo-overrides.ts'
-import { absentDependencies, dependencyValues, offlineChart } from './chart-dependencies.ts'
+import { absentDependencies, type Dependency, dependencyValues, offlineChart } from './chart-dependencies.ts'
 import { templateLocator, templatesOf } from './chart-output.ts'
 import { type Fields, stringsOf } from './fields.ts'
 import { isInside } from './kustomizations.ts'
@@ -61,18 +61,18 @@ export interface ReleasePart {
  * Resolves a path from the repository root. Returns `undefined` if it does not exist, or leads out of the repository.
  */
 export function localPath({ root }: Pick<Repository, 'root'>, path: string | undefined): string | undefined {
-  const full = path === undefined ? undefined : join(root, path)
-  return full !== undefined && existsSync(full) && isInside(realpathSync(full), realpathSync(root))
-    ? resolve(full)
-    : undefined
+  if (path === undefined) return undefined
+  const full = join(root, path)
+  return existsSync(full) && isInside(realpathSync(full), realpathSync(root)) ? resolve(full) : undefined
 }
 
 /** Returns the absolute path of the directory or packaged chart that a release deploys, if it is in the repository. */
 export function sourcePath(repository: Pick<Repository, 'root'>, release: Release): string | undefined {
   const path = localPath(repository, release.path)
   if (path === undefined) return undefined
+  if (!release.isChart) return isDirectory(path) ? path : undefined
   // Require an actual chart there. A path such as `.` exists in every repository, even if the chart is in another one.
-  return (release.isChart ? isChart(path) || path.endsWith('.tgz') : isDirectory(path)) ? path : undefined
+  return isChart(path) || path.endsWith('.tgz') ? path : undefined
 }
 
 /** Returns a path for messages, starting with the directory as the user wrote it. */
@@ -94,11 +94,16 @@ export function contentsOf(
   if (!isInside(path, resolve(tree.directory))) return []
   // Flux builds the kustomizations below the directory, whereas Argo CD reads their files. Only Argo CD releases have
   // `helm` set for a plain directory.
-  const below =
-    helm === undefined ? tree.kustomizations.map((one) => resolve(one)).filter((one) => isInside(one, path)) : []
-  const tops = below.filter((one) => !below.some((other) => other !== one && isInside(one, other)))
-  const isCovered = (file: string): boolean => (isRecursive ? isInside(file, path) : dirname(file) === path)
-  return [...tops, ...[...files.keys()].filter((file) => isCovered(file) && !tops.some((top) => isInside(file, top)))]
+  const isFlux = helm === undefined
+  const kustomizations = isFlux ? tree.kustomizations.map((directory) => resolve(directory)) : []
+  const below = kustomizations.filter((directory) => isInside(directory, path))
+  const outermost = below.filter(
+    (directory) => !below.some((other) => other !== directory && isInside(directory, other)),
+  )
+  const plainFiles = [...files.keys()]
+    .filter((file) => (isRecursive ? isInside(file, path) : dirname(file) === path))
+    .filter((file) => !outermost.some((directory) => isInside(file, directory)))
+  return [...outermost, ...plainFiles]
 }
 
 /**
@@ -129,32 +134,34 @@ export function startRelease(
   if (path === undefined) throw new InputError('its source is not in this repository')
   if (!isDirectory(path)) return [chartPart(repository, path, release)]
   const helm = release.helm && { ...release.helm, setString: [...release.helm.setString, ...imageParameters(path)] }
-  if (isChart(path) && !(helm === undefined && repository.kustomizer.at(path)))
-    return [chartPart(repository, path, { ...release, ...(helm && { helm }) })]
+  // A directory can be both a chart and a kustomization. It is then rendered as a chart if the release has Helm settings.
+  if (isChart(path) && helm !== undefined) return [chartPart(repository, path, { ...release, helm })]
   if (repository.kustomizer.at(path) !== undefined) return [kustomizationPart(repository, path, release)]
-  return plainParts(repository, path, release)
+  return isChart(path) ? [chartPart(repository, path, release)] : plainParts(repository, path, release)
 }
 
 /**
- * Starts rendering a kustomization. For a directory without one, `more` has the fields of the generated kustomization.
+ * Starts rendering a kustomization. For a directory without one, `generatedFields` has the fields of the generated kustomization.
  */
 export function kustomizationPart(
   repository: Repository,
   directory: string,
   release: Release,
-  more?: Fields,
+  generatedFields?: Fields,
 ): ReleasePart {
-  const { ignoresMissing, edits = more } = release
+  const { ignoresMissing, edits = generatedFields } = release
   const components = stringsOf(edits?.['components']).filter(
-    (one) => !ignoresMissing || existsSync(resolve(directory, one)),
+    (entry) => !ignoresMissing || existsSync(resolve(directory, entry)),
   )
-  if (components.some((one) => !isInside(resolve(directory, one), repository.root)))
+  if (components.some((entry) => !isInside(resolve(directory, entry), repository.root)))
     throw new InputError('a component is outside the repository')
   const { text, omitted, resources } = repository.kustomizer.start(
     directory,
-    edits && { ...edits, ...more, components },
+    edits && { ...edits, ...generatedFields, components },
   )
-  const roots = ['.', ...components, ...stringsOf(more?.['resources'])].map((one) => resolve(directory, one))
+  const roots = ['.', ...components, ...stringsOf(generatedFields?.['resources'])].map((entry) =>
+    resolve(directory, entry),
+  )
   return {
     origin: resolve(directory),
     reads: roots.flatMap((path) => (isDirectory(path) ? repository.kustomizer.pathsOf(path) : path)),
@@ -179,7 +186,7 @@ export function kustomizationPart(
 
 /** Starts rendering a chart. `directory` is undefined for a remote chart. */
 export function chartPart(repository: Repository, directory: string | undefined, release: Release): ReleasePart {
-  const { workspace, kustomizer, allowsDownloads, tree } = repository
+  const { workspace, kustomizer, tree } = repository
   const { helm, remote, postRenderers = [] } = release
   const files = (helm?.files ?? []).flatMap((path) => {
     const file = localPath(repository, path)
@@ -188,26 +195,10 @@ export function chartPart(repository: Repository, directory: string | undefined,
     return file ?? []
   })
   const values = [...files, ...(helm?.values ?? []).map((text) => workspace.file('values.yaml', text))]
-  // Fetching dependencies writes into the chart, so work on a copy.
-  const copy =
-    directory !== undefined && allowsDownloads
-      ? { chart: copyInto(workspace.directory(), directory), updatesDependencies: true }
-      : undefined
-  // Only for an environment of kubewire.yaml (`explore` is set), a chart is rendered without the dependencies that it
-  // would have to download.
-  const absent =
-    directory !== undefined && repository.explore && !allowsDownloads
-      ? absentDependencies(directory, repository.root)
-      : []
-  const offline =
-    directory !== undefined && absent.length > 0 ? { chart: offlineChart(workspace, directory, absent) } : undefined
+  const { source, absent } =
+    directory === undefined ? { source: undefined, absent: [] } : prepareLocalChart(repository, directory)
   const namespace = helm?.namespace ?? release.namespace ?? repository.namespace ?? ''
-  const rendering = startChart(
-    workspace,
-    directory ?? release.name,
-    { ...helm, values, namespace },
-    remote ?? copy ?? offline,
-  )
+  const rendering = startChart(workspace, directory ?? release.name, { ...helm, values, namespace }, remote ?? source)
   const postRender = (text: string, fields: Fields): string => {
     const file = workspace.file('chart.yaml', text)
     return kustomizer.start(dirname(file), { ...fields, resources: [basename(file)] }).text()
@@ -220,27 +211,34 @@ export function chartPart(repository: Repository, directory: string | undefined,
       directory === undefined ? position && (() => position) : templateLocator(shownPath(repository, directory), text)
     return { ...renderedFile(repository, origin, text), ...(locate && { locate }) }
   }
-  const skipped = absent
-    .filter(({ path }) => path === undefined)
-    .flatMap((dependency): readonly Skipped[] => {
-      const texts = [join(origin, 'values.yaml'), ...values].filter((one) => existsSync(one)).map(readFileText)
-      const given = dependencyValues(dependency, mergedValues(texts), [
-        ...(helm?.set ?? []),
-        ...(helm?.setString ?? []),
-      ])
-      return given
-        ? [
-            {
-              name: `chart ${dependency.name} in ${idOf(repository, origin)}`,
-              reason: 'remote',
-              digest: digestOf(given),
-              values: given,
-            },
-          ]
-        : []
-    })
+  const remoteDependencies = absent.filter(({ path }) => path === undefined)
+  const skipped = remoteDependencies.flatMap((dependency): Skipped | [] => {
+    const texts = [join(origin, 'values.yaml'), ...values].filter((path) => existsSync(path)).map(readFileText)
+    const setArguments = [...(helm?.set ?? []), ...(helm?.setString ?? [])]
+    const digests = dependencyValues(dependency, mergedValues(texts), setArguments)
+    if (digests === undefined) return []
+    const name = `chart ${dependency.name} in ${idOf(repository, origin)}`
+    return { name, reason: 'remote', digest: digestOf(digests), values: digests }
+  })
   const reads = [origin, ...files, ...absent.flatMap(({ path }) => path ?? [])]
   return { origin, reads, file, skipped, templates: () => templatesOf(origin, tree.directory, rendering()) }
+}
+
+/**
+ * Deals with a local chart's dependencies. `source` is a copy to render instead of the chart, if one is needed. `absent`
+ * lists the dependencies that are neither in the chart's `charts` directory nor downloaded.
+ */
+function prepareLocalChart(
+  { workspace, root, allowsDownloads, explore }: Repository,
+  directory: string,
+): { readonly source: Parameters<typeof startChart>[3]; readonly absent: readonly Dependency[] } {
+  // Fetching dependencies writes into the chart, so work on a copy.
+  if (allowsDownloads)
+    return { source: { chart: copyInto(workspace.directory(), directory), updatesDependencies: true }, absent: [] }
+  // Only for an environment of kubewire.yaml is a chart rendered without the dependencies that it would have to download.
+  const isEnvironment = explore !== undefined
+  const absent = isEnvironment ? absentDependencies(directory, root) : []
+  return { source: absent.length > 0 ? { chart: offlineChart(workspace, directory, absent) } : undefined, absent }
 }
 
 /** Starts the parts of a directory without a kustomization: its files, and the kustomizations below it. */
@@ -250,16 +248,19 @@ function plainParts(repository: Repository, path: string, release: Release): rea
     throw new InputError(`${release.path} is outside the directory that was named`)
   const { include = '*', exclude } = release
   const ignored = ignoredBy(repository, release)
-  const contents = contentsOf(repository, path, release).filter((one) => {
-    const name = relative(path, one)
+  const contents = contentsOf(repository, path, release).filter((entry) => {
+    const name = relative(path, entry)
     const isExcluded = exclude !== undefined && matchesGlob(exclude, name)
-    return matchesGlob(include, name) && !isExcluded && !ignored(one)
+    return matchesGlob(include, name) && !isExcluded && !ignored(entry)
   })
-  const resources = contents
-    .filter((one) => /\bkind"?:/.test(files.get(one)?.text ?? 'kind:'))
-    .map((one) => relative(path, one))
-  if (release.edits !== undefined && (resources.length > 0 || release.edits['components'] !== undefined))
-    return [kustomizationPart(repository, path, release, { resources })]
+  const isResource = (entry: string): boolean => {
+    const file = files.get(entry)
+    // An entry that is not a file is a kustomization's directory.
+    return file === undefined || /\bkind"?:/.test(file.text)
+  }
+  const resources = contents.filter(isResource).map((entry) => relative(path, entry))
+  const hasInput = resources.length > 0 || release.edits?.['components'] !== undefined
+  if (release.edits !== undefined && hasInput) return [kustomizationPart(repository, path, release, { resources })]
   return contents.map((origin) => {
     const file = files.get(origin)
     return file ? { origin, file: () => file } : kustomizationPart(repository, origin, release)

@@ -17,25 +17,35 @@ interface Patch {
  * the object that the patch names.
  */
 export function withTargetedPatches(directory: string, fields: { readonly [key: string]: unknown }): object {
-  const { patches = [], patchesStrategicMerge = [], ...rest } = fields
-  const older = [patchesStrategicMerge ?? []]
-    .flat()
-    .map((one) => ({ [/\n/.test(String(one)) ? 'patch' : 'path']: one }))
-  const targeted = ([...older, ...[patches ?? []].flat()] as (Patch | null)[]).flatMap(
-    (entry): readonly (Patch | null)[] => {
-      const { path, patch, target } = entry ?? {}
-      const file = resolve(directory, String(path))
-      const text = typeof patch === 'string' ? patch : existsSync(file) ? readFileText(file) : ''
-      const { objects } = parseManifests(target ? '' : text, file)
-      if (objects.length === 0) return [entry]
-      return objects.map((object) => {
-        const { name = '', namespace } = object.metadata ?? {}
-        return {
-          patch: JSON.stringify(object),
-          target: { kind: object.kind, name: name.replaceAll('.', '\\.'), namespace },
-        }
-      })
-    },
+  const { patches, patchesStrategicMerge, ...rest } = fields
+  // An entry of the deprecated field `patchesStrategicMerge` is either inline YAML or a path.
+  const converted = entriesOf(patchesStrategicMerge).map((entry) =>
+    String(entry).includes('\n') ? { patch: entry } : { path: entry },
   )
-  return { ...rest, patches: targeted }
+  const all = [...converted, ...entriesOf(patches)] as (Patch | null)[]
+  return { ...rest, patches: all.flatMap((entry) => withTargets(directory, entry)) }
+}
+
+function entriesOf(field: unknown): readonly unknown[] {
+  return [field ?? []].flat()
+}
+
+/** Returns one patch with a target for each object that the entry names, or else the entry itself. */
+function withTargets(directory: string, entry: Patch | null): readonly (Patch | null)[] {
+  const { path, patch, target } = entry ?? {}
+  const file = resolve(directory, String(path))
+  let text = ''
+  if (typeof patch === 'string') text = patch
+  else if (existsSync(file)) text = readFileText(file)
+  if (target) return [entry]
+  const { objects } = parseManifests(text, file)
+  if (objects.length === 0) return [entry]
+  return objects.map((object) => {
+    const { name = '', namespace } = object.metadata ?? {}
+    // A target's name is a regex.
+    return {
+      patch: JSON.stringify(object),
+      target: { kind: object.kind, name: name.replaceAll('.', '\\.'), namespace },
+    }
+  })
 }

@@ -6,7 +6,7 @@ import type { Config } from './config.ts'
 import { isInside } from './kustomizations.ts'
 import { excludedBy } from './load-environment.ts'
 import { filesAt, memoized } from './read-file.ts'
-import { fitOf, isChartTest, isReadByHelm, valueKeysOf } from './values-files.ts'
+import { isChartTest, isReadByHelm, knownKeyCount, valueKeysOf } from './values-files.ts'
 
 /** A YAML file that no environment reads. */
 export interface UnreadFile {
@@ -49,33 +49,42 @@ export function unreadFiles(
     .map(dirname)
     .sort((a, b) => b.length - a.length)
   const keysOf = memoized(valueKeysOf)
-  const readsFiles = (chart: string): boolean =>
+  const usesHelmFiles = (chart: string): boolean =>
     all.some((file) => isInside(file, join(chart, 'templates')) && textAt(file).includes('.Files'))
   // Helm renders a nested chart only if it is under the outer chart's `charts/`.
   const isRendered = (chart: string): boolean => {
-    const outer = charts.find((one) => one !== chart && isInside(chart, one))
-    return named.has(chart) || outer === undefined || (isInside(chart, join(outer, 'charts')) && isRendered(outer))
+    const outer = charts.find((other) => other !== chart && isInside(chart, other))
+    if (named.has(chart) || outer === undefined) return true
+    return isInside(chart, join(outer, 'charts')) && isRendered(outer)
   }
 
   return all
     .filter((file) => /\.ya?ml$/.test(file) && !named.has(file) && isWanted(relative(config.root, file)))
     .flatMap((file) => {
       const id = relative(config.root, file)
-      const chart = charts.find((one) => isInside(file, one))
+      const chart = charts.find((directory) => isInside(file, directory))
       const pathInChart = chart === undefined ? '' : relative(chart, file)
-      if (used.has(file) && (chart === undefined || (isReadByHelm(pathInChart) && isRendered(chart)))) return []
+      if (used.has(file)) {
+        if (chart === undefined) return []
+        if (isReadByHelm(pathInChart) && isRendered(chart)) return []
+      }
       const text = textAt(file)
       // Hidden files, such as CI configuration, are ignored unless they look like manifests or values.
-      const isForTools = /(?:^|\/)\./.test(id) && !hasKind.test(text) && !basename(file).includes('values')
-      if (isForTools || isExcluded(file)) return []
+      const isHidden = /(?:^|\/)\./.test(id)
+      const isNamedValues = basename(file).includes('values')
+      const looksDeployable = hasKind.test(text) || isNamedValues
+      if (isHidden && !looksDeployable) return []
+      if (isExcluded(file)) return []
       const isValues = (): boolean => {
-        if (isChartTest(pathInChart) || pathInChart.startsWith('templates/') || /^(?:apiVersion|kind):/m.test(text))
-          return false
-        const fits = (one: string): boolean => fitOf(text, keysOf(one)) > 0
-        return basename(file).includes('values') || networkingValue.test(text) || (chart ? [chart] : charts).some(fits)
+        if (isChartTest(pathInChart) || pathInChart.startsWith('templates/')) return false
+        if (/^(?:apiVersion|kind):/m.test(text)) return false
+        if (isNamedValues || networkingValue.test(text)) return true
+        const possibleCharts = chart ? [chart] : charts
+        return possibleCharts.some((candidate) => knownKeyCount(text, keysOf(candidate)) > 0)
       }
       // A template may read any file of its chart through `.Files`.
-      const isReadAsFile = used.has(file) && chart !== undefined && isRendered(chart) && readsFiles(chart)
+      const isInUsedChart = used.has(file) && chart !== undefined
+      const isReadAsFile = isInUsedChart && isRendered(chart) && usesHelmFiles(chart)
       return isReadAsFile && !isValues() ? [] : { id, text, isValues }
     })
 }

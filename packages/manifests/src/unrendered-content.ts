@@ -23,18 +23,25 @@ export function unrenderedContent(
 ): Pick<Skipped, 'digest' | 'values' | 'hosts' | 'policiesIn'> {
   const { namespace = '*', helm } = release
   const files = sourcePaths(repository, path).flatMap(filesAt)
-  const own = files.flatMap(textsAt)
+  const sourceTexts = files.flatMap(textsAt)
   const values = [
     ...(helm?.files ?? []).flatMap((file) => localPath(repository, file) ?? []).flatMap(textsAt),
     ...(helm?.values ?? []),
   ]
   const hasPolicies =
-    isDeployed &&
-    (own.some((text) => /^kind: *NetworkPolicy/m.test(text)) || values.some((text) => /networkPolic/i.test(text)))
-  const hosts = hostsIn([...own, ...values, ...(helm?.set ?? []), ...(helm?.setString ?? [])].join('\n'))
+    sourceTexts.some((text) => /^kind: *NetworkPolicy/m.test(text)) || values.some((text) => /networkPolic/i.test(text))
+  const hosts = hostsIn([...sourceTexts, ...values, ...(helm?.set ?? []), ...(helm?.setString ?? [])].join('\n'))
   return {
     // Users' snapshots of `routes()` contain this digest, so its inputs must stay the same.
-    digest: digestOf([release.relevant, release.remote, release.variables, helm?.set, helm?.setString, values, own]),
+    digest: digestOf([
+      release.relevant,
+      release.remote,
+      release.variables,
+      helm?.set,
+      helm?.setString,
+      values,
+      sourceTexts,
+    ]),
     values: releaseValues(
       release,
       values,
@@ -44,7 +51,7 @@ export function unrenderedContent(
       ),
     ),
     ...(hosts.length > 0 ? { hosts } : {}),
-    ...(hasPolicies ? { policiesIn: namespace } : {}),
+    ...(isDeployed && hasPolicies ? { policiesIn: namespace } : {}),
   }
 }
 

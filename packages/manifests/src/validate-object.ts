@@ -9,11 +9,11 @@ import type { ManifestObject } from '@kubewire/kube-model/manifest'
 import { shapeObject } from './object-shape.ts'
 
 /** Checks the types of an object's fields, and then their values. */
-export function validateObject(placed: ManifestObject): CheckedObject {
-  const { object, problems } = shapeObject(placed)
+export function validateObject(manifest: ManifestObject): CheckedObject {
+  const { object, problems } = shapeObject(manifest)
   return object === undefined
     ? { problems }
-    : { object, problems: [...problems, ...validationProblems({ ...placed, object })] }
+    : { object, problems: [...problems, ...validationProblems({ ...manifest, object })] }
 }
 
 /** Returns a problem for each reason why the API server would reject the object, in the API server's wording. */

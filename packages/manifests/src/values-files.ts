@@ -8,22 +8,25 @@ import { filesAt, readFileText } from './read-file.ts'
 
 /** Returns the top-level values that a chart has a default for, or that its templates read. */
 export function valueKeysOf(chart: string): ReadonlySet<string> {
-  const [defaults, templates] = [join(chart, 'values.yaml'), join(chart, 'templates')]
-  const written = existsSync(defaults) ? Object.keys(fieldsOf(parseOrText(readFileText(defaults)))) : []
+  const defaults = join(chart, 'values.yaml')
+  const templates = join(chart, 'templates')
+  const defaultKeys = existsSync(defaults) ? Object.keys(fieldsOf(parseOrText(readFileText(defaults)))) : []
   const texts = existsSync(templates) ? filesAt(templates).map(readFileText) : []
-  const read = texts.flatMap((text) => [...text.matchAll(/\.Values\.(\w+)/g)].map(([, key = '']) => key))
-  return new Set([...written, ...read])
+  const templateKeys = texts.flatMap((text) => [...text.matchAll(/\.Values\.(\w+)/g)].map(([, key = '']) => key))
+  return new Set([...defaultKeys, ...templateKeys])
 }
 
 /**
  * Returns how many of a file's top-level keys are in `chartKeys`. Returns 0 if that is not a majority, or if the file
  * is a Kubernetes manifest.
  */
-export function fitOf(text: string, chartKeys: ReadonlySet<string>): number {
+export function knownKeyCount(text: string, chartKeys: ReadonlySet<string>): number {
   const fields = fieldsOf(parseOrText(text))
   const keys = Object.keys(fields)
   const known = keys.filter((key) => chartKeys.has(key)).length
-  return 2 * known > keys.length && !('apiVersion' in fields && 'kind' in fields) ? known : 0
+  const isManifest = 'apiVersion' in fields && 'kind' in fields
+  if (isManifest) return 0
+  return known > keys.length / 2 ? known : 0
 }
 
 /** Reports whether helm reads this path in a chart without being told to. */

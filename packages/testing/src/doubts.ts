@@ -30,12 +30,13 @@ export function servingDoubt(
 ): string | undefined {
   const { kind, targets } = decideRequest(controller.model, request, trace)
   const service = targets[0]?.backend.service
-  return (
-    controller.doubt?.(request, trace, isServed) ??
-    // A test that names an ingress class is about that controller only, so other routes to the host do not matter.
-    (ingress?.ingressClass === undefined ? requestUncertainty(input, request, isServed) : undefined) ??
-    (kind === 'no-endpoints' && service && !isComplete ? missingPodsDoubt(input, service) : undefined)
-  )
+  const controllerDoubt = controller.doubt?.(request, trace, isServed)
+  if (controllerDoubt !== undefined) return controllerDoubt
+  // A test that names an ingress class is about that controller only, so other routes to the host do not matter.
+  const routingDoubt = ingress?.ingressClass === undefined ? requestUncertainty(input, request, isServed) : undefined
+  if (routingDoubt !== undefined) return routingDoubt
+  if (isComplete || kind !== 'no-endpoints') return undefined
+  return service && missingPodsDoubt(input, service)
 }
 
 /**
@@ -56,9 +57,8 @@ export async function answerDoubt(
   const [, service = '', namespace = ''] = /([^.]+)\.([^.]+)\.svc\./.exec(name) ?? []
   if (service !== '') {
     const isHeadless = input.snapshot.services.get(service, namespace)?.spec?.clusterIP === 'None'
-    return isHeadless && !isComplete && !isMet
-      ? missingPodsDoubt(input, { kind: 'Service', namespace, name: service })
-      : undefined
+    if (!isHeadless) return undefined
+    return isComplete || isMet ? undefined : missingPodsDoubt(input, { kind: 'Service', namespace, name: service })
   }
   const { outcome, steps = [] } = await traceQuery(input, corefile, name, type)
   // A forwarded query certainly does not resolve to a Service or Pod, because their addresses come from the cluster's
@@ -76,7 +76,8 @@ export async function answerDoubt(
 function lacksStatus({ objects }: Input): boolean {
   return objects.some((object) => {
     const { kind, spec, status } = object as Service
-    return status === undefined && (kind === 'Ingress' || kind === 'Gateway' || spec?.type === 'LoadBalancer')
+    const getsAddress = kind === 'Ingress' || kind === 'Gateway' || spec?.type === 'LoadBalancer'
+    return getsAddress && status === undefined
   })
 }
 

@@ -25,10 +25,7 @@ export async function toReach(
   options: ReachOptions = {},
 ): Promise<MatchResult> {
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
-  if (
-    typeof from !== 'string' ||
-    Object.keys(options).some((key) => !['method', 'headers', 'credentials'].includes(key))
-  )
+  if (typeof from !== 'string' || hasOtherKeys(options, ['method', 'headers', 'credentials']))
     throw new Error(
       `expected a client, a destination and { method, headers } or { credentials }, found ${quoteFound([from, to, options])}`,
     )
@@ -38,11 +35,9 @@ export async function toReach(
     printDiagnosis({ ...diagnosis, hops: verdict === 'reaches' ? hops : [], notes: [], assumptions: [] }).trimEnd()
   // A connection to a misspelt Service fails too, which would satisfy `.not`. Throw instead. An empty `field` means
   // that the cause of the failure is the Service as a whole.
-  const isServiceMissing =
-    cause?.object?.kind === 'Service' &&
-    cause.field === '' &&
-    !cluster.input.snapshot.services.get(cause.object.name, cause.object.namespace)
-  if (isServiceMissing && cause.object) throw new Error(`${printRef(cause.object)} is not in the input`)
+  const service = cause?.object?.kind === 'Service' && cause.field === '' ? cause.object : undefined
+  if (service !== undefined && !cluster.input.snapshot.services.get(service.name, service.namespace))
+    throw new Error(`${printRef(service)} is not in the input`)
   if (verdict === 'unknown' || verdict === 'partly') throw new Error(`expected a certain verdict, found ${message()}`)
   return { pass: verdict === 'reaches', message }
 }
@@ -53,7 +48,7 @@ export async function toReach(
  */
 export function toRequireLogin(cluster: ClusterUnderTest, url: string, options: LoginOptions = {}): MatchResult {
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
-  if (Object.keys(options).some((key) => !['from', 'method', 'headers'].includes(key)))
+  if (hasOtherKeys(options, ['from', 'method', 'headers']))
     throw new Error(`expected a URL and { from, method, headers }, found ${quoteFound([url, options])}`)
   const { login, diagnosis } = explainAuth(cluster.input, { ...options, to: url }, cluster.explainOptions)
   const diagnosisText = printDiagnosis(diagnosis).trimEnd()
@@ -75,4 +70,8 @@ export function toIsolate(cluster: ClusterUnderTest, from: string, to: string): 
   const message = (): string => printDiagnosis({ ...diagnosis, notes: [] }).trimEnd()
   if (diagnosis.verdict === 'unknown') throw new Error(`expected a certain verdict, found ${message()}`)
   return { pass: diagnosis.verdict === 'fails', message }
+}
+
+function hasOtherKeys(options: object, allowed: readonly string[]): boolean {
+  return Object.keys(options).some((key) => !allowed.includes(key))
 }

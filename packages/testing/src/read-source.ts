@@ -31,8 +31,8 @@ export function readSource(source: unknown, options: ManifestOptions): ReturnTyp
  * again.
  */
 function flatten(source: unknown, ancestors: readonly unknown[]): readonly unknown[] {
-  if (typeof source !== 'object' || source === null || ArrayBuffer.isView(source) || !(Symbol.iterator in source))
-    return [source]
+  if (typeof source !== 'object' || source === null) return [source]
+  if (ArrayBuffer.isView(source) || !(Symbol.iterator in source)) return [source]
   if (ancestors.includes(source)) return []
   return [...(source as Iterable<unknown>)].flatMap((part) => flatten(part, [...ancestors, source]))
 }

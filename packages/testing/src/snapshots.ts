@@ -60,8 +60,9 @@ export function printNginx(model: Model, host: string | undefined): string {
  */
 function replaceAssumedAddresses(text: string, { objects, snapshot, problems }: Input): string {
   const names = new Map<string | undefined, string>()
-  for (const pod of assumedPods(appliedObjects(objects.filter(isReadKind))))
-    for (const ip of pod.isAddressAssumed ? [pod.ipv4, pod.ipv6] : []) names.set(ip, `pod/${pod.namespace}/${pod.name}`)
+  const pods = assumedPods(appliedObjects(objects.filter(isReadKind)))
+  for (const pod of pods.filter(({ isAddressAssumed }) => isAddressAssumed))
+    for (const ip of [pod.ipv4, pod.ipv6]) names.set(ip, `pod/${pod.namespace}/${pod.name}`)
   for (const { object } of problems.filter(({ code }) => code === 'CLI_ASSUMED_ADDRESS')) {
     const service = snapshot.services.get(object.name, object.namespace) ?? {}
     for (const ip of service.spec?.clusterIPs ?? []) names.set(ip, `svc/${keyOf(service)}`)

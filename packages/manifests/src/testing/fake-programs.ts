@@ -44,8 +44,12 @@ export function find(files: Files, values: Partial<FileValues> = {}, missing: re
     const inRoot = (path: string): string => join(root, path)
     const found = findFiles(
       { recursive: true, ...values, filename: filename.map(inRoot), kustomize: kustomize.map(inRoot) },
-      { progress: (text, isSlow) => void (isSlow && progress.push(text)) },
-      { ...createWorkspace(), start: starter(runs, missing), isInstalled: (program) => !missing.includes(program) },
+      {
+        progress: (text, isSlow) => {
+          if (isSlow) progress.push(text)
+        },
+      },
+      { ...createWorkspace(), start: fakeStart(runs, missing), isInstalled: (program) => !missing.includes(program) },
     )
     const plain = { files: found.files, skipped: found.skipped, problems: found.problems, runs, progress }
     return {
@@ -58,13 +62,14 @@ export function find(files: Files, values: Partial<FileValues> = {}, missing: re
 }
 
 function servicesIn({ text, name, cluster, namespace }: FoundFiles['files'][number]): readonly string[] {
-  const prefix = `${cluster === undefined ? '' : `${cluster}:`}${namespace === undefined ? '' : `${namespace}/`}`
+  const clusterPrefix = cluster === undefined ? '' : `${cluster}:`
+  const prefix = namespace === undefined ? clusterPrefix : `${clusterPrefix}${namespace}/`
   return parseManifests(text, name).objects.flatMap(({ kind, metadata }) =>
     kind === 'Service' ? prefix + metadata?.name : [],
   )
 }
 
-function starter(runs: ProgramRun[], missing: readonly string[]): Workspace['start'] {
+function fakeStart(runs: ProgramRun[], missing: readonly string[]): Workspace['start'] {
   return (program, args) => {
     const [release = '', target = ''] = args.slice(-2)
     try {
@@ -90,7 +95,7 @@ function build(path: string): string {
   if (!isDirectory(path)) return read(path)
   const { resources, components } = kustomizationIn(path)
   return stringsOf([resources, components])
-    .map((one) => build(join(path, one)))
+    .map((entry) => build(join(path, entry)))
     .join('\n---\n')
 }
 
