@@ -101,7 +101,10 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
   }
 }
 
-/** A values file that starts with `$ref/` or `/` is relative to the repository root. Any other is relative to its source. */
+/**
+ * A values file that starts with `$ref/` or `/` is relative to the repository root. Any other is relative to its
+ * source.
+ */
 function pathFromRoot(valuesFile: string, sourcePath = '.'): string {
   const rootPrefix = /^(?:\$[\w-]+)?\//
   return rootPrefix.test(valuesFile) ? valuesFile.replace(rootPrefix, '') : `${sourcePath}/${valuesFile}`

@@ -80,8 +80,8 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
   const usedFilesOf = (all: readonly Kustomization[]): readonly string[] =>
     all.flatMap(({ uses }) => uses).filter((path) => !isDirectory(path) || at(path) === undefined)
 
-  // Describes the remote parts of `withRemoteParts`, which are among `all`. Local patches and values for an omitted part
-  // have no visible effect, so they go into its digest.
+  // Describes the remote parts of `withRemoteParts`, which are among `all`. Local patches and values for an omitted
+  // part have no visible effect, so they go into its digest.
   const describeOmitted = (
     directory: string,
     all: readonly Kustomization[],

@@ -42,7 +42,8 @@ export function controllerOptionsIn({ controller: { flags = {}, config } = {} }:
 }
 
 /**
- * Returns a predicate for the paths to skip: kubewire.yaml itself, and matches of its `exclude` patterns or of `extraPatterns`.
+ * Returns a predicate for the paths to skip: kubewire.yaml itself, and matches of its `exclude` patterns or of
+ * `extraPatterns`.
  */
 export function excludedBy(
   { directory, settings }: Config,

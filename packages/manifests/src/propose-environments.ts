@@ -54,8 +54,8 @@ export function proposeEnvironments(
   let chosen: readonly { readonly source: EnvironmentSource; readonly definingFiles: readonly string[] }[] = []
   const used = new Set<string>()
   /**
-   * Adds a source, unless the chosen sources already read all of its defining files. In turn, a chosen source is removed
-   * if the new one reads all of its defining files. A source without any is always kept.
+   * Adds a source, unless the chosen sources already read all of its defining files. In turn, a chosen source is
+   * removed if the new one reads all of its defining files. A source without any is always kept.
    */
   const choose = (source: EnvironmentSource, definingFiles: readonly string[]): void => {
     const isIn = (paths: ReadonlySet<string>, files: readonly string[]): boolean =>
@@ -112,7 +112,8 @@ export function proposeEnvironments(
     const files = [...otherValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart)), ...outside]
     const defaults = { chart: local(chart) }
     if (files.length === 0) choose(defaults, [chart])
-    // Pass no `definingFiles` files. Each values file's source reads the chart too, and would otherwise replace the defaults.
+    // Pass no `definingFiles` files. Each values file's source reads the chart too, and would otherwise replace the
+    // defaults.
     else if (!used.has(resolve(chart)) && isDeployable({ name: '', config, sources: [defaults] }, render))
       choose(defaults, [])
     for (const { name } of files) choose({ ...defaults, values: [local(name)] }, [name])

@@ -134,14 +134,16 @@ export function startRelease(
   if (path === undefined) throw new InputError('its source is not in this repository')
   if (!isDirectory(path)) return [chartPart(repository, path, release)]
   const helm = release.helm && { ...release.helm, setString: [...release.helm.setString, ...imageParameters(path)] }
-  // A directory can be both a chart and a kustomization. It is then rendered as a chart if the release has Helm settings.
+  // A directory can be both a chart and a kustomization. It is then rendered as a chart if the release has Helm
+  // settings.
   if (isChart(path) && helm !== undefined) return [chartPart(repository, path, { ...release, helm })]
   if (repository.kustomizer.at(path) !== undefined) return [kustomizationPart(repository, path, release)]
   return isChart(path) ? [chartPart(repository, path, release)] : plainParts(repository, path, release)
 }
 
 /**
- * Starts rendering a kustomization. For a directory without one, `generatedFields` has the fields of the generated kustomization.
+ * Starts rendering a kustomization. For a directory without one, `generatedFields` has the fields of the generated
+ * kustomization.
  */
 export function kustomizationPart(
   repository: Repository,
@@ -225,8 +227,8 @@ export function chartPart(repository: Repository, directory: string | undefined,
 }
 
 /**
- * Deals with a local chart's dependencies. `source` is a copy to render instead of the chart, if one is needed. `absent`
- * lists the dependencies that are neither in the chart's `charts` directory nor downloaded.
+ * Deals with a local chart's dependencies. `source` is a copy to render instead of the chart, if one is needed.
+ * `absent` lists the dependencies that are neither in the chart's `charts` directory nor downloaded.
  */
 function prepareLocalChart(
   { workspace, root, allowsDownloads, explore }: Repository,
@@ -235,7 +237,8 @@ function prepareLocalChart(
   // Fetching dependencies writes into the chart, so work on a copy.
   if (allowsDownloads)
     return { source: { chart: copyInto(workspace.directory(), directory), updatesDependencies: true }, absent: [] }
-  // Only for an environment of kubewire.yaml is a chart rendered without the dependencies that it would have to download.
+  // Only for an environment of kubewire.yaml is a chart rendered without the dependencies that it would have to
+  // download.
   const isEnvironment = explore !== undefined
   const absent = isEnvironment ? absentDependencies(directory, root) : []
   return { source: absent.length > 0 ? { chart: offlineChart(workspace, directory, absent) } : undefined, absent }

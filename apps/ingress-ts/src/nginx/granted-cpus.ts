@@ -2,8 +2,8 @@
 // Source: Linux cgroup-v2.rst, cpu.max; ingress-nginx 1.15 pkg/util/runtime.
 
 /**
- * Converts the text of `cpu.max` to a number of CPUs, rounded up and at most `availableCpus`: `"150000 100000"` gives 2.
- * Returns `undefined` if there is no quota.
+ * Converts the text of `cpu.max` to a number of CPUs, rounded up and at most `availableCpus`: `"150000 100000"` gives
+ * 2. Returns `undefined` if there is no quota.
  */
 export function grantedCpus(cpuMax: string, availableCpus: number): number | undefined {
   const [, quota, period] = /^(\d+) (\d+)/.exec(cpuMax) ?? []

@@ -30,9 +30,9 @@ export interface OldWorkerCheck {
 const stopLimitMs = 4500
 
 /**
- * Creates the check. A worker for which `endsOwnSessions` is true polls the controller and ends its sessions (open requests
- * and streams) itself, so that nginx logs them and releases their entries in shared memory. SIGTERM does neither, so it
- * is used only for the other workers and for those that do not stop in time.
+ * Creates the check. A worker for which `endsOwnSessions` is true polls the controller and ends its sessions (open
+ * requests and streams) itself, so that nginx logs them and releases their entries in shared memory. SIGTERM does
+ * neither, so it is used only for the other workers and for those that do not stop in time.
  */
 export function createOldWorkerCheck(
   { log, controllerMetrics }: Reporting,

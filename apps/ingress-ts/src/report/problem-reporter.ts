@@ -36,7 +36,8 @@ export function createProblemReporter(
   // `diagnostics` has further warnings, which do not wait for a sync to succeed.
   const { problems: accepted, diagnostics } = pipeline.outputs
   const limiter = createLogLimiter(log, nowMs)
-  // A deferred problem starts in `newlyDeferred`, moves to `dueAtNextPoll` at the next poll, and is reported at the poll after that.
+  // A deferred problem starts in `newlyDeferred`, moves to `dueAtNextPoll` at the next poll, and is reported at the
+  // poll after that.
   let newlyDeferred: Problem[] = []
   let dueAtNextPoll: Problem[] = []
   const report = (problem: Problem): void => {

@@ -43,7 +43,10 @@ export interface StatusWriterParts {
 }
 
 export interface StatusWriter {
-  /** Triggers a status check of these Ingresses. Without `keysToCheck`, reads the addresses again and checks all Ingresses. */
+  /**
+   * Triggers a status check of these Ingresses. Without `keysToCheck`, reads the addresses again and checks all
+   * Ingresses.
+   */
   wake(keysToCheck?: readonly string[]): void
   /** Gives up leadership. With `clearsOnShutdown`, the last replica first clears the statuses. */
   close(): Promise<void>

@@ -18,8 +18,8 @@ import { type Streams, startStreams } from './start-streams.ts'
 import type { WatchedInputs } from './start-watching.ts'
 
 /**
- * The inputs of `startApplying`. `found` and `foundStreamNginx` are the HTTP and TCP/UDP nginx that a previous controller
- * left running, if any.
+ * The inputs of `startApplying`. `found` and `foundStreamNginx` are the HTTP and TCP/UDP nginx that a previous
+ * controller left running, if any.
  */
 export interface ApplyingParts extends WatchedInputs {
   readonly pipeline: Pipeline

@@ -100,7 +100,8 @@ function earlyChange(
     return service.namespace !== oldNamespace
   }
   if (after.backends.some(hasChangedNamespace)) return noChange
-  // A host that still has a server block does not read its route until the reload. Its route can therefore be pushed now, even if it needs a new class.
+  // A host that still has a server block does not read its route until the reload. Its route can therefore be pushed
+  // now, even if it needs a new class.
   const serverBlockHosts = new Set(
     before.servers.map(({ host }) => host).filter((host) => !routingTableHosts.has(host)),
   )

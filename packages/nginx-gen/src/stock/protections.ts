@@ -28,7 +28,8 @@ export function protectionsUnder(
   const prefix = `${annotationsPrefix}/`
   const names = annotations.flatMap(({ protective, names }) => (protective ? names : []))
   const keys = [...names.map((name) => prefix + name), ...Object.keys(settings).filter(decidesAccess)]
-  // `decoded` is the object after validation, with its unknown fields. `rawObject` is the object as the caller passed it.
+  // `decoded` is the object after validation, with its unknown fields. `rawObject` is the object as the caller passed
+  // it.
   return (decoded, rawObject) => {
     const object: Ingress & ConfigMap = decoded.object
     const isIngress = object.kind === 'Ingress'

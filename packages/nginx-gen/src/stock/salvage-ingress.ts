@@ -1,5 +1,5 @@
-// Recovers the annotations, hosts and paths of a malformed Ingress, as far as possible. denying-replacements.ts uses them to deny
-// the requests that the Ingress was meant to protect.
+// Recovers the annotations, hosts and paths of a malformed Ingress, as far as possible. denying-replacements.ts uses
+// them to deny the requests that the Ingress was meant to protect.
 
 import type { Ingress, IngressPath, KubeObject } from '@kubewire/kube-model'
 import { isAccessRule, isOtherGroup } from '@kubewire/kube-model/internal'

@@ -20,8 +20,8 @@ const stepMs = 250
 export const outages = ['names', 'memory', 'fork', 'disk', 'socket'] as const
 
 /**
- * A `SyncSimulation` with the outages in `failing`. Each `nginx -t` takes one step, so an outage can begin or end at any
- * point of the search for an invalid object.
+ * A `SyncSimulation` with the outages in `failing`. Each `nginx -t` takes one step, so an outage can begin or end at
+ * any point of the search for an invalid object.
  */
 export class FailingMachine extends SyncSimulation {
   readonly failing: Set<(typeof outages)[number]> = new Set()

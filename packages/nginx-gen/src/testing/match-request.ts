@@ -55,7 +55,9 @@ function toServe(
   return { pass, message }
 }
 
-/** Picks the text to show from the equivalent expectations of one outcome. For a backend, the second one has the path. */
+/**
+ * Picks the text to show from the equivalent expectations of one outcome. For a backend, the second one has the path.
+ */
 function describeOutcome([first, second]: readonly string[]): string | undefined {
   return first === '404' ? first : (second ?? first)
 }
@@ -79,8 +81,8 @@ function explain({ problems = [] }: IngressUnderTest, trace: Trace): string {
 }
 
 /**
- * Validates an expectation and converts it to the format of `matchingExpectations`. Throws if it is malformed or names an unknown
- * Service.
+ * Validates an expectation and converts it to the format of `matchingExpectations`. Throws if it is malformed or names
+ * an unknown Service.
  */
 function readAnswer({ model, servicePorts = [] }: IngressUnderTest, answer: ExpectedAnswer): string {
   if (

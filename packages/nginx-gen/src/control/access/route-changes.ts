@@ -82,7 +82,9 @@ function findRule({ rules }: ResolvedRoute, wanted: ResolvedMatch): RuleMatch | 
   return covering.sort((a, b) => b.match.path.length - a.match.path.length)[0]
 }
 
-/** Returns the checks of the running target that has the same backend as `wanted`, or else of the rule's first target. */
+/**
+ * Returns the checks of the running target that has the same backend as `wanted`, or else of the rule's first target.
+ */
 function runningAccess(
   running: RouteAttachment,
   { rule, match }: RuleMatch,

@@ -199,7 +199,10 @@ function conflictsIn(parent: PlainNode, snippetIdentities: ReadonlySet<string>):
   })
 }
 
-/** nginx allows no location inside an exact one. Elsewhere, a nested location must be a regex or extend its parent's path. */
+/**
+ * nginx allows no location inside an exact one. Elsewhere, a nested location must be a regex or extend its parent's
+ * path.
+ */
 function canNestLocation(child: PlainNode, parent: PlainNode): boolean {
   if (parent.args[0] === '=') return false
   if (child.args[0]?.startsWith('~')) return true

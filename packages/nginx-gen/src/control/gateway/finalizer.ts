@@ -12,8 +12,8 @@ const finalizer = `gateway-exists-finalizer.${gatewayGroup}`
  * Returns this controller's GatewayClasses whose finalizer must be added or removed, each with its new list of
  * finalizers.
  *
- * @param isLastReplicaStopping - whether the last replica is stopping. The finalizer is then removed, because no controller would
- * remove it later.
+ * @param isLastReplicaStopping - whether the last replica is stopping. The finalizer is then removed, because no
+ * controller would remove it later.
  */
 export function planClassFinalizers(
   { gatewayClasses, gateways }: GatewaySnapshot,
@@ -33,7 +33,8 @@ export function planClassFinalizers(
     if (hasFinalizer === needsFinalizer) return []
     // The API server forbids adding a finalizer to an object that is being deleted.
     if (needsFinalizer && deletionTimestamp) return []
-    // A controller that watches only one namespace may not see every Gateway, so it removes the finalizer only if it must.
+    // A controller that watches only one namespace may not see every Gateway, so it removes the finalizer only if it
+    // must.
     const mustRemove = Boolean(deletionTimestamp) || isLastReplicaStopping
     if (hasFinalizer && options.watchNamespace && !mustRemove) return []
     const changed = hasFinalizer ? finalizers.filter((one) => one !== finalizer) : [...finalizers, finalizer]

@@ -81,8 +81,8 @@ export interface ExposedPort {
  */
 export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayModel): readonly ExposedPort[] {
   const passthroughPorts = new Map(
-    // `ownPorts` has the local ports of a Gateway with its own address: its HTTPS port, and the passthrough port in front of
-    // it.
+    // `ownPorts` has the local ports of a Gateway with its own address: its HTTPS port, and the passthrough port in
+    // front of it.
     passthrough.flatMap(({ own: ownPorts }) =>
       ownPorts === undefined ? [] : [[ownPorts.httpsPort, ownPorts.localPort]],
     ),
@@ -201,8 +201,8 @@ function planPorts(
 }
 
 /**
- * Returns the sockets of one namespace's Gateways that get a local port. The number of ports per namespace is limited, but
- * a socket that already has one always keeps it.
+ * Returns the sockets of one namespace's Gateways that get a local port. The number of ports per namespace is limited,
+ * but a socket that already has one always keeps it.
  */
 function socketsWithinBudget(
   gateways: readonly ResolvedGateway[],

@@ -121,8 +121,8 @@ function noReadyEndpoint(service: ObjectRef, port: string | number, fallback: st
 }
 
 /**
- * Returns a warning for each port of the TCP and UDP ConfigMaps that has no endpoint, unless `reportedProblems` already has a
- * problem for that port.
+ * Returns a warning for each port of the TCP and UDP ConfigMaps that has no endpoint, unless `reportedProblems` already
+ * has a problem for that port.
  */
 export function diagnoseStreams(
   streams: readonly StreamService[],

@@ -105,7 +105,9 @@ function claimHostnames({ outputs, tables }: GatewayStageParts, key: string, att
   for (const attachment of attachmentKeys(claimant)) tables.crossNamespaceAttachments.put(attachment, true)
 }
 
-/** Removes the host names that a route may not use, completes its status, and publishes what nginx needs to serve it. */
+/**
+ * Removes the host names that a route may not use, completes its status, and publishes what nginx needs to serve it.
+ */
 function serveRoute(
   parts: GatewayStageParts,
   consumers: RouteConsumers,

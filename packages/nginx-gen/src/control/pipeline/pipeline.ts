@@ -196,15 +196,16 @@ export class Pipeline {
       const lastGood = version === 'wanted' ? quarantine.lastGoodOf(wanted, context) : undefined
       let servesLastGood = false
       if (lastGood !== undefined) {
-        // If nginx accepted this same version before, a change elsewhere has broken it, and the last good version fails too.
+        // If nginx accepted this same version before, a change elsewhere has broken it, and the last good version fails
+        // too.
         if (isSameIngress(lastGood, wanted)) rejected.push({ version: 'last-good', parsed })
         else servesLastGood = !gainsProtection(reader(lastGood, true), parsed, context)
       }
       const neighbours = this.#ingress.groups
         .neighboursOf(parsed)
         .flatMap((other) => translated.get(other)?.wanted ?? [])
-      // A denial is a replacement Ingress whose paths answer 503. `prefix-denial` is the last one to try, so if nginx has
-      // rejected that too, nothing answers 503.
+      // A denial is a replacement Ingress whose paths answer 503. `prefix-denial` is the last one to try, so if nginx
+      // has rejected that too, nothing answers 503.
       const isDenied = version !== 'prefix-denial' && denialOf(wanted, context) !== undefined
       return [
         {

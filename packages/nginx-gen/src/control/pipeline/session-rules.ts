@@ -25,8 +25,8 @@ import type { StageParts } from './stage-parts.ts'
 
 /**
  * Creates the rules for the pipeline's latest `update`. They become invalid after an `update` that changes more than
- * endpoints. `baseModel` is the model of nginx.conf, without the hosts that Lua routes from shared memory. `streamModel` is
- * that of the TCP/UDP nginx.
+ * endpoints. `baseModel` is the model of nginx.conf, without the hosts that Lua routes from shared memory.
+ * `streamModel` is that of the TCP/UDP nginx.
  */
 export function createSessionRules(
   { outputs, view }: Pick<StageParts, 'outputs' | 'view'>,

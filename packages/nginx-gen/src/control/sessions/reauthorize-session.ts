@@ -43,8 +43,8 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
     const changesOwner = ownRule === undefined && admitting.isCertain
     return changesOwner ? { heir: admitting.owner } : {}
   }
-  // Any rules that lead to the same Service deny the client. That ends the session, unless nginx would now choose a rule
-  // of the session's own object that leads to another Service.
+  // Any rules that lead to the same Service deny the client. That ends the session, unless nginx would now choose a
+  // rule of the session's own object that leads to another Service.
   const ownerChangedService = !chosen.hasSameService && isOwner(session, chosen.owner)
   if (sameServiceRules.length > 0 && !ownerChangedService) return { refusal: sameServiceRules.at(-1)?.check() }
 

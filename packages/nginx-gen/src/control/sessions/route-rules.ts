@@ -1,5 +1,6 @@
 // Finds the HTTPRoute and GRPCRoute rules that match an open request, such as a gRPC stream, and checks whether each
-// would still admit its client. reauthorize-session.ts uses them to re-authorize the request after a configuration change.
+// would still admit its client. reauthorize-session.ts uses them to re-authorize the request after a configuration
+// change.
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname, type ResolvedRule, type RuleTarget } from '@kubewire/kube-model/gateway'

@@ -1,6 +1,6 @@
 // Finds the rules of TLS, TCP and UDP routes and of SSL passthrough Ingresses that match an open TCP or UDP session,
-// and checks whether each would still admit its client. reauthorize-session.ts uses them to re-authorize the session after a
-// configuration change.
+// and checks whether each would still admit its client. reauthorize-session.ts uses them to re-authorize the session
+// after a configuration change.
 
 import { printRef } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'

@@ -127,8 +127,8 @@ export class WorkerAnswers {
       worker.sites.delete(name)
       worker.changed.push(name)
     }
-    // The sequence number has not advanced if the worker is unknown, or is a new process with the same pid. Its state then
-    // starts empty, and the response has `changed: undefined`, meaning all sites.
+    // The sequence number has not advanced if the worker is unknown, or is a new process with the same pid. Its state
+    // then starts empty, and the response has `changed: undefined`, meaning all sites.
     const lastSequence = this.#workers.get(pid)?.sequence
     const sequenceStep = lastSequence === undefined ? 0 : (sequence ?? 0) - lastSequence
     if (sequenceStep < 1) this.forget(pid)

@@ -129,8 +129,8 @@ class Search {
     const [only] = newIngresses.length === 1 ? newIngresses : []
     const invalid = await (only === undefined ? this.#findInvalid(newIngresses) : this.#testAlone(only))
     if (invalid.length > 0) return invalid
-    // No new Ingress is invalid by itself. If the running configuration now fails too, the cause may be a full disk or the like, so
-    // nothing is quarantined until `isOverdue`.
+    // No new Ingress is invalid by itself. If the running configuration now fails too, the cause may be a full disk or
+    // the like, so nothing is quarantined until `isOverdue`.
     const runningError = await this.#running?.test()
     if (runningError !== undefined) {
       if (this.#running?.isOverdue()) {

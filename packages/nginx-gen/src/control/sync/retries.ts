@@ -120,8 +120,8 @@ export function retestOf(test: ConfigTest, candidate: CandidateConfig): ConfigCh
 
 /**
  * Returns a repeatable test of an Ingress together with the Ingresses that it conflicted with. The
- * configuration is rendered again if one of those changes. If the test fails on an unknown nginx variable, it is repeated
- * with an Ingress that defines the variable.
+ * configuration is rendered again if one of those changes. If the test fails on an unknown nginx variable, it is
+ * repeated with an Ingress that defines the variable.
  */
 export function retestOfIngress(
   pipeline: Pipeline,

@@ -103,7 +103,8 @@ export type NginxSyncEvent =
   | { readonly kind: 'failed'; readonly error: unknown; readonly hasUnpushed?: boolean }
 
 /**
- * An action for the synchronizer. `accept` records the last good versions and reports the change, which causes statuses to be written.
+ * An action for the synchronizer. `accept` records the last good versions and reports the change, which causes statuses
+ * to be written.
  */
 export type NginxSyncCommand =
   | { readonly kind: 'render' | 'adopt' | 'check-regexes' | 'test' | 'reload' | 'accept' | 'report-unread' }

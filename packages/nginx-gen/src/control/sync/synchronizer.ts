@@ -218,7 +218,8 @@ export class Synchronizer {
     const files = await this.#pusher.writeNewFiles()
     if (scope === 'changes') await this.#pusher.pushChange(pendingChange(outputs), files, this.#next)
     else await this.#pusher.pushAll(scope, this.#next)
-    // After a reload, the pipeline may already differ from what nginx loaded, so `#reload` commits the access rules instead.
+    // After a reload, the pipeline may already differ from what nginx loaded, so `#reload` commits the access rules
+    // instead.
     const followsReload = this.#next !== undefined
     if (!followsReload) commitAccess(outputs, pendingAccess(outputs))
     await this.#guard.release()
