@@ -10,6 +10,7 @@ import { sourceFiles } from './tools/check/source-files.mjs'
 import { fromSource } from './tools/test/from-source.ts'
 import { needsIsolation } from './tools/test/isolation.mjs'
 import { moduleCacheDirectory } from './tools/test/module-cache.ts'
+import './tools/test/reduce-overhead.ts'
 import { GivenOrder, stageOptions, stagePlugins } from './tools/test/stage-options.ts'
 
 const root = fileURLToPath(new URL('.', import.meta.url))

@@ -9,6 +9,7 @@ import { ask } from '../conformance/api/connection.ts'
 import { originalBinary, startRealApiServer } from '../harness/api-server.ts'
 import { startDaemon } from '../harness/daemon.ts'
 import { startForwarder } from '../harness/forwarder.ts'
+import { httpGet } from '../harness/http-get.ts'
 import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
@@ -128,10 +129,7 @@ async function startCoredns(netns: Netns, dir: string, kubeconfig: string): Prom
     `.:1053 {\n  errors\n  ready 127.0.0.1:8181\n  kubernetes cluster.local {\n    kubeconfig ${kubeconfig}\n  }\n}\n`,
   )
   const coredns = netns.start({ program: originalBinary('coredns'), args: ['-conf', corefile] })
-  await coredns.waitUntil(
-    async () => (await netns.run('curl', ['-fs', 'http://127.0.0.1:8181/ready'])).exitCode === 0,
-    30_000,
-  )
+  await coredns.waitUntil(async () => (await httpGet(netns, 'http://127.0.0.1:8181/ready')).status === 200, 30_000)
   return coredns
 }
 
@@ -152,6 +150,6 @@ async function startKubeProxy(netns: Netns, dir: string, kubeconfig: string): Pr
     args: ['--config', path, '--hostname-override', 'node-1'],
   })
   const url = 'http://127.0.0.1:10256/healthz'
-  await proxy.waitUntil(async () => (await netns.run('curl', ['-fs', url])).exitCode === 0, 30_000)
+  await proxy.waitUntil(async () => (await httpGet(netns, url)).status === 200, 30_000)
   return proxy
 }

@@ -32,10 +32,11 @@ function dialTcp(dial: Dial): Promise<Dialed> {
     let text = ''
     socket.on('connect', () => socket.write(`${dial.send ?? 'hello'}\n`))
     socket.on('error', (error) => end(failure(error)))
+    socket.on('end', () => dial.readsToEnd && text !== '' && end({ kind: 'answered', answer: text }))
     socket.on('close', () => end({ kind: 'refused' }))
     socket.setEncoding('utf8').on('data', (chunk: string) => {
       text += chunk
-      if (text.includes('\n')) end({ kind: 'answered', answer: text.slice(0, text.indexOf('\n')) })
+      if (!dial.readsToEnd && text.includes('\n')) end({ kind: 'answered', answer: text.slice(0, text.indexOf('\n')) })
     })
   })
 }

@@ -14,6 +14,8 @@ export interface Dial {
   readonly fromPort?: number
   /** The line (TCP) or datagram (UDP) to send; `hello` when absent. */
   readonly send?: string
+  /** TCP: the answer is everything until the server closes the connection, instead of the first line. */
+  readonly readsToEnd?: boolean
   /** How long to wait for the answer, 1000 when absent. */
   readonly timeoutMs?: number
 }

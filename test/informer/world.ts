@@ -82,7 +82,8 @@ export async function createWorld(
       proxy.upstream = next.url
     },
     settled: async (limitMs = 5000) => {
-      const untilMs = performance.now() + limitMs
+      const startMs = performance.now()
+      const untilMs = startMs + limitMs
       for (;;) {
         const difference = differenceOf(informer, await current.list())
         if (informer.hasSynced && difference === undefined) return
@@ -93,7 +94,8 @@ export async function createWorld(
             .join(' | ')}`
           throw new Error(`not equal after ${limitMs} ms: ${difference ?? 'not synced'}; ${last}`)
         }
-        await pause(3)
+        // Each round lists the server's objects, so a long wait polls less often.
+        await pause(Math.min(3 + (performance.now() - startMs) / 4, 100))
       }
     },
     checkEvents: () => checkEvents(events, informer),

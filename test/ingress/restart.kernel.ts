@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startDaemon } from '../harness/daemon.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
 import type { EchoServer } from '../harness/echo-server.ts'
+import { httpGet } from '../harness/http-get.ts'
 import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
@@ -59,7 +60,7 @@ describe.skipIf(missing !== undefined).each([
     return `${stdout.split('\n').at(-1)} ${/"name":"(\w+)"/.exec(stdout)?.[1] ?? ''}`
   }
   const health = async (path: string): Promise<string> =>
-    (await netns.run('curl', ['-s', '--max-time', '3', `http://127.0.0.1:10254${path}`])).stdout
+    (await httpGet(netns, `http://127.0.0.1:10254${path}`, 3000)).body
 
   beforeAll(async () => {
     netns = await createNetns('restart')
@@ -74,7 +75,7 @@ describe.skipIf(missing !== undefined).each([
       daemon: 'mini-apiserver',
       netns,
       args: ['--manifests', dir, '--listen', '127.0.0.1:6443', '--write-kubeconfig', kubeconfig],
-      isReady: async () => (await netns.run('curl', ['-sk', 'https://127.0.0.1:6443/version'])).exitCode === 0,
+      isReady: ({ output }) => output().includes('serving on'),
     })
     daemon = await startDaemon({
       daemon: 'ingress-ts',

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { bundleDaemon, startDaemon } from '../harness/daemon.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
 import type { EchoServer } from '../harness/echo-server.ts'
+import { httpGet } from '../harness/http-get.ts'
 import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
@@ -42,7 +43,7 @@ describe.skipIf(missing !== undefined)('two controllers with one nginx', () => {
     return /"name":"(\w+)"/.exec((await netns.run('curl', words)).stdout)?.[1] ?? ''
   }
   const progressOf = async (port: number): Promise<{ readonly pid: number; readonly reloads: number }> =>
-    JSON.parse((await netns.run('curl', ['-s', '--max-time', '3', `http://127.0.0.1:${port}/syncz`])).stdout)
+    JSON.parse((await httpGet(netns, `http://127.0.0.1:${port}/syncz`, 3000)).body)
   const startController = async (port: number): Promise<void> => {
     const args = [
       ...ingressArgs(kubeconfig, join(dir, 'run')),
@@ -50,8 +51,8 @@ describe.skipIf(missing !== undefined)('two controllers with one nginx', () => {
       ...['--watch-ingress-without-class', '--update-status=false'],
     ]
     const isReady = async (): Promise<boolean> => {
-      const { stdout } = await netns.run('curl', ['-s', '--max-time', '3', `http://127.0.0.1:${port}/healthz`])
-      return stdout === 'ok' && (await ask('one')) === 'tea'
+      const { body } = await httpGet(netns, `http://127.0.0.1:${port}/healthz`, 3000)
+      return body === 'ok' && (await ask('one')) === 'tea'
     }
     const started = await startDaemon({
       daemon: 'ingress-ts',
@@ -72,7 +73,7 @@ describe.skipIf(missing !== undefined)('two controllers with one nginx', () => {
       daemon: 'mini-apiserver',
       netns,
       args: ['--manifests', dir, '--listen', '127.0.0.1:6443', '--write-kubeconfig', kubeconfig],
-      isReady: async () => (await netns.run('curl', ['-sk', 'https://127.0.0.1:6443/version'])).exitCode === 0,
+      isReady: ({ output }) => output().includes('serving on'),
     })
     await startController(10254)
     await startController(10255)

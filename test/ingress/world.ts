@@ -7,6 +7,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { startDaemon } from '../harness/daemon.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
+import { httpGet } from '../harness/http-get.ts'
 import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
@@ -71,11 +72,11 @@ export async function startWorld(options: WorldOptions): Promise<World> {
     daemon: 'mini-apiserver',
     netns,
     args: ['--manifests', manifests, ...server, ...(options.apiFlags ?? [])],
-    isReady: async () => (await netns.run('curl', ['-sk', 'https://127.0.0.1:6443/version'])).exitCode === 0,
+    isReady: ({ output }) => output().includes('serving on'),
     readyLimitMs: 90_000,
   })
   const health = async (path: string): Promise<string> =>
-    (await netns.run('curl', ['-s', '--max-time', '3', `http://127.0.0.1:10254${path}`])).stdout
+    (await httpGet(netns, `http://127.0.0.1:10254${path}`, 3000)).body
   const daemon = await startDaemon({
     daemon: 'ingress-ts',
     netns,

@@ -12,6 +12,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { createMiniCluster, type MiniCluster } from '../conformance/proxy/cluster.ts'
 import { metricSum, readMetrics } from '../conformance/proxy/read-metrics.ts'
 import { startDaemon } from '../harness/daemon.ts'
+import { httpGet } from '../harness/http-get.ts'
 import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
@@ -52,8 +53,7 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts in trouble', () => {
     if (dir !== undefined) rmSync(dir, { recursive: true, force: true })
   })
 
-  const metrics = async (): Promise<string> =>
-    (await netns.run('curl', ['-s', 'http://127.0.0.1:10249/metrics'])).stdout
+  const metrics = async (): Promise<string> => (await httpGet(netns, 'http://127.0.0.1:10249/metrics')).body
   const save = (variant = 'nft'): Promise<string> => netns.mustRun(`iptables-${variant}-save`, [])
   const launch = (env: Readonly<Record<string, string>> = {}, mode = 'iptables'): Promise<RunningProgram> => {
     const file = join(dir, 'config.json')
@@ -220,7 +220,7 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts in trouble', () => {
     writeFileSync(join(bin, 'iptables'), iptables, { mode: 0o755 })
     await netns.mustRun('nft', ['flush ruleset'])
     const running = await start({ PATH: `${bin}:${process.env['PATH'] ?? ''}` })
-    const isHealthy = async () => (await netns.run('curl', ['-fs', 'http://127.0.0.1:10256/healthz'])).exitCode === 0
+    const isHealthy = async () => (await httpGet(netns, 'http://127.0.0.1:10256/healthz')).status === 200
     await running.waitUntil(async () => count(await save(), 'KUBE-PROXY-CANARY') === 3)
     writeFileSync(lock, '')
     await netns.mustRun('nft', ['flush ruleset'])

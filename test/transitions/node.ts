@@ -9,6 +9,7 @@ import { endpointSlice, namespace, node, service } from '@kubewire/kube-model/te
 import type { CaseCluster } from '../conformance/proxy/cluster.ts'
 import { type Dialer, startDialer } from '../harness/dialer.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
+import { httpGet } from '../harness/http-get.ts'
 import { createNetns, type Netns } from '../harness/netns.ts'
 
 export const backendAddress = '10.244.1.5'
@@ -52,6 +53,10 @@ export async function createTestNode<C extends CaseCluster>(
         endpointSlice(`shop/web-${number}`, [backendAddress]),
       ),
     async get(url, ...curlFlags) {
+      if (curlFlags.length === 0) {
+        const { status, body } = await httpGet(netns, url)
+        return status === 200 ? body : undefined
+      }
       const { exitCode, stdout } = await netns.run('curl', ['-fsS', '--max-time', '20', ...curlFlags, url])
       return exitCode === 0 ? stdout : undefined
     },

@@ -1,5 +1,6 @@
 // The part of the DNS runner that lives inside the namespace: cases as lines of JSON in, results the same way out.
 
+import '../../../tools/test/reduce-overhead.ts'
 import { createInterface } from 'node:readline'
 import { runDnsCase } from '@kubewire/dns-core/cases'
 import type { CaseFile, ProbeResult } from '../area.ts'

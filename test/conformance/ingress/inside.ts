@@ -1,5 +1,6 @@
 // The part of the runner that lives inside the namespace: takes cases as lines of JSON, gives results the same way.
 
+import '../../../tools/test/reduce-overhead.ts'
 import { createInterface } from 'node:readline'
 import type { CaseFile, ProbeResult } from '../area.ts'
 import { makeCertificates } from './certificates.ts'

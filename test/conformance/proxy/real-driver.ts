@@ -33,6 +33,7 @@ import { originalBinary } from '../../harness/api-server.ts'
 import { startDaemon } from '../../harness/daemon.ts'
 import type { Dialed } from '../../harness/dialer.ts'
 import type { EchoAnswer } from '../../harness/echo-server.ts'
+import { httpGet } from '../../harness/http-get.ts'
 import type { RunningProgram } from '../../harness/process.ts'
 import type { RunOptions } from '../area.ts'
 import { type Capture, captureRestores, readRestore } from './capture.ts'
@@ -323,8 +324,7 @@ class RealDriver implements CaseDriver {
   }
 
   async #metrics(): Promise<string> {
-    const { stdout } = await this.#parts.lab.node.run('curl', ['-s', '--max-time', '5', metricsUrl])
-    return stdout
+    return (await httpGet(this.#parts.lab.node, metricsUrl, 5000)).body
   }
 
   async #metric(name: string): Promise<number> {

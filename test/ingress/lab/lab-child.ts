@@ -1,6 +1,7 @@
 // Runs scenarios in a lab: one line of JSON in, `[NAME, ARGUMENT]`, and one out. Arguments: the controller's bundle and flags.
 
 import { createInterface } from 'node:readline'
+import '../../../tools/test/reduce-overhead.ts'
 import { startLab } from './lab.ts'
 import { scenarios } from './scenarios.ts'
 
