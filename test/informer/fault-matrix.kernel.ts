@@ -153,8 +153,10 @@ describe.each(['HTTP/1.1', 'HTTP/2'])('over %s', (protocol) => {
           world.proxy.writeWatches(
             '{"type":"BOOKMARK","object":{"kind":"ConfigMap","metadata":{"resourceVersion":"1"}}}\n',
           )
+          // The next watch can open between two polls, so `openWatches` need never be seen at 0.
+          const requests = world.proxy.requests.length
           world.proxy.endWatches()
-          while (world.proxy.openWatches > 0) await pause(0)
+          while (world.proxy.requests.length === requests) await pause(0)
         }
       }
       await reconnect(200)

@@ -68,9 +68,13 @@ describe.skipIf(missing !== undefined).each(['static', 'data'])('TLS with routes
   })
 
   const handshake = async (...words: readonly string[]): Promise<string> => {
-    const { stdout, stderr } = await world.netns.run('openssl', ['s_client', '-connect', '127.0.0.1:443', ...words], {
-      input: '',
-    })
+    const { stdout, stderr } = await world.netns.run(
+      'openssl',
+      ['s_client', '-no-CAfile', '-connect', '127.0.0.1:443', ...words],
+      {
+        input: '',
+      },
+    )
     return stdout + stderr
   }
   const subject = async (...words: readonly string[]): Promise<string> =>

@@ -6,11 +6,19 @@ import { parseConfig, simulateRequest } from '@kubewire/nginx-gen'
 import type { Loose } from './damage.ts'
 import { outsider } from './protected-clusters.ts'
 
+const trees = new WeakMap<object, Loose>()
+
+/** The parsed nginx.conf of a result of `generateNginx`. */
+export function treeOf(result: Loose): Loose {
+  if (!trees.has(result)) trees.set(result, parseConfig(result.files.at(-1).content).value)
+  return trees.get(result)
+}
+
 /** Without credentials. */
-export function admits({ files }: Loose, url: string): boolean {
+export function admits(result: Loose, url: string): boolean {
   const { protocol, host, pathname } = new URL(url)
   const request: Loose = { scheme: protocol.slice(0, -1), host, path: pathname, clientAddress: outsider }
-  const { outcome, server, location } = simulateRequest(parseConfig(files.at(-1).content).value, request)
+  const { outcome, server, location } = simulateRequest(treeOf(result), request)
   const has = (block: Loose, name: string) => block?.children.some((node: Loose) => node.name === name)
   const needsCredentials =
     (protocol === 'https:' && has(server, 'ssl_verify_client')) || location.some((one) => has(one, 'auth_request'))

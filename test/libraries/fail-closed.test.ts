@@ -3,10 +3,10 @@
 
 import { createResolver } from '@kubewire/dns-core'
 import { generateRules } from '@kubewire/iptables-gen'
-import { checkConfig, generateNginx, parseConfig } from '@kubewire/nginx-gen'
+import { checkConfig, generateNginx } from '@kubewire/nginx-gen'
 import { expect, it } from 'vitest'
 import { forSeeds } from '../policy/for-seeds.ts'
-import { admits, delivers, resolves } from './access.ts'
+import { admits, delivers, resolves, treeOf } from './access.ts'
 import { damage } from './damage.ts'
 import { protectedBalancer, protectedSite, protectedZone } from './protected-clusters.ts'
 
@@ -21,7 +21,7 @@ it('generateNginx', { timeout: timeoutMs }, () =>
       for (let count = 0; count < 10; count++) {
         const { what, objects, options, kind } = damage(random, site)
         const result = generateNginx(objects, options)
-        expect.soft(checkConfig(parseConfig(result.files.at(-1).content).value), what).toEqual([])
+        expect.soft(checkConfig(treeOf(result)), what).toEqual([])
         expect
           .soft(
             site.refused.filter((url) => admits(result, url)),

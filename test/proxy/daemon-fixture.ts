@@ -9,6 +9,7 @@ import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { afterAll, afterEach, beforeAll } from 'vitest'
 import { type CaseCluster, createMiniCluster } from '../conformance/proxy/cluster.ts'
 import { startDaemon } from '../harness/daemon.ts'
+import { httpGet } from '../harness/http-get.ts'
 import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
@@ -67,7 +68,7 @@ export function useProxyFixture(): ProxyFixture {
     put: (list) => cluster.put(asManifests(list)),
     remove: (list) => cluster.remove(asManifests(list)),
     save: () => netns.mustRun('iptables-save', []),
-    metrics: async () => (await netns.run('curl', ['-s', 'http://127.0.0.1:10249/metrics'])).stdout,
+    metrics: async () => (await httpGet(netns, 'http://127.0.0.1:10249/metrics')).body,
     async start(mode = 'iptables', pathPrefix = '') {
       const file = join(dir, 'config.json')
       const periods = { syncPeriod: '2s', minSyncPeriod: '20ms' }
@@ -90,7 +91,7 @@ export function useProxyFixture(): ProxyFixture {
         netns,
         args: ['--config', file],
         env: { PATH: `${pathPrefix}${process.env['PATH']}` },
-        isReady: async () => (await netns.run('curl', ['-fs', 'http://127.0.0.1:10256/healthz?synced'])).exitCode === 0,
+        isReady: async () => (await httpGet(netns, 'http://127.0.0.1:10256/healthz?synced')).status === 200,
       })
       return daemon
     },

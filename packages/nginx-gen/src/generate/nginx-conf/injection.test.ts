@@ -97,10 +97,13 @@ function expectHarmless(...objects: readonly KubeObject[]): void {
   const tree = render([...good, ...objects])
   const parsed = parseConfig(printConfig(tree))
   expect(parsed.problems).toEqual([])
-  expect(plainTree(parsed.value)).toEqual(plainTree(tree))
+  const [plain, reparsed] = [tree, parsed.value].map((nodes) => plainTree(nodes))
+  const json = JSON.stringify(plain)
+  // `toEqual` is slow on large trees, so it only runs to show a difference.
+  if (JSON.stringify(reparsed) !== json) expect(reparsed).toEqual(plain)
   expect(checkConfig(tree)).toEqual([])
-  expect(alone).toContain(goodServer(plainTree(parsed.value)))
-  expect(JSON.stringify(plainTree(tree))).not.toContain('"name":"return","args":["299"')
+  expect(alone).toContain(goodServer(reparsed))
+  expect(json).not.toContain('"name":"return","args":["299"')
 }
 
 function evil(given: {
@@ -211,7 +214,10 @@ describe('hostile text cannot break out of its argument', () => {
         const tree = render([...good, configMap('ingress/main', { [key]: value })])
         const parsed = parseConfig(printConfig(tree))
         expect(parsed.problems).toEqual([])
-        expect(plainTree(parsed.value)).toEqual(plainTree(tree))
+        const [plain, reparsed] = [tree, parsed.value].map((nodes) => plainTree(nodes))
+        const json = JSON.stringify(plain)
+        // `toEqual` is slow on large trees, so it only runs to show a difference.
+        if (JSON.stringify(reparsed) !== json) expect(reparsed).toEqual(plain)
         expect(checkConfig(tree)).toEqual([])
       }
     },
