@@ -53,3 +53,14 @@ it('lists the hostname of a load balancer, without its first two labels in the S
     '_http._tcp.lb.shop.ext.example. 5 SRV 0 100 80 example.',
   ])
 })
+
+it.each([
+  ['192.0.2.1', 'NOERROR'],
+  ['192.0.2.1:53', 'NOERROR'],
+  ['192.0.2.1:domain', 'NOERROR'],
+  ['192.0.2.2:domain', 'REFUSED'],
+])('with `to %s`, answers a transfer from 192.0.2.1 with %s', async (to, rcode) => {
+  const server = testServer(corefile.replace('to *', `to ${to}`), { objects, files })
+  const client = { address: '192.0.2.1', port: 5353 }
+  expect(await queryServer(server, 'numbered.example. AXFR', { transport: 'tcp', client })).toMatch(rcode)
+})

@@ -45,19 +45,20 @@ export const transfer: PluginDefinition<readonly TransferRule[]> = definePlugin(
 function configureRule(input: ConfigureInput, directive: Directive): TransferRule {
   const to = (directive.block ?? []).filter((line) => line.name.text === 'to').flatMap((line) => line.args)
   if (to.length === 0) input.fail("'to' is required", directive.end)
-  for (const { text } of to) {
-    // An address may have a port, as in `192.0.2.1:53` or `[2001:db8::1]:53`. Only the address is compared.
-    const host = /^\[(.*)\](?::[0-9]+)?$/.exec(text)?.[1] ?? text.replace(/^([0-9.]+):[0-9a-z]+$/, '$1')
-    if (text !== '*' && parseGoIp(host) === undefined) input.failPlain(`must specify an IP address: \`${host}'`)
-  }
+  const addresses = to.map(({ text }) => withoutPort(text))
+  for (const address of addresses)
+    if (address !== '*' && parseGoIp(address) === undefined)
+      input.failPlain(`must specify an IP address: \`${address}'`)
   const source = (directive.block ?? []).find((line) => line.name.text === 'source')?.args[0]
   if (source !== undefined && parseGoIp(source.text) === undefined) {
     input.fail(`invalid source address ${JSON.stringify(source.text)}`, source)
   }
-  return {
-    zones: zonesOrBlock(input, directive.args),
-    to: to.map(({ text }) => text.replace(/^\[(.*)\](?::[0-9]+)?$/, '$1').replace(/^([0-9.]+):[0-9]+$/, '$1')),
-  }
+  return { zones: zonesOrBlock(input, directive.args), to: addresses }
+}
+
+/** Removes the port of `192.0.2.1:53`, `192.0.2.1:domain` or `[2001:db8::1]:53`. Only addresses are compared. */
+function withoutPort(text: string): string {
+  return /^\[(.*)\](?::[0-9]+)?$/.exec(text)?.[1] ?? text.replace(/^([0-9.]+):[0-9a-z]+$/, '$1')
 }
 
 function createTransfer(rules: readonly TransferRule[], ports: Ports): Plugin {
