@@ -44,7 +44,8 @@ export function parseCliFlags(argv: readonly string[]): { readonly options: CliO
     const match = /^--?([a-z-]+)(?:=(.*))?$/s.exec(arg)
     const name = match?.[1] ?? ''
     const isSwitch = switches.has(name)
-    if (!match || (!isSwitch && !flagsWithValue.has(name))) return { error: `unknown flag ${JSON.stringify(arg)}` }
+    const isKnown = isSwitch || flagsWithValue.has(name)
+    if (!match || !isKnown) return { error: `unknown flag ${JSON.stringify(arg)}` }
     const value = match[2] ?? (isSwitch ? 'true' : argv[++i])
     if (value === undefined) return { error: `flag --${name} needs a value` }
     values.set(name, [...(values.get(name) ?? []), value])

@@ -90,7 +90,8 @@ function writeStatus(
 ): void {
   const hasStatus = kind.subresources.some(({ name }) => name === 'status')
   const given = raw['status']
-  if (!hasStatus || !isObject(given) || Object.keys(given).length === 0 || kind.storage === 'namespaces') return
+  if (!hasStatus || kind.storage === 'namespaces') return
+  if (!isObject(given) || Object.keys(given).length === 0) return
   const latest = state.storage.collection(kind.storage).get(keyOfObject(kind.toStorage(written)))
   if (!latest) return
   const current = kind.fromStorage(latest)

@@ -143,14 +143,14 @@ export async function createMiniApiServer(options: MiniApiServerOptions = {}): P
 
 /** Executes an injected fault that affects the whole server. `faultKinds` describes each one. */
 function runServerFault(state: ServerState, listener: () => HttpListener, rule: FaultRule): void {
-  const act = (): void => {
+  const execute = (): void => {
     if (rule.kind === 'rollback') state.storage.rollBack(Math.max(1, state.storage.version() - (rule.by ?? 1)))
     if (rule.kind === 'restart' || rule.kind === 'compact') state.storage.compact()
     if (rule.kind === 'dropConnections') listener().dropConnections()
     if (rule.kind === 'restart' || rule.kind === 'rollback') listener().restart(rule.downMs ?? 0)
   }
-  if (rule.afterMs) state.clock.after(rule.afterMs, act)
-  else act()
+  if (rule.afterMs) state.clock.after(rule.afterMs, execute)
+  else execute()
 }
 
 function serverOf(
@@ -182,9 +182,9 @@ function serverOf(
       for (const object of objects) putUnchecked(state, object)
     },
     delete: (kind, name, namespace) => {
-      const found = kindNamed(state, kind)
-      const object = state.storage.collection(found.storage).get(storageKey(namespace, name))
-      if (object) removeObject(state, found, found.fromStorage(object))
+      const apiKind = kindNamed(state, kind)
+      const object = state.storage.collection(apiKind.storage).get(storageKey(namespace, name))
+      if (object) removeObject(state, apiKind, apiKind.fromStorage(object))
     },
     followManifests: async (directory, options) => {
       const followed = await followDirectory(state, directory, options)
@@ -192,15 +192,15 @@ function serverOf(
       return followed
     },
     get: <T extends KubeObject>(kind: string, name: string, namespace?: string) => {
-      const found = kindNamed(state, kind)
-      const object = state.storage.collection(found.storage).get(storageKey(namespace, name))
-      return object && (found.fromStorage(object) as KubeObject as T)
+      const apiKind = kindNamed(state, kind)
+      const object = state.storage.collection(apiKind.storage).get(storageKey(namespace, name))
+      return object && (apiKind.fromStorage(object) as KubeObject as T)
     },
     list: <T extends KubeObject>(kind: string, namespace?: string) => {
-      const found = kindNamed(state, kind)
-      const all = state.storage.collection(found.storage).list()
+      const apiKind = kindNamed(state, kind)
+      const all = state.storage.collection(apiKind.storage).list()
       const wanted = namespace === undefined ? all : all.filter(({ metadata }) => metadata.namespace === namespace)
-      return wanted.map((object) => found.fromStorage(object) as KubeObject as T)
+      return wanted.map((object) => apiKind.fromStorage(object) as KubeObject as T)
     },
     faults: {
       inject: (rule) => faults.add(rule),

@@ -43,6 +43,7 @@ export function writeContext(
 /** Returns a version 4 UUID made from `random`. */
 export function makeUid(random: () => number): string {
   const hex = Array.from({ length: 32 }, () => Math.floor(random() * 16).toString(16))
+  // RFC 9562: digit 12 is the version, and digit 16, from 8 to b, marks the variant.
   hex[12] = '4'
   hex[16] = (8 + Math.floor(random() * 4)).toString(16)
   const text = hex.join('')

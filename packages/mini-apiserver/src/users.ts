@@ -41,11 +41,14 @@ const selfReviews = new Set(['selfsubjectaccessreviews', 'selfsubjectreviews', '
 
 /** Reports whether a user may access a non-resource path. */
 export function mayReadPath(user: User, path: string): boolean {
-  if (user.isAdmin || publicPaths.has(path.replace(/^(\/(?:healthz|livez|readyz)).*/, '$1'))) return true
+  // A single health check, such as `/healthz/ping`, counts as its parent path.
+  const basePath = path.replace(/^(\/(?:healthz|livez|readyz)).*/, '$1')
+  if (user.isAdmin || publicPaths.has(basePath)) return true
   return user.groups.includes(authenticated) && discoveryPaths.test(path)
 }
 
 /** Reports whether a user may use a verb on a resource. */
 export function mayUseResource(user: User, verb: string, plural: string): boolean {
-  return user.isAdmin || (user.groups.includes(authenticated) && verb === 'create' && selfReviews.has(plural))
+  const createsSelfReview = verb === 'create' && selfReviews.has(plural)
+  return user.isAdmin || (createsSelfReview && user.groups.includes(authenticated))
 }

@@ -20,30 +20,33 @@ export interface Distribution {
 export function distributeEndpoints(slices: readonly JsonObject[], endpoints: readonly JsonObject[]): Distribution {
   const unassigned = new Map(endpoints.map((endpoint) => [identityOf(endpoint), endpoint]))
   // Each existing slice keeps those of its endpoints that are still wanted. `isChanged` means that it lost some.
-  const shares = slices.map((slice) => {
+  const assignments = slices.map((slice) => {
     const current = objectsAt(slice, 'endpoints')
     const endpoints: JsonObject[] = []
     for (const identity of current.map(identityOf)) {
       const endpoint = unassigned.get(identity)
-      if (endpoint && unassigned.delete(identity)) endpoints.push(endpoint)
+      if (!endpoint) continue
+      unassigned.delete(identity)
+      endpoints.push(endpoint)
     }
     return { endpoints, isChanged: endpoints.length < current.length }
   })
   const toAdd = [...unassigned.values()]
   // A slice that must be written anyway is filled up with new endpoints first.
-  for (const { endpoints, isChanged } of shares) {
+  for (const { endpoints, isChanged } of assignments) {
     if (isChanged && endpoints.length > 0) endpoints.push(...toAdd.splice(0, maxEndpoints - endpoints.length))
   }
   // Endpoints that do not fill a whole slice go into the fullest slice with room for all of them, or else into a new
   // one.
   const remainder = toAdd.splice(toAdd.length - (toAdd.length % maxEndpoints))
-  const withRoom = shares
-    .filter((share) => share.endpoints.length + remainder.length <= maxEndpoints)
+  const [fullestWithRoom] = assignments
+    .filter((assignment) => assignment.endpoints.length + remainder.length <= maxEndpoints)
     .sort((a, b) => b.endpoints.length - a.endpoints.length)
-  if (remainder.length > 0) (withRoom[0]?.endpoints ?? toAdd).push(...remainder)
+  if (fullestWithRoom) fullestWithRoom.endpoints.push(...remainder)
+  else toAdd.push(...remainder)
   const added: JsonObject[][] = []
   for (let from = 0; from < toAdd.length; from += maxEndpoints) added.push(toAdd.slice(from, from + maxEndpoints))
-  return { kept: shares.map((share) => share.endpoints), added }
+  return { kept: assignments.map((assignment) => assignment.endpoints), added }
 }
 
 /**

@@ -5,7 +5,7 @@
 import { deepEqual, zoneLabel } from '@kubewire/kube-model'
 import { type ApiObject, type JsonObject, keyOfObject, objectAt } from '@kubewire/kube-model/internal/api'
 import type { ServerState } from '../server-state.ts'
-import type { Collection } from '../storage/collection.ts'
+
 import { createObject } from '../verbs/create.ts'
 import { updateObject } from '../verbs/update.ts'
 import { createLabelIndex, type LabelIndex } from './label-index.ts'
@@ -26,15 +26,17 @@ const endpointsPerTurn: number = 200
 /** Starts the controller and returns a function that stops it. */
 export function runEndpointSliceController(state: ServerState): () => void {
   const { storage, clock } = state
-  const [services, pods, slices] = [storage.collection('services'), storage.collection('pods'), slicesOf(state)]
+  const services = storage.collection('services')
+  const pods = storage.collection('pods')
+  const slices = storage.collection('endpointslices.discovery.k8s.io')
   const indexes: Indexes = { selectors: createSelectorIndex(), pods: createLabelIndex(), slices: createLabelIndex() }
   // The keys of the Services that need reconciling.
   const dirty = new Set<string>()
-  let cancel: (() => void) | undefined
+  let cancelTimer: (() => void) | undefined
   const schedule = (): void => {
     if (dirty.size === 0) return
-    cancel ??= clock.after(0, () => {
-      cancel = undefined
+    cancelTimer ??= clock.after(0, () => {
+      cancelTimer = undefined
       let endpoints = 0
       for (const key of dirty) {
         dirty.delete(key)
@@ -71,7 +73,7 @@ export function runEndpointSliceController(state: ServerState): () => void {
     storage.onRollBack(rebuildIndexes),
   ]
   return () => {
-    cancel?.()
+    cancelTimer?.()
     for (const stop of stops) stop()
   }
 }
@@ -81,10 +83,6 @@ interface Indexes {
   readonly selectors: SelectorIndex
   readonly pods: LabelIndex
   readonly slices: LabelIndex
-}
-
-function slicesOf({ storage }: ServerState): Collection {
-  return storage.collection('endpointslices.discovery.k8s.io')
 }
 
 /** Updates the slices of one Service. Returns the number of Pods that it processed. */

@@ -35,11 +35,11 @@ export function runGarbageCollector(state: ServerState): () => void {
       cancel = undefined
       const uids = [...dirty]
       dirty.clear()
-      for (const each of uids) {
-        const refs = [...(dependents.get(each)?.values() ?? [])]
-        const owner = terminatingOwners.get(each)
-        if (owner) finalizeOwner(state, owner, each, refs)
-        else for (const ref of refs) collect(state, ref, each)
+      for (const ownerUid of uids) {
+        const refs = [...(dependents.get(ownerUid)?.values() ?? [])]
+        const owner = terminatingOwners.get(ownerUid)
+        if (owner) finalizeOwner(state, owner, ownerUid, refs)
+        else for (const ref of refs) collectDependent(state, ref, ownerUid)
       }
     })
   }
@@ -98,18 +98,18 @@ function finalizeOwner(state: ServerState, owner: StorageRef, uid: string, refs:
   const hasDependents = !isOrphaning && refs.some((ref) => findObject(state, ref) !== undefined)
   if (hasDependents) return
   const { finalizers: _, ...metadata } = object.metadata
-  const kept = finalizers.filter((each) => each !== orphanFinalizer && each !== foregroundFinalizer)
+  const kept = finalizers.filter((finalizer) => finalizer !== orphanFinalizer && finalizer !== foregroundFinalizer)
   write(state, kind, { ...object, metadata: { ...metadata, ...(kept.length > 0 ? { finalizers: kept } : {}) } })
 }
 
 // Deletes a dependent of a deleted owner. If it has another existing owner, only the dangling references are removed.
-function collect(state: ServerState, ref: StorageRef, uid: string): void {
+function collectDependent(state: ServerState, ref: StorageRef, uid: string): void {
   const references = findObject(state, ref)?.object.metadata.ownerReferences ?? []
   const namespace = ref.key.includes('/') ? (ref.key.split('/')[0] ?? '') : ''
   const isExistingOwner = (reference: JsonObject): boolean => {
     const kind = state.kinds.ofObject(textAt(reference, 'apiVersion'), textAt(reference, 'kind'))
-    const key = kind && storageKey(kind.isNamespaced ? namespace : '', textAt(reference, 'name'))
-    const owner = kind && key !== undefined ? state.storage.collection(kind.storage).get(key) : undefined
+    const key = storageKey(kind?.isNamespaced ? namespace : '', textAt(reference, 'name'))
+    const owner = kind && state.storage.collection(kind.storage).get(key)
     return reference['uid'] !== uid && owner?.metadata.uid === reference['uid']
   }
   if (references.some(isExistingOwner)) removeOwnerReferences(state, ref, isExistingOwner)
@@ -128,9 +128,9 @@ function removeOwnerReferences(state: ServerState, ref: StorageRef, keeps: (refe
 
 function deleteDependent(state: ServerState, ref: StorageRef): void {
   const found = findObject(state, ref)
-  if (found?.object.metadata.deletionTimestamp !== undefined || !found) return
-  const none = { gracePeriodSeconds: undefined, uid: undefined, resourceVersion: undefined }
-  deleteObject(state, found.kind, found.object, { ...none, isDryRun: false, propagationPolicy: 'Background' })
+  if (!found || found.object.metadata.deletionTimestamp !== undefined) return
+  const unsetOptions = { gracePeriodSeconds: undefined, uid: undefined, resourceVersion: undefined }
+  deleteObject(state, found.kind, found.object, { ...unsetOptions, isDryRun: false, propagationPolicy: 'Background' })
 }
 
 function findObject(

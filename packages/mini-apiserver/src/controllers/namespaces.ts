@@ -44,7 +44,7 @@ function finalizeNamespace(state: ServerState, name: string): boolean {
     propagationPolicy: undefined,
   }
   let isEmpty = true
-  for (const kind of state.kinds.all().filter((each) => each.isNamespaced)) {
+  for (const kind of state.kinds.all().filter((candidate) => candidate.isNamespaced)) {
     const collection = state.storage.collection(kind.storage)
     for (const object of collection.list().filter(({ metadata }) => metadata.namespace === name)) {
       deleteObject(state, kind, kind.fromStorage(object), options)

@@ -65,24 +65,24 @@ export function planSlices(
   for (const addressType of textsAt(spec, 'ipFamilies')) {
     for (const { ports, endpoints } of groupsOf(service, pods, addressType, zoneOf)) {
       const matchingSlices = [...unusedSlices].filter(
-        (each) => each['addressType'] === addressType && deepEqual(each['ports'] ?? [], ports),
+        (slice) => slice['addressType'] === addressType && deepEqual(slice['ports'] ?? [], ports),
       )
       const { kept, added } = distributeEndpoints(matchingSlices, endpoints)
       for (const [at, old] of matchingSlices.entries()) {
-        const share = kept[at] ?? []
-        if (share.length === 0) continue
+        const sliceEndpoints = kept[at] ?? []
+        if (sliceEndpoints.length === 0) continue
         unusedSlices.delete(old)
-        wanted.push({ addressType, ports, endpoints: share, old })
+        wanted.push({ addressType, ports, endpoints: sliceEndpoints, old })
       }
-      for (const share of added) wanted.push({ addressType, ports, endpoints: share })
+      for (const sliceEndpoints of added) wanted.push({ addressType, ports, endpoints: sliceEndpoints })
     }
   }
   const removed = [...unusedSlices]
   // An IP family without endpoints still gets one empty placeholder slice. An unused slice is reused for it if
   // possible.
   for (const addressType of textsAt(spec, 'ipFamilies')) {
-    if (wanted.some((each) => each.addressType === addressType)) continue
-    const at = removed.findIndex((each) => each['addressType'] === addressType)
+    if (wanted.some((slice) => slice.addressType === addressType)) continue
+    const at = removed.findIndex((slice) => slice['addressType'] === addressType)
     const [old] = at < 0 ? [] : removed.splice(at, 1)
     wanted.push({ addressType, ports: [], endpoints: [], ...(old === undefined ? {} : { old }) })
   }
@@ -107,7 +107,7 @@ function groupsOf(
     const endpoint = endpointOf(pod, service, addressType, zoneOf)
     if (!endpoint) continue
     const ports = portsFor(pod, objectAt(service, 'spec'))
-    const group = groups.find((each) => deepEqual(each.ports, ports))
+    const group = groups.find((candidate) => deepEqual(candidate.ports, ports))
     if (group) group.endpoints.push(endpoint)
     else groups.push({ ports, endpoints: [endpoint] })
   }
@@ -141,7 +141,9 @@ function endpointOf(
   const serviceSpec = objectAt(service, 'spec')
   const podSpec = objectAt(pod, 'spec')
   const isTerminating = pod.metadata.deletionTimestamp !== undefined
-  const isServing = objectsAt(status, 'conditions').some(({ type, status: is }) => type === 'Ready' && is === 'True')
+  const isServing = objectsAt(status, 'conditions').some(
+    (condition) => condition['type'] === 'Ready' && condition['status'] === 'True',
+  )
   const publishesAll = serviceSpec['publishNotReadyAddresses'] === true
   const nodeName = textAt(podSpec, 'nodeName')
   const zone = zoneOf(nodeName)
@@ -196,11 +198,11 @@ function targetPort(pod: ApiObject, port: JsonObject, protocol: string): number 
   const containers = [
     ...objectsAt(podSpec, 'containers'),
     // Init containers with `restartPolicy: Always` are sidecars, whose ports count too.
-    ...objectsAt(podSpec, 'initContainers').filter((each) => each['restartPolicy'] === 'Always'),
+    ...objectsAt(podSpec, 'initContainers').filter((container) => container['restartPolicy'] === 'Always'),
   ]
   for (const container of containers) {
     const found = objectsAt(container, 'ports').find(
-      (each) => each['name'] === target && (textAt(each, 'protocol') || 'TCP') === protocol,
+      (containerPort) => containerPort['name'] === target && (textAt(containerPort, 'protocol') || 'TCP') === protocol,
     )
     if (found) return numberAt(found, 'containerPort')
   }

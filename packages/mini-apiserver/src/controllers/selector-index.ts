@@ -20,8 +20,9 @@ export function createSelectorIndex(): SelectorIndex {
   // The label index files objects under `metadata.labels`. It is therefore given a copy of the Service whose only label
   // is the first one of its selector.
   const entryOf = (service: ApiObject | undefined): ApiObject | undefined => {
-    const first = service && isSelecting(service) ? Object.entries(serviceSelector(service))[0] : undefined
-    return service && first && { ...service, metadata: { ...service.metadata, labels: Object.fromEntries([first]) } }
+    if (!service || !isSelecting(service)) return undefined
+    const labels = Object.fromEntries(Object.entries(serviceSelector(service)).slice(0, 1))
+    return { ...service, metadata: { ...service.metadata, labels } }
   }
   return {
     replace: (before, after) => index.replace(entryOf(before), entryOf(after)),

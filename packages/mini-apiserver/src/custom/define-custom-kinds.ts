@@ -74,15 +74,15 @@ function customKind(spec: JsonObject, version: JsonObject): ApiKind {
     storage: `${plural}.${group}`,
     typeName: undefined,
     decode: (raw) => decodeCustom(raw, schema),
-    fromStorage: (object) => (object.apiVersion === apiVersion ? object : viewOf(object, apiVersion)),
+    fromStorage: (object) => (object.apiVersion === apiVersion ? object : withApiVersion(object, apiVersion)),
     toStorage: (object) => object,
     selectable: Object.fromEntries(selectable) as ApiKind['selectable'],
     selectorStyle: 'own',
     isNamespaceSelectable: true,
     columns: columnsOf(version),
     isCreatedByPut: false,
-    needsVersion: true,
-    answersDeleteWithObject: false,
+    requiresResourceVersion: true,
+    deleteReturnsObject: false,
     hasGeneration: true,
     emptyBody: {},
     isCustom: true,
@@ -95,17 +95,17 @@ function customKind(spec: JsonObject, version: JsonObject): ApiKind {
   }
 }
 
-const views = new WeakMap<ApiObject, Map<string, ApiObject>>()
+const convertedObjects = new WeakMap<ApiObject, Map<string, ApiObject>>()
 
 /**
  * Returns the object with another `apiVersion`, which is the only conversion between versions. The result is cached.
  */
-function viewOf(object: ApiObject, apiVersion: string): ApiObject {
-  const known = views.get(object) ?? new Map<string, ApiObject>()
-  views.set(object, known)
-  const view = known.get(apiVersion) ?? Object.freeze({ ...object, apiVersion })
-  known.set(apiVersion, view)
-  return view
+function withApiVersion(object: ApiObject, apiVersion: string): ApiObject {
+  const byVersion = convertedObjects.get(object) ?? new Map<string, ApiObject>()
+  convertedObjects.set(object, byVersion)
+  const converted = byVersion.get(apiVersion) ?? Object.freeze({ ...object, apiVersion })
+  byVersion.set(apiVersion, converted)
+  return converted
 }
 
 /**

@@ -3,8 +3,11 @@
 
 import { isObject, type Json } from '@kubewire/kube-model/internal/api'
 
-/** One step of a path: `.name`, `[0]`, `[*]`, `['name']` or `[?(@.key=="value")]`. */
-const step = /\.([\w-]+|\['[^']+'\])|\[(\d+|\*)\]|\['([^']+)'\]|\[\?\(@\.([\w.-]+)\s*==\s*["']([^"']*)["']\)\]/gy
+const dotStep = /\.([\w-]+|\['[^']+'\])/ // .name
+const indexStep = /\[(\d+|\*)\]/ // [0] or [*]
+const quotedStep = /\['([^']+)'\]/ // ['name']
+const filterStep = /\[\?\(@\.([\w.-]+)\s*==\s*["']([^"']*)["']\)\]/ // [?(@.key=="value")]
+const step = new RegExp([dotStep, indexStep, quotedStep, filterStep].map(({ source }) => source).join('|'), 'gy')
 
 /** Returns the first value at `path`, or `undefined` if there is none or the syntax is not supported. */
 export function readJsonPath(value: Json, path: string): Json | undefined {

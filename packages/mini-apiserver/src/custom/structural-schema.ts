@@ -11,15 +11,15 @@ const preserveUnknownKey = 'x-kubernetes-preserve-unknown-fields'
 
 /**
  * Returns a copy of `value` with sorted keys and without the fields that the schema does not allow. The paths of those
- * fields are appended to `unknown`. `parentPreserves` says that the parent preserves unknown fields, which a schema without
+ * fields are appended to `prunedPaths`. `parentPreserves` says that the parent preserves unknown fields, which a schema without
  * `properties` inherits.
  */
-export function prune(value: Json, schema: Schema, path: string, unknown: string[], parentPreserves = false): Json {
+export function prune(value: Json, schema: Schema, path: string, prunedPaths: string[], parentPreserves = false): Json {
   const preservesUnknown =
     schema[preserveUnknownKey] === true || (parentPreserves && schema['properties'] === undefined)
   if (Array.isArray(value)) {
     const items = objectAt(schema, 'items')
-    return value.map((item, i) => prune(item, items, `${path}[${i}]`, unknown, preservesUnknown))
+    return value.map((item, i) => prune(item, items, `${path}[${i}]`, prunedPaths, preservesUnknown))
   }
   if (!isObject(value)) return value
   const properties = objectAt(schema, 'properties')
@@ -29,12 +29,13 @@ export function prune(value: Json, schema: Schema, path: string, unknown: string
     const item = value[key]
     if (item === undefined) continue
     const fieldPath = path === '' ? key : `${path}.${key}`
-    const fieldSchema =
-      (Object.hasOwn(properties, key) ? properties[key] : undefined) ?? (isObject(additional) ? additional : undefined)
+    const declaredSchema = Object.hasOwn(properties, key) ? properties[key] : undefined
+    const fieldSchema = declaredSchema ?? additional
     if (isEmbedded(schema, key)) setKey(result, key, copyJson(item))
-    else if (isObject(fieldSchema)) setKey(result, key, prune(item, fieldSchema, fieldPath, unknown, preservesUnknown))
+    else if (isObject(fieldSchema))
+      setKey(result, key, prune(item, fieldSchema, fieldPath, prunedPaths, preservesUnknown))
     else if (preservesUnknown || additional === true) setKey(result, key, copyJson(item))
-    else unknown.push(fieldPath)
+    else prunedPaths.push(fieldPath)
   }
   return result
 }

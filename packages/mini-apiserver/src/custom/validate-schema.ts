@@ -43,19 +43,14 @@ function hasType(value: Json, schema: Schema): boolean {
   }
 }
 
+function jsonTypeOf(value: Json): string {
+  if (value === null) return 'null'
+  if (Array.isArray(value)) return 'array'
+  return Number.isInteger(value) ? 'integer' : typeof value
+}
+
 function typeCause(value: Json, schema: Schema, path: string): FieldError {
-  const actualType =
-    value === null
-      ? 'null'
-      : Array.isArray(value)
-        ? 'array'
-        : isObject(value)
-          ? 'object'
-          : typeof value === 'number'
-            ? Number.isInteger(value)
-              ? 'integer'
-              : 'number'
-            : typeof value
+  const actualType = jsonTypeOf(value) === 'number' ? (Number.isInteger(value) ? 'integer' : 'number') : typeof value
   const expectedType = schema['x-kubernetes-int-or-string'] === true ? 'integer,string' : String(schema['type'])
   return {
     reason: 'FieldValueTypeInvalid',
@@ -139,27 +134,28 @@ function listCauses(value: Json, schema: Schema, path: string): FieldError[] {
 
 function objectCauses(value: Json, schema: Schema, path: string): FieldError[] {
   if (!isObject(value)) return []
-  const at = (key: string) => (path === '' ? key : `${path}.${key}`)
+  const fieldPath = (key: string) => (path === '' ? key : `${path}.${key}`)
   const causes: FieldError[] = []
   for (const key of Array.isArray(schema['required']) ? schema['required'] : []) {
-    if (value[String(key)] === undefined) causes.push(required(at(String(key))))
+    if (value[String(key)] === undefined) causes.push(required(fieldPath(String(key))))
   }
   const additional = schema['additionalProperties']
   for (const [key, item] of Object.entries(value)) {
     const property = objectAt(schema, 'properties')[key] ?? additional
-    if (item !== undefined && isObject(property)) causes.push(...validateSchema(item, property, at(key)))
+    if (item !== undefined && isObject(property)) causes.push(...validateSchema(item, property, fieldPath(key)))
   }
   return causes
 }
 
 function combinedCauses(value: Json, schema: Schema, path: string): FieldError[] {
-  const fits = (part: Json) => isObject(part) && validateSchema(value, part, path).length === 0
+  const matches = (part: Json) => isObject(part) && validateSchema(value, part, path).length === 0
   const listOf = (key: string): Json[] => (Array.isArray(schema[key]) ? schema[key] : [])
   const causes = listOf('allOf').flatMap((part) => (isObject(part) ? validateSchema(value, part, path) : []))
   const addCause = (rule: string) => causes.push(invalidValue(path, '', `${path} in body must ${rule}`))
-  const [any, one] = [listOf('anyOf'), listOf('oneOf')]
-  if (any.length > 0 && !any.some(fits)) addCause('validate at least one schema (anyOf)')
-  if (one.length > 0 && one.filter(fits).length !== 1) addCause('validate one and only one schema (oneOf)')
-  if (isObject(schema['not']) && fits(schema['not'])) addCause('not validate the schema (not)')
+  const anyOf = listOf('anyOf')
+  const oneOf = listOf('oneOf')
+  if (anyOf.length > 0 && !anyOf.some(matches)) addCause('validate at least one schema (anyOf)')
+  if (oneOf.length > 0 && oneOf.filter(matches).length !== 1) addCause('validate one and only one schema (oneOf)')
+  if (isObject(schema['not']) && matches(schema['not'])) addCause('not validate the schema (not)')
   return causes
 }

@@ -2,6 +2,7 @@
 // discovery if the `Accept` header requests it.
 
 import { createHash } from 'node:crypto'
+import { compareText } from '@kubewire/kube-model'
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { resourceNotFound } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
@@ -167,14 +168,19 @@ function kindsOfGroup(state: ServerState, group: string): ApiKind[] {
 
 // Stable before beta before alpha, higher numbers first (apimachinery `version.CompareKubeAwareVersionStrings`).
 function compareVersions(a: string, b: string): number {
-  const rank = (text: string): readonly number[] => {
-    const match = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(text)
-    if (!match) return [0, 0, 0]
-    return [match[2] === undefined ? 3 : match[2] === 'beta' ? 2 : 1, Number(match[1]), Number(match[3] ?? 0)]
-  }
-  const [left, right] = [rank(a), rank(b)]
-  for (let i = 0; i < 3; i++) if (left[i] !== right[i]) return (right[i] ?? 0) - (left[i] ?? 0)
-  return a < b ? -1 : a > b ? 1 : 0
+  const left = parseVersion(a)
+  const right = parseVersion(b)
+  return right.stability - left.stability || right.major - left.major || right.minor - left.minor || compareText(a, b)
+}
+
+const stabilities: { readonly [stage: string]: number } = { alpha: 1, beta: 2, stable: 3 }
+
+/** Parses a version such as `v2beta1`. All parts are 0 for a name that does not have this form. */
+function parseVersion(text: string): { readonly stability: number; readonly major: number; readonly minor: number } {
+  const match = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(text)
+  if (!match) return { stability: 0, major: 0, minor: 0 }
+  const [, major, stage = 'stable', minor = 0] = match
+  return { stability: stabilities[stage] ?? 0, major: Number(major), minor: Number(minor) }
 }
 
 function document(body: JsonObject): ApiResponse {

@@ -72,8 +72,9 @@ export const gvkKey = 'x-kubernetes-group-version-kind'
 function messageSchema({ fields }: MessageSchema, refPrefix: string): JsonObject {
   const properties = Object.fromEntries(fields.map((field) => [field.name, fieldSchema(field, refPrefix)]))
   // `isAlwaysWritten` means that the Go field has no `omitempty`.
-  const always = fields.filter((field) => field.isAlwaysWritten && isPlain(field.type) && !field.isPointer)
-  const required = always.map(({ name }) => name)
+  const required = fields
+    .filter((field) => field.isAlwaysWritten && isScalarOrList(field.type) && !field.isPointer)
+    .map(({ name }) => name)
   return {
     type: 'object',
     ...(fields.length === 0 ? {} : { properties }),
@@ -83,7 +84,7 @@ function messageSchema({ fields }: MessageSchema, refPrefix: string): JsonObject
 
 // Reports whether a type is a scalar or a list. A field of such a type without `omitempty` is required, whereas the
 // server fills in a missing struct.
-function isPlain(type: FieldType): boolean {
+function isScalarOrList(type: FieldType): boolean {
   return ['string', 'int', 'long', 'bool', 'list'].includes(type.kind)
 }
 

@@ -17,7 +17,8 @@ export function openApiResponse(state: ServerState, request: ApiRequest, path: s
   if (path === '/openapi/v3') return indexResponse(state, request)
   const match = /^\/openapi\/v3\/(?:api\/([^/]+)|apis\/([^/]+)\/([^/]+))$/.exec(path)
   if (!match) return undefined
-  const kinds = kindsOf(state, match[2] ?? '', match[1] ?? match[3] ?? '')
+  const [, coreVersion, group = '', groupVersion = ''] = match
+  const kinds = kindsOf(state, group, coreVersion ?? groupVersion)
   return kinds.length === 0 ? undefined : documentResponse(kinds, request)
 }
 

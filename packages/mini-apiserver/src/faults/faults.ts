@@ -60,11 +60,11 @@ export interface FaultRules {
   list(): readonly FaultRule[]
 }
 
-/** A rule with its remaining counts: `skip` matching requests still pass, and then `left` are affected. */
+/** A rule with its remaining counts: `skip` matching requests still pass, and then `remaining` are affected. */
 interface ActiveRule {
   readonly rule: FaultRule
   skip: number
-  left: number
+  remaining: number
 }
 
 /** Creates an empty rule set. `runServerFault` executes the faults that affect the whole server. */
@@ -77,22 +77,22 @@ export function createFaultRules(runServerFault: (rule: FaultRule) => void): Fau
         return
       }
       const times = rule.times ?? 1
-      activeRules.push({ rule, skip: rule.skip ?? 0, left: times === 0 ? Number.POSITIVE_INFINITY : times })
+      activeRules.push({ rule, skip: rule.skip ?? 0, remaining: times === 0 ? Number.POSITIVE_INFINITY : times })
     },
     clear: () => {
       activeRules = []
     },
     take: (context) => {
       const hits: FaultRule[] = []
-      for (const each of activeRules) {
-        if (!matches(each.rule, context)) continue
-        if (each.skip > 0) each.skip--
+      for (const active of activeRules) {
+        if (!matches(active.rule, context)) continue
+        if (active.skip > 0) active.skip--
         else {
-          each.left--
-          hits.push(each.rule)
+          active.remaining--
+          hits.push(active.rule)
         }
       }
-      activeRules = activeRules.filter(({ left }) => left > 0)
+      activeRules = activeRules.filter(({ remaining }) => remaining > 0)
       return hits
     },
     list: () => activeRules.map(({ rule }) => rule),

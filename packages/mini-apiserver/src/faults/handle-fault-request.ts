@@ -19,9 +19,9 @@ export async function handleFaultRequest(request: ApiRequest, faults: FaultRules
     throw forbidden({ group: '', plural: 'faults', kind: '' }, '', 'only the administrator may inject faults')
   if (request.method === 'POST') {
     const parsed = parseBody(decodeText(await request.body()))
-    const firstInvalid = parsed.find((each) => 'error' in each)
+    const firstInvalid = parsed.find((result) => 'error' in result)
     if (firstInvalid && 'error' in firstInvalid) throw badRequest(firstInvalid.error)
-    for (const each of parsed) if ('rule' in each) faults.add(each.rule)
+    for (const result of parsed) if ('rule' in result) faults.add(result.rule)
   } else if (request.method === 'DELETE') faults.clear()
   else if (request.method !== 'GET') throw methodNotAllowed()
   const items = faults.list().map((rule) => ({ ...rule }))
@@ -38,5 +38,5 @@ function parseBody(text: string): ReturnType<typeof parseFault>[] {
     return [{ error: (error as Error).message }]
   }
   const list = Array.isArray(value) ? value : [value]
-  return list.map((each) => (isObject(each) ? faultOf(each) : { error: 'expected an object' }))
+  return list.map((item) => (isObject(item) ? faultOf(item) : { error: 'expected an object' }))
 }

@@ -29,21 +29,26 @@ export function faultOf(given: JsonObject): { readonly rule: FaultRule } | { rea
   if (typeof kind !== 'string' || !isFaultKind(kind)) return { error: `unknown fault ${JSON.stringify(kind)}` }
   const rule: { kind: FaultKind; [key: string]: string | number } = { kind }
   for (const [key, value] of Object.entries(rest)) {
-    const read = readField(key, String(value), kind)
-    if (read === undefined) return { error: `${kind}: invalid option ${JSON.stringify(`${key}=${String(value)}`)}` }
-    rule[read[0]] = read[1]
+    const option = parseOption(key, String(value), kind)
+    if (option === undefined) return { error: `${kind}: invalid option ${JSON.stringify(`${key}=${String(value)}`)}` }
+    rule[option.field] = option.value
   }
   return { rule }
 }
 
 /** Returns the `FaultRule` field and value for one option, or `undefined` if the option is invalid. */
-function readField(key: string, value: string, kind: FaultKind): readonly [string, string | number] | undefined {
-  if (stringOptions.includes(key)) return [key, value]
+function parseOption(
+  key: string,
+  value: string,
+  kind: FaultKind,
+): { readonly field: string; readonly value: string | number } | undefined {
+  if (stringOptions.includes(key)) return { field: key, value }
   // `by` is a number of versions for `rollback`, and otherwise a duration. Keys such as `afterMs` take plain
   // milliseconds.
   const isNumber = numberOptions.includes(key) || (key === 'by' && kind === 'rollback') || key.endsWith('Ms')
-  if (isNumber) return /^[0-9]+$/.test(value) ? [key, Number(value)] : undefined
-  const field = durations[key] ?? (key === 'by' ? 'by' : undefined)
-  const ms = field === undefined ? undefined : parseGoDuration(value)
-  return field === undefined || ms === undefined ? undefined : [field, ms]
+  if (isNumber) return /^[0-9]+$/.test(value) ? { field: key, value: Number(value) } : undefined
+  const field = key === 'by' ? 'by' : durations[key]
+  if (field === undefined) return undefined
+  const ms = parseGoDuration(value)
+  return ms === undefined ? undefined : { field, value: ms }
 }

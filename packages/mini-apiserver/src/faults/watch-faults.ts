@@ -27,18 +27,19 @@ export type FrameFilter = (frame: WatchEvent) => void
 /** Creates the filter for a rule. The first `rule.frames` frames pass unchanged. */
 export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
   const { kind, frames = 0 } = rule
-  let passed = 0
+  let passedFrames = 0
   let isOver = false
-  const act = actionOf(rule, next)
+  const applyFault = actionOf(rule, next)
   return (frame) => {
     if (isOver) return
-    if (passed < frames) {
-      passed++
+    if (passedFrames < frames) {
+      passedFrames++
       next.frame(frame)
       // A fault that ends the stream acts now, without waiting for another frame.
-      if (passed < frames || !streamEndingFaults.includes(kind)) return
+      const endsNow = passedFrames >= frames && streamEndingFaults.includes(kind)
+      if (!endsNow) return
     }
-    act(frame)
+    applyFault(frame)
     isOver = streamEndingFaults.includes(kind)
   }
 }
@@ -146,7 +147,13 @@ function applyOnce(
     case 'reorder':
       if (!held) return 'hold'
       // Two events of the same object keep their order.
-      for (const each of nameOf(held) === nameOf(frame) ? [held, frame] : [frame, held]) next.frame(each)
+      if (nameOf(held) === nameOf(frame)) {
+        next.frame(held)
+        next.frame(frame)
+      } else {
+        next.frame(frame)
+        next.frame(held)
+      }
       return 'done'
     case 'staleEvent':
       next.frame(frame)
@@ -154,8 +161,8 @@ function applyOnce(
       next.frame({ ...last, type: 'MODIFIED' })
       return 'done'
     case 'earlyEndBookmark':
-      next.frame(frame.type === 'BOOKMARK' ? frame : earlyEnd(frame))
-      if (frame.type !== 'BOOKMARK') next.frame(frame)
+      if (frame.type !== 'BOOKMARK') next.frame(earlyEnd(frame))
+      next.frame(frame)
       return 'done'
     default:
       next.raw(malformedLine(rule, frame, next))

@@ -25,7 +25,7 @@ export async function makeCertificate(
   const altNames = hosts.map((host) =>
     /^[0-9.]+$|:/.test(host) ? { type: 7 as const, ip: host } : { type: 2 as const, value: host },
   )
-  const made = await generate([{ name: 'commonName', value: commonName }], {
+  const generated = await generate([{ name: 'commonName', value: commonName }], {
     keySize: 2048,
     algorithm: 'sha256',
     extensions: [
@@ -35,5 +35,5 @@ export async function makeCertificate(
       { name: 'subjectAltName', altNames },
     ],
   })
-  return { cert: made.cert, key: made.private }
+  return { cert: generated.cert, key: generated.private }
 }

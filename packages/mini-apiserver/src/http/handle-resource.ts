@@ -5,7 +5,7 @@ import { type ApiObject, forbiddenField, storageKey } from '@kubewire/kube-model
 import { internalError, invalid, methodNotAllowed, notFound, resourceNotFound } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { decodeBody } from '../request/decode-body.ts'
-import { parseListOptions } from '../request/list-options.ts'
+import { isTrue, parseListOptions } from '../request/list-options.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ResourceRoute } from '../request/route.ts'
 import { type DeleteOptions, parseDeleteOptions, parseWriteOptions } from '../request/write-options.ts'
@@ -28,9 +28,9 @@ export function verbOf(method: string, route: ResourceRoute, query: URLSearchPar
   const isCollection = route.name === ''
   switch (method) {
     case 'GET': {
-      const watch = query.get('watch')
-      const isWatch = route.isLegacyWatch || (watch !== null && watch !== 'false' && watch !== '0')
-      return isWatch && (isCollection || route.isLegacyWatch) ? 'watch' : isCollection ? 'list' : 'get'
+      if (route.isLegacyWatch) return 'watch'
+      if (!isCollection) return 'get'
+      return isTrue(query.get('watch')) ? 'watch' : 'list'
     }
     case 'POST':
       return 'create'
@@ -88,22 +88,25 @@ async function checkGetVersion(state: ServerState, version: string): Promise<voi
 }
 
 /** Throws a 405 error unless the kind supports the verb and the verb fits the path. */
-function checkMethod(kind: ApiKind, { namespace, name }: ResourceRoute, verb: string): void {
+function checkMethod(kind: ApiKind, route: ResourceRoute, verb: string): void {
+  if (!kind.verbs.includes(verb) || !isPathValidForVerb(kind, route, verb)) throw methodNotAllowed()
+}
+
+function isPathValidForVerb(kind: ApiKind, { namespace, name }: ResourceRoute, verb: string): boolean {
   const isCollection = name === ''
-  const isAllNamespaces = kind.isNamespaced && namespace === ''
-  // The path must fit the verb:
-  // - a watch takes any path;
-  // - a list, create or deletecollection needs a collection;
-  // - the other verbs need an object name.
-  //
-  // For a namespaced kind, only lists, watches and reviews (such as LocalSubjectAccessReview) may omit the namespace.
-  const isPathValidForVerb =
-    verb === 'list' || verb === 'watch'
-      ? isCollection || verb === 'watch'
-      : verb === 'create' || verb === 'deletecollection'
-        ? isCollection && (!isAllNamespaces || kind.review !== undefined)
-        : !isCollection && !isAllNamespaces
-  if (!kind.verbs.includes(verb) || !isPathValidForVerb) throw methodNotAllowed()
+  const lacksNamespace = kind.isNamespaced && namespace === ''
+  switch (verb) {
+    case 'watch':
+      return true
+    case 'list':
+      return isCollection
+    case 'create':
+    case 'deletecollection':
+      // A review, such as LocalSubjectAccessReview, may omit the namespace.
+      return isCollection && (!lacksNamespace || kind.review !== undefined)
+    default:
+      return !isCollection && !lacksNamespace
+  }
 }
 
 async function handleSubresource(

@@ -22,7 +22,7 @@ export interface RenderedResponse {
 
 /** The client's preferences for the response format. */
 export interface ResponseRenderOptions {
-  readonly form: ResponseFormat
+  readonly format: ResponseFormat
   readonly include: IncludeObject
   readonly isPretty: boolean
   readonly acceptsGzip: boolean
@@ -39,13 +39,13 @@ export function renderResponse(
 ): RenderedResponse {
   switch (response.kind) {
     case 'text':
-      return finish(
+      return encodeResponse(
         response.status,
         { 'content-type': 'text/plain; charset=utf-8', ...response.headers },
         response.text,
       )
     case 'empty':
-      return finish(response.status, response.headers ?? {}, '')
+      return encodeResponse(response.status, response.headers ?? {}, '')
     case 'document':
       return renderDocument(response.status, response.document, response.headers ?? {}, options)
     case 'object':
@@ -79,32 +79,37 @@ function objectDocument(
   kind: Parameters<typeof tableOf>[0],
   options: ResponseRenderOptions,
 ): JsonObject {
-  const { as, version } = options.form
+  const { as, version } = options.format
   if (as === 'Table') {
     const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' }
     return tableOf(kind, [object], metadata, { ...options, version, hasColumns: true })
   }
-  if (as === 'PartialObjectMetadataList') throw wrongForm('PartialObjectMetadataList', 'is not a list')
+  if (as === 'PartialObjectMetadataList') throw wrongFormat('PartialObjectMetadataList', 'is not a list')
   return as === 'PartialObjectMetadata' ? metadataOf(object, version) : object
 }
 
 // Renders a list. A compact JSON list is assembled from the cached JSON of its items.
 function renderList(list: ObjectList, options: ResponseRenderOptions): RenderedResponse {
-  const { form, isPretty, acceptsGzip } = options
-  const isCompactJson = form.as === 'object' && form.mediaType === 'application/json' && !isPretty
-  if (!isCompactJson) return renderDocument(200, listForm(list, options), {}, options)
+  const { format, isPretty, acceptsGzip } = options
+  const isCompactJson = format.as === 'object' && format.mediaType === 'application/json' && !isPretty
+  if (!isCompactJson) return renderDocument(200, listInFormat(list, options), {}, options)
   const { kind, metadata, items } = list
   // Drop the closing brace, so that `items` can be appended.
   const head = JSON.stringify({ kind: kind.listKind, apiVersion: apiVersionOf(kind), metadata }).slice(0, -1)
   const texts = items.map(kind.isCustom ? serialise : serialiseItem)
-  return finish(200, { 'content-type': 'application/json' }, `${head},"items":[${texts.join(',')}]}\n`, acceptsGzip)
+  return encodeResponse(
+    200,
+    { 'content-type': 'application/json' },
+    `${head},"items":[${texts.join(',')}]}\n`,
+    acceptsGzip,
+  )
 }
 
-function listForm(list: ObjectList, options: ResponseRenderOptions): JsonObject {
-  const { as, version } = options.form
+function listInFormat(list: ObjectList, options: ResponseRenderOptions): JsonObject {
+  const { as, version } = options.format
   const { kind, items, metadata } = list
   if (as === 'Table') return tableOf(kind, items, metadata, { ...options, version, hasColumns: true })
-  if (as === 'PartialObjectMetadata') throw wrongForm('PartialObjectMetadata', `is a list (${kind.listKind})`)
+  if (as === 'PartialObjectMetadata') throw wrongFormat('PartialObjectMetadata', `is a list (${kind.listKind})`)
   if (as === 'PartialObjectMetadataList') {
     return {
       kind: 'PartialObjectMetadataList',
@@ -116,7 +121,7 @@ function listForm(list: ObjectList, options: ResponseRenderOptions): JsonObject 
   return listDocument(list)
 }
 
-function wrongForm(requested: string, mismatch: string): Error {
+function wrongFormat(requested: string, mismatch: string): Error {
   return notAcceptable(`you requested ${requested}, but the requested object ${mismatch}`)
 }
 
@@ -124,19 +129,19 @@ function renderDocument(
   status: number,
   document: JsonObject,
   headers: ResponseHeaders,
-  { form, isPretty, acceptsGzip }: ResponseRenderOptions,
+  { format, isPretty, acceptsGzip }: ResponseRenderOptions,
 ): RenderedResponse {
-  const isYaml = form.mediaType === 'application/yaml'
+  const isYaml = format.mediaType === 'application/yaml'
   const text = isYaml ? printYaml(document) : printJson(document, isPretty)
-  return finish(status, { 'content-type': form.mediaType, ...headers }, text, acceptsGzip)
+  return encodeResponse(status, { 'content-type': format.mediaType, ...headers }, text, acceptsGzip)
 }
 
 /** Adds the default headers and encodes the body, which is compressed if it is large and the client accepts gzip. */
-function finish(status: number, headers: ResponseHeaders, text: string, acceptsGzip = false): RenderedResponse {
-  const all: OutgoingHttpHeaders = { 'cache-control': 'no-cache, private' }
-  for (const [name, value] of Object.entries(headers)) all[name] = typeof value === 'string' ? value : [...value]
+function encodeResponse(status: number, headers: ResponseHeaders, text: string, acceptsGzip = false): RenderedResponse {
+  const allHeaders: OutgoingHttpHeaders = { 'cache-control': 'no-cache, private' }
+  for (const [name, value] of Object.entries(headers)) allHeaders[name] = typeof value === 'string' ? value : [...value]
   const raw = Buffer.from(text, 'utf8')
-  if (!acceptsGzip || raw.length <= gzipThresholdBytes) return { status, headers: all, body: raw }
-  const vary = typeof all['vary'] === 'string' ? `${all['vary']}, Accept-Encoding` : 'Accept-Encoding'
-  return { status, headers: { ...all, 'content-encoding': 'gzip', vary }, body: gzipSync(raw, { level: 1 }) }
+  if (!acceptsGzip || raw.length <= gzipThresholdBytes) return { status, headers: allHeaders, body: raw }
+  const vary = typeof allHeaders['vary'] === 'string' ? `${allHeaders['vary']}, Accept-Encoding` : 'Accept-Encoding'
+  return { status, headers: { ...allHeaders, 'content-encoding': 'gzip', vary }, body: gzipSync(raw, { level: 1 }) }
 }

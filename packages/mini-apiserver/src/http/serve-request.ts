@@ -56,21 +56,21 @@ export async function serveRequest(
   response: ServerResponse,
 ): Promise<void> {
   const url = parseUrl(message.url ?? '/')
-  const rules = url ? options.faults.take(contextOf(message, url)) : []
-  const exchange: RequestContext = { state, options, message, response, url: url ?? new URL('http://server/'), rules }
-  if (await applyConnectionFaults(exchange)) return
-  const result = url ? await responseOf(exchange) : statusResponse(badRequest('the path of the request does not parse'))
-  const status = respond(exchange, result)
+  const rules = url ? options.faults.take(faultContextOf(message, url)) : []
+  const context: RequestContext = { state, options, message, response, url: url ?? new URL('http://server/'), rules }
+  if (await applyConnectionFaults(context)) return
+  const result = url ? await responseOf(context) : statusResponse(badRequest('the path of the request does not parse'))
+  const status = respond(context, result)
   options.onRequest?.({
     method: message.method ?? '',
-    path: exchange.url.pathname,
-    query: exchange.url.search.slice(1),
+    path: context.url.pathname,
+    query: context.url.search.slice(1),
     userAgent: message.headers['user-agent'] ?? '',
     status,
   })
 }
 
-function contextOf(message: IncomingMessage, url: URL): Parameters<FaultRules['take']>[0] {
+function faultContextOf(message: IncomingMessage, url: URL): Parameters<FaultRules['take']>[0] {
   const userAgent = message.headers['user-agent'] ?? ''
   const method = message.method ?? 'GET'
   const route = parseRoute(url.pathname)
@@ -119,36 +119,36 @@ function failureResponse(error: unknown): ApiResponse {
 }
 
 /** Writes the response in the negotiated format, or starts the watch stream. Returns the HTTP status that was sent. */
-function respond(exchange: RequestContext, result: ApiResponse): number {
-  const { state, message, response, url, rules } = exchange
+function respond(context: RequestContext, result: ApiResponse): number {
+  const { state, message, response, url, rules } = context
   const include = includeOf(url.searchParams)
-  let form: ResponseFormat
+  let format: ResponseFormat
   try {
-    form = formFor(result, message.headers.accept)
-    if (result.kind !== 'watch') return write(exchange, renderResponse(result, renderOptions(exchange, form, include)))
+    format = formatFor(result, message.headers.accept)
+    if (result.kind !== 'watch') return write(context, renderResponse(result, renderOptions(context, format, include)))
   } catch (error) {
     if (!(error instanceof ApiStatusError)) throw error
-    return write(exchange, renderResponse(statusResponse(error), renderOptions(exchange, plainForm, include)))
+    return write(context, renderResponse(statusResponse(error), renderOptions(context, plainFormat, include)))
   }
-  startWatchStream(response, result, { form, include, rules, clock: state.clock })
+  startWatchStream(response, result, { format, include, rules, clock: state.clock })
   return 200
 }
 
 // Negotiates the response format for objects, lists and watches. A `Status` or a discovery document is always JSON.
-function formFor(result: ApiResponse, accept: string | undefined): ResponseFormat {
+function formatFor(result: ApiResponse, accept: string | undefined): ResponseFormat {
   const isNegotiated = result.kind === 'object' || result.kind === 'list' || result.kind === 'watch'
-  return isNegotiated ? negotiate(accept, result.kind === 'watch') : plainForm
+  return isNegotiated ? negotiate(accept, result.kind === 'watch') : plainFormat
 }
 
-const plainForm: ResponseFormat = { mediaType: 'application/json', as: 'object', version: '' }
+const plainFormat: ResponseFormat = { mediaType: 'application/json', as: 'object', version: '' }
 
 function renderOptions(
   { state, message, url }: RequestContext,
-  form: ResponseFormat,
+  format: ResponseFormat,
   include: IncludeObject,
 ): ResponseRenderOptions {
   return {
-    form,
+    format,
     include,
     isPretty: wantsPretty(url.searchParams.get('pretty'), message.headers['user-agent'] ?? ''),
     acceptsGzip: /\bgzip\b/.test(String(message.headers['accept-encoding'] ?? '')),

@@ -37,9 +37,14 @@ export function tableOf(
       : null,
     rows: objects.map((object) => ({
       cells: kind.columns.map((column) => column.cell(object, nowMs)),
-      object: include === 'None' ? null : include === 'Object' ? object : metadataOf(object, version),
+      object: rowObject(object, include, version),
     })),
   }
+}
+
+function rowObject(object: ApiObject, include: IncludeObject, version: string): JsonObject | null {
+  if (include === 'None') return null
+  return include === 'Object' ? object : metadataOf(object, version)
 }
 
 /** Returns the object as `PartialObjectMetadata`. */

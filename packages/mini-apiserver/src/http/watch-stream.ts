@@ -22,7 +22,7 @@ const maxWaitingBytes: number = 32 * 1024 * 1024
 
 /** The response format and the injected faults of a watch. */
 export interface WatchStreamOptions {
-  readonly form: ResponseFormat
+  readonly format: ResponseFormat
   readonly include: IncludeObject
   readonly rules: readonly FaultRule[]
   readonly clock: Clock
@@ -32,12 +32,16 @@ export interface WatchStreamOptions {
 export function startWatchStream(
   response: ServerResponse,
   watchResponse: Extract<ApiResponse, { kind: 'watch' }>,
-  { form, include, rules, clock }: WatchStreamOptions,
+  { format, include, rules, clock }: WatchStreamOptions,
 ): void {
   response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-cache, private' })
   response.flushHeaders()
   let limitBytes = Number.POSITIVE_INFINITY
-  const output = responseOutput(response, frameEncoder(watchResponse.of, form, include, clock.nowMs), () => limitBytes)
+  const output = responseOutput(
+    response,
+    frameEncoder(watchResponse.of, format, include, clock.nowMs),
+    () => limitBytes,
+  )
   const filtered = withFaults(output, rules, clock)
   const stop = watchResponse.start({ send: filtered.frame, end: filtered.end })
   // The initial events were just written synchronously, before the client could read any, so they do not count towards
@@ -68,22 +72,22 @@ function withFaults(output: FaultOutput, rules: readonly FaultRule[], clock: Clo
  */
 function frameEncoder(
   kind: ApiKind,
-  form: ResponseFormat,
+  format: ResponseFormat,
   include: IncludeObject,
   nowMs: () => number,
 ): (frame: WatchEvent) => string {
   let hasColumns = true
   return (frame) => {
     const object = eventObject(frame)
-    if (!object || form.as === 'object') return frameLine(frame.type, serialise(frame.object))
-    if (form.as === 'Table') {
+    if (!object || format.as === 'object') return frameLine(frame.type, serialise(frame.object))
+    if (format.as === 'Table') {
       const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' }
       const objects = frame.type === 'BOOKMARK' ? [] : [object]
-      const table = tableOf(kind, objects, metadata, { version: form.version, include, hasColumns, nowMs: nowMs() })
+      const table = tableOf(kind, objects, metadata, { version: format.version, include, hasColumns, nowMs: nowMs() })
       hasColumns = false
       return frameLine(frame.type, JSON.stringify(table))
     }
-    return frameLine(frame.type, JSON.stringify(metadataOf(object, form.version)))
+    return frameLine(frame.type, JSON.stringify(metadataOf(object, format.version)))
   }
 }
 

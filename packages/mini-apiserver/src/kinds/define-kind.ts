@@ -48,12 +48,12 @@ export interface ApiKind {
   /** Whether a PUT creates a missing object. */
   readonly isCreatedByPut: boolean
   /** Whether a PUT must include `metadata.resourceVersion`. */
-  readonly needsVersion: boolean
+  readonly requiresResourceVersion: boolean
   /** Whether a DELETE responds with the object instead of a `Status`. */
-  readonly answersDeleteWithObject: boolean
+  readonly deleteReturnsObject: boolean
   readonly hasGeneration: boolean
   /** The metadata field whose changes also increment the generation. */
-  readonly generationCounts?: 'annotations' | 'labels'
+  readonly generationAlsoTracks?: 'annotations' | 'labels'
   /** The fields of an empty object, which bookmarks contain besides `metadata`. */
   readonly emptyBody: JsonObject
   readonly isCustom: boolean
@@ -61,7 +61,7 @@ export interface ApiKind {
   readonly schema?: JsonObject
   readonly rules: KindRules
   /** The kind that 422 errors name, if it differs from this one. */
-  readonly checkedAs?: { readonly group: string; readonly kind: string }
+  readonly kindInErrors?: { readonly group: string; readonly kind: string }
   /** Set for review kinds, such as TokenReview. It computes the response to a create, and nothing is stored. */
   readonly review?: (object: ApiObject, user: User, state: ReviewContext) => ApiObject
 }
@@ -162,8 +162,8 @@ export function defineKind(definition: KindDefinition): ApiKind {
     isNamespaceSelectable: true,
     columns: [nameColumn, ageColumn],
     isCreatedByPut: false,
-    needsVersion: false,
-    answersDeleteWithObject: false,
+    requiresResourceVersion: false,
+    deleteReturnsObject: false,
     hasGeneration: false,
     emptyBody: Object.fromEntries(Object.entries(empty).filter(([key]) => key !== 'metadata')),
     isCustom: false,
@@ -194,18 +194,18 @@ export function printAge(since: Json | undefined, nowMs: number): string {
   const seconds = Math.max(0, Math.floor((nowMs - startMs) / 1000))
   if (seconds < 120) return `${seconds}s`
   const minutes = Math.floor(seconds / 60)
-  if (minutes < 10) return join(minutes, 'm', seconds % 60, 's')
+  if (minutes < 10) return printTwoUnits(minutes, 'm', seconds % 60, 's')
   if (minutes < 180) return `${minutes}m`
   const hours = Math.floor(minutes / 60)
-  if (hours < 8) return join(hours, 'h', minutes % 60, 'm')
+  if (hours < 8) return printTwoUnits(hours, 'h', minutes % 60, 'm')
   if (hours < 48) return `${hours}h`
   const days = Math.floor(hours / 24)
-  if (days < 8) return join(days, 'd', hours % 24, 'h')
+  if (days < 8) return printTwoUnits(days, 'd', hours % 24, 'h')
   if (days < 730) return `${days}d`
   const years = Math.floor(days / 365)
-  return years < 8 ? join(years, 'y', days % 365, 'd') : `${years}y`
+  return years < 8 ? printTwoUnits(years, 'y', days % 365, 'd') : `${years}y`
 }
 
-function join(big: number, bigUnit: string, small: number, smallUnit: string): string {
+function printTwoUnits(big: number, bigUnit: string, small: number, smallUnit: string): string {
   return small === 0 ? `${big}${bigUnit}` : `${big}${bigUnit}${small}${smallUnit}`
 }

@@ -20,15 +20,15 @@ import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.t
 
 function printPorts(slice: ApiObject): string {
   const ports = objectsAt(slice, 'ports').map((port) => String(numberAt(port, 'port') ?? '*'))
-  return ports.length === 0 ? '<unset>' : printSome(ports)
+  return ports.length === 0 ? '<unset>' : printFirstThree(ports)
 }
 
 function printEndpoints(slice: ApiObject): string {
   const addresses = objectsAt(slice, 'endpoints').flatMap((endpoint) => textsAt(endpoint, 'addresses'))
-  return addresses.length === 0 ? '<unset>' : printSome(addresses)
+  return addresses.length === 0 ? '<unset>' : printFirstThree(addresses)
 }
 
-function printSome(items: readonly string[]): string {
+function printFirstThree(items: readonly string[]): string {
   return items.length > 3 ? `${items.slice(0, 3).join(',')} + ${items.length - 3} more...` : items.join(',')
 }
 
@@ -39,7 +39,7 @@ export const endpointSlice: ApiKind = defineKind({
   plural: 'endpointslices',
   type: 'discovery.EndpointSlice',
   hasGeneration: true,
-  generationCounts: 'labels',
+  generationAlsoTracks: 'labels',
   columns: [
     nameColumn,
     { name: 'AddressType', type: 'string', cell: (object) => textAt(object, 'addressType') },
@@ -114,5 +114,5 @@ function printSubsets(object: ApiObject): string {
       objectsAt(subset, 'ports').map((port) => `${textAt(address, 'ip')}:${numberAt(port, 'port')}`),
     ),
   )
-  return all.length === 0 ? '<none>' : printSome(all)
+  return all.length === 0 ? '<none>' : printFirstThree(all)
 }

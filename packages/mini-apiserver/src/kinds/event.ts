@@ -14,8 +14,8 @@ import {
 import type { FieldError } from '../api-status.ts'
 import { type ApiKind, defineKind, printAge, type TableColumn } from './define-kind.ts'
 
-// The fields whose names differ, as pairs of the core/v1 name and the events.k8s.io/v1 name.
-const renamed: readonly (readonly [string, string])[] = [
+/** Maps a core/v1 field to its name in events.k8s.io/v1, where the two differ. */
+const eventsV1Names: ReadonlyMap<string, string> = new Map([
   ['involvedObject', 'regarding'],
   ['message', 'note'],
   ['source', 'deprecatedSource'],
@@ -23,7 +23,10 @@ const renamed: readonly (readonly [string, string])[] = [
   ['lastTimestamp', 'deprecatedLastTimestamp'],
   ['count', 'deprecatedCount'],
   ['reportingComponent', 'reportingController'],
-]
+])
+const coreV1Names: ReadonlyMap<string, string> = new Map(
+  [...eventsV1Names].map(([coreName, eventsName]) => [eventsName, coreName]),
+)
 
 /** Caches the events.k8s.io/v1 form of each stored Event. */
 const views = new WeakMap<ApiObject, ApiObject>()
@@ -31,7 +34,7 @@ const views = new WeakMap<ApiObject, ApiObject>()
 function toEventsV1(event: ApiObject): ApiObject {
   const known = views.get(event)
   if (known) return known
-  const view = rename({ ...event, apiVersion: 'events.k8s.io/v1' }, 0, 1)
+  const view = renameFields({ ...event, apiVersion: 'events.k8s.io/v1' }, eventsV1Names)
   if (view['reportingController'] === '') delete view['reportingController']
   if (view['reportingInstance'] === '') delete view['reportingInstance']
   views.set(event, Object.freeze(view))
@@ -39,17 +42,13 @@ function toEventsV1(event: ApiObject): ApiObject {
 }
 
 function toCoreV1(event: ApiObject): ApiObject {
-  const view = rename({ ...event, apiVersion: 'v1' }, 1, 0)
+  const view = renameFields({ ...event, apiVersion: 'v1' }, coreV1Names)
   view['reportingComponent'] ??= ''
   view['reportingInstance'] ??= ''
   return view
 }
 
-/**
- * Renames the top-level fields. `from` and `to` index the pairs in `renamed`: 0 is core/v1, and 1 is events.k8s.io/v1.
- */
-function rename(event: ApiObject, from: 0 | 1, to: 0 | 1): ApiObject {
-  const names = new Map(renamed.map((pair) => [pair[from], pair[to]]))
+function renameFields(event: ApiObject, names: ReadonlyMap<string, string>): ApiObject {
   const entries = Object.entries(event).map(([key, value]) => [names.get(key) ?? key, value])
   return withoutUndefined(Object.fromEntries(entries)) as ApiObject
 }
@@ -58,14 +57,10 @@ function rename(event: ApiObject, from: 0 | 1, to: 0 | 1): ApiObject {
  * Checks that an Event is in the namespace of the object that it is about, or in `default` for a cluster-scoped object.
  */
 function namespaceCauses(event: ApiObject, field: 'involvedObject' | 'regarding'): FieldError[] {
-  const about = textAt(objectAt(event, field), 'namespace')
-  const eventNamespace = event.metadata.namespace ?? ''
-  const isClusterWide = about === ''
-  const fieldPath = 'involvedObject.namespace'
-  if (isClusterWide) {
-    return eventNamespace === 'default' ? [] : [invalidValue(fieldPath, about, 'does not match event.namespace')]
-  }
-  return about === eventNamespace ? [] : [invalidValue(fieldPath, about, 'does not match event.namespace')]
+  const objectNamespace = textAt(objectAt(event, field), 'namespace')
+  const expectedNamespace = objectNamespace || 'default'
+  if (event.metadata.namespace === expectedNamespace) return []
+  return [invalidValue('involvedObject.namespace', objectNamespace, 'does not match event.namespace')]
 }
 
 function validateCoreV1(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
@@ -89,13 +84,13 @@ function validateEventsV1(event: ApiObject, _context: unknown, old?: ApiObject):
   return causes
 }
 
-function selectableOf(about: 'involvedObject' | 'regarding'): { [field: string]: (event: ApiObject) => string } {
+function selectableOf(objectField: 'involvedObject' | 'regarding'): { [field: string]: (event: ApiObject) => string } {
   const fields = ['kind', 'namespace', 'name', 'uid', 'apiVersion', 'resourceVersion', 'fieldPath']
-  const reporter = about === 'regarding' ? 'reportingController' : 'reportingComponent'
-  const source = about === 'regarding' ? 'deprecatedSource' : 'source'
+  const reporter = objectField === 'regarding' ? 'reportingController' : 'reportingComponent'
+  const source = objectField === 'regarding' ? 'deprecatedSource' : 'source'
   return {
     ...Object.fromEntries(
-      fields.map((key) => [`${about}.${key}`, (event: ApiObject) => textAt(objectAt(event, about), key)]),
+      fields.map((key) => [`${objectField}.${key}`, (event: ApiObject) => textAt(objectAt(event, objectField), key)]),
     ),
     reason: (event) => textAt(event, 'reason'),
     type: (event) => textAt(event, 'type'),
@@ -106,20 +101,21 @@ function selectableOf(about: 'involvedObject' | 'regarding'): { [field: string]:
 
 /** Returns the `kubectl get` columns. `view` converts an Event to the core/v1 form, which the cells read. */
 function columnsOf(view: (event: ApiObject) => JsonObject): readonly TableColumn[] {
-  const seen = (event: JsonObject) => event['lastTimestamp'] ?? event['firstTimestamp'] ?? event['eventTime'] ?? null
-  const cell = (name: string, of: (event: JsonObject, nowMs: number) => string, priority = 0): TableColumn => ({
+  const lastSeen = (event: JsonObject) =>
+    event['lastTimestamp'] ?? event['firstTimestamp'] ?? event['eventTime'] ?? null
+  const cell = (name: string, print: (event: JsonObject, nowMs: number) => string, priority = 0): TableColumn => ({
     name,
     type: 'string',
     priority,
-    cell: (event, nowMs) => of(view(event), nowMs),
+    cell: (event, nowMs) => print(view(event), nowMs),
   })
   return [
-    cell('Last Seen', (event, nowMs) => printAge(seen(event), nowMs)),
+    cell('Last Seen', (event, nowMs) => printAge(lastSeen(event), nowMs)),
     cell('Type', (event) => textAt(event, 'type')),
     cell('Reason', (event) => textAt(event, 'reason')),
     cell('Object', (event) => {
-      const about = objectAt(event, 'involvedObject')
-      return `${textAt(about, 'kind').toLowerCase()}/${textAt(about, 'name')}`
+      const involved = objectAt(event, 'involvedObject')
+      return `${textAt(involved, 'kind').toLowerCase()}/${textAt(involved, 'name')}`
     }),
     cell('Subobject', (event) => textAt(objectAt(event, 'involvedObject'), 'fieldPath'), 1),
     cell('Source', (event) => textAt(objectAt(event, 'source'), 'component') || textAt(event, 'reportingComponent'), 1),
@@ -139,7 +135,7 @@ export const event: ApiKind = defineKind({
   storage: 'events',
   isCreatedByPut: true,
   selectable: selectableOf('involvedObject'),
-  columns: columnsOf((each) => each),
+  columns: columnsOf((coreEvent) => coreEvent),
   rules: { validate: validateCoreV1 },
 })
 
@@ -156,6 +152,6 @@ export const eventsV1Event: ApiKind = defineKind({
   columns: columnsOf(toCoreV1),
   fromStorage: toEventsV1,
   toStorage: toCoreV1,
-  checkedAs: { group: '', kind: 'Event' },
+  kindInErrors: { group: '', kind: 'Event' },
   rules: { validate: validateEventsV1 },
 })

@@ -1,7 +1,7 @@
 // Defines the Ingress and IngressClass kinds, with their defaults, validation and `kubectl get` columns. Source:
 // kube-apiserver 1.37 `pkg/apis/networking/validation` and the DefaultIngressClass admission plugin.
 
-import { parseIp } from '@kubewire/kube-model'
+import { compareText, parseIp } from '@kubewire/kube-model'
 import {
   type ApiObject,
   classAnnotation,
@@ -22,7 +22,7 @@ const defaultAnnotation = 'ingressclass.kubernetes.io/is-default-class'
 
 // Resets the status of a new Ingress, and gives it the default IngressClass if it has no class. Of several defaults,
 // the newest wins, and then the first by name.
-function fillDefaultClass(ingress: ApiObject, context: WriteContext): void {
+function prepareIngress(ingress: ApiObject, context: WriteContext): void {
   const spec = objectAt(ingress, 'spec')
   ingress['spec'] = spec
   ingress['status'] = { loadBalancer: {} }
@@ -30,12 +30,13 @@ function fillDefaultClass(ingress: ApiObject, context: WriteContext): void {
   const defaults = context
     .list('ingressclasses.networking.k8s.io')
     .filter(({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true')
-    .sort((a, b) => {
-      const [left, right] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? '']
-      return left === right ? ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1) : left < right ? 1 : -1
-    })
-  const found = defaults[0]?.metadata.name
-  if (found !== undefined) ingress['spec'] = { ingressClassName: found, ...spec }
+    .sort(
+      (a, b) =>
+        compareText(b.metadata.creationTimestamp ?? '', a.metadata.creationTimestamp ?? '') ||
+        compareText(a.metadata.name ?? '', b.metadata.name ?? ''),
+    )
+  const defaultClass = defaults[0]?.metadata.name
+  if (defaultClass !== undefined) ingress['spec'] = { ingressClassName: defaultClass, ...spec }
 }
 
 function validateIngressStatus(ingress: ApiObject): FieldError[] {
@@ -56,7 +57,7 @@ function validateIngressStatus(ingress: ApiObject): FieldError[] {
   })
 }
 
-function hosts(ingress: ApiObject): string {
+function printHosts(ingress: ApiObject): string {
   const all = objectsAt(objectAt(ingress, 'spec'), 'rules')
     .map((rule) => textAt(rule, 'host'))
     .filter((host) => host !== '')
@@ -64,7 +65,7 @@ function hosts(ingress: ApiObject): string {
   return all.length > 3 ? `${all.slice(0, 3).join(',')} + ${all.length - 3} more...` : all.join(',')
 }
 
-function addresses(ingress: ApiObject): string {
+function printAddresses(ingress: ApiObject): string {
   return objectsAt(objectAt(objectAt(ingress, 'status'), 'loadBalancer'), 'ingress')
     .map((entry) => textAt(entry, 'ip') || textAt(entry, 'hostname'))
     .join(',')
@@ -89,8 +90,8 @@ export const ingress: ApiKind = defineKind({
         object.metadata.annotations?.[classAnnotation] ||
         '<none>',
     },
-    { name: 'Hosts', type: 'string', cell: hosts },
-    { name: 'Address', type: 'string', cell: addresses },
+    { name: 'Hosts', type: 'string', cell: printHosts },
+    { name: 'Address', type: 'string', cell: printAddresses },
     {
       name: 'Ports',
       type: 'string',
@@ -99,7 +100,7 @@ export const ingress: ApiKind = defineKind({
     ageColumn,
   ],
   rules: {
-    prepareCreate: fillDefaultClass,
+    prepareCreate: prepareIngress,
     validate: validateIngress,
     validateStatus: validateIngressStatus,
     warn: ({ metadata }) =>

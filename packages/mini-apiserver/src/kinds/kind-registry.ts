@@ -19,26 +19,26 @@ export interface KindRegistry {
 
 export function createKindRegistry(builtIn: readonly ApiKind[]): KindRegistry {
   const custom = new Map<string, readonly ApiKind[]>()
-  let every: readonly ApiKind[] = builtIn
+  let allKinds: readonly ApiKind[] = builtIn
   let byPath = new Map<string, ApiKind>()
   let byKind = new Map<string, ApiKind>()
   let revision = 0
-  const index = () => {
-    every = [...builtIn, ...[...custom.values()].flat()]
-    byPath = new Map(every.map((kind) => [`${kind.group}/${kind.version}/${kind.plural}`, kind]))
-    byKind = new Map(every.map((kind) => [`${apiVersionOf(kind)}/${kind.kind}`, kind]))
+  const rebuildIndexes = () => {
+    allKinds = [...builtIn, ...[...custom.values()].flat()]
+    byPath = new Map(allKinds.map((kind) => [`${kind.group}/${kind.version}/${kind.plural}`, kind]))
+    byKind = new Map(allKinds.map((kind) => [`${apiVersionOf(kind)}/${kind.kind}`, kind]))
     revision++
   }
-  index()
+  rebuildIndexes()
   return {
-    all: () => every,
+    all: () => allKinds,
     find: (group, version, plural) => byPath.get(`${group}/${version}/${plural}`),
     ofObject: (apiVersion, kind) => byKind.get(`${apiVersion}/${kind}`),
-    hasGroup: (group) => every.some((kind) => kind.group === group),
+    hasGroup: (group) => allKinds.some((kind) => kind.group === group),
     setCustom: (definition, kinds) => {
       if (kinds.length === 0) custom.delete(definition)
       else custom.set(definition, kinds)
-      index()
+      rebuildIndexes()
     },
     get revision() {
       return revision

@@ -24,7 +24,7 @@ export const lease: ApiKind = defineKind({
   plural: 'leases',
   type: 'coordination.Lease',
   isCreatedByPut: true,
-  needsVersion: true,
+  requiresResourceVersion: true,
   columns: [
     nameColumn,
     { name: 'Holder', type: 'string', cell: (object) => textAt(objectAt(object, 'spec'), 'holderIdentity') },

@@ -17,13 +17,14 @@ function prepareCreate(node: ApiObject): void {
 // Defaults `spec.podCIDRs` from `spec.podCIDR`.
 function setNodeDefaults(node: ApiObject): void {
   const spec = objectAt(node, 'spec')
-  const first = textAt(spec, 'podCIDR')
-  if (first !== '' && textsAt(spec, 'podCIDRs').length === 0) spec['podCIDRs'] = [first]
+  const podCidr = textAt(spec, 'podCIDR')
+  if (podCidr !== '' && textsAt(spec, 'podCIDRs').length === 0) spec['podCIDRs'] = [podCidr]
 }
 
 function statusCell(node: ApiObject): string {
-  const ready = objectsAt(objectAt(node, 'status'), 'conditions').find((each) => each['type'] === 'Ready')
-  const status = ready === undefined ? 'Unknown' : ready['status'] === 'True' ? 'Ready' : 'NotReady'
+  const ready = objectsAt(objectAt(node, 'status'), 'conditions').find((condition) => condition['type'] === 'Ready')
+  let status = 'Unknown'
+  if (ready !== undefined) status = ready['status'] === 'True' ? 'Ready' : 'NotReady'
   return objectAt(node, 'spec')['unschedulable'] === true ? `${status},SchedulingDisabled` : status
 }
 
@@ -36,15 +37,14 @@ function rolesCell({ metadata }: ApiObject): string {
 }
 
 function addressCell(type: string): (node: ApiObject) => string {
-  return (node) =>
-    textAt(
-      objectsAt(objectAt(node, 'status'), 'addresses').find((each) => each['type'] === type),
-      'address',
-    ) || '<none>'
+  return (node) => {
+    const entry = objectsAt(objectAt(node, 'status'), 'addresses').find((address) => address['type'] === type)
+    return textAt(entry, 'address') || '<none>'
+  }
 }
 
-const info = (key: string) => (node: ApiObject) => textAt(objectAt(objectAt(node, 'status'), 'nodeInfo'), key)
-const wide = (name: string, cell: (node: ApiObject) => string): TableColumn => ({
+const nodeInfoCell = (key: string) => (node: ApiObject) => textAt(objectAt(objectAt(node, 'status'), 'nodeInfo'), key)
+const wideColumn = (name: string, cell: (node: ApiObject) => string): TableColumn => ({
   name,
   type: 'string',
   priority: 1,
@@ -59,19 +59,19 @@ export const node: ApiKind = defineKind({
   type: 'core.Node',
   isNamespaced: false,
   subresources: [statusSubresource],
-  selectable: { 'spec.unschedulable': (each) => String(objectAt(each, 'spec')['unschedulable'] === true) },
+  selectable: { 'spec.unschedulable': (object) => String(objectAt(object, 'spec')['unschedulable'] === true) },
   isNamespaceSelectable: false,
   columns: [
     nameColumn,
     { name: 'Status', type: 'string', cell: statusCell },
     { name: 'Roles', type: 'string', cell: rolesCell },
     ageColumn,
-    { name: 'Version', type: 'string', cell: info('kubeletVersion') },
-    wide('Internal-IP', addressCell('InternalIP')),
-    wide('External-IP', addressCell('ExternalIP')),
-    wide('OS-Image', info('osImage')),
-    wide('Kernel-Version', info('kernelVersion')),
-    wide('Container-Runtime', info('containerRuntimeVersion')),
+    { name: 'Version', type: 'string', cell: nodeInfoCell('kubeletVersion') },
+    wideColumn('Internal-IP', addressCell('InternalIP')),
+    wideColumn('External-IP', addressCell('ExternalIP')),
+    wideColumn('OS-Image', nodeInfoCell('osImage')),
+    wideColumn('Kernel-Version', nodeInfoCell('kernelVersion')),
+    wideColumn('Container-Runtime', nodeInfoCell('containerRuntimeVersion')),
   ],
   rules: { prepareCreate, setDefaults: setNodeDefaults },
 })

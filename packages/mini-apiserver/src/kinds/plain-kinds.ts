@@ -13,7 +13,7 @@ export const plainKinds: readonly ApiKind[] = [
     plural: 'serviceaccounts',
     shortNames: ['sa'],
     type: 'core.ServiceAccount',
-    answersDeleteWithObject: true,
+    deleteReturnsObject: true,
   }),
   defineKind({ kind: 'LimitRange', plural: 'limitranges', shortNames: ['limits'], type: 'core.LimitRange' }),
   defineKind({

@@ -59,10 +59,10 @@ function setContainerDefaults(container: JsonObject, isHostNetwork: boolean): vo
     probe['periodSeconds'] ??= 10
     probe['successThreshold'] ??= 1
     probe['failureThreshold'] ??= 3
-    const get = probe['httpGet']
-    if (isObject(get)) {
-      get['path'] ??= '/'
-      get['scheme'] ??= 'HTTP'
+    const httpGet = probe['httpGet']
+    if (isObject(httpGet)) {
+      httpGet['path'] ??= '/'
+      httpGet['scheme'] ??= 'HTTP'
     }
   }
   for (const env of objectsAt(container, 'env')) {
@@ -80,8 +80,7 @@ function hasFixedTag(image: string): boolean {
 function setVolumeDefaults(volume: JsonObject): void {
   for (const source of ['secret', 'configMap', 'projected', 'downwardAPI']) {
     const value = volume[source]
-    // 420 is the file mode 0644.
-    if (isObject(value)) value['defaultMode'] ??= 420
+    if (isObject(value)) value['defaultMode'] ??= 0o644
   }
   const host = volume['hostPath']
   if (isObject(host)) host['type'] ??= ''
@@ -90,7 +89,7 @@ function setVolumeDefaults(volume: JsonObject): void {
 }
 
 /** The tolerations that the DefaultTolerationSeconds admission plugin adds to a new Pod. */
-const tolerations: readonly JsonObject[] = ['not-ready', 'unreachable'].map((reason) => ({
+const defaultTolerations: readonly JsonObject[] = ['not-ready', 'unreachable'].map((reason) => ({
   key: `node.kubernetes.io/${reason}`,
   operator: 'Exists',
   effect: 'NoExecute',
@@ -103,12 +102,10 @@ function prepareCreate(pod: ApiObject): void {
   spec['priority'] ??= 0
   pod['status'] = { phase: 'Pending', qosClass: qosClassOf(spec) }
   const givenTolerations = objectsAt(spec, 'tolerations')
-  const missing = tolerations.filter(
-    (wanted) =>
-      !givenTolerations.some(
-        (toleration) => toleration['key'] === wanted['key'] && (toleration['effect'] ?? 'NoExecute') === 'NoExecute',
-      ),
-  )
+  const toleratedKeys = givenTolerations
+    .filter((toleration) => (toleration['effect'] ?? 'NoExecute') === 'NoExecute')
+    .map((toleration) => toleration['key'])
+  const missing = defaultTolerations.filter((toleration) => !toleratedKeys.includes(toleration['key']))
   if (missing.length > 0)
     spec['tolerations'] = [...givenTolerations, ...missing.map((toleration) => copyJson(toleration))]
 }
@@ -121,14 +118,14 @@ function setPodDefaults(pod: ApiObject): void {
 }
 
 function qosClassOf(spec: JsonObject): string {
-  const all = [...objectsAt(spec, 'containers'), ...objectsAt(spec, 'initContainers')].map((each) =>
-    objectAt(each, 'resources'),
-  )
+  const containers = [...objectsAt(spec, 'containers'), ...objectsAt(spec, 'initContainers')]
+  const allResources = containers.map((container) => objectAt(container, 'resources'))
   const isEmpty = (value: Json | undefined) => !isObject(value) || Object.keys(value).length === 0
-  if (all.every((each) => isEmpty(each['requests']) && isEmpty(each['limits']))) return 'BestEffort'
-  const isGuaranteed = all.every((each) => {
-    const limits = objectAt(each, 'limits')
-    const requests = isEmpty(each['requests']) ? limits : objectAt(each, 'requests')
+  if (allResources.every((resources) => isEmpty(resources['requests']) && isEmpty(resources['limits'])))
+    return 'BestEffort'
+  const isGuaranteed = allResources.every((resources) => {
+    const limits = objectAt(resources, 'limits')
+    const requests = isEmpty(resources['requests']) ? limits : objectAt(resources, 'requests')
     return ['cpu', 'memory'].every((name) => limits[name] !== undefined && limits[name] === requests[name])
   })
   return isGuaranteed ? 'Guaranteed' : 'Burstable'
@@ -202,17 +199,17 @@ const spec = (pod: ApiObject) => objectAt(pod, 'spec')
 function readyCell(pod: ApiObject): string {
   const statuses = objectsAt(status(pod), 'containerStatuses')
   const total = objectsAt(spec(pod), 'containers').length
-  if (statuses.length > 0) return `${statuses.filter((each) => each['ready'] === true).length}/${total}`
+  if (statuses.length > 0) return `${statuses.filter((container) => container['ready'] === true).length}/${total}`
   const isReady = objectsAt(status(pod), 'conditions').some(
-    (each) => each['type'] === 'Ready' && each['status'] === 'True',
+    (condition) => condition['type'] === 'Ready' && condition['status'] === 'True',
   )
   return `${isReady ? total : 0}/${total}`
 }
 
 function statusCell(pod: ApiObject): string {
   if (pod.metadata.deletionTimestamp !== undefined) return 'Terminating'
-  for (const each of objectsAt(status(pod), 'containerStatuses')) {
-    const waiting = textAt(objectAt(objectAt(each, 'state'), 'waiting'), 'reason')
+  for (const container of objectsAt(status(pod), 'containerStatuses')) {
+    const waiting = textAt(objectAt(objectAt(container, 'state'), 'waiting'), 'reason')
     if (waiting !== '') return waiting
   }
   return textAt(status(pod), 'reason') || textAt(status(pod), 'phase')
@@ -220,15 +217,15 @@ function statusCell(pod: ApiObject): string {
 
 function restartsCell(pod: ApiObject, nowMs: number): string {
   const statuses = objectsAt(status(pod), 'containerStatuses')
-  const count = statuses.reduce((sum, each) => sum + (numberAt(each, 'restartCount') ?? 0), 0)
-  const ends = statuses
-    .map((each) => textAt(objectAt(objectAt(each, 'lastState'), 'terminated'), 'finishedAt'))
+  const count = statuses.reduce((sum, container) => sum + (numberAt(container, 'restartCount') ?? 0), 0)
+  const finishTimes = statuses
+    .map((container) => textAt(objectAt(objectAt(container, 'lastState'), 'terminated'), 'finishedAt'))
     .filter((at) => at !== '')
-  const last = ends.sort().at(-1)
+  const last = finishTimes.sort().at(-1)
   return last === undefined || count === 0 ? String(count) : `${count} (${printAge(last, nowMs)} ago)`
 }
 
-const wide = (name: string, cell: (pod: ApiObject) => string): TableColumn => ({
+const wideColumn = (name: string, cell: (pod: ApiObject) => string): TableColumn => ({
   name,
   type: 'string',
   priority: 1,
@@ -241,10 +238,10 @@ const columns: readonly TableColumn[] = [
   { name: 'Status', type: 'string', cell: statusCell },
   { name: 'Restarts', type: 'string', cell: restartsCell },
   ageColumn,
-  wide('IP', (pod) => textAt(status(pod), 'podIP')),
-  wide('Node', (pod) => textAt(spec(pod), 'nodeName')),
-  wide('Nominated Node', (pod) => textAt(status(pod), 'nominatedNodeName')),
-  wide('Readiness Gates', () => ''),
+  wideColumn('IP', (pod) => textAt(status(pod), 'podIP')),
+  wideColumn('Node', (pod) => textAt(spec(pod), 'nodeName')),
+  wideColumn('Nominated Node', (pod) => textAt(status(pod), 'nominatedNodeName')),
+  wideColumn('Readiness Gates', () => ''),
 ]
 
 /** Pod (v1). */
@@ -255,7 +252,7 @@ export const pod: ApiKind = defineKind({
   categories: ['all'],
   type: 'core.Pod',
   hasGeneration: true,
-  answersDeleteWithObject: true,
+  deleteReturnsObject: true,
   subresources: [
     { name: 'binding', verbs: ['create'], responseKind: { group: '', version: 'v1', kind: 'Binding' } },
     { name: 'ephemeralcontainers', verbs: ['get', 'patch', 'update'] },
@@ -265,15 +262,15 @@ export const pod: ApiKind = defineKind({
     statusSubresource,
   ],
   selectable: {
-    'spec.nodeName': (each) => textAt(spec(each), 'nodeName'),
-    'spec.restartPolicy': (each) => textAt(spec(each), 'restartPolicy'),
-    'spec.schedulerName': (each) => textAt(spec(each), 'schedulerName'),
-    'spec.serviceAccountName': (each) => textAt(spec(each), 'serviceAccountName'),
-    'spec.hostNetwork': (each) => String(spec(each)['hostNetwork'] === true),
-    'status.phase': (each) => textAt(status(each), 'phase'),
-    'status.podIP': (each) => textAt(status(each), 'podIP') || textsAt(status(each), 'podIPs')[0] || '',
-    'status.podIPs': (each) => textAt(objectsAt(status(each), 'podIPs')[0], 'ip'),
-    'status.nominatedNodeName': (each) => textAt(status(each), 'nominatedNodeName'),
+    'spec.nodeName': (object) => textAt(spec(object), 'nodeName'),
+    'spec.restartPolicy': (object) => textAt(spec(object), 'restartPolicy'),
+    'spec.schedulerName': (object) => textAt(spec(object), 'schedulerName'),
+    'spec.serviceAccountName': (object) => textAt(spec(object), 'serviceAccountName'),
+    'spec.hostNetwork': (object) => String(spec(object)['hostNetwork'] === true),
+    'status.phase': (object) => textAt(status(object), 'phase'),
+    'status.podIP': (object) => textAt(status(object), 'podIP') || textsAt(status(object), 'podIPs')[0] || '',
+    'status.podIPs': (object) => textAt(objectsAt(status(object), 'podIPs')[0], 'ip'),
+    'status.nominatedNodeName': (object) => textAt(status(object), 'nominatedNodeName'),
   },
   columns,
   rules: {

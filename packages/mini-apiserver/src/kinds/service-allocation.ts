@@ -25,52 +25,54 @@ type Family = 'IPv4' | 'IPv6'
  */
 export function prepareServiceUpdate(service: ApiObject, old: ApiObject): void {
   const spec = objectAt(service, 'spec')
-  const before = objectAt(old, 'spec')
+  const oldSpec = objectAt(old, 'spec')
   service['spec'] = spec
   spec['type'] ??= 'ClusterIP'
   const type = textAt(spec, 'type')
-  const wasExternalName = textAt(before, 'type') === 'ExternalName'
+  const wasExternalName = textAt(oldSpec, 'type') === 'ExternalName'
   if (type === 'ExternalName')
-    dropUnchanged(spec, before, ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'])
+    dropUnchanged(spec, oldSpec, ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'])
   else if (!wasExternalName) {
-    followChangedAddress(spec, before)
-    spec['clusterIP'] ??= before['clusterIP']
-    if (spec['clusterIPs'] === undefined && spec['clusterIP'] === before['clusterIP'])
-      spec['clusterIPs'] = before['clusterIPs']
-    spec['ipFamilies'] ??= before['ipFamilies']
-    spec['ipFamilyPolicy'] ??= before['ipFamilyPolicy']
+    followChangedAddress(spec, oldSpec)
+    spec['clusterIP'] ??= oldSpec['clusterIP']
+    if (spec['clusterIPs'] === undefined && spec['clusterIP'] === oldSpec['clusterIP'])
+      spec['clusterIPs'] = oldSpec['clusterIPs']
+    spec['ipFamilies'] ??= oldSpec['ipFamilies']
+    spec['ipFamilyPolicy'] ??= oldSpec['ipFamilyPolicy']
   }
   const isExternal = type === 'NodePort' || type === 'LoadBalancer'
-  if (isExternal) keepNodePorts(spec, before)
+  if (isExternal) keepNodePorts(spec, oldSpec)
   else {
     // The new type has no node ports. Drop those that the Service already had; a newly requested one is rejected later.
-    const oldNodePorts = nodePortsOf(before)
+    const oldNodePorts = nodePortsOf(oldSpec)
     for (const port of objectsAt(spec, 'ports'))
-      if (oldNodePorts.has(numberAt(port, 'nodePort') ?? -1)) delete port['nodePort']
-    if (textsAt(spec, 'externalIPs').length === 0) dropUnchanged(spec, before, ['externalTrafficPolicy'])
+      if (typeof port['nodePort'] === 'number' && oldNodePorts.has(port['nodePort'])) delete port['nodePort']
+    if (textsAt(spec, 'externalIPs').length === 0) dropUnchanged(spec, oldSpec, ['externalTrafficPolicy'])
   }
-  if (type !== 'LoadBalancer') dropUnchanged(spec, before, ['allocateLoadBalancerNodePorts', 'loadBalancerClass'])
+  if (type !== 'LoadBalancer') dropUnchanged(spec, oldSpec, ['allocateLoadBalancerNodePorts', 'loadBalancerClass'])
   const needsHealthPort = type === 'LoadBalancer' && (spec['externalTrafficPolicy'] ?? 'Cluster') === 'Local'
-  if (needsHealthPort) spec['healthCheckNodePort'] ??= before['healthCheckNodePort']
-  else dropUnchanged(spec, before, ['healthCheckNodePort'])
+  if (needsHealthPort) spec['healthCheckNodePort'] ??= oldSpec['healthCheckNodePort']
+  else dropUnchanged(spec, oldSpec, ['healthCheckNodePort'])
   // The `??=` assignments above copy `undefined` if the old Service lacks the field.
   for (const key of Object.keys(spec)) if (spec[key] === undefined) delete spec[key]
 }
 
 // If an update changes `clusterIP` and leaves `clusterIPs` unchanged or unset, derives `clusterIPs` from the new
 // `clusterIP` (upstream's `NormalizeClusterIPs`).
-function followChangedAddress(spec: JsonObject, before: JsonObject): void {
-  const isSame = JSON.stringify(spec['clusterIPs']) === JSON.stringify(before['clusterIPs'])
-  if ((!isSame && spec['clusterIPs'] !== undefined) || spec['clusterIP'] === before['clusterIP']) return
+function followChangedAddress(spec: JsonObject, oldSpec: JsonObject): void {
+  if (spec['clusterIP'] === oldSpec['clusterIP']) return
+  const changesList =
+    spec['clusterIPs'] !== undefined && JSON.stringify(spec['clusterIPs']) !== JSON.stringify(oldSpec['clusterIPs'])
+  if (changesList) return
   if (spec['clusterIP'] === undefined) delete spec['clusterIPs']
   else spec['clusterIPs'] = [spec['clusterIP']]
 }
 
 // Deletes each field in `keys` that the update leaves unchanged. A field that the client changed is kept for
 // validation.
-function dropUnchanged(spec: JsonObject, before: JsonObject, keys: readonly string[]): void {
+function dropUnchanged(spec: JsonObject, oldSpec: JsonObject, keys: readonly string[]): void {
   for (const key of keys) {
-    if (JSON.stringify(spec[key]) === JSON.stringify(before[key])) delete spec[key]
+    if (JSON.stringify(spec[key]) === JSON.stringify(oldSpec[key])) delete spec[key]
   }
 }
 
@@ -79,14 +81,14 @@ function nodePortsOf(spec: JsonObject): Set<number> {
 }
 
 // Gives each port without a node port the one that it had before the update, unless another port now uses that.
-function keepNodePorts(spec: JsonObject, before: JsonObject): void {
+function keepNodePorts(spec: JsonObject, oldSpec: JsonObject): void {
   const used = nodePortsOf(spec)
   for (const port of objectsAt(spec, 'ports')) {
     if (numberAt(port, 'nodePort')) continue
-    const same = objectsAt(before, 'ports').find(
+    const oldPort = objectsAt(oldSpec, 'ports').find(
       (old) => old['port'] === port['port'] && (old['protocol'] ?? 'TCP') === (port['protocol'] ?? 'TCP'),
     )
-    const nodePort = same && numberAt(same, 'nodePort')
+    const nodePort = oldPort && numberAt(oldPort, 'nodePort')
     if (!nodePort || used.has(nodePort)) continue
     used.add(nodePort)
     port['nodePort'] = nodePort
@@ -99,11 +101,11 @@ function keepNodePorts(spec: JsonObject, before: JsonObject): void {
  */
 export function allocateService(service: ApiObject, context: WriteContext, old?: ApiObject): FieldError[] {
   const spec = objectAt(service, 'spec')
-  const before = old && objectAt(old, 'spec')
+  const oldSpec = old && objectAt(old, 'spec')
   const familyCauses = textAt(spec, 'type') === 'ExternalName' ? [] : setFamilies(spec, context.pools)
   if (familyCauses.length > 0) return familyCauses
-  const causes = textAt(spec, 'type') === 'ExternalName' ? [] : allocateAddresses(spec, context, before)
-  return causes.length > 0 ? causes : allocatePorts(spec, context, before)
+  const causes = textAt(spec, 'type') === 'ExternalName' ? [] : allocateAddresses(spec, context, oldSpec)
+  return causes.length > 0 ? causes : allocatePorts(spec, context, oldSpec)
 }
 
 /**
@@ -118,19 +120,20 @@ function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   const requestedPolicy = textAt(spec, 'ipFamilyPolicy')
   const defaultPolicy = isHeadlessWithoutSelector && pools.families.length > 1 ? 'RequireDualStack' : 'SingleStack'
   const policy = requestedPolicy === '' ? defaultPolicy : requestedPolicy
-  const whatIsMultiple = families.length > 1 ? 'IP families' : requested.length > 1 ? 'cluster IPs' : undefined
+  const isDualStack = families.length > 1 || requested.length > 1
   // A downgrade to SingleStack is allowed, and drops the second family and the second cluster IP.
   const isDowngrade = requestedPolicy === 'SingleStack' && families.length > 1 && requested.length === families.length
-  if (policy === 'SingleStack' && whatIsMultiple !== undefined && !isDowngrade) {
-    const detail = `must be 'RequireDualStack' or 'PreferDualStack' when multiple ${whatIsMultiple} are specified`
+  if (policy === 'SingleStack' && isDualStack && !isDowngrade) {
+    const what = families.length > 1 ? 'IP families' : 'cluster IPs'
+    const detail = `must be 'RequireDualStack' or 'PreferDualStack' when multiple ${what} are specified`
     return [invalidValue('spec.ipFamilyPolicy', policy, detail)]
   }
   for (const [i, address] of requested.entries()) {
     const family: Family = familyOf(address) === 4 ? 'IPv4' : 'IPv6'
-    const wanted = families[i]
-    if (wanted === undefined) families.push(family)
-    else if (wanted !== family) {
-      const detail = `expected an ${wanted} value as indicated by \`ipFamilies[${i}]\``
+    const expectedFamily = families[i]
+    if (expectedFamily === undefined) families.push(family)
+    else if (expectedFamily !== family) {
+      const detail = `expected an ${expectedFamily} value as indicated by \`ipFamilies[${i}]\``
       return [invalidValue(`spec.clusterIPs[${i}]`, address, detail)]
     }
   }
@@ -156,7 +159,7 @@ function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
 function allocateAddresses(
   spec: JsonObject,
   { pools, isDryRun, trustsAddresses }: WriteContext,
-  before?: JsonObject,
+  oldSpec?: JsonObject,
 ): FieldError[] {
   if (spec['clusterIP'] === 'None') {
     spec['clusterIPs'] = ['None']
@@ -164,17 +167,11 @@ function allocateAddresses(
   }
   // `pools` tracks the addresses of all Services. This Service's own addresses count as taken there, but it may keep
   // them.
-  const owned = new Set(before ? textsAt(before, 'clusterIPs') : [])
+  const owned = new Set(oldSpec ? textsAt(oldSpec, 'clusterIPs') : [])
   const requested = textsAt(spec, 'clusterIPs').filter((address) => address !== '')
   for (const address of requested) {
     if (owned.has(address)) continue
-    // `trustsAddresses` is set for manifests and `server.apply`, whose addresses may come from another cluster.
-    const problem =
-      !trustsAddresses && !pools.isInRange(address)
-        ? 'the provided network does not match the current range'
-        : pools.isAddressTaken(address)
-          ? 'provided IP is already allocated'
-          : undefined
+    const problem = addressProblem(address, pools, trustsAddresses)
     if (problem !== undefined) {
       return [invalidValue('spec.clusterIPs', requested, `failed to allocate IP ${address}: ${problem}`)]
     }
@@ -191,26 +188,27 @@ function allocateAddresses(
   return []
 }
 
+// `isTrusted` is set for manifests and `server.apply`, whose addresses may come from another cluster.
+function addressProblem(address: string, pools: ServicePools, isTrusted: boolean): string | undefined {
+  if (!isTrusted && !pools.isInRange(address)) return 'the provided network does not match the current range'
+  return pools.isAddressTaken(address) ? 'provided IP is already allocated' : undefined
+}
+
 /** Validates the requested node ports, and allocates the missing ones and the health check port. */
-function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContext, before?: JsonObject): FieldError[] {
+function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContext, oldSpec?: JsonObject): FieldError[] {
   const type = textAt(spec, 'type')
   const wantsPorts = type === 'NodePort' || (type === 'LoadBalancer' && spec['allocateLoadBalancerNodePorts'] !== false)
   const ports = objectsAt(spec, 'ports')
   // This Service's own node ports count as taken in `pools`, but it may keep them.
-  const owned = new Set(before ? [...nodePortsOf(before), numberAt(before, 'healthCheckNodePort') ?? -1] : [])
+  const owned = new Set(oldSpec ? [...nodePortsOf(oldSpec), numberAt(oldSpec, 'healthCheckNodePort')] : [])
   const chosen = new Set(nodePortsOf(spec))
   for (const [i, port] of ports.entries()) {
     const requested = numberAt(port, 'nodePort')
-    if (requested && type !== 'NodePort' && type !== 'LoadBalancer') {
-      return [
-        {
-          reason: 'FieldValueForbidden',
-          field: `spec.ports[${i}].nodePort`,
-          message: "Forbidden: may not be used when `type` is 'ClusterIP'",
-        },
-      ]
-    }
     if (!requested) continue
+    if (type !== 'NodePort' && type !== 'LoadBalancer') {
+      const message = "Forbidden: may not be used when `type` is 'ClusterIP'"
+      return [{ reason: 'FieldValueForbidden', field: `spec.ports[${i}].nodePort`, message }]
+    }
     const isDuplicate = ports
       .slice(0, i)
       .some((other) => other['nodePort'] === requested && other['protocol'] === port['protocol'])

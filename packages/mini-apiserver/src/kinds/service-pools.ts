@@ -26,22 +26,22 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
   // skips validation.
   const addresses = new Map<string, number>()
   const ports = new Map<string, number>()
-  const count = (map: Map<string, number>, keys: readonly string[], by: 1 | -1) => {
+  const adjustCounts = (map: Map<string, number>, keys: readonly string[], delta: 1 | -1) => {
     for (const key of keys) {
-      const next = (map.get(key) ?? 0) + by
+      const next = (map.get(key) ?? 0) + delta
       if (next <= 0) map.delete(key)
       else map.set(key, next)
     }
   }
-  const account = (service: ApiObject | undefined, by: 1 | -1) => {
+  const trackService = (service: ApiObject | undefined, delta: 1 | -1) => {
     if (!service) return
-    count(addresses, addressesOf(service), by)
-    count(ports, portsOf(service), by)
+    adjustCounts(addresses, addressesOf(service), delta)
+    adjustCounts(ports, portsOf(service), delta)
   }
-  for (const service of storage.collection('services').list()) account(service, 1)
+  for (const service of storage.collection('services').list()) trackService(service, 1)
   storage.collection('services').subscribe(({ before, after }) => {
-    account(before, -1)
-    account(after, 1)
+    trackService(before, -1)
+    trackService(after, 1)
   })
   const rangeOf = (family: string) => ranges.find((range) => familyName(range) === family)
   const portKeys = (port: number) => [`TCP/${port}`, `UDP/${port}`, `SCTP/${port}`]

@@ -72,15 +72,15 @@ export const service: ApiKind = defineKind({
   type: 'core.Service',
   hasStatus: true,
   isCreatedByPut: true,
-  answersDeleteWithObject: true,
+  deleteReturnsObject: true,
   selectable: { 'spec.clusterIP': specText('clusterIP'), 'spec.type': specText('type') },
   columns,
   rules: {
     prepareCreate: (object) => {
       object['status'] = { loadBalancer: {} }
       const spec = objectAt(object, 'spec')
-      const first = textAt(spec, 'clusterIP')
-      if (spec['clusterIPs'] === undefined && first !== '') spec['clusterIPs'] = [first]
+      const clusterIp = textAt(spec, 'clusterIP')
+      if (spec['clusterIPs'] === undefined && clusterIp !== '') spec['clusterIPs'] = [clusterIp]
     },
     prepareUpdate: (object, old) => prepareServiceUpdate(object, old),
     prepareStatus: prepareServiceStatus,

@@ -32,10 +32,10 @@ const scaleSubresource: Subresource = {
 
 const spec = (object: ApiObject) => objectAt(object, 'spec')
 const status = (object: ApiObject) => objectAt(object, 'status')
-const count = (name: string, of: (object: ApiObject) => number | undefined): TableColumn => ({
+const countColumn = (name: string, countOf: (object: ApiObject) => number | undefined): TableColumn => ({
   name,
   type: 'integer',
-  cell: (object) => of(object) ?? 0,
+  cell: (object) => countOf(object) ?? 0,
 })
 
 /** The container and image columns, shown with `-o wide`. */
@@ -96,7 +96,7 @@ function validateSelector(object: ApiObject): FieldError[] {
   const template = objectAt(workloadSpec, 'template')
   const labels = objectAt(template, 'metadata')['labels'] as { [key: string]: string } | undefined
   const hasSelector = isObject(workloadSpec['selector'])
-  const selector = !hasSelector ? undefined : selectorOf(objectAt(workloadSpec, 'selector') as LabelSelector)
+  const selector = hasSelector ? selectorOf(objectAt(workloadSpec, 'selector') as LabelSelector) : undefined
   const causes: FieldError[] = []
   if (!hasSelector) causes.push(required('spec.selector'))
   if (!selector || selector.length === 0 || !matchesSelector(selector, labels)) {
@@ -126,7 +126,7 @@ export const deployment: ApiKind = workload({
   kind: 'Deployment',
   plural: 'deployments',
   shortNames: ['deploy'],
-  generationCounts: 'annotations',
+  generationAlsoTracks: 'annotations',
   columns: [
     nameColumn,
     {
@@ -134,8 +134,8 @@ export const deployment: ApiKind = workload({
       type: 'string',
       cell: (object) => `${numberAt(status(object), 'readyReplicas') ?? 0}/${numberAt(spec(object), 'replicas') ?? 0}`,
     },
-    count('Up-to-date', (object) => numberAt(status(object), 'updatedReplicas')),
-    count('Available', (object) => numberAt(status(object), 'availableReplicas')),
+    countColumn('Up-to-date', (object) => numberAt(status(object), 'updatedReplicas')),
+    countColumn('Available', (object) => numberAt(status(object), 'availableReplicas')),
     ageColumn,
     ...podColumns,
     selectorColumn,
@@ -150,9 +150,9 @@ export const replicaSet: ApiKind = workload({
   shortNames: ['rs'],
   columns: [
     nameColumn,
-    count('Desired', (object) => numberAt(spec(object), 'replicas')),
-    count('Current', (object) => numberAt(status(object), 'replicas')),
-    count('Ready', (object) => numberAt(status(object), 'readyReplicas')),
+    countColumn('Desired', (object) => numberAt(spec(object), 'replicas')),
+    countColumn('Current', (object) => numberAt(status(object), 'replicas')),
+    countColumn('Ready', (object) => numberAt(status(object), 'readyReplicas')),
     ageColumn,
     ...podColumns,
     selectorColumn,
@@ -206,11 +206,11 @@ export const daemonSet: ApiKind = workload({
   subresources: [statusSubresource],
   columns: [
     nameColumn,
-    count('Desired', (object) => numberAt(status(object), 'desiredNumberScheduled')),
-    count('Current', (object) => numberAt(status(object), 'currentNumberScheduled')),
-    count('Ready', (object) => numberAt(status(object), 'numberReady')),
-    count('Up-to-date', (object) => numberAt(status(object), 'updatedNumberScheduled')),
-    count('Available', (object) => numberAt(status(object), 'numberAvailable')),
+    countColumn('Desired', (object) => numberAt(status(object), 'desiredNumberScheduled')),
+    countColumn('Current', (object) => numberAt(status(object), 'currentNumberScheduled')),
+    countColumn('Ready', (object) => numberAt(status(object), 'numberReady')),
+    countColumn('Up-to-date', (object) => numberAt(status(object), 'updatedNumberScheduled')),
+    countColumn('Available', (object) => numberAt(status(object), 'numberAvailable')),
     { name: 'Node Selector', type: 'string', cell: printNodeSelector },
     ageColumn,
     ...podColumns,

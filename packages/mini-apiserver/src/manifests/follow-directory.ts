@@ -58,23 +58,23 @@ export async function followDirectory(
   return { close }
 }
 
-type ReadFile = ReturnType<typeof readManifestFile>
+type ParsedFile = ReturnType<typeof readManifestFile>
 
 /**
  * Returns a function that parses the files of each scan. It reuses the previous result for files that have not changed.
  */
-export function createFileReader(): (files: readonly ScannedFile[]) => ReadonlyMap<string, ReadFile> {
-  let before = new Map<string, { readonly text: string; readonly read: ReadFile }>()
+export function createFileReader(): (files: readonly ScannedFile[]) => ReadonlyMap<string, ParsedFile> {
+  let cache = new Map<string, { readonly text: string; readonly parsed: ParsedFile }>()
   return (files) => {
-    const known = before
-    before = new Map()
+    const previousCache = cache
+    cache = new Map()
     return new Map(
       files.map((file) => {
-        const earlier = known.get(file.name)
-        const isSame = file.kind === 'text' && earlier?.text === file.text
-        const read = isSame ? earlier.read : readManifestFile(file)
-        if (file.kind === 'text') before.set(file.name, { text: file.text, read })
-        return [file.name, read]
+        const cached = previousCache.get(file.name)
+        const isUnchanged = file.kind === 'text' && cached?.text === file.text
+        const parsed = isUnchanged ? cached.parsed : readManifestFile(file)
+        if (file.kind === 'text') cache.set(file.name, { text: file.text, parsed })
+        return [file.name, parsed]
       }),
     )
   }
@@ -87,11 +87,11 @@ export function createFileReader(): (files: readonly ScannedFile[]) => ReadonlyM
 export function createFollower(
   state: ServerState,
   onProblem: (problem: Problem) => void,
-): { update(files: ReadonlyMap<string, ReadFile>): void } {
+): { update(files: ReadonlyMap<string, ParsedFile>): void } {
   let contents = new Map<string, FileContent>()
   let written = new Map<string, Declared>()
   // The problems of the previous update, as JSON, so that each is reported only once.
-  let known = new Set<string>()
+  let reportedProblems = new Set<string>()
   return {
     update: (files) => {
       // A file that fails to parse may be half-written, so it keeps its previous objects. Its problems are still
@@ -103,12 +103,12 @@ export function createFollower(
         }),
       )
       const { declared, problems } = joinManifests([...contents.values()])
-      const wanted = new Map(declared.map((each) => [each.key, each]))
-      const found = [...problems, ...writeDifference(state, written, wanted)]
+      const wanted = new Map(declared.map((declaration) => [declaration.key, declaration]))
+      const allProblems = [...problems, ...writeDifference(state, written, wanted)]
       written = wanted
-      const texts = new Set(found.map((problem) => JSON.stringify(problem)))
-      for (const problem of found) if (!known.has(JSON.stringify(problem))) onProblem(problem)
-      known = texts
+      const texts = new Set(allProblems.map((problem) => JSON.stringify(problem)))
+      for (const problem of allProblems) if (!reportedProblems.has(JSON.stringify(problem))) onProblem(problem)
+      reportedProblems = texts
     },
   }
 }
@@ -125,13 +125,13 @@ function writeDifference(
   const problems: Problem[] = []
   // Delete in reverse order of creation, so that Namespaces and CRDs go last.
   for (const [key, { object }] of [...written].reverse()) if (!wanted.has(key)) removeDeclared(state, object)
-  for (const [key, each] of wanted) {
+  for (const [key, declaration] of wanted) {
     const before = written.get(key)
-    if (before && deepEqual(before.object, each.object) && isKindServed(state, each.object)) continue
+    if (before && deepEqual(before.object, declaration.object) && isKindServed(state, declaration.object)) continue
     try {
-      applyDirectly(state, each.object)
+      applyDirectly(state, declaration.object)
     } catch (error) {
-      problems.push(rejectionProblem(each, error))
+      problems.push(rejectionProblem(declaration, error))
     }
   }
   return problems
@@ -177,8 +177,8 @@ function causesOf({ status }: ApiStatusError): readonly { readonly field?: strin
 async function listDirectories(root: string): Promise<string[]> {
   try {
     const entries = await readdir(root, { withFileTypes: true })
-    const below = entries.filter((entry) => entry.isDirectory() && !entry.name.startsWith('.'))
-    return [root, ...(await Promise.all(below.map(({ name }) => listDirectories(join(root, name))))).flat()]
+    const subdirectories = entries.filter((entry) => entry.isDirectory() && !entry.name.startsWith('.'))
+    return [root, ...(await Promise.all(subdirectories.map(({ name }) => listDirectories(join(root, name))))).flat()]
   } catch {
     return []
   }

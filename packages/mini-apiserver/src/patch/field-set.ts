@@ -17,9 +17,9 @@ export function printFieldSet(paths: Iterable<ManagedFieldPath>): JsonObject {
       const next = node[element]
       if (isObject(next)) node = next
       else {
-        const made: JsonObject = isLast ? { '.': {} } : {}
-        node[element] = made
-        node = made
+        const child: JsonObject = isLast ? { '.': {} } : {}
+        node[element] = child
+        node = child
       }
     }
   }

@@ -16,7 +16,7 @@ export function applyJsonPatch(document: Json, operations: readonly Json[]): Jso
   const root = { value: copyJson(document) }
   for (const operation of operations) {
     if (!isObject(operation)) throw new JsonPatchError('a patch operation must be an object')
-    applyOperation(root, operation['op'], pointer(operation['path']), operation)
+    applyOperation(root, operation['op'], parsePointer(operation['path']), operation)
   }
   return root.value
 }
@@ -46,10 +46,10 @@ function applyOperation(
       add(root, path, copyJson(operation['value'] ?? null))
       return
     case 'move':
-      add(root, path, remove(root, pointer(operation['from'])))
+      add(root, path, remove(root, parsePointer(operation['from'])))
       return
     case 'copy':
-      add(root, path, copyJson(read(root, pointer(operation['from']))))
+      add(root, path, copyJson(read(root, parsePointer(operation['from']))))
       return
     case 'test':
       if (!deepEqual(read(root, path), operation['value'] ?? null)) {
@@ -61,7 +61,7 @@ function applyOperation(
   }
 }
 
-function pointer(path: Json | undefined): string[] {
+function parsePointer(path: Json | undefined): string[] {
   if (typeof path !== 'string' || (path !== '' && !path.startsWith('/'))) {
     throw new JsonPatchError(`a path must begin with a slash: ${String(path)}`)
   }
@@ -76,7 +76,7 @@ function read(root: Root, path: readonly string[]): Json {
 }
 
 function child(value: Json, part: string): Json {
-  if (Array.isArray(value)) return value[index(part, value.length - 1)] as Json
+  if (Array.isArray(value)) return value[parseIndex(part, value.length - 1)] as Json
   const found = isObject(value) && Object.hasOwn(value, part) ? value[part] : undefined
   if (found === undefined) throw new JsonPatchError(`unable to find ${part}`)
   return found
@@ -89,7 +89,7 @@ function add(root: Root, path: readonly string[], value: Json): void {
     return
   }
   const parent = read(root, path.slice(0, -1))
-  if (Array.isArray(parent)) parent.splice(last === '-' ? parent.length : index(last, parent.length), 0, value)
+  if (Array.isArray(parent)) parent.splice(last === '-' ? parent.length : parseIndex(last, parent.length), 0, value)
   else if (isObject(parent)) setKey(parent, last, value)
   else throw new JsonPatchError(`${path.join('/')} has no parent that could hold it`)
 }
@@ -99,13 +99,12 @@ function remove(root: Root, path: readonly string[]): Json {
   if (last === undefined) throw new JsonPatchError('the whole document cannot be removed')
   const parent = read(root, path.slice(0, -1))
   const value = child(parent, last)
-  if (Array.isArray(parent)) parent.splice(index(last, parent.length - 1), 1)
+  if (Array.isArray(parent)) parent.splice(parseIndex(last, parent.length - 1), 1)
   else delete (parent as { [key: string]: Json })[last]
   return value
 }
 
-function index(part: string, max: number): number {
-  const value = /^(0|[1-9][0-9]*)$/.test(part) ? Number(part) : Number.NaN
-  if (!(value <= max)) throw new JsonPatchError(`invalid index ${part}`)
-  return value
+function parseIndex(part: string, max: number): number {
+  if (!/^(0|[1-9][0-9]*)$/.test(part) || Number(part) > max) throw new JsonPatchError(`invalid index ${part}`)
+  return Number(part)
 }

@@ -26,5 +26,5 @@ function inKeyOrder(value: Json): Json {
   if (Array.isArray(value)) return value.map(inKeyOrder)
   if (!isObject(value)) return value
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
-  return Object.fromEntries(entries.map(([key, each]) => [key, inKeyOrder(each ?? null)]))
+  return Object.fromEntries(entries.map(([key, item]) => [key, inKeyOrder(item ?? null)]))
 }

@@ -38,8 +38,9 @@ export function ownAllFields(object: ApiObject, kind: ApiKind, manager: string, 
   const empty = fieldPaths({ metadata: {}, ...kind.emptyBody }, type, true)
   // The server resets the status of a new object, so the creator does not own it.
   const hasStatus = kind.subresources.some(({ name }) => name === 'status')
-  const isOwn = (path: ManagedFieldPath) => !(hasStatus && isWithin(path, 'f:status'))
-  const fields = new Set([...compareFields(empty, fieldPaths(object, type, true)).changed].filter(isOwn))
+  const isInStatus = (path: ManagedFieldPath) => hasStatus && isWithin(path, 'f:status')
+  const { changed } = compareFields(empty, fieldPaths(object, type, true))
+  const fields = new Set([...changed].filter((path) => !isInStatus(path)))
   if (fields.size === 0) return []
   const owner = { manager, operation: 'Update', apiVersion: apiVersionOf(kind), subresource: '', fields } as const
   return printOwners([{ ...owner, time: printTime(nowMs) }])
@@ -63,11 +64,11 @@ export function ownChangedFields(
 ): JsonObject[] {
   const type = ownedType(kind)
   const difference = compareFields(fieldPaths(old, type, true), fieldPaths(next, type, true))
-  const isOwn = (owner: FieldOwner) =>
+  const isWriterEntry = (owner: FieldOwner) =>
     owner.manager === writer.manager && owner.operation === 'Update' && owner.subresource === writer.subresource
-  const previousEntry = owners.find(isOwn)
+  const previousEntry = owners.find(isWriterEntry)
   const others = owners
-    .filter((owner) => !isOwn(owner))
+    .filter((owner) => !isWriterEntry(owner))
     .map((owner) => without(owner, [...difference.changed, ...difference.removed]))
   const kept = previousEntry ? [...previousEntry.fields].filter((path) => !difference.removed.has(path)) : []
   const fields = new Set([...kept, ...difference.changed])

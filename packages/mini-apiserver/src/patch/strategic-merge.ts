@@ -28,16 +28,22 @@ export function strategicMerge(target: JsonObject, patch: JsonObject, typeName: 
   return mergeObject(target, patch, { kind: 'message', name: typeName })
 }
 
-function mergeObject(target: JsonObject, patch: JsonObject, type: FieldType | undefined, retains = false): JsonObject {
+function mergeObject(
+  target: JsonObject,
+  patch: JsonObject,
+  type: FieldType | undefined,
+  hasRetainKeysStrategy = false,
+): JsonObject {
   const directive = patch['$patch']
   if (directive === 'replace') return withoutDirectives(patch)
   if (directive === 'delete') return {}
   const result: JsonObject = { ...target }
-  if (retains || patch['$retainKeys'] !== undefined) retainKeys(result, patch['$retainKeys'])
+  if (hasRetainKeysStrategy || patch['$retainKeys'] !== undefined) retainKeys(result, patch['$retainKeys'])
   for (const [key, value] of Object.entries(patch)) {
     if (key.startsWith('$deleteFromPrimitiveList/')) {
       const name = key.slice(key.indexOf('/') + 1)
-      result[name] = asList(result[name]).filter((item) => !asList(value).some((gone) => deepEqual(gone, item)))
+      const isDeleted = (item: Json) => asList(value).some((deleted) => deepEqual(deleted, item))
+      result[name] = asList(result[name]).filter((item) => !isDeleted(item))
     }
   }
   for (const [key, value] of Object.entries(patch)) {
@@ -97,10 +103,10 @@ function mergeKeyed(
     const key = patch[mergeKey]
     if (key === undefined)
       throw new StrategicPatchError(`map: ${printGoValue(patch)} does not contain declared merge key: ${mergeKey}`)
-    const at = result.findIndex((item) => isObject(item) && deepEqual(item[mergeKey], key))
-    if (patch['$patch'] === 'delete') {
-      result = result.filter((item) => !(isObject(item) && deepEqual(item[mergeKey], key)))
-    } else if (at >= 0) result[at] = mergeObject(result[at] as JsonObject, patch, type)
+    const hasKey = (item: Json) => isObject(item) && deepEqual(item[mergeKey], key)
+    const at = result.findIndex(hasKey)
+    if (patch['$patch'] === 'delete') result = result.filter((item) => !hasKey(item))
+    else if (at >= 0) result[at] = mergeObject(result[at] as JsonObject, patch, type)
     else added.push(mergeObject({}, patch, type))
   }
   return hasOrder ? [...result, ...added] : [...added, ...result]

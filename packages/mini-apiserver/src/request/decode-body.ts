@@ -106,7 +106,9 @@ function checkKind(raw: JsonObject, kind: ApiKind): void {
     if (foundKind === '') throw badRequest(`Object 'Kind' is missing in '${json}'`)
     if (foundVersion === '') throw badRequest(`Object 'apiVersion' is missing in '${json}'`)
   }
-  if ((foundKind === '' || foundKind === kind.kind) && (foundVersion === '' || foundVersion === version)) return
+  const isKindRight = foundKind === '' || foundKind === kind.kind
+  const isVersionRight = foundVersion === '' || foundVersion === version
+  if (isKindRight && isVersionRight) return
   throw cannotHandle(kind, foundKind || kind.kind, foundVersion || version)
 }
 

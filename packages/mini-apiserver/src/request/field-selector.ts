@@ -31,7 +31,10 @@ export function parseFieldSelector(text: string, kind: ApiKind): FieldRequiremen
 
 /** Reports whether an object matches all requirements. */
 export function matchesFields(requirements: readonly FieldRequirement[], object: ApiObject, kind: ApiKind): boolean {
-  return requirements.every(({ field, isEqual, value }) => (readField(field, object, kind) === value) === isEqual)
+  return requirements.every(({ field, isEqual, value }) => {
+    const actual = readField(field, object, kind)
+    return isEqual ? actual === value : actual !== value
+  })
 }
 
 function readField(field: string, object: ApiObject, kind: ApiKind): string {

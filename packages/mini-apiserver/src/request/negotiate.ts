@@ -30,8 +30,8 @@ export function negotiate(accept: string | undefined, isWatch: boolean): Respons
   if (accept === undefined || accept.trim() === '') return plain
   const clauses = accept.split(',').map(parseClause)
   for (const clause of clauses) {
-    const form = formOf(clause, isWatch)
-    if (form) return form
+    const format = formatOf(clause, isWatch)
+    if (format) return format
   }
   if (clauses.some(({ parameters }) => parameters.has('as'))) {
     throw notAcceptable(`only the following media types are accepted: ${available.join(', ')}`)
@@ -51,7 +51,7 @@ export function parseClause(text: string): Accepted {
   return { type: type.toLowerCase(), parameters }
 }
 
-function formOf({ type, parameters }: Accepted, isWatch: boolean): ResponseFormat | undefined {
+function formatOf({ type, parameters }: Accepted, isWatch: boolean): ResponseFormat | undefined {
   const mediaType = mediaTypeFor(type)
   if (mediaType === undefined || (mediaType === 'application/yaml' && isWatch)) return undefined
   const as = parameters.get('as')

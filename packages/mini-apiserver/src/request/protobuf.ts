@@ -17,6 +17,10 @@ type Reader = protobuf.Reader
 
 const magic = [0x6b, 0x38, 0x73, 0x00] // "k8s\0"
 
+// A protobuf tag is the field number, followed by three bits for the wire type.
+const fieldNumber = (tag: number): number => tag >>> 3
+const wireType = (tag: number): number => tag & 7
+
 /** Decodes a body to its JSON form. Returns `undefined` if it is not valid protobuf or the kind has no field table. */
 export function decodeProtobuf(body: Uint8Array, kind: ApiKind): JsonObject | undefined {
   return kind.typeName === undefined ? undefined : decodeProtobufType(body, kind.typeName)
@@ -36,23 +40,23 @@ export function decodeProtobufType(body: Uint8Array, typeName: string): JsonObje
 function decodeEnvelope(bytes: Uint8Array, typeName: string): JsonObject {
   const envelope = protobuf.Reader.create(bytes)
   let raw: Uint8Array = new Uint8Array()
-  const identity: JsonObject = {}
+  const typeMeta: JsonObject = {}
   while (envelope.pos < envelope.len) {
     const tag = envelope.uint32()
-    // Here and below, `tag >>> 3` is the field number, and `tag & 7` is the wire type.
-    if (tag >>> 3 === 1) readTypeMeta(protobuf.Reader.create(envelope.bytes()), identity)
-    else if (tag >>> 3 === 2) raw = envelope.bytes()
-    else envelope.skipType(tag & 7)
+
+    if (fieldNumber(tag) === 1) readTypeMeta(protobuf.Reader.create(envelope.bytes()), typeMeta)
+    else if (fieldNumber(tag) === 2) raw = envelope.bytes()
+    else envelope.skipType(wireType(tag))
   }
-  return { ...identity, ...readMessage(protobuf.Reader.create(raw), messageOf(typeName)) }
+  return { ...typeMeta, ...readMessage(protobuf.Reader.create(raw), messageOf(typeName)) }
 }
 
-function readTypeMeta(reader: Reader, identity: JsonObject): void {
+function readTypeMeta(reader: Reader, typeMeta: JsonObject): void {
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
-    if (tag >>> 3 === 1) identity['apiVersion'] = reader.string()
-    else if (tag >>> 3 === 2) identity['kind'] = reader.string()
-    else reader.skipType(tag & 7)
+    if (fieldNumber(tag) === 1) typeMeta['apiVersion'] = reader.string()
+    else if (fieldNumber(tag) === 2) typeMeta['kind'] = reader.string()
+    else reader.skipType(wireType(tag))
   }
 }
 
@@ -60,13 +64,15 @@ function readMessage(reader: Reader, message: MessageSchema): JsonObject {
   const result: JsonObject = {}
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
-    const field = message.fields.find((each) => each.inlineNumber === undefined && each.number === tag >>> 3)
+    const field = message.fields.find(
+      (candidate) => candidate.inlineNumber === undefined && candidate.number === fieldNumber(tag),
+    )
     // A struct that Go inlines in JSON is a nested message in protobuf. Its fields have that message's number as
     // `inlineNumber`.
-    const inlined = message.fields.filter((each) => each.inlineNumber === tag >>> 3)
+    const inlined = message.fields.filter((candidate) => candidate.inlineNumber === fieldNumber(tag))
     if (field) readField(reader, field, result)
     else if (inlined.length > 0) Object.assign(result, readInlined(reader, inlined, message))
-    else reader.skipType(tag & 7)
+    else reader.skipType(wireType(tag))
   }
   return result
 }
@@ -95,10 +101,11 @@ function readMapEntry(parent: Reader, type: FieldType): JsonObject {
   let value: Json = type.kind === 'string' ? '' : {}
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
-    if (tag >>> 3 === 1) key = reader.string()
+    if (fieldNumber(tag) === 1) key = reader.string()
     // A map of lists (`map[string][]string`) wraps each list in a message with field 1.
-    else if (tag >>> 3 === 2) value = type.kind === 'list' ? readWrappedList(reader, type.of) : readValue(reader, type)
-    else reader.skipType(tag & 7)
+    else if (fieldNumber(tag) === 2)
+      value = type.kind === 'list' ? readWrappedList(reader, type.of) : readValue(reader, type)
+    else reader.skipType(wireType(tag))
   }
   return { [key]: value }
 }
@@ -108,8 +115,8 @@ function readWrappedList(parent: Reader, type: FieldType): Json[] {
   const items: Json[] = []
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
-    if (tag >>> 3 === 1) items.push(readValue(reader, type))
-    else reader.skipType(tag & 7)
+    if (fieldNumber(tag) === 1) items.push(readValue(reader, type))
+    else reader.skipType(wireType(tag))
   }
   return items
 }
@@ -150,7 +157,7 @@ function readValue(reader: Reader, type: FieldType): Json {
 function readNumbered(parent: Reader, read: (reader: Reader) => Json): { [number: number]: Json } {
   const reader = protobuf.Reader.create(parent.bytes())
   const found: { [number: number]: Json } = {}
-  while (reader.pos < reader.len) found[reader.uint32() >>> 3] = read(reader)
+  while (reader.pos < reader.len) found[fieldNumber(reader.uint32())] = read(reader)
   return found
 }
 
@@ -161,9 +168,9 @@ function readTime(reader: Reader, isMicro: boolean): Json {
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
     isSet = true
-    if (tag >>> 3 === 1) seconds = Number(reader.int64())
-    else if (tag >>> 3 === 2) nanos = reader.int32()
-    else reader.skipType(tag & 7)
+    if (fieldNumber(tag) === 1) seconds = Number(reader.int64())
+    else if (fieldNumber(tag) === 2) nanos = reader.int32()
+    else reader.skipType(wireType(tag))
   }
   if (!isSet) return null
   const text = new Date(seconds * 1000).toISOString().slice(0, 19)
@@ -176,10 +183,10 @@ function readIntOrString(reader: Reader): Json {
   let text = ''
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
-    if (tag >>> 3 === 1) isText = reader.int32() === 1
-    else if (tag >>> 3 === 2) number = reader.int32()
-    else if (tag >>> 3 === 3) text = reader.string()
-    else reader.skipType(tag & 7)
+    if (fieldNumber(tag) === 1) isText = reader.int32() === 1
+    else if (fieldNumber(tag) === 2) number = reader.int32()
+    else if (fieldNumber(tag) === 3) text = reader.string()
+    else reader.skipType(wireType(tag))
   }
   return isText ? text : number
 }
@@ -189,8 +196,8 @@ function readJson(parent: Reader): Json {
   let value: Json = null
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
-    if (tag >>> 3 === 1) value = JSON.parse(Buffer.from(reader.bytes()).toString('utf8')) as Json
-    else reader.skipType(tag & 7)
+    if (fieldNumber(tag) === 1) value = JSON.parse(Buffer.from(reader.bytes()).toString('utf8')) as Json
+    else reader.skipType(wireType(tag))
   }
   return value
 }

@@ -58,7 +58,8 @@ function decodeMessage(value: JsonObject, message: MessageSchema, context: Decod
     if (decoded !== undefined) result[field.name] = decoded
   }
   for (const key of Object.keys(value)) {
-    if (message.byName.has(key) || (isTop && (key === 'kind' || key === 'apiVersion'))) continue
+    const isTypeMeta = isTop && (key === 'kind' || key === 'apiVersion')
+    if (message.byName.has(key) || isTypeMeta) continue
     context.unknownFields.push(isTop ? key : `${context.path}.${key}`)
   }
   return result
@@ -107,8 +108,6 @@ function decodeItem(value: Json, type: FieldType, context: DecodeContext): Json 
 function decodeScalar(value: Json, type: FieldType, context: DecodeContext): Json {
   switch (type.kind) {
     case 'string':
-      if (typeof value !== 'string') throw wrongType(value, context, type)
-      return value
     case 'Duration':
       if (typeof value !== 'string') throw wrongType(value, context, type)
       return value
@@ -213,14 +212,14 @@ function isEmpty(value: Json, type: FieldType): boolean {
   return value === 0 && type.kind !== 'IntOrString'
 }
 
+/** Returns the name that Go's JSON decoder uses for the type of a value that is not null. */
+function jsonTypeName(value: Json): string {
+  if (Array.isArray(value)) return 'array'
+  return typeof value === 'boolean' ? 'bool' : typeof value
+}
+
 function wrongType(value: Json, context: DecodeContext, type: FieldType): DecodeError {
-  const found = Array.isArray(value)
-    ? 'array'
-    : isObject(value)
-      ? 'object'
-      : typeof value === 'boolean'
-        ? 'bool'
-        : typeof value
+  const found = jsonTypeName(value) === 'boolean' ? 'bool' : typeof value
   return new DecodeError(
     `json: cannot unmarshal ${found} into Go struct field ${fieldName(context)} of type ${goType(type)}`,
   )
@@ -238,7 +237,7 @@ function goType(type: FieldType): string {
       return `map[string]${goType(type.of)}`
     case 'message': {
       const [group = '', name = ''] = type.name.split('.')
-      return `${group === 'core' ? 'v1' : group === 'meta' ? 'v1' : group}.${name}`
+      return `${group === 'core' || group === 'meta' ? 'v1' : group}.${name}`
     }
     case 'int':
       return 'int32'

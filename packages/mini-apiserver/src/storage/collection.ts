@@ -1,6 +1,7 @@
 // Stores the objects of one resource and their recent changes, from which watches and paged lists are served. Only
 // storage.ts writes to a collection. Stored objects are frozen.
 
+import { compareText } from '@kubewire/kube-model'
 import { type ApiObject, freezeJson, keyOfObject } from '@kubewire/kube-model/internal/api'
 import { createSortedObjects } from './sorted-objects.ts'
 
@@ -134,5 +135,5 @@ function undo(objects: ReadonlyMap<string, ApiObject>, changes: readonly Storage
 
 function sortByKey(objects: ReadonlyMap<string, ApiObject>): readonly ApiObject[] {
   const keyed = [...objects.values()].map((object) => [keyOfObject(object), object] as const)
-  return keyed.sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0)).map(([, object]) => object)
+  return keyed.sort(([a], [b]) => compareText(a, b)).map(([, object]) => object)
 }

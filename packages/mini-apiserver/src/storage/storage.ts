@@ -50,14 +50,14 @@ export function createStorage({ firstVersion = 1000, historySize = 1000 }: Stora
   const listeners = new Set<(resource: string, change: StorageChange) => void>()
   let version = firstVersion
   const collection = (resource: string): WritableCollection => {
-    const known = collections.get(resource)
-    if (known) return known
-    const made = createCollection(version, historySize)
-    made.subscribe((change) => {
+    const existing = collections.get(resource)
+    if (existing) return existing
+    const created = createCollection(version, historySize)
+    created.subscribe((change) => {
       for (const listener of [...listeners]) listener(resource, change)
     })
-    collections.set(resource, made)
-    return made
+    collections.set(resource, created)
+    return created
   }
   return {
     version: () => version,
@@ -88,12 +88,13 @@ export function createStorage({ firstVersion = 1000, historySize = 1000 }: Stora
       collections.delete(resource)
     },
     compact: () => {
-      for (const each of collections.values()) each.compact(version)
+      for (const target of collections.values()) target.compact(version)
     },
-    rollBack: (to) => {
+    rollBack: (targetVersion) => {
       // A collection whose history does not reach back that far keeps its current objects.
-      for (const each of collections.values()) each.reset(each.listAt(to) ?? each.list(), to)
-      version = to
+      for (const target of collections.values())
+        target.reset(target.listAt(targetVersion) ?? target.list(), targetVersion)
+      version = targetVersion
       for (const listener of [...rollBackListeners]) listener()
     },
     subscribe: (listener) => {

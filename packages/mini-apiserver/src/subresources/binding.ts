@@ -1,14 +1,6 @@
 // The `binding` subresource of a Pod, with which a scheduler assigns the Pod to a node.
 
-import {
-  copyJson,
-  isObject,
-  type JsonObject,
-  objectAt,
-  objectsAt,
-  printTime,
-  textAt,
-} from '@kubewire/kube-model/internal/api'
+import { copyJson, type JsonObject, objectAt, objectsAt, printTime, textAt } from '@kubewire/kube-model/internal/api'
 import { badRequest, conflict } from '../api-status.ts'
 import { requireObject } from '../verbs/require-object.ts'
 import { readJsonBody } from './read-json-body.ts'
@@ -31,14 +23,14 @@ export const bindPod: SubresourceHandler = async (state, request, route, kind) =
   }
   const bound = copyJson(pod)
   bound['spec'] = { ...spec, nodeName: name }
-  bound['status'] = scheduled(objectAt(bound, 'status'), state.clock.nowMs())
+  bound['status'] = withScheduledCondition(objectAt(bound, 'status'), state.clock.nowMs())
   state.storage.put(kind.storage, bound)
   const document = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 }
   return { kind: 'document', status: 201, document }
 }
 
-function scheduled(status: JsonObject, nowMs: number): JsonObject {
-  const others = objectsAt(status, 'conditions').filter((each) => isObject(each) && each['type'] !== 'PodScheduled')
+function withScheduledCondition(status: JsonObject, nowMs: number): JsonObject {
+  const others = objectsAt(status, 'conditions').filter((existing) => existing['type'] !== 'PodScheduled')
   const condition = { type: 'PodScheduled', status: 'True', lastProbeTime: null, lastTransitionTime: printTime(nowMs) }
   return { ...status, conditions: [...others, condition] }
 }

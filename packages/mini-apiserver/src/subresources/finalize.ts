@@ -14,8 +14,8 @@ export const finalizeNamespace: SubresourceHandler = async (state, request, rout
   const finalizers = objectAt(object, 'spec')['finalizers']
   const isEmpty = !Array.isArray(finalizers) || finalizers.length === 0
   namespace['spec'] = isEmpty ? {} : { finalizers }
-  const isEnding = namespace.metadata.deletionTimestamp !== undefined
-  if (isEmpty && isEnding) state.storage.remove(kind.storage, keyOfObject(namespace))
-  const written = isEmpty && isEnding ? namespace : state.storage.put(kind.storage, namespace)
+  const isTerminating = namespace.metadata.deletionTimestamp !== undefined
+  if (isEmpty && isTerminating) state.storage.remove(kind.storage, keyOfObject(namespace))
+  const written = isEmpty && isTerminating ? namespace : state.storage.put(kind.storage, namespace)
   return { kind: 'object', status: 200, of: kind, object: written }
 }

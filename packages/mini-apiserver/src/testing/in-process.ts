@@ -40,7 +40,7 @@ export function createTestServer(options: StateOptions = {}): TestServer {
   const dispatch = (request: string, body?: unknown, contentType = 'application/json'): Promise<ApiResponse> => {
     const [method = '', path = ''] = request.split(' ')
     const url = new URL(path, 'http://server')
-    const text = body === undefined ? '' : typeof body === 'string' ? body : JSON.stringify(body)
+    const text = typeof body === 'string' ? body : (JSON.stringify(body) ?? '')
     return handleRequest(state, {
       method,
       path: url.pathname,

@@ -97,8 +97,8 @@ function checkConfiguration(kind: ApiKind, config: JsonObject, request: WriteReq
   // COMPAT: an apply that violates the schema gets a 500, regardless of `fieldValidation`.
   const problems = schemaProblems(kind, config)
   if (problems.length === 0) return
-  const of = `${objectName}; ${kind.group}/${kind.version}, Kind=${kind.kind}`
-  throw internalError(`failed to create typed patch object (${of}): ${problems.join('\n')}`)
+  const subject = `${objectName}; ${kind.group}/${kind.version}, Kind=${kind.kind}`
+  throw internalError(`failed to create typed patch object (${subject}): ${problems.join('\n')}`)
 }
 
 function schemaProblems(kind: ApiKind, config: JsonObject): string[] {
@@ -122,7 +122,9 @@ function prune(
   if (!previousEntry) return merged
   const kept = [...fields, ...others.flatMap((owner) => [...owner.fields])]
   // A parent of a field that is kept must be kept too.
-  const dropped = [...previousEntry.fields].filter((path) => !kept.some((each) => each === path || isBelow(each, path)))
+  const dropped = [...previousEntry.fields].filter(
+    (path) => !kept.some((keptPath) => keptPath === path || isBelow(keptPath, path)),
+  )
   return withoutPaths(merged, dropped, ownedType(kind))
 }
 
@@ -180,9 +182,8 @@ export function printPath(path: ManagedFieldPath): string {
       if (element.startsWith('f:')) return `.${element.slice(2)}`
       if (element.startsWith('v:')) return `[=${element.slice(2)}]`
       const keys = JSON.parse(element.slice(2)) as { [key: string]: unknown }
-      return `[${Object.entries(keys)
-        .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
-        .join(',')}]`
+      const pairs = Object.entries(keys).map(([key, value]) => `${key}=${JSON.stringify(value)}`)
+      return `[${pairs.join(',')}]`
     })
     .join('')
 }

@@ -62,14 +62,14 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
   if (kind.rules.prepareCreate) kind.rules.prepareCreate(object, context)
   else if (kind.subresources.some(({ name }) => name === 'status')) resetStatus(object, kind)
   const causes = [...validateMeta(object, kind), ...(kind.rules.validate?.(object, context) ?? [])]
-  if (causes.length > 0) throw invalid(kind.checkedAs ?? kind, metadata.name ?? '', causes)
+  if (causes.length > 0) throw invalid(kind.kindInErrors ?? kind, metadata.name ?? '', causes)
   const stored = kind.toStorage(object)
   const exists = state.storage.collection(kind.storage).get(keyOfObject(stored)) !== undefined
   if (exists) throw alreadyExists(kind, object.metadata.name ?? '')
   const allocationErrors = kind.rules.allocate?.(object, context) ?? []
-  if (allocationErrors.length > 0) throw invalid(kind.checkedAs ?? kind, metadata.name ?? '', allocationErrors)
+  if (allocationErrors.length > 0) throw invalid(kind.kindInErrors ?? kind, metadata.name ?? '', allocationErrors)
   if (managedFields.length > 0) object.metadata.managedFields = [...managedFields]
-  const complete = inOrder(object, kind)
+  const complete = inGoFieldOrder(object, kind)
   if (request.isDryRun) return complete
   const written = kind.fromStorage(state.storage.put(kind.storage, kind.toStorage(complete)))
   // If the object is a CRD, start serving its kinds.
@@ -78,7 +78,7 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
 }
 
 /** Returns the object with its fields in the order of its Go type, and without empty optional fields. */
-export function inOrder(object: ApiObject, kind: ApiKind): ApiObject {
+export function inGoFieldOrder(object: ApiObject, kind: ApiKind): ApiObject {
   if (kind.typeName === undefined) return object
   const { kind: kindName, apiVersion } = object
   return { kind: kindName, apiVersion, ...kind.decode(object).object } as ApiObject
@@ -94,9 +94,10 @@ function resetStatus(object: ApiObject, kind: ApiKind): void {
 /** Copies the name and namespace from the URL into the object. Throws a 400 error if the body has different ones. */
 function applyUrlIdentity(object: ApiObject, kind: ApiKind, { namespace, name }: WriteRequest): void {
   const { metadata } = object
-  if (name !== '' && (metadata.name ?? '') !== '' && metadata.name !== name)
-    throw nameMismatch(metadata.name ?? '', name)
-  if (name !== '') metadata.name = name
+  if (name !== '') {
+    if (metadata.name && metadata.name !== name) throw nameMismatch(metadata.name, name)
+    metadata.name = name
+  }
   if (!kind.isNamespaced) {
     delete metadata.namespace
     return
@@ -134,14 +135,15 @@ function newMetadata(
   { metadata }: ApiObject,
   { namespace }: WriteRequest,
 ): ApiObject['metadata'] {
-  const { name, generateName, generation, labels, annotations, ownerReferences, finalizers } = metadata
+  const { name, generateName, labels, annotations, ownerReferences, finalizers } = metadata
+  // COMPAT: for a kind that does not track generations, kube-apiserver keeps the value that the client sent.
+  const generation = kind.hasGeneration ? 1 : metadata.generation
   return {
     ...(name ? { name } : {}),
     ...(generateName ? { generateName } : {}),
     ...(kind.isNamespaced ? { namespace } : {}),
     uid: makeUid(state.random),
-    // COMPAT: for a kind that does not track generations, kube-apiserver keeps the value that the client sent.
-    ...(kind.hasGeneration ? { generation: 1 } : generation === undefined ? {} : { generation }),
+    ...(generation === undefined ? {} : { generation }),
     creationTimestamp: printTime(state.clock.nowMs()),
     ...(labels ? { labels } : {}),
     ...(annotations ? { annotations } : {}),

@@ -31,11 +31,11 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
   }
   if (options.isDryRun) return responseBody(kind, object)
   // COMPAT: when a scheduled Pod is deleted immediately, watchers first see it marked with a grace period of 0.
-  const last = isOnNode(kind, object) ? markTerminating(state, kind, object, 0, false) : object
+  const lastState = isOnNode(kind, object) ? markTerminating(state, kind, object, 0, false) : object
   const removed = removeObject(state, kind, object) ?? object
   // A scheduled Pod is returned in that terminating state. Any other object, if the response includes it, has the
   // resourceVersion of its deletion.
-  return responseBody(kind, kind.answersDeleteWithObject && last === object ? removed : last)
+  return responseBody(kind, kind.deleteReturnsObject && lastState === object ? removed : lastState)
 }
 
 /** Removes an object from storage, ignoring finalizers and grace periods. */
@@ -55,13 +55,13 @@ export const foregroundFinalizer = 'foregroundDeletion'
 function finalizersFor({ metadata }: ApiObject, policy: string | undefined): string[] {
   const present = metadata.finalizers ?? []
   if (policy === undefined) return present
-  const others = present.filter((each) => each !== orphanFinalizer && each !== foregroundFinalizer)
+  const others = present.filter((finalizer) => finalizer !== orphanFinalizer && finalizer !== foregroundFinalizer)
   if (policy === 'Background') return others
   return [...others, policy === 'Orphan' ? orphanFinalizer : foregroundFinalizer]
 }
 
 function responseBody(kind: ApiKind, object: ApiObject): JsonObject {
-  if (kind.answersDeleteWithObject) return object
+  if (kind.deleteReturnsObject) return object
   const { name = '', uid } = object.metadata
   return {
     kind: 'Status',

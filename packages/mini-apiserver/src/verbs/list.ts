@@ -52,9 +52,9 @@ function firstPage(
   // kube-apiserver serves version "0" from its watch cache, which ignores `limit`.
   const isFromCache = resourceVersion === '0'
   // Without `resourceVersionMatch`, a specific version combined with a limit also means exactly that version.
-  const isExact =
-    resourceVersionMatch === 'Exact' ||
-    (resourceVersionMatch === '' && options.limit > 0 && resourceVersion !== '' && !isFromCache)
+  const isSpecificVersion = resourceVersion !== '' && !isFromCache
+  const isImplicitlyExact = resourceVersionMatch === '' && isSpecificVersion && options.limit > 0
+  const isExact = resourceVersionMatch === 'Exact' || isImplicitlyExact
   const version = isExact ? requested : state.storage.version()
   const objects = isExact
     ? state.storage.collection(kind.storage).listAt(version)
@@ -78,10 +78,10 @@ function nextPage(
   const version = isInconsistent ? state.storage.version() : token.version
   const objects = isInconsistent ? collection.list() : collection.listAt(version)
   if (!objects) {
-    const fresh = printPageToken({ version: -1, start: token.start })
+    const replacementToken = printPageToken({ version: -1, start: token.start })
     throw expired(
       'The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.',
-      fresh,
+      replacementToken,
     )
   }
   return page(kind, selection, objects, { version, start: token.start }, effectiveLimit(state, options.limit))
@@ -100,7 +100,7 @@ function page(
 ): ObjectList {
   const found: ApiObject[] = []
   let remaining = 0
-  let last = ''
+  let lastKey = ''
   const { namespace } = selection
   const scope = namespace === '' ? objects : objects.filter(({ metadata }) => metadata.namespace === namespace)
   for (const [i, stored] of scope.entries()) {
@@ -110,18 +110,18 @@ function page(
     if (!isSelected(selection, object, kind)) continue
     if (limit > 0 && found.length === limit) {
       // One more match proves that there is another page. The remaining items are counted only if there is no label or
-      // field selector (`isNarrowed`).
-      remaining = selection.isNarrowed ? 1 : scope.length - i
+      // field selector.
+      remaining = selection.hasSelector ? 1 : scope.length - i
       break
     }
     found.push(object)
-    last = key
+    lastKey = key
   }
   const metadata: JsonObject = { resourceVersion: String(from.version) }
   if (remaining > 0) {
     // Appending NUL gives the smallest key after the last one returned.
-    metadata['continue'] = printPageToken({ version: from.version, start: `${last}\0` })
-    if (!selection.isNarrowed) metadata['remainingItemCount'] = remaining
+    metadata['continue'] = printPageToken({ version: from.version, start: `${lastKey}\0` })
+    if (!selection.hasSelector) metadata['remainingItemCount'] = remaining
   } else if (kind.isCustom) metadata['continue'] = ''
   return { kind, metadata, items: found }
 }

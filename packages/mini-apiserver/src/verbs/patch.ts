@@ -93,11 +93,11 @@ function checkOperations(value: Json): void {
 
 function applyPatch(current: ApiObject, patch: Json, type: string, kind: ApiKind): JsonObject {
   try {
-    const result = Array.isArray(patch)
-      ? applyJsonPatch(current, patch)
-      : type === strategicType && kind.typeName !== undefined
-        ? strategicMerge(current, patch as JsonObject, kind.typeName)
-        : mergePatch(current, patch)
+    let result: Json
+    if (Array.isArray(patch)) result = applyJsonPatch(current, patch)
+    else if (type === strategicType && kind.typeName !== undefined)
+      result = strategicMerge(current, patch as JsonObject, kind.typeName)
+    else result = mergePatch(current, patch)
     if (isObject(result)) return result
     throw new JsonPatchError('the patch result is not an object')
   } catch (error) {

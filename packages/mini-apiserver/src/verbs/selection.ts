@@ -15,7 +15,7 @@ export interface ObjectSelection {
   readonly labels: Selector
   readonly fields: readonly FieldRequirement[]
   /** True if there is a label or field selector. Lists then omit `remainingItemCount`. */
-  readonly isNarrowed: boolean
+  readonly hasSelector: boolean
 }
 
 /** Parses the selectors of a request, or throws a 400 error. */
@@ -27,7 +27,7 @@ export function parseSelection(
 ): ObjectSelection {
   const labels = parseLabelSelector(labelSelector)
   const fields = parseFieldSelector(fieldSelector, kind)
-  return { ...where, labels, fields, isNarrowed: labels.length + fields.length > 0 }
+  return { ...where, labels, fields, hasSelector: labels.length + fields.length > 0 }
 }
 
 /** Reports whether an object matches the selection. The object must already be converted with `kind.fromStorage`. */

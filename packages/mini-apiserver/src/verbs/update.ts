@@ -14,7 +14,7 @@ import { createCustomKinds } from '../custom/define-custom-kinds.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { type FieldOwner, ownChangedFields, parseOwners } from '../patch/managed-fields.ts'
 import { type ServerState, writeContext } from '../server-state.ts'
-import { inOrder, namespaceMismatch, type WriteRequest } from './create.ts'
+import { inGoFieldOrder, namespaceMismatch, type WriteRequest } from './create.ts'
 
 /** Options of `updateObject`. */
 export interface UpdateOptions {
@@ -66,14 +66,14 @@ export function updateObject(
     ...validateMetaUpdate(next, old, kind),
     ...((isStatus ? kind.rules.validateStatus?.(next, context, old) : kind.rules.validate?.(next, context, old)) ?? []),
   ]
-  if (causes.length > 0) throw invalid(kind.checkedAs ?? kind, old.metadata.name ?? '', causes)
+  if (causes.length > 0) throw invalid(kind.kindInErrors ?? kind, old.metadata.name ?? '', causes)
   if (!isStatus) {
     const allocationErrors = kind.rules.allocate?.(next, context, old) ?? []
-    if (allocationErrors.length > 0) throw invalid(kind.checkedAs ?? kind, old.metadata.name ?? '', allocationErrors)
+    if (allocationErrors.length > 0) throw invalid(kind.kindInErrors ?? kind, old.metadata.name ?? '', allocationErrors)
   }
   next.metadata.managedFields = [...managedFields]
   if (next.metadata.managedFields.length === 0) delete next.metadata.managedFields
-  return store(state, kind, inOrder(next, kind), old, request.isDryRun)
+  return store(state, kind, inGoFieldOrder(next, kind), old, request.isDryRun)
 }
 
 // Returns the managed fields to start from. A client can transfer ownership by sending its own entries; if it sends
@@ -114,7 +114,7 @@ function checkIdentity(
     throw namespaceMismatch()
   }
   const version = metadata.resourceVersion ?? ''
-  if (version === '' && kind.needsVersion && !isPatch) {
+  if (version === '' && kind.requiresResourceVersion && !isPatch) {
     throw missingVersion(kind, name)
   }
   if (metadata.uid && metadata.uid !== old.metadata.uid) {
@@ -176,20 +176,26 @@ function keepStatus(next: ApiObject, old: ApiObject, kind: ApiKind): void {
 
 /**
  * Increments the generation if anything outside `metadata` and `status` changed. For some kinds, the labels or
- * annotations count too (`generationCounts`).
+ * annotations count too (`generationAlsoTracks`).
  */
-function nextGeneration(next: ApiObject, old: ApiObject, { generationCounts: counts }: ApiKind): number {
-  const content = ({ metadata, status: _s, ...rest }: ApiObject) => [rest, (counts && metadata[counts]) ?? {}]
+function nextGeneration(next: ApiObject, old: ApiObject, { generationAlsoTracks }: ApiKind): number {
+  const content = ({ metadata, status: _status, ...rest }: ApiObject) => ({
+    rest,
+    trackedMetadata: (generationAlsoTracks && metadata[generationAlsoTracks]) ?? {},
+  })
   const before = old.metadata.generation ?? 1
   return deepEqual(content(next), content(old)) ? before : before + 1
 }
 
 function isUnchanged(next: ApiObject, old: ApiObject): boolean {
-  const bare = ({ metadata: { managedFields: _f, resourceVersion: _v, ...metadata }, ...rest }: ApiObject) => ({
+  const withoutBookkeeping = ({
+    metadata: { managedFields: _f, resourceVersion: _v, ...metadata },
+    ...rest
+  }: ApiObject) => ({
     ...rest,
     metadata,
   })
-  if (!deepEqual(bare(next), bare(old))) return false
+  if (!deepEqual(withoutBookkeeping(next), withoutBookkeeping(old))) return false
   return deepEqual(ownersOnly(next), ownersOnly(old))
 }
 

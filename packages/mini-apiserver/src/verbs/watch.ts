@@ -20,7 +20,7 @@ export interface WatchEvent {
 
 /** Receives the events of a watch. */
 export interface WatchSink {
-  send(frame: WatchEvent): void
+  send(event: WatchEvent): void
   /** Called when the server ends the watch. */
   end(): void
 }
@@ -41,7 +41,7 @@ export function watchObjects(
   let isOver = false
   const stop = () => {
     isOver = true
-    for (const each of stops.splice(0)) each()
+    for (const cleanUp of stops.splice(0)) cleanUp()
   }
   const end = () => {
     if (isOver) return
@@ -142,16 +142,16 @@ function scheduleBookmarks(
 ): (() => void)[] {
   const { clock, bookmarkIntervalMs, storage } = state
   const send = () => sink.send(bookmark(kind, Math.max(from, storage.version()), false))
-  const timers: { cancel: () => void } = { cancel: () => {} }
+  let cancelNext = (): void => {}
   const repeat = () => {
-    timers.cancel = clock.after(bookmarkIntervalMs, () => {
+    cancelNext = clock.after(bookmarkIntervalMs, () => {
       send()
       repeat()
     })
   }
   repeat()
   const cancelLast = timeoutMs > 2000 ? clock.after(timeoutMs - 2000, send) : () => {}
-  return [() => timers.cancel(), cancelLast]
+  return [() => cancelNext(), cancelLast]
 }
 
 /** Returns a bookmark event, which contains an empty object of the kind with the given resourceVersion. */
@@ -177,14 +177,14 @@ function waitThen(
   failed: (error: ApiStatusError) => void,
 ): () => void {
   const untilMs = state.clock.nowMs() + futureWaitMs
-  const timer: { cancel: () => void } = { cancel: () => {} }
+  let cancelPoll = (): void => {}
   const poll = () => {
     if (state.storage.version() >= version) run()
     else if (state.clock.nowMs() >= untilMs) failed(tooLargeVersion(version, state.storage.version()))
-    else timer.cancel = state.clock.after(100, poll)
+    else cancelPoll = state.clock.after(100, poll)
   }
   poll()
-  return () => timer.cancel()
+  return () => cancelPoll()
 }
 
 // Returns the timeout in seconds. Like kube-apiserver, it defaults to a random time between 30 and 60 minutes.
@@ -193,6 +193,6 @@ function timeoutOf({ random }: ServerState, { timeoutSeconds }: ListQuery): numb
 }
 
 /** Returns the API object of an event, or `undefined` for an ERROR event. */
-export function eventObject(frame: WatchEvent): ApiObject | undefined {
-  return frame.type === 'ERROR' ? undefined : (frame.object as ApiObject)
+export function eventObject(event: WatchEvent): ApiObject | undefined {
+  return event.type === 'ERROR' ? undefined : (event.object as ApiObject)
 }
