@@ -83,7 +83,9 @@ export function receivedObject(object: AnyObject): KubeObject {
   return kind === 'NetworkPolicy' ? withRenamedFrom(clean) : clean
 }
 
-/** The paths of the string maps that an object of any kind may have. `stringMapsByKind` adds those of specific kinds. */
+/**
+ * The paths of the string maps that an object of any kind may have. `stringMapsByKind` adds those of specific kinds.
+ */
 const commonStringMaps = [
   ['metadata', 'labels'],
   ['metadata', 'annotations'],

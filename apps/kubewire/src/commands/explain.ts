@@ -177,7 +177,9 @@ async function readObjects(
   return { input, namespace: values.namespace || (input.namespace ?? '') }
 }
 
-/** Returns the parts of a name or URL that may be a namespace, such as `shop` in `deploy/shop/web` or `api.shop.svc`. */
+/**
+ * Returns the parts of a name or URL that may be a namespace, such as `shop` in `deploy/shop/web` or `api.shop.svc`.
+ */
 function possibleNamespaces(argument: string): readonly string[] {
   const objectNamespace = /^\w+\/([^/]+)\//.exec(argument)?.[1]
   if (objectNamespace !== undefined) return [objectNamespace]

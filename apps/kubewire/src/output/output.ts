@@ -66,8 +66,8 @@ export function noteLines(output: Output, lines: readonly string[]): void {
  * Assumptions (addresses and endpoints that a cluster would assign, and that manifests lack) are summarized in one
  * line, unless there are few or `-v` is given.
  *
- * @param relatedObjects - the objects that the result is about, formatted by `printRef`. Assumptions about them are always
- * listed.
+ * @param relatedObjects - the objects that the result is about, formatted by `printRef`. Assumptions about them are
+ *   always listed.
  */
 export function reportProblems(
   output: Output,

@@ -30,7 +30,9 @@ export interface SourceItems {
   readonly problems: Problem[]
 }
 
-/** Flattens an input into items. A text that equals the one at the same index in `previousTexts` is not parsed again. */
+/**
+ * Flattens an input into items. A text that equals the one at the same index in `previousTexts` is not parsed again.
+ */
 export function sourceItems(root: ObjectSource, previousTexts: readonly ParsedManifestText[] = []): SourceItems {
   const { items, texts, problems }: SourceItems = { items: [], texts: [], problems: [] }
   const ancestors = new Set<object>()

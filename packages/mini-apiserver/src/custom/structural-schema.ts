@@ -11,8 +11,8 @@ const preserveUnknownKey = 'x-kubernetes-preserve-unknown-fields'
 
 /**
  * Returns a copy of `value` with sorted keys and without the fields that the schema does not allow. The paths of those
- * fields are appended to `prunedPaths`. `parentPreserves` says that the parent preserves unknown fields, which a schema without
- * `properties` inherits.
+ * fields are appended to `prunedPaths`. `parentPreserves` says that the parent preserves unknown fields, which a schema
+ * without `properties` inherits.
  */
 export function prune(value: Json, schema: Schema, path: string, prunedPaths: string[], parentPreserves = false): Json {
   const preservesUnknown =

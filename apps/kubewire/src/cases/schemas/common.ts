@@ -4,8 +4,8 @@ import * as v from 'valibot'
 import { lenientMapping, text, withoutBlanks } from './values.ts'
 
 /**
- * Keys for remarks to human readers. They may have any value, and are ignored. `beyondOriginal` marks behaviour that the
- * replaced program does not have.
+ * Keys for remarks to human readers. They may have any value, and are ignored. `beyondOriginal` marks behaviour that
+ * the replaced program does not have.
  */
 export const remarks = { note: v.unknown(), beyondOriginal: v.unknown() }
 

@@ -1,6 +1,6 @@
-// A compile-time check that each scenario schema accepts the same keys and value types as the interface that its library
-// exports. The libraries cannot infer those interfaces from the schemas, because of `isolatedDeclarations`. On a
-// mismatch, the compiler error names the path that only one side allows. Intended differences are listed below.
+// A compile-time check that each scenario schema accepts the same keys and value types as the interface that its
+// library exports. The libraries cannot infer those interfaces from the schemas, because of `isolatedDeclarations`. On
+// a mismatch, the compiler error names the path that only one side allows. Intended differences are listed below.
 
 import type { DnsCase } from '@kubewire/dns-core/cases'
 import type { ProxyCase } from '@kubewire/iptables-gen/cases'
@@ -26,7 +26,10 @@ type IgnoredKey =
 /** Keys that hold Kubernetes objects. The `satisfies` of each schema checks those. */
 type Opaque = 'cluster' | 'apply' | 'object'
 
-/** Every path and value that a type allows, as strings such as `.requests[].scheme: 'https'` and `.requests[].scheme: undefined`. */
+/**
+ * Every path and value that a type allows, as strings such as `.requests[].scheme: 'https'` and `.requests[].scheme:
+ * undefined`.
+ */
 type Allowed<T> = unknown extends T
   ? ': unknown'
   : T extends readonly (infer Item)[]

@@ -19,8 +19,8 @@ export interface ChoiceList {
 }
 
 /**
- * Creates the list for `input`, and keeps the ARIA attributes of `input` up to date. `accept` is called when a choice is
- * clicked.
+ * Creates the list for `input`, and keeps the ARIA attributes of `input` up to date. `accept` is called when a choice
+ * is clicked.
  */
 export function createChoiceList(
   input: HTMLInputElement,

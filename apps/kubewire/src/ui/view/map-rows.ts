@@ -19,9 +19,9 @@ export interface MapRows {
 }
 
 /**
- * Returns the first `rowLimit` Services that match the filter. Every word of the filter must occur in the Service's name,
- * namespace, type, address, ports, hosts or paths. The word `outside` matches a Service that has an entry point from
- * outside.
+ * Returns the first `rowLimit` Services that match the filter. Every word of the filter must occur in the Service's
+ * name, namespace, type, address, ports, hosts or paths. The word `outside` matches a Service that has an entry point
+ * from outside.
  */
 export function mapRows(summary: ClusterSummary, filter: string, rowLimit: number): MapRows {
   const words = filter.toLowerCase().split(/\s+/).filter(Boolean)
