@@ -42,6 +42,13 @@ describe('an informer factory', () => {
     ])
   })
 
+  it('passes retries to the source, and shares the informer with a call that omits it', () => {
+    const { cluster, sources } = clusterOf()
+    const factory = createInformerFactory(cluster)
+    expect(factory.informer(Services, { retries: true })).toBe(factory.informer(Services))
+    expect(sources.map(({ scope }) => scope)).toEqual([{ retries: true }])
+  })
+
   it('merges the indexers of all callers, and throws for two functions under one name', async () => {
     const { cluster } = clusterOf()
     const factory = createInformerFactory(cluster, { clock: fakeClock() })

@@ -15,7 +15,7 @@ export interface InformerFactory extends AsyncDisposable {
   /**
    * Returns the informer for a resource and scope, creating it if necessary. Calls with the same `Resource` object and
    * an equal scope get the same informer. The indexers of all calls are merged, and two different functions under one
-   * name cause an exception. Other options take effect only in the first call.
+   * name cause an exception. `retries` and the other options take effect only in the first call.
    */
   informer<T extends KubeObject, Index extends string = never>(
     resource: Resource<T>,
@@ -41,7 +41,8 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
   const all = (): Informer<never, never>[] => [...byResource.values()].flatMap((scopes) => [...scopes.values()])
   const factory: InformerFactory = {
     informer: (resource, options = {}) => {
-      const { namespace, labelSelector, fieldSelector, metadataOnly, managedFields, ...informerOptions } = options
+      const { namespace, labelSelector, fieldSelector, metadataOnly, managedFields, retries, ...informerOptions } =
+        options
       const scopes = byResource.get(resource as Resource<never>) ?? new Map<string, Informer<never, never>>()
       byResource.set(resource as Resource<never>, scopes)
       const scopeKey = JSON.stringify([
@@ -61,6 +62,7 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
         ...(fieldSelector === undefined ? {} : { fieldSelector }),
         ...(metadataOnly === undefined ? {} : { metadataOnly }),
         ...(managedFields === undefined ? {} : { managedFields }),
+        ...(retries === undefined ? {} : { retries }),
       }
       const informer = createInformer(cluster.source(resource, scope), {
         ...defaults,
