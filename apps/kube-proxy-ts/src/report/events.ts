@@ -38,8 +38,7 @@ export function recordEvent(
     reason: event.reason,
     action: event.action,
     note: event.note.slice(0, 1024),
-    // The object's real UID is not known here, so its name is used instead.
-    regarding: { apiVersion: 'v1', uid: event.regarding.name, ...event.regarding },
+    regarding: objectReference(event.regarding),
   }
   const path = `/apis/events.k8s.io/v1/namespaces/${namespace}/events`
   const written = cluster.request({ method: 'POST', path, body, timeoutMs: 5000 })
@@ -52,6 +51,12 @@ export function recordEvent(
       err: error instanceof Error ? error.message : String(error),
     })
   })
+}
+
+// The object's real UID is not known here. `kubectl describe node` also finds Events whose UID is the Node's name. No
+// such convention exists for Services, so their UID is omitted.
+function objectReference({ kind, namespace, name }: ProxyEvent['regarding']): object {
+  return kind === 'Node' ? { apiVersion: 'v1', kind, name, uid: name } : { apiVersion: 'v1', kind, namespace, name }
 }
 
 function doNothing(): void {}
