@@ -34,12 +34,14 @@ describe('the nftables backend', () => {
   let nft: NotedNft
   let clock: ReturnType<typeof fakeClock>
   let backend: RuleBackend
+  let cleanupFailures: number
   let apply: (isFull: boolean, ...objects: readonly KubeObject[]) => Promise<unknown>
   const start = (deletesChainsAtOnce: boolean): void => {
     nft = new NotedNft()
     clock = fakeClock()
     const common = { family: 4, nft, clock, takesRulesInChains: true, serviceCidrs: () => [] } as const
-    backend = createNftBackend({ ...common, deletesChainsAtOnce })
+    cleanupFailures = 0
+    backend = createNftBackend({ ...common, deletesChainsAtOnce, onCleanupFailure: () => cleanupFailures++ })
     const builder = createRulesetBuilder()
     apply = (isFull, ...objects) => backend.apply(builder.build(snapshotOf(objects), options), options, isFull)
   }
@@ -103,6 +105,18 @@ describe('the nftables backend', () => {
     await clock.advance(1000)
     await apply(false, web)
     expect(nft.take()).toBe(`delete chain ip kube-proxy ${emptied}\n`)
+  })
+
+  it('counts a rejected deletion of flushed chains as a cleanup failure, but not a rejected sync', async () => {
+    start(false)
+    await apply(true, web, slice('10.244.1.5'))
+    await apply(false, web)
+    await clock.advance(1000)
+    nft.refuses = true
+    await expect(apply(false, web)).rejects.toThrow('refused')
+    expect(cleanupFailures).toBe(1)
+    await expect(apply(true, web)).rejects.toThrow('refused')
+    expect(cleanupFailures).toBe(1)
   })
 
   it('does not delete a flushed chain that is needed again', async () => {

@@ -42,6 +42,8 @@ export interface NftBackendOptions {
   readonly clock: Pick<Clock, 'nowMs'>
   /** Receives the listing of the table before the first sync, which contains the rules of the previous run. */
   readonly onFirstListing?: (listing: string) => void
+  /** Called when nft fails to delete the chains that an earlier sync flushed. The current sync then fails too. */
+  readonly onCleanupFailure: () => void
 }
 
 // An audit checks whether another process has changed the rules. It lists the whole table, which is slow when that is
@@ -214,14 +216,20 @@ async function deleteFlushedChains(
   flushedChains: readonly string[],
   wanted: BuiltNftTable,
   { flushedAtMs }: State,
-  { nft, family, clock }: NftBackendOptions,
+  { nft, family, clock, onCleanupFailure }: NftBackendOptions,
 ): Promise<void> {
   const nowMs = clock.nowMs()
   const due = [...flushedAtMs].filter(([, atMs]) => nowMs - atMs >= removalDelayMs).map(([name]) => name)
   for (const name of due) flushedAtMs.delete(name)
   for (const name of flushedChains) flushedAtMs.set(name, nowMs)
   const unwanted = due.filter((name) => !wanted.chains.has(name))
-  if (unwanted.length > 0) await nft.load(printNftRemoval(unwanted, family))
+  if (unwanted.length === 0) return
+  try {
+    await nft.load(printNftRemoval(unwanted, family))
+  } catch (error) {
+    onCleanupFailure()
+    throw error
+  }
 }
 
 /** Parses a listing, and omits the flushed chains that await deletion, so that the audit does not report them. */

@@ -61,7 +61,7 @@ export function createBackend(
 }
 
 function backendOf(
-  { options, clock }: ProxyContext,
+  { options, clock, metrics }: ProxyContext,
   usable: UsableFamily,
   { serviceCidrs, onNatReadable }: BackendParts,
   onFirstListing: (listing: string) => void,
@@ -84,5 +84,6 @@ function backendOf(
     clock,
     layout: options.nftablesLayout,
     onFirstListing,
+    onCleanupFailure: () => metrics.nftCleanupFailures.inc({ ip_family: familyName(family) }),
   })
 }
