@@ -126,6 +126,7 @@ describe('a selector object', () => {
       'a,!b,c!=x',
     ],
     ['an unknown operator is none', { matchExpressions: [{ key: 'a', operator: 'Near' }] }, undefined],
+    ['the operator `constructor` is invalid', { matchExpressions: [{ key: 'a', operator: 'constructor' }] }, undefined],
     ['In without values is none', { matchExpressions: [{ key: 'a', operator: 'In' }] }, undefined],
     ['Exists with values is none', { matchExpressions: [{ key: 'a', operator: 'Exists', values: ['x'] }] }, undefined],
     ['a bad value is none', { matchLabels: { app: '-web' } }, undefined],

@@ -54,16 +54,22 @@ export function parseSelector(text: string): Selector | undefined {
   return requirements
 }
 
+const selectorOperators = new Map<string, Requirement['operator']>([
+  ['In', 'in'],
+  ['NotIn', 'notin'],
+  ['Exists', 'exists'],
+  ['DoesNotExist', 'absent'],
+])
+
 /** Converts a `LabelSelector` object. Returns `undefined` if an operator, key or value is invalid. */
 export function selectorOf(selector: LabelSelector): Selector | undefined {
-  const operators = { In: 'in', NotIn: 'notin', Exists: 'exists', DoesNotExist: 'absent' } as const
   const requirements: Requirement[] = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => ({
     key,
     operator: 'in',
     values: [value],
   }))
   for (const { key, operator, values = [] } of selector.matchExpressions ?? []) {
-    const parsedOperator = operators[operator as keyof typeof operators]
+    const parsedOperator = selectorOperators.get(operator)
     const needsValues = parsedOperator === 'in' || parsedOperator === 'notin'
     const hasValues = values.length > 0
     if (parsedOperator === undefined || needsValues !== hasValues) return undefined
