@@ -76,8 +76,12 @@ describe.skipIf(noRealServer !== undefined)('an informer of the real API server'
 
   it('notices that its storage was wiped and versions began anew, says so and equals it again', async () => {
     // Far enough ahead that the new counter stays behind for the whole test.
+    // An earlier fault left the proxy sending byte by byte, which is too slow for so many events.
+    const { isBytewise } = world.proxy
+    world.proxy.isBytewise = false
     for (let i = 0; i < 400; i++) await server.write('fig', `write ${i}`)
     await world.settled(20_000)
+    world.proxy.isBytewise = isBytewise
     const before = Number(world.informer.store.resourceVersion)
     await server.wipe()
     await server.write('apple', 'of the new world')

@@ -170,7 +170,6 @@ function askApi(
         port,
         method,
         path,
-        agent: false,
         rejectUnauthorized: false,
         timeout: 10_000,
         headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json', accept: 'application/json' },

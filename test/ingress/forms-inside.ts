@@ -1,5 +1,6 @@
 // Runs inside a network namespace: serves the same seeded clusters in each form, and writes the responses to a file.
 
+import '../../tools/test/reduce-overhead.ts'
 import { writeFileSync } from 'node:fs'
 import type { IngressCase, KeyPair } from '@kubewire/nginx-gen/cases'
 import { makeCertificates } from '../conformance/ingress/certificates.ts'

@@ -2,7 +2,7 @@
 // fast paths ("shortcuts"), such as pre-encoded responses, and the other none. Their responses and logs must be equal.
 
 import { endpointSlice, namespace, pod, service } from '@kubewire/kube-model/testing'
-import { describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
 import { queryOf } from '../message/query.ts'
 import { addressRecord, nameRecord } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
@@ -66,6 +66,23 @@ const soa = parseRecord('example. 20 IN SOA ns.example. admin.example. 1 1 1 1 2
 
 /** Observing a query disables the shortcuts inside plugins. */
 const observer = { enter() {}, leave() {} }
+
+/** By the bytes of a response, most of which occur many times. */
+const summaries = new Map()
+
+function summarize(response: Uint8Array) {
+  const bytes = String.fromCharCode.apply(undefined, response)
+  if (!summaries.has(bytes)) {
+    const { answer, authority, additional, ...head } = decodeMessage(response.slice())
+    const records = [answer, authority, additional].map((all) =>
+      all.map((one) => printRecord(one).toLowerCase()).sort(),
+    )
+    summaries.set(bytes, { head, records, first: answer[0] })
+  }
+  return summaries.get(bytes)
+}
+
+afterEach(() => summaries.clear())
 
 function createWorld() {
   return { nowMs: 1_000_000, hosts: '', upstream: 1 }
@@ -138,12 +155,9 @@ function start(lines: string, world: ReturnType<typeof createWorld>, hasShortcut
         hot.learn(query, answer)
         response = encodeReply(query, answer.reply)
       }
-      const { answer, authority, additional, ...head } = decodeMessage(response)
-      const records = [answer, authority, additional].map((all) =>
-        all.map((one) => printRecord(one).toLowerCase()).sort(),
-      )
-      const alias = lines.includes('autopath') && answer[0]?.type === rrType.CNAME ? answer[0].name : undefined
-      return { ...head, records, alias, searches: searches.value, log: log.splice(0) }
+      const { head, records, first } = summarize(response)
+      const alias = lines.includes('autopath') && first?.type === rrType.CNAME ? first.name : undefined
+      return { head, records, alias, searches: searches.value, log: log.splice(0) }
     },
   }
   return self
