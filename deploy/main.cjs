@@ -7,4 +7,4 @@
 require('node:v8').setFlagsFromString('--initial-old-space-size=0')
 // Node 20 has no compile cache. A portable one does not depend on the user or on the path of this directory.
 require('node:module').enableCompileCache?.({ directory: `${__dirname}/compile-cache`, portable: true })
-import('./daemon.mjs')
+void import('./daemon.mjs')

@@ -1,7 +1,7 @@
 // The public `explainDns` function, behind `kubewire dns explain`. It simulates one lookup against manifests, and adds
 // hints on why a name does not resolve.
 
-import { type ClusterSnapshot } from '@kubewire/kube-model'
+import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { createExplainContext } from '../engine/explain-context.ts'
 import { type Corefile, corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
 import { type Source, toInput } from '../input/to-input.ts'
