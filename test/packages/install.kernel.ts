@@ -136,7 +136,8 @@ describe('the packed libraries', () => {
         /Tests +4 passed/,
       )
       // The declarations of vitest 3 conflict with those of its own @types/chai.
-      await run(cwd, join(root, 'node_modules/.bin/tsc'), '--skipLibCheck', String(major === '3'))
+      const flags = ['--skipLibCheck', String(major === '3'), '--skipDefaultLibCheck', '--singleThreaded']
+      await run(cwd, join(root, 'node_modules/.bin/tsc'), ...flags)
     }
   })
 })
