@@ -97,8 +97,8 @@ async function followInEachEnvironment(
 const maxEnvironments = 20
 
 /**
- * Returns one input per environment if several directories define an object on the path or for the host. Otherwise
- * returns an empty list.
+ * Returns the inputs of up to `maxEnvironments` environments if several directories define an object on the path or for
+ * the host. Otherwise returns an empty list.
  */
 function environmentsOf({ input, notes }: ExplainContext, hops: readonly Hop[], host: string): readonly Input[] {
   const repeated = repeatedNames(input)

@@ -28,7 +28,7 @@ export interface InputSelection {
 }
 
 /**
- * Returns the input with only the selected Services, Ingresses and routes, and without the problems of the removed
+ * Returns the input without the Services, Ingresses and routes that are filtered out, and without the problems of those
  * Services and Ingresses. `selected.whole` keeps the full input.
  *
  * @throws ArgumentError when the selector does not parse or nothing is selected

@@ -1,5 +1,5 @@
-// Runs lint rules on one input for `lint`. It adds file positions, downgrades findings that depend on a missing object
-// to notes if the input may be incomplete, and applies suppressions.
+// Runs lint rules on one input for `lint`. It adds file positions and applies suppressions. If the input may be
+// incomplete, findings that depend on a missing object are dropped or downgraded to notes.
 
 import { printRef, withDefaultNamespace } from '@kubewire/kube-model'
 import { hasAllOfKind } from '../input/completeness.ts'

@@ -24,7 +24,7 @@ export interface PathDiagnosis {
   readonly notes: readonly string[]
 }
 
-/** Returns the hops in path order: the DNS lookup, the connection to the destination, and the backends. */
+/** Returns the hops of the DNS lookup, the connection to the destination and the backends, normally in that order. */
 export function diagnosePath(
   plan: ProbePlan,
   observations: PathObservations,

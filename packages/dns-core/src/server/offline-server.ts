@@ -17,7 +17,7 @@ import { givenFiles } from './given-files.ts'
 export interface OfflineOptions {
   /**
    * The contents of the files that the Corefile names or imports, such as zone and hosts files, by path. A missing file
-   * is reported in `problems`.
+   * other than /etc/hosts and /etc/resolv.conf is reported in `problems`.
    */
   readonly files?: { readonly [path: string]: string }
   /**
@@ -60,7 +60,7 @@ const pluginsOfMachineFiles = ['autopath', 'forward', 'loadbalance']
 /**
  * Parses the Corefile and starts its plugins.
  *
- * @throws Error when the Corefile or a zone file is invalid, or one of `plugins` cannot start
+ * @throws Error when the Corefile or a zone file is invalid, a plugin cannot start, or no block serves plain DNS
  */
 export function startOfflineServer(corefile: string, ports: Ports, options: OfflineOptions = {}): OfflineServer {
   const { plugins, env } = options
@@ -116,7 +116,7 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
   }
 }
 
-/** Reports whether a `file` directive lacks its zone file. That is a start error only if reloading is disabled. */
+/** Reports whether a `file` directive with reloading disabled lacks its zone file, which is a start error. */
 function lacksZoneFile(plans: readonly ServerPlan[], missing: ReadonlySet<string>): boolean {
   return plans
     .flatMap(({ plugins }) => plugins.filter(({ definition }) => definition.name === 'file'))

@@ -11,7 +11,7 @@ interface Entry {
 }
 
 /**
- * Returns one result for each duplicate key, in file order. Overridden values are not searched for further duplicates.
+ * Returns one result for each key with differing values, in file order. Overridden values are not searched.
  *
  * @param start - the offset of `text` in its stream
  */

@@ -53,7 +53,7 @@ export function shop(test: ShopOptions = {}): Shop {
 }
 
 /**
- * Returns the lines of the location that starts with `head` in the server for `host`, including nested blocks.
+ * Returns the lines of the location whose opening line is `head` in the server for `host`, including nested blocks.
  * Indentation and semicolons are removed.
  */
 export function locationLines(built: Shop, head = 'location /', host = 'tea.example'): readonly string[] {

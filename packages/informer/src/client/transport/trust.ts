@@ -33,8 +33,8 @@ const trustedForServers = Buffer.from('300c300a06082b06010505070301', 'hex')
 
 /**
  * Works around a difference in verification: Go accepts anyExtendedKeyUsage in place of serverAuth, but OpenSSL does
- * not. If that is why OpenSSL rejected `peer`, and the cluster's CA signed it, returns the options for a second
- * handshake that trusts only this certificate. Otherwise returns `undefined`.
+ * not. If that is why OpenSSL rejected `peer`, and `peer` is a cluster CA or is signed by one, returns the options for
+ * a second handshake that trusts only this certificate. Otherwise returns `undefined`.
  *
  * OpenSSL reports only its last error. It checks dates and name constraints after the usage, so a usage error means
  * that those have passed. It checks the issuer before the usage, so a usage error could hide a wrong issuer, and the

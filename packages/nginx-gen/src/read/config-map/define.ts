@@ -17,10 +17,7 @@ export interface Setting<T> {
   readonly value: ValueParser<T>
   readonly fallback: T
   readonly summary: string
-  /**
-   * Returns the value to use if the text is invalid. It is defined where falling back to the default would widen
-   * access.
-   */
+  /** Returns the value to use instead of the default if the text is invalid, such as the valid items of a list. */
   invalid?(text: string): T
   /**
    * Whether the key restricts access. An invalid value is then not simply replaced by the default:

@@ -65,7 +65,7 @@ export function textAs(
   return { value, fallback, summary, place, render: (text) => (text === '' ? [] : [directive(name, literal(text))]) }
 }
 
-/** Accepts any single line of text. This is safe, because the printer quotes it. */
+/** Accepts any single line of up to `maxValueLength` characters. This is safe, because the printer quotes it. */
 export const anyText: ValueParser<string> = textOf(/^.*$/s, 'text on one line')
 
 /** Accepts any text, including line breaks. */
@@ -209,8 +209,8 @@ export function allowList(
 }
 
 /**
- * Defines a list of blocked clients. Invalid items are dropped. If every item is invalid, the Ingresses that the list
- * protects return 503.
+ * Defines a list of blocked clients. Invalid items are dropped. If every item is invalid and there is no last good
+ * value, the Ingresses that the list protects return 503.
  */
 export function denyList(item: ValueParser<string>, summary: string): Setting<readonly string[]> {
   return protective(lenientList(item, [], summary))

@@ -1,5 +1,5 @@
-// Turns the paths of one host into nginx locations, for finish-server.ts. It sorts them, splits each Prefix path into
-// two locations, and makes all of them regexes if any one needs that.
+// Turns the paths of one host into nginx locations, for finish-server.ts. It sorts them, splits Prefix paths into two
+// locations, and makes all of them regexes if any one needs that.
 // Source: ingress-nginx 1.15 controller/location.go, controller.go (sort), template buildLocation.
 
 import { compareText, type Problem, quoteFound } from '@kubewire/kube-model'
@@ -63,7 +63,7 @@ function comparePaths(a: LocationDraft, b: LocationDraft): number {
 
 /**
  * Adds the locations for one path. A Prefix path matches whole segments, so `/foo` becomes the prefix `/foo/` and the
- * exact `/foo`.
+ * exact `/foo`. The path `/` and a path that forces regexes are not split.
  */
 function addSplit(draft: LocationDraft, exactPaths: ReadonlySet<string>, locations: Split[]): void {
   const { path, pathType } = draft
