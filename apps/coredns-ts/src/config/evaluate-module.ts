@@ -43,8 +43,8 @@ export function evaluateModule(file: string, text: string, hash: string, deadlin
 }
 
 /**
- * Compiles the module as a function body. Returns `undefined` if it needs `import()`: it has other module syntax, or a
- * syntax error that `import()` reports better.
+ * Compiles the module as a function body. Returns `undefined` if it needs `import()`: its default export is missing or
+ * a named declaration, it has other module syntax, or it has a syntax error that `import()` reports better.
  */
 function compileBody(file: string, text: string, timers: Timers): Body | undefined {
   // Matches `export default`, except before a named function or class, whose name the rest of the module may use.

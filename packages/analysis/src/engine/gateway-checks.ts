@@ -200,7 +200,8 @@ export function sourceRangeHops(
 }
 
 /**
- * Returns an `unknown` hop for each authentication setting in the Gateway's parameters or the ConfigMap of ingress-ts.
+ * If ingress-ts serves the Gateway, returns an `unknown` hop for each authentication setting in the Gateway's
+ * parameters, and for `global-auth-url`.
  */
 export function authenticationHops({ snapshot }: ExplainContext, { gateway, model }: ParentGateway): readonly Hop[] {
   if (model === undefined) return []

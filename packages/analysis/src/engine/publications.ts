@@ -1,4 +1,4 @@
-// Lists every Ingress or route rule that exposes a Service, each with a sample request that probably matches the rule.
+// Lists the Ingress and route rules that expose a Service, each with a sample request that probably matches the rule.
 // Callers such as `explain` and `diff` must follow that request to learn whether it really reaches the Service.
 import { type Ingress, keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { oncePer } from '../input/completeness.ts'
@@ -42,8 +42,8 @@ export interface FollowedPath {
 }
 
 /**
- * Returns the backends of all rules as they are declared, including rules that the controller rejects or that another
- * rule shadows.
+ * Returns the backends of Ingresses and of routes that are attached to a Gateway. It includes rules that the controller
+ * rejects or that another rule shadows.
  */
 export const publicationsOf: (input: Input) => readonly Publication[] = oncePer((input: Input) => [
   ...[...input.snapshot.ingresses].flatMap(ingressPublications),

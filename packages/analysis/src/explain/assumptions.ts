@@ -57,8 +57,9 @@ export function assumptionsOf(
 }
 
 /**
- * Returns the assumption that the backend passes its readiness probe, which manifests cannot show. If the client is a
- * peer of the backend, it adds a warning: Pods that must reach each other to become ready never start.
+ * Returns the assumption that the backend passes its readiness probe, if the input is manifests and readiness matters.
+ * If the client is a peer of the backend, it adds a warning: Pods that must reach each other to become ready never
+ * start.
  */
 function readiness(
   { input, snapshot, pods }: ExplainContext,

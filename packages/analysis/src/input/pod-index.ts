@@ -21,7 +21,7 @@ import { assumedPods, podTemplateOf } from '@kubewire/kube-model/infer'
 import { isReadKind } from './api-versions.ts'
 import { oncePer } from './completeness.ts'
 
-/** A real or inferred Pod, or the Pod template of a workload that has no Pods. */
+/** A real or inferred Pod, or the Pod template of a workload for which no Pods are inferred. */
 export interface KnownPod {
   /** The object that defines it: the Pod itself, or its workload. */
   readonly ref: ObjectRef
@@ -123,7 +123,7 @@ export function whyNoNamedPort(pod: KnownPod, name: string, protocol: string): s
     : `declares its port "${name}" as ${other.protocol}, but the Service's port is ${protocol}`
 }
 
-/** Returns the `command` and `args` of all of a Pod's containers as one list. */
+/** Returns the `command` and `args` of a Pod's containers, without init containers, as one list. */
 export function commandArgsOf({ spec }: KnownPod): readonly string[] {
   return (spec.containers ?? []).flatMap(({ command = [], args = [] }) => [command, args].flat()).map(String)
 }
@@ -139,7 +139,7 @@ export function lacksPort(pod: KnownPod, port: number): boolean {
   return declared.length > 0 && !mentionsPort(pod, port)
 }
 
-/** Reports whether the number appears in a port, probe, argument or variable of the Pod's containers. */
+/** Reports whether the number appears in a container, outside its `image`, `resources` and `securityContext`. */
 export function mentionsPort(pod: KnownPod, port: number): boolean {
   const containers = [...(pod.spec.containers ?? []), ...(pod.spec.initContainers ?? [])]
   const mention = new RegExp(`(?<![\\w.])${port}(?![\\w.])`)
@@ -188,7 +188,7 @@ function knownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
         isAddressAssumed: pod.isAddressAssumed,
         isReady: pod.isReady && !pod.isTerminating,
       }))
-    // A workload without Pods, such as a CronJob, is represented by its template.
+    // A workload without inferred Pods, such as a CronJob, is represented by its template.
     return [
       {
         ...base,

@@ -4,7 +4,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 /** Builds any object. `type` is the apiVersion and kind, such as `v1 Service`. */
 export function object(type: string, key: string, spec?: object, metadata: object = {}, rest: object = {}): KubeObject {
   const [apiVersion = '', kind = ''] = type.split(' ')
-  // Cluster-scoped kinds get no namespace.
+  // Namespaces, Nodes and kinds such as IngressClass are cluster-scoped.
   const defaultNamespace = /^(?:Namespace|Node|\w+Class)$/.test(kind) ? undefined : 'default'
   const [name = '', namespace = defaultNamespace] = key.split('/').reverse()
   return {

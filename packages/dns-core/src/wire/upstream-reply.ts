@@ -1,4 +1,4 @@
-// Converts a decoded message to a `Reply` for forwarding and caching. Its flags, records and OPT record are preserved.
+// Converts a decoded message to a `Reply` for forwarding and caching. The AA, TC, RA and AD flags are preserved.
 
 import type { Reply } from '../message/reply.ts'
 import type { Message } from './decode-message.ts'

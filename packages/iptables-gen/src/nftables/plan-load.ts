@@ -44,7 +44,7 @@ export interface NftPlanOptions {
 
 /**
  * Returns the transactions that apply the changes, in the order in which to run them. The list is empty if nothing
- * differs.
+ * differs and `replaces` is not set.
  */
 export function planNft(changes: NftChanges, options: NftPlanOptions): readonly NftStep[] {
   const { fresh: newGroups, isNewTable } = changes

@@ -64,7 +64,7 @@ export function categorizeEndpoints(
   }
 }
 
-/** Reports whether an endpoint is terminating but still serving. It gets traffic only if no endpoint is ready. */
+/** Reports whether an endpoint is terminating but still serving, which makes it a fallback for ready endpoints. */
 function isDraining(endpoint: EndpointInfo): boolean {
   return endpoint.isServing && endpoint.isTerminating
 }

@@ -14,7 +14,7 @@ import {
 /** Path elements joined by NUL, which cannot occur in an element. */
 export type ManagedFieldPath = string
 
-/** Maps each path to the JSON of its value, or to `''` for an object or list that has paths below it. */
+/** Maps each path to the JSON of its value, or to `''` for `null`, an empty object, or a container of other paths. */
 export type FieldPaths = ReadonlyMap<ManagedFieldPath, string>
 
 const separator = '\u0000'

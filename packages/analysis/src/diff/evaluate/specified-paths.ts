@@ -45,7 +45,7 @@ const turnedOff = /^(?:none|off|false|disabled?|)$/i
 
 /**
  * Returns the protections that an object's vendor annotations appear to configure. An annotation is recognized by its
- * name, and is ignored if its value is `off`, `false` or similar.
+ * name, and gives no guard if its value is `off`, `false` or similar.
  */
 export const annotatedProtections: (object: KubeObject) => AnnotatedProtections = oncePer((object: KubeObject) => {
   const enablesProtection = (key: string): boolean => isProtection(key) && !isRangeKey(key) && !onlyConfigures.test(key)

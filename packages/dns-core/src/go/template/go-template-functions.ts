@@ -1,5 +1,5 @@
-// The built-in functions of Go's text/template, plus the `parseInt` that CoreDNS's template plugin adds. go-template.ts
-// looks them up by name.
+// The built-in functions of Go's text/template except `call`, plus the `parseInt` that CoreDNS's template plugin adds.
+// go-template.ts looks them up by name.
 
 import { compareText } from '@kubewire/kube-model'
 import { Buffer } from '../../wire/buffer.ts'
@@ -120,7 +120,7 @@ function percentEscape(character: string): string {
 }
 
 /**
- * Implements `printf` with Go's verbs for strings and integers. Any other verb prints Go's error form, such as
+ * Implements `printf` for the verbs that `formatOne` lists. Any other verb prints Go's error form, such as
  * `%!z(int=1)`.
  */
 function formatText(format: string, args: readonly TemplateValue[]): string {

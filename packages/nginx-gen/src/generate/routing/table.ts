@@ -16,7 +16,7 @@ export interface RouteTable {
 
 /**
  * Builds the table from hosts, their aliases and www redirects (`moved`), in addition to the entries in `others`. If a
- * name occurs twice, the one that would come first in nginx.conf wins.
+ * name occurs twice, a redirect wins over a host, and a host over an alias.
  */
 export function routeTable(
   hosts: readonly { readonly server: Server; readonly entry: HostRoutes }[],
