@@ -10,7 +10,7 @@ import { escapeCommas, isRoot, type ObjectLookup, type Owner, type Release } fro
 export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find: ObjectLookup): Release {
   const { targetNamespace, patches, components, namePrefix, nameSuffix, postBuild, commonMetadata } = spec
   const { substitute, substituteFrom, substituteStrategy } = fieldsOf(postBuild)
-  // If no variable is configured, Flux skips substitution altogether, so `${name:=default}` stays as it is.
+  // By default, Flux skips substitution if no variable is configured, so `${name:=default}` stays as it is.
   const substitutes = substituteStrategy === 'Always' || !isEmpty(substitute) || !isEmpty(substituteFrom)
   const referencedVariables = listOf(substituteFrom)
     .map(fieldsOf)
@@ -149,11 +149,11 @@ function dataOf(object: object | undefined): { readonly [key: string]: string } 
 }
 
 /**
- * Applies Flux's `${name}` substitution to manifests. A variable without a value or default is left in place, so that
- * it is not mistaken for an empty string.
+ * Applies Flux's `${name}` substitution to manifests that do not disable it. A variable without a value or default is
+ * left in place, so that it is not mistaken for an empty string.
  *
  * @param variables - the Kustomization's variables, or `undefined` if it does not substitute
- * @param given - the user's variables, which also apply where no Kustomization substitutes
+ * @param userVariables - the user's variables, which also apply where no Kustomization substitutes
  */
 export function substituted(
   text: string,

@@ -177,7 +177,7 @@ function addressesOf(
 }
 
 // Returns a CNAME to `host` followed by the target's records. It returns nothing if the target is at or below the query
-// name, or if the chain is too long or loops.
+// name, if the chain is too long or loops, or if an external lookup gets no reply.
 function followAlias(
   zoneLookup: ZoneLookup,
   query: Query,
@@ -218,7 +218,7 @@ function srvAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResu
   const found = findEntries(zoneLookup, name)
   if (found.kind === 'missing') return nxdomain
   const entries = found.entries.filter((entry) => entry.family !== 'name')
-  // COMPAT: the weight is computed from all entries, including duplicates and those without a port.
+  // COMPAT: the weight is computed from all address entries, including duplicates and those without a port.
   const weight = Math.max(1, Math.floor(100 / entries.length))
   const { ttlSeconds } = zoneLookup.options
   const records = new Map<string, DnsRecord>()

@@ -5,7 +5,7 @@ import { writeName } from './compress.ts'
 import { maxNameBytes } from './layout.ts'
 import { readName } from './reader.ts'
 
-/** For each such type, the number of bytes before its names, and the number of names. */
+/** For each record type with embedded names, the number of bytes before the names, and the number of names. */
 const layouts: ReadonlyMap<number, { readonly prefixBytes: number; readonly nameCount: number }> = new Map([
   [3, { prefixBytes: 0, nameCount: 1 }], // MD
   [4, { prefixBytes: 0, nameCount: 1 }], // MF
@@ -23,9 +23,7 @@ const layouts: ReadonlyMap<number, { readonly prefixBytes: number; readonly name
   [47, { prefixBytes: 0, nameCount: 1 }], // NSEC
 ])
 
-/**
- * Copies the record data from `start` to `end` with its names decompressed. Returns `undefined` if a name is malformed.
- */
+/** Copies the record data from `start` to `end` with its names decompressed. Returns `undefined` if it is malformed. */
 export function copyData(bytes: Uint8Array, start: number, end: number, type: number): Uint8Array | undefined {
   const layout = layouts.get(type)
   if (layout === undefined) return bytes.slice(start, end)

@@ -1,5 +1,5 @@
 // Reads the records of a zone file in order, for zone-data.ts, and applies `$ORIGIN`, `$TTL`, `$INCLUDE` and
-// `$GENERATE` (RFC 1035 §5.1, RFC 2308 §4). Defaults and error messages are those of miekg/dns scan.go.
+// `$GENERATE` (RFC 1035 §5.1, RFC 2308 §4). Defaults and syntax errors are those of miekg/dns scan.go.
 
 import { foldName, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'

@@ -115,8 +115,8 @@ function withWatchDeadline(state: WatchState, { nowMs, settings }: WatchContext)
   return { ...state, deadlineMs: Math.min(nowMs + idleMs, untilEndMs) }
 }
 
-// Records that a frame arrived. The time is updated at most once a second, so that a burst of 100,000 frames does not
-// allocate as many states.
+// Records that a frame arrived. Unless other fields change too, the time is updated at most once a second, so that a
+// burst of 100,000 frames does not allocate as many states.
 function recordActivity(
   state: WatchState,
   connection: WatchConnection,

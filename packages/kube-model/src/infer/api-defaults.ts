@@ -61,7 +61,7 @@ function serviceDefaults(service: Service): Service {
   return { ...service, spec: filled }
 }
 
-// Removes empty strings, zeros and empty lists, which the API server treats as absent fields.
+// Removes nulls, empty strings, zeros and empty lists, which the API server treats as absent fields.
 function withoutZeros<T extends object>(fields: T): T {
   const isZero = (value: unknown): boolean =>
     value == null || value === '' || value === 0 || (Array.isArray(value) && value.length === 0)

@@ -1,4 +1,4 @@
-// The route types of Gateway API 1.7 (standard channel), with only the fields that the resolver reads.
+// The route types of Gateway API 1.7, with only the fields that the resolver reads. A few of them are experimental.
 
 import type { GatewayReference } from './gateway.ts'
 import type { KubeObject } from './meta.ts'

@@ -10,9 +10,9 @@ import type { DeleteOptions } from '../request/write-options.ts'
 import type { ServerState } from '../server-state.ts'
 
 /**
- * Deletes an object. If it has finalizers or a grace period, only sets its `deletionTimestamp`.
+ * Deletes an object. A Namespace, or an object with finalizers or a grace period, is only marked as terminating.
  *
- * @returns the response body: the object if it still exists or its kind responds with it, and otherwise a `Status`
+ * @returns the response body: the object if it is only marked or its kind responds with it, and otherwise a `Status`
  */
 export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObject, options: DeleteOptions): JsonObject {
   checkPreconditions(kind, object, options)

@@ -119,8 +119,8 @@ function runServer(run: Run): RequestOutcome {
   return runLocations(run)
 }
 
-// Runs the rewrite directives of a block. An `if` whose condition is true acts as a nested location, so its settings
-// apply from then on.
+// Runs the rewrite directives of a block. The last `if` whose condition is true acts as a nested location, so its
+// settings apply from then on.
 function rewriteLevel(run: Run, level: readonly SourceNode[]): RewriteResult {
   const result = runRewrite(level, run.state, rewriteStepRecorder(run))
   run.levels = [...run.levels, ...result.ifBlocks.slice(-1).map((block) => block.children)]
@@ -251,8 +251,8 @@ function responseOf(
     : { kind: 'answer', status: result.status, body: result.text }
 }
 
-// Makes a redirect to a path absolute, as ngx_http_header_filter does. It prepends the scheme, the normalized host, and
-// the port unless that is the scheme's default.
+// Makes a redirect to a path absolute, as ngx_http_header_filter does. By default it prepends the scheme, the
+// normalized host, and the port unless that is the scheme's default.
 function absoluteUrl({ state, levels }: Run, target: string): string {
   const isOff = (name: string): boolean => effectiveDirectives(levels, name)[0]?.args[0] === 'off'
   if (!target.startsWith('/') || isOff('absolute_redirect')) return target

@@ -9,8 +9,8 @@ import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { defaultExtendedOptions } from '../read/model/extended-options.ts'
 
 /**
- * Returns a warning for each unknown annotation under `prefix`, and for each access-restricting annotation under a
- * similar but wrong prefix.
+ * Returns a warning for each unknown annotation under `prefix`, and for each access-restricting annotation that is set
+ * only under a similar but wrong prefix.
  */
 export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
   const known = annotations.flatMap(({ names }) => names)
@@ -64,10 +64,10 @@ export function blankAccessRules(ingresses: readonly Ingress[], prefix: string):
       effect: 'ignored',
     })
     const lacksType = Boolean(ingressAnnotations[`${prefix}/auth-secret`]) && !ingressAnnotations[`${prefix}/auth-type`]
-    // A blank `allowlist-source-range` or `auth-secret` denies access, which the translation already reports.
+    // The translation denies and reports a blank `allowlist-source-range`, or a blank `auth-secret` with `auth-type`.
     const alreadyReported = ['allowlist-source-range']
     if (ingressAnnotations[`${prefix}/auth-type`]?.trim()) alreadyReported.push('auth-secret')
-    // A blank `auth-type` gets its own warning below.
+    // With `auth-secret`, an empty `auth-type` gets its own warning below.
     if (lacksType) alreadyReported.push('auth-type')
     const blank = Object.keys(ingressAnnotations)
       .filter((key) => key.startsWith(`${prefix}/`) && isAccessRule(key))
@@ -86,7 +86,7 @@ export const optionNames: readonly string[] = [
   hostOwnersConfigMap maxServerBlocks maxPasswordCost`.split(/\s+/),
 ]
 
-/** Returns a warning for each misspelled option, and for each option that names an object without its namespace. */
+/** Warns about misspelled options, and a default certificate or backend that is not given as `namespace/name`. */
 export function optionProblems(options: Partial<ControllerOptions>): readonly Problem[] {
   const unqualified = (['defaultCertificate', 'defaultBackendService'] as const)
     .filter((name) => options[name] && !/^[^/]+\/[^/]+$/.test(options[name]))

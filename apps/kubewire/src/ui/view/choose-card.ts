@@ -26,7 +26,7 @@ export function defaultCard(path: Path): Card | undefined {
 /** The `KeyboardEvent.key` of an arrow key. */
 export type ArrowKey = 'ArrowLeft' | 'ArrowRight' | 'ArrowUp' | 'ArrowDown'
 
-/** Returns the ID of the nearest card in the arrow's direction, or `id` itself if there is none. */
+/** Returns the ID of the nearest card in the arrow's direction, else `id`. An unknown `id` gives the first card. */
 export function cardTowards(layout: PathLayout, id: string, arrow: ArrowKey): string {
   const from = layout.cards.find(({ card }) => card.id === id)
   if (from === undefined) return layout.cards[0]?.card.id ?? id

@@ -1,6 +1,6 @@
-// Computes the positions of the cards (boxes) and wires (lines) of the web UI's trace diagram. If there is room, the
-// columns run from left to right. Otherwise the cards are stacked, with the wires in a gutter on the left. Sizes are in
-// CSS pixels. "Lit" cards and wires are those that the request passes.
+// Computes the positions of the cards (boxes) and wires (lines) of the web UI's trace diagram. The columns run from
+// left to right. For a list (`isList`), or if there is no room, the cards are stacked, with the wires in a gutter on
+// the left. Sizes are in CSS pixels. "Lit" cards and wires are those that the request passes.
 
 import type { Card, Path } from '../path/path.ts'
 
@@ -181,7 +181,7 @@ const lineBelow: Line = (from, to) => {
   return `M${x} ${from.y + from.height}L${x} ${to.y}`
 }
 
-// For the stacked layout. Lit wires share one vertical line in the gutter, and the others share a second one.
+// For the stacked layout. Wires between two lit cards share one vertical line in the gutter, and the rest another.
 const lineDown: Line = (from, to) => {
   const y1 = from.y + from.height / 2
   const y2 = to.y + to.height / 2

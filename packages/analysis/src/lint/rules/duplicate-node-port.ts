@@ -1,5 +1,5 @@
-// Lint rule `duplicate-node-port`: reports two Services that request the same node port. The API server rejects
-// whichever is applied second.
+// Lint rule `duplicate-node-port`: reports a node port that two Services request, or one Service twice for the same
+// protocol. The API server rejects the second request.
 
 import { printRef, refOf, type Service, sortedObjects } from '@kubewire/kube-model'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'

@@ -23,7 +23,7 @@ export function admitRoute(
   const none = collectionOf<never>([])
   const isBeingDeleted = Boolean(route.metadata?.deletionTimestamp)
   const onlyRoute: GatewaySnapshot['httpRoutes'] = isBeingDeleted ? none : collectionOf([route])
-  // Translate the cluster with this as its only route, and without Ingresses.
+  // Translate the cluster without Ingresses and other routes. A route that is being deleted is omitted too.
   const routeSnapshot: GatewaySnapshot = {
     ...snapshot,
     ingresses: none,

@@ -48,8 +48,8 @@ function listenersOf(model: Model, isDefault: boolean): readonly ConfigNode[] {
 }
 
 /**
- * Returns the addresses to listen on: those of `bind-address`, or the wildcard address for a family that has none
- * there. The empty string represents all IPv4 addresses.
+ * Returns the addresses to listen on for each enabled IP family: those of `bind-address`, or else the wildcard address.
+ * The empty string represents all IPv4 addresses.
  */
 export function listenAddresses({ settings, options }: Model): readonly string[] {
   const hasIpv6 = options.ipv6 && !settings['disable-ipv6']

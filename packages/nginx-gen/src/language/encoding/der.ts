@@ -50,7 +50,7 @@ export function readText(element: DerElement | undefined): string {
   return new TextDecoder(isBmpString ? 'utf-16be' : 'utf-8').decode(element.content)
 }
 
-/** Decodes a UTCTime or GeneralizedTime into milliseconds since the epoch. Returns NaN for anything else. */
+/** Decodes a UTCTime or GeneralizedTime into milliseconds since the epoch. Returns NaN for text in another format. */
 export function readTime(element: DerElement | undefined): number {
   const text = readText(element)
   const match = /^([0-9]{2,4})([0-9]{2})([0-9]{2})([0-9]{2})([0-9]{2})([0-9]{2})Z$/.exec(text)

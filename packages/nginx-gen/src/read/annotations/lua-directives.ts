@@ -151,7 +151,7 @@ export function luaListBackends(): ConfigNode {
   return lua('content_by_lua_block', 'kubewire.list_backends()')
 }
 
-/** Returns the sizes of all shared dictionaries: the defaults, overridden by `lua-shared-dicts`. */
+/** Returns the sizes of `defaultSharedDicts`, overridden and extended by `lua-shared-dicts`. */
 export function configuredDicts(settings: Settings): { readonly [name: string]: string } {
   return {
     ...defaultSharedDicts,
