@@ -1,5 +1,5 @@
 // A metric for the time since a daemon last heard from the API server. A disconnected daemon keeps serving its cached
-// objects, so this metric is the only sign that they are becoming stale.
+// objects, and this metric shows how stale they may be.
 
 import type { Cluster, ResourceSource, WatchFrame } from '@kubewire/informer'
 import type { KubeObject } from '@kubewire/kube-model'

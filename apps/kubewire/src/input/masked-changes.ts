@@ -105,7 +105,7 @@ function layeringsOf({ environment, before, after }: Rendered, { directory, root
   if (environment === undefined) return []
   const declared = environment.sources.flatMap(({ chart, values = [] }) => {
     if (chart === undefined) return []
-    // One layering for each prefix of the values files, starting with none of them.
+    // One layering for each proper prefix of the values files, and always one with none of them.
     return Array.from({ length: Math.max(values.length, 1) }, (_, count) => ({
       environment,
       chart: join(chart, '.'),
@@ -120,7 +120,7 @@ function layeringsOf({ environment, before, after }: Rendered, { directory, root
   return [...declared, ...gitOpsCharts.map((chart) => ({ environment, chart, values: [], overrides: [] }))]
 }
 
-/** Reports whether some environment deploys the chart with exactly these values files. */
+/** Reports whether some environment deploys the chart with exactly these values files and no `set`. */
 function isDeclared({ chart, values }: Layering, config: Config): boolean {
   return environmentsOf(config)
     .flatMap(({ sources }) => sources)

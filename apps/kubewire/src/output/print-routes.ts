@@ -54,7 +54,7 @@ function printHost(name: string, entry: HostEntry): string {
   return `${name}\n${lines.join('\n')}\n`
 }
 
-/** The nginx variables that every route sets, and that are therefore not listed. */
+/** The nginx variables that every Ingress route sets, and that are therefore not listed. */
 const standardVariables = [
   'namespace',
   'ingress_name',

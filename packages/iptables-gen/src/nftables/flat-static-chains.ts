@@ -1,5 +1,5 @@
-// The static chains, sets and maps of the flat nftables layout, in which a Service port has no chains of its own and
-// consists only of set and map elements. flat-layout.ts generates those elements.
+// The static chains, sets and maps of the flat nftables layout, in which a Service port without session affinity has no
+// chains of its own, only set and map elements. flat-layout.ts generates those elements.
 //
 // A destination is an address and port, or a NodePort. Its endpoints occupy numbered slots in a map, and a sequence of
 // rules (a "ladder") draws random slots until one is filled. Destinations with similar numbers of endpoints form a

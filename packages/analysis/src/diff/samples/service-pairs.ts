@@ -75,10 +75,7 @@ export function servicePairs(
   }
 }
 
-/**
- * Returns everything about one end of a connection that affects policy evaluation, for comparison between the two
- * sides.
- */
+/** Returns a Pod's labels, ports and selecting NetworkPolicies, for comparison between the two sides. */
 export function policyProfile({ context: { policies } }: Workloads, peer: Peer, direction: Direction): unknown {
   if (peer.kind !== 'pod') return undefined
   const { labels, namespace, spec } = peer.pod

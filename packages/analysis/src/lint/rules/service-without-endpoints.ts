@@ -1,5 +1,5 @@
-// Lint rule `service-without-endpoints`: reports a Service without usable endpoints. Its name resolves, but connections
-// to it are refused.
+// Lint rule `service-without-endpoints`: reports a Service without usable endpoints, unless it is headless or an
+// ExternalName. Its name resolves, but connections to it are refused.
 
 import { sortedObjects } from '@kubewire/kube-model'
 import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'

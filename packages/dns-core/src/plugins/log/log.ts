@@ -1,4 +1,4 @@
-// The `log` plugin: writes one line for each query after it has been answered (CoreDNS plugin/log). Through
+// The `log` plugin: writes one line for each matching query after it has been answered (CoreDNS plugin/log). Through
 // `loggerFor`, it also logs queries that get a pre-encoded response and so bypass the plugin chain.
 
 import type { Context, QueryLogger } from '../../chain/plugin.ts'

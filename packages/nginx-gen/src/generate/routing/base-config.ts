@@ -62,8 +62,8 @@ export function renderBaseConfig(routing: Routing): BaseConfig {
 }
 
 /**
- * Returns the complete configuration. Its first line is a comment with the hash of the base configuration (called
- * "frame" there), from which a restarted controller learns what nginx is running.
+ * Returns the complete configuration. If it has a router, its first line is a comment with the hash of the base
+ * configuration (called "frame" there), from which a restarted controller learns what nginx is running.
  */
 export function withClasses({ hash, treeWith, used }: BaseConfig, classes: readonly SettingsClass[]): ConfigTree {
   return used.size === 0 ? treeWith([]) : [comment(`routes are data, frame ${hash}`), ...treeWith(classes)]

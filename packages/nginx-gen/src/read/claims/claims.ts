@@ -84,7 +84,7 @@ export function ingressClaimant(latest: Ingress, prefix: string, served: Ingress
 
 /**
  * Reports whether an Ingress is an ACME solver like those of cert-manager: only challenge paths, and no annotations
- * except source ranges. Other annotations could affect the whole host.
+ * under `prefix` except source ranges. Other annotations could affect the whole host.
  */
 function isSolver({ metadata, spec }: Ingress, prefix: string): boolean {
   const paths = (spec?.rules ?? []).flatMap(({ http }) =>
