@@ -143,8 +143,8 @@ const possiblePath =
   /\b(?:path|chart|value)[\\"]*: *[\\"']*([\w./-]*\w[\w./-]*)|(?:\$\w+\/)?((?<![\w./-])[\w./-]+\.ya?ml)/g
 
 /**
- * Lists the files at or below a path, following symbolic links as helm does. `ancestors` has the directories being
- * visited, to stop at a cycle.
+ * Lists the files at or below a path, except in .git and node_modules, following symbolic links as helm does.
+ * `ancestors` has the directories being visited, to stop at a cycle.
  */
 function linkedFiles(path: string, ancestors: readonly string[]): readonly string[] {
   if (!isDirectory(path)) return existsSync(path) && statSync(path).isFile() ? [path] : []

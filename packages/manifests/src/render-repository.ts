@@ -90,7 +90,7 @@ class Discovery {
       (directory) => !used.has(resolve(directory)) && kustomizer.at(directory)?.fields['kind'] !== 'Component',
     )
     const unusedFiles = [...files].filter(([path]) => !used.has(path))
-    // Reports whether an unused file lies next to a kustomization, which could have listed it.
+    // Reports whether an unused file, other than a bootstrap file, lies next to a kustomization that could list it.
     const isUnlisted = (path: string): boolean =>
       kustomizationDirectories.has(dirname(path)) && !this.#bootstrapFiles.has(path)
     const containsReleases = (directory: string): boolean =>

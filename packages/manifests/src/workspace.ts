@@ -50,9 +50,9 @@ export function isInstalled(program: string): boolean {
 }
 
 /**
- * Copies a file or directory into `target`, and returns the copy's path. The copy keeps the whole absolute path, so
- * that relative references between copies still work: with the target `/tmp/x`, `/repo/base` becomes
- * `/tmp/x/repo/base`.
+ * Copies a file or directory into `target`, without .git and node_modules, and returns the copy's path. The copy keeps
+ * the whole absolute path, so that relative references between copies still work: with the target `/tmp/x`,
+ * `/repo/base` becomes `/tmp/x/repo/base`.
  */
 export function copyInto(target: string, path: string): string {
   const copy = join(target, resolve(path))

@@ -4,8 +4,8 @@
 import { type Log, type Metrics, runCommand } from '@kubewire/daemon-kit'
 
 /**
- * Logs the nginx version and the package version, and exports both as a metric. The package is `unknown` unless it
- * matches `version`.
+ * If `version` is known, logs it with the package version, and exports both as a metric. The package is `unknown`
+ * unless it matches `version`.
  */
 export async function reportNginxPackage(
   version: string | undefined,

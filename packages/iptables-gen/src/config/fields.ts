@@ -13,7 +13,7 @@ export interface ConfigField {
   /** The dotted path in the configuration file, such as `iptables.syncPeriod`. */
   readonly path: string
   readonly kind: FieldKind
-  /** The value that `--write-config-to` prints when the field is not set. */
+  /** The value of an unset field. `withDefaults` replaces some, such as those of the health and metrics addresses. */
   readonly default: FieldValue
   /** Whether an empty, null or zero value in a file also selects the default. */
   readonly zeroIsDefault?: boolean

@@ -8,8 +8,8 @@ import type { ServiceSurvey } from './survey-service.ts'
 import type { TraceRequest } from './trace-request.ts'
 
 /**
- * A message from the page to the worker. The reply to `trace` repeats its `sequenceNumber`, so that the page can
- * discard outdated replies.
+ * A message from the page to the worker. The reply to `ask` repeats its `sequenceNumber`, so that the page can discard
+ * outdated replies.
  */
 export type EngineRequest =
   /** Fetches the input and creates a new engine for it. */

@@ -1,5 +1,5 @@
 // Lint rule `policy-selects-nothing`: reports a Pod selector of a NetworkPolicy that matches no Pod. The policy then
-// protects nothing, or the peer allows nothing.
+// protects nothing, or the peer allows nothing. Peers with a `namespaceSelector` are not checked.
 
 import { type LabelSelector, printRef, printSelector, selectorOf } from '@kubewire/kube-model'
 import { misspeltLabel, podIndex } from '../../input/pod-index.ts'

@@ -1,5 +1,6 @@
-// Lint rule `port-name-mismatch`: reports a Service port whose name appears in none of the Service's EndpointSlices.
-// kube-proxy and ingress-nginx match ports by name, so the port has no endpoints.
+// Lint rule `port-name-mismatch`: reports a Service port whose name is in none of the Service's non-empty
+// EndpointSlices. kube-proxy and ingress-nginx match ports by name, so the port has no endpoints. Headless Services and
+// those without any endpoints are skipped.
 
 import { printRef, type Service, sortedObjects } from '@kubewire/kube-model'
 import { declaredPorts, type PodIndex, podIndex, whyNoNamedPort } from '../../input/pod-index.ts'

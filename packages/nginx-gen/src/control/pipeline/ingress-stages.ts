@@ -81,7 +81,7 @@ const placeholderBackend: Backend = {
   canary: undefined,
 }
 
-/** Adds the stages `regroupStage`, `groups`, `layout` and `placement` to the graph. */
+/** Adds the stages `regroup`, `groups`, `layout` and `placement` to the graph. */
 export function addIngressStages(parts: StageParts): IngressStages {
   const { graph, outputs, settings } = parts
   const groups = new IngressGroups(() => settings().context.options.annotationsPrefix)

@@ -23,7 +23,7 @@ export class DataPusher {
   }
 
   /**
-   * Replaces nginx's data. A reload loads the routes itself, so the scope `all-but-routes` follows one.
+   * Replaces nginx's data. Use the scope `all-but-routes` after a reload, which loads the routes itself.
    *
    * @param reloaded - the configuration that nginx has just loaded, if any. Its data is pushed instead of the
    * pipeline's, which may have changed since.
