@@ -13,7 +13,7 @@ export const exitCode = {
   usage: 2,
   /** A file, a directory or standard input could not be read or parsed, or standard output could not be written. */
   unreadable: 3,
-  /** The API server, or the DNS server of `dns compare`, did not respond. */
+  /** The API server, or the DNS server of `dns compare`, could not be queried. */
   unreachable: 4,
   /** A bug in kubewire: there is no result. */
   internal: 5,
@@ -30,8 +30,8 @@ export class UsageError extends ArgumentError {
 export { InputError } from '@kubewire/analysis/errors'
 
 /**
- * A server of the cluster did not respond, or no cluster is configured. kubewire prints the message, and exits with
- * `exitCode.unreachable`.
+ * A server of the cluster could not be queried, or no cluster is configured. kubewire prints the message, and exits
+ * with `exitCode.unreachable`.
  */
 export class ClusterError extends Error {
   override readonly name = 'ClusterError'

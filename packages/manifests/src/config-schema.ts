@@ -43,7 +43,7 @@ const source = v.pipe(
   ),
 )
 
-/** An invalid value is recognized by setting no option. */
+/** A non-empty value is invalid if it sets no controller option. */
 const isValidFlagValue = (name: string, value: string): boolean =>
   value === '' || Object.keys(optionsOfControllerFlags({ [name]: value })).length > 0
 

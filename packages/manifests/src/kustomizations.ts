@@ -11,14 +11,11 @@ import { readFileText } from './read-file.ts'
 export interface Kustomization {
   readonly file: string
   readonly fields: Fields
-  /** The local files and directories that any of its fields names, as absolute paths. */
+  /** The existing local files and directories that its fields name, as absolute paths. */
   readonly uses: readonly string[]
   /** The resources and charts that would be downloaded. Those that cannot be omitted, such as patches, come first. */
   readonly remote: readonly string[]
-  /**
-   * The fields without the remote resources and charts, or `undefined` if the kustomization cannot be rendered without
-   * a download.
-   */
+  /** The fields without the remote resources and charts, or `undefined` if rendering may still need a download. */
   readonly offline: Fields | undefined
 }
 

@@ -1,5 +1,5 @@
-// The checks that run once at startup: that the ports are free, the API server responds, and the objects named by flags
-// exist. Also finds the controller's own Pod and zone.
+// The checks that run once at startup: that the ports are free, the API server responds, and the Services and namespace
+// named by flags exist. Also finds the controller's own Pod and zone.
 // Source: ingress-nginx 1.15 cmd/nginx/main.go and pkg/flags.
 
 import { createServer } from 'node:net'

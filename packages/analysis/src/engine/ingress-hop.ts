@@ -146,7 +146,8 @@ function statusHop(context: ExplainContext, name: string, ingress: Ingress, pods
 }
 
 /**
- * Returns a hop if the Ingress has no class or names a missing IngressClass, so that possibly no controller serves it.
+ * Returns a hop if the Ingress has no class or names a missing IngressClass, and nothing shows that a controller serves
+ * it. If the input may lack IngressClasses, only adds a note.
  */
 function classHop(context: ExplainContext, name: string, ingress: Ingress, main: InferredController): readonly Hop[] {
   const classes = context.input.objects

@@ -32,7 +32,7 @@ export function connectContext(
 }
 
 /**
- * Returns the feature of a context that once required loading all of client-node, or `undefined` if it has none.
+ * Returns "an auth provider" or "a proxy" if the context uses one, and otherwise `undefined`.
  *
  * @deprecated Since 0.2.0. Use `connectContext`, which handles every context.
  */

@@ -32,7 +32,7 @@ export function distributeEndpoints(slices: readonly JsonObject[], endpoints: re
     return { endpoints, isChanged: endpoints.length < current.length }
   })
   const toAdd = [...unassigned.values()]
-  // A slice that must be written anyway is filled up with new endpoints first.
+  // A slice that lost some but not all endpoints must be updated anyway, so it is filled up first.
   for (const { endpoints, isChanged } of assignments) {
     if (isChanged && endpoints.length > 0) endpoints.push(...toAdd.splice(0, maxEndpoints - endpoints.length))
   }

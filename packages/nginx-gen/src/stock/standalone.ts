@@ -1,6 +1,5 @@
-// Adapts the controller's nginx configuration to run on its own, for `generateNginx`. It removes what only the
-// controller provides or uses: modules, files outside the directory, the status server and the self-signed certificate.
-// Snippets are not changed.
+// Adapts the controller's nginx configuration to run on its own, for `generateNginx`. It removes modules, the `stream`
+// block, `include`, `use` and `aio`, the status server and the self-signed certificate. Snippets are not changed.
 
 import { type Block, type ConfigNode, type ConfigTree, directive } from '../language/syntax/node.ts'
 import { plainTree } from '../language/syntax/plain.ts'

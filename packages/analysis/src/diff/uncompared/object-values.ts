@@ -62,8 +62,8 @@ const knownHarmless =
   /timeouts?(?:-\w+)?$|health-?check|health-probe|threshold-count$|success-codes$|body-size$|buffer|affinity|sticky|[/-]tags$|target-type$|cross-zone|connection-draining|access-log|\/load-balance$|\/description$/
 
 /**
- * Compares the annotations of Services, Ingresses, Gateways and routes that are read by controllers other than
- * ingress-nginx. Those that match `knownHarmless` are skipped, unless their name contains `auth`.
+ * Compares the vendor annotations of Services, Ingresses, Gateways and routes, except ingress-nginx's on an Ingress.
+ * Those that match `knownHarmless` are skipped, unless they contain `auth` or belong to external-dns.
  */
 export function foreignAnnotationChanges(before: Input, after: Input): ChangedValues {
   const valuesOf = ({ objects }: Input): readonly ObjectValues[] =>

@@ -79,8 +79,8 @@ export function contextView(config: LoadedKubeConfig, context?: string): LoadedK
     view.getCurrentCluster()
     return view
   } catch (error) {
-    // A view cannot access the private fields of a custom class, which causes a TypeError. Select the context on
-    // `config` itself then.
+    // A view cannot access the private fields of a custom class, which causes a TypeError. If that class has no
+    // `getCurrentContext`, select the context on `config` itself.
     if (!(error instanceof TypeError) || config.getCurrentContext !== undefined) throw error
     config.setCurrentContext(selected)
     return config

@@ -208,7 +208,7 @@ interface StoredAction {
   readonly text: string
 }
 
-/** Returns the action of each target. Targets that have no filters of their own share one action. */
+/** Returns the action of each target. Targets with the same filters, failure and HTTP version share one action. */
 function actionsOf(
   ref: ObjectRef,
   rule: ResolvedRule,

@@ -75,7 +75,9 @@ function recordOf(
   return candidates.length === 1 ? candidates[0] : undefined
 }
 
-/** Prints the record. If it is too large, the namespaces that use the most space lose their last lines. */
+/**
+ * Prints the record, skipping names with whitespace. If it is too large, the largest namespaces lose their last lines.
+ */
 function printOwners(owners: readonly RecordedOwner[]): string {
   const hasNoWhitespace = (text: string): boolean => !/\s/.test(text)
   const lines = owners
