@@ -18,7 +18,7 @@ export interface ManifestDirectory {
   readonly version: number
   /** Objects by `Kind namespace/name`, with `uid` and `resourceVersion` filled in. */
   readonly objects: ReadonlyMap<string, KubeObject>
-  /** The objects of each file, from the last time that the file parsed without errors. */
+  /** The objects of each file. A file with syntax errors keeps its entry from the previous scan, if it has one. */
   readonly declared: ReadonlyMap<string, readonly KubeObject[]>
   readonly problems: readonly Problem[]
 }

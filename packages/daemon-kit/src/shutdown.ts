@@ -12,7 +12,7 @@ export interface Shutdown {
    * has finished runs immediately.
    */
   defer(name: string, close: () => Promise<void> | void): void
-  /** Starts the shutdown. Further calls and signals have no effect. */
+  /** Starts the shutdown. Further calls have no effect, nor do signals while the shutdown is in progress. */
   begin(reason: string): void
   /** Resolves with the reason for the shutdown once every close function has finished or timed out. */
   readonly done: Promise<string>

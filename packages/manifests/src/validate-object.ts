@@ -16,7 +16,7 @@ export function validateObject(manifest: ManifestObject): CheckedObject {
     : { object, problems: [...problems, ...validationProblems({ ...manifest, object })] }
 }
 
-/** Returns a problem for each reason why the API server would reject the object, in the API server's wording. */
+/** Returns a problem, in the API server's wording, for each error that the metadata, kind and selector checks find. */
 export function validationProblems({ object, positionOf }: ManifestObject): readonly Problem[] {
   return [...metadataErrors(object), ...checkObject(object), ...selectorErrors(object)].map(({ field, message }) => ({
     code: 'CLI_REFUSED',

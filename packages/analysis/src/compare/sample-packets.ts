@@ -54,7 +54,7 @@ export function destinationsOf(
   return [...unique.values()]
 }
 
-/** Returns the standard packet sources: a Pod on the node, the node itself, and a client outside the cluster. */
+/** Returns the standard packet sources: a Pod on the node, the node if its IP is known, and an external client. */
 export function clientsOf(
   node: Node,
   { family, detector }: ProxyOptions,

@@ -110,7 +110,7 @@ function explainReadyPod(subject: UnservedPort, readyPod: KnownPod): Hop {
     })
   }
   if (areSlicesUnreadable(subject)) return notKnown(subject, 'EndpointSlice', 'its EndpointSlices cannot be read')
-  // The EndpointSlices in the files, or the EndpointSlice controller, are out of date with the Pods.
+  // The EndpointSlices do not agree with the Pod or workload, for example because they are out of date.
   const message = `${printRef(readyPod.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`
   if (readyPod.ref.kind === 'Pod')
     return fails('backend', {

@@ -17,7 +17,7 @@ import { explainAuth } from './explain-auth.ts'
 export interface CurrentRules {
   readonly connections: object[]
   readonly requireLogin: object[]
-  /** One explanation for each URL that has no backend to assert, or whose authentication could not be evaluated. */
+  /** An explanation for each URL without a login assertion that reaches no backend or has unknown authentication. */
   readonly gaps: string[]
 }
 

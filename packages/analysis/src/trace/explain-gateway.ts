@@ -213,8 +213,8 @@ export function routeHints(
     )
     .flatMap((route) => {
       const attached = covering.filter((listener) => listener.routes.some(({ ref }) => ref === route.ref))
-      // The listener needs no explanation if the request is served, or if the route is attached to the listener that
-      // got it.
+      // The listeners need no explanation if a Gateway serves the request, or if the route is attached to the listener
+      // that got it.
       const omitsListeners = gatewayTrace !== undefined && (isServed || attached.includes(gatewayTrace.listener))
       const reasons = [
         ...(route.object.spec?.parentRefs?.length ? [] : ['does not attach: it has no parentRefs']),

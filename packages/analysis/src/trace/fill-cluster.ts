@@ -11,7 +11,7 @@ import { parseConnectionEnd } from '../layers/connection-end.ts'
 /**
  * Returns the scenario's data with the complete `cluster`, and with all placeholders replaced.
  *
- * @throws ArgumentError if a placeholder names an object that does not exist
+ * @throws ArgumentError if an address placeholder names an object that does not exist
  */
 export function fillCluster(data: CaseFile['data'], manifests: readonly KubeObject[]): CaseFile['data'] {
   const scenarioObjects = (data['cluster'] ?? []) as readonly KubeObject[]
@@ -38,7 +38,7 @@ function fillPlaceholders(value: unknown, snapshot: ClusterSnapshot): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, fillPlaceholders(inner, snapshot)]))
 }
 
-// Expands one list element. An `{{endpoints/…}}` placeholder becomes one element for each ready endpoint.
+// Expands one list element. An `{{endpoints/…}}` placeholder becomes an `ADDRESS:PORT` per ready endpoint and port.
 function fillElement(item: unknown, snapshot: ClusterSnapshot): readonly unknown[] {
   const [, namespace, name = '', port] = (typeof item === 'string' ? endpointsPlaceholder.exec(item) : null) ?? []
   return namespace === undefined ? [fillPlaceholders(item, snapshot)] : endpointsOf(snapshot, namespace, name, port)

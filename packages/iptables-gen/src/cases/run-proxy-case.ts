@@ -1,5 +1,5 @@
-// Runs one proxy scenario through a driver (this library, kube-proxy-ts or upstream kube-proxy), and checks every
-// expectation in the file. Each check is called a probe.
+// Runs one proxy scenario through a driver (this library, kube-proxy-ts or upstream kube-proxy), and checks the
+// expectations that the driver supports. Each check is called a probe.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
@@ -44,7 +44,7 @@ class Probes {
   }
 }
 
-/** Runs a scenario, including its steps, and returns one result for each expectation. */
+/** Runs a scenario, including its steps, and returns one result for each probe. */
 export async function runProxyCase(driver: CaseDriver, scenario: ProxyCase): Promise<readonly ProbeResult[]> {
   const probes = new Probes()
   try {

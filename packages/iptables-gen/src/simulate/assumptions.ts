@@ -26,9 +26,9 @@ export interface Assumed {
 export const nothingAssumed: Assumed = { established: [], missedRules: [] }
 
 /**
- * Returns the assumption that a match succeeds. Most unsupported modules keep per-rule state, so assumptions about
- * them, and about `-m physdev`, apply only to the rule that `ruleId` identifies. `-m owner` gives the same result in
- * every rule.
+ * Returns the assumption that a match succeeds. An unsupported module may keep per-rule state, so assumptions about
+ * one, and about `-m physdev`, apply only to the rule that `ruleId` identifies. The exception is `-m owner`, which
+ * gives the same result in every rule.
  */
 export function assumptionOf(match: Match, packet: PacketState, ruleId: string): MatchAssumption {
   const isNegated = 'negated' in match && match.negated === true

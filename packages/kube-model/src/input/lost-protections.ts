@@ -19,7 +19,7 @@ interface Part {
 /**
  * Returns an error for each of `keys` that is misplaced or misspelt, unless it is also set in the right place.
  *
- * @param home - the path of the mapping in which the `keys` belong, such as `['spec']`
+ * @param parentPath - the path of the mapping in which the `keys` belong, such as `['spec']`
  */
 export function lostProtections(
   decoded: DecodedFields,

@@ -1,4 +1,4 @@
-// Serves the non-resource paths for `handleRequest`: health checks, `/version`, the index, discovery and OpenAPI.
+// Serves non-resource paths for `handleRequest`: health, `/version`, `/metrics`, the index, discovery and OpenAPI.
 
 import { methodNotAllowed } from '../api-status.ts'
 import type { ApiRequest } from '../request/request.ts'

@@ -34,8 +34,8 @@ export function refreshEndpoints(
   return { ...model, backends }
 }
 
-// Reports whether the endpoints of these Services can affect nginx.conf. Stream servers list their endpoints, and a
-// path with a `default-backend` annotation is rendered differently when its Service has none.
+// Reports whether these Services' endpoints can affect nginx.conf. Static upstreams and stream servers list endpoints,
+// and a path with a `default-backend` annotation is rendered differently when its Service has none.
 function affectsConfigText(model: Model, services: ReadonlySet<ObjectKey>): boolean {
   if (model.options.balancing === 'static') return true
   if (model.stream.some(({ service }) => services.has(objectKey(service.namespace, service.name)))) return true

@@ -16,7 +16,7 @@ export function fieldOf(value: unknown, key: string): unknown {
   return isMapping(value) ? (value[key] ?? undefined) : undefined
 }
 
-/** Returns the items of a list. Any other value counts as a single item, as if its YAML dash had been forgotten. */
+/** Returns the items of a list. Any other defined value counts as one item, as if its YAML dash had been forgotten. */
 export function itemsOf(value: unknown): readonly unknown[] {
   return value === undefined ? [] : [value].flat()
 }
@@ -27,8 +27,8 @@ export function scalarText(value: unknown): string | undefined {
 }
 
 /**
- * Reports whether a path can match no request after nginx normalizes the URI, as with `/a//b`. An API server rejects
- * such paths.
+ * Reports whether an Exact or Prefix path, such as `/a//b`, has a part that nginx's URI normalization changes. An API
+ * server rejects such paths.
  */
 export function matchesNoRequest(path: string, pathType: unknown): boolean {
   return (pathType === 'Exact' || pathType === 'Prefix') && /\/\/|\/\.\.?(?:\/|$)|%2f/i.test(path)

@@ -1,5 +1,5 @@
-// Lint rule `selector-too-wide`: reports a Service that selects some Pods that declare its targetPort and others that
-// do not.
+// Lint rule `selector-too-wide`: reports a Service that selects some Pods that declare its numeric targetPort and
+// others that do not.
 
 import { printRef, sortedObjects } from '@kubewire/kube-model'
 import { podIndex } from '../../input/pod-index.ts'

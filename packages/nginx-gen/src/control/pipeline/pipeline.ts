@@ -251,8 +251,8 @@ export class Pipeline {
   }
 
   /**
-   * Returns a snapshot for the admission webhook, without endpoints. It has only the Ingresses that could conflict with
-   * this one: those in the groups of its hosts, and those that have changed since the last `update`.
+   * Returns a snapshot for the admission webhook. After the first `update`, it has no endpoints, and only the Ingresses
+   * that could conflict with this one: those in the groups of its hosts, and those changed since the last `update`.
    */
   snapshotAround(ingress: Ingress): GatewaySnapshot {
     const snapshot = this.view.snapshot()

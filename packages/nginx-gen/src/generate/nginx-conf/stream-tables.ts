@@ -152,9 +152,9 @@ function rowsOf(hostname: string, shares: readonly Share[]): string[] {
 }
 
 /**
- * Returns a target for each TCP endpoint that gives nginx other endpoints to fail over to. After a failed connect,
- * nginx tries another address only if a DNS name resolved to several. Each target is therefore a name that encodes the
- * addresses of a group of endpoints, and the script's DNS server decodes it.
+ * Returns a target for each TCP endpoint. After a failed connect, nginx tries another address only if a DNS name
+ * resolved to several. If several endpoints have the same port, each target is therefore a name that encodes the
+ * addresses of a group of them, and the script's DNS server decodes it.
  */
 function withFailoverTargets(endpoints: readonly BackendEndpoint[]): readonly string[] {
   return [...groupBy(endpoints, ({ port }) => port)].flatMap(([port, endpointsOfPort]) => {

@@ -17,7 +17,7 @@ type SnippetKey = (typeof snippetKeys)[number]
 const replacedHooks = /^(?:(?:header|body)_filter_by_lua\w*|include)$/
 
 /**
- * Matches the directives that would expose a Gateway on other addresses or names, or that are not allowed in a named
+ * Matches the directives that would expose a Gateway on other addresses or names, or that conflict with a route's named
  * location.
  */
 const unsupportedDirectives: { readonly [key in SnippetKey]?: RegExp } = {
@@ -25,10 +25,7 @@ const unsupportedDirectives: { readonly [key in SnippetKey]?: RegExp } = {
   'location-snippet': /^(?:location|alias|\w+_pass)$/,
 }
 
-/**
- * Returns the names of a snippet's directives that apply to routes. Directives inside the snippet's own servers and
- * locations do not.
- */
+/** Returns the names of the snippet directives that apply to routes. Nested ones count only in `location-snippet`. */
 function inheritedNames(settings: Settings, key: SnippetKey): readonly string[] {
   const nodes = snippetDirectives(settings[key])
   return (key === 'location-snippet' ? nestedDirectives(nodes) : nodes).map(({ name }) => name)
@@ -83,8 +80,8 @@ export function setsBuffers(snippet: string): boolean {
 }
 
 /**
- * If the snippets deny all addresses (as with `deny all`), returns the ranges that they also deny explicitly. Otherwise
- * returns `undefined`.
+ * If the snippets deny `all`, `0.0.0.0/0` or `::/0`, returns the other ranges that they deny. Otherwise returns
+ * `undefined`.
  */
 export function explicitlyDeniedRanges(snippets: readonly string[]): readonly string[] | undefined {
   const denied = snippets.flatMap(snippetDirectives).flatMap(({ name, args }) => (name === 'deny' ? args : []))

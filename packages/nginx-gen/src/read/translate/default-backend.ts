@@ -11,7 +11,7 @@ import type { BackendDraft, ParsedIngress, ReadContext, ServerDraft } from './dr
 import type { SlicesOf } from './endpoints.ts'
 import type { LocationDraft } from './rule-parts.ts'
 
-/** Adds those backends to `backends`, and updates the locations in `servers` to refer to them. */
+/** Adds the custom default backends to `backends`, and updates the locations in `servers` to refer to them. */
 export function attachDefaultBackends(
   ingresses: readonly ParsedIngress[],
   servers: ReadonlyMap<string, ServerDraft>,
