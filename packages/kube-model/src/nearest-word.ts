@@ -1,8 +1,8 @@
 // Finds the word that a user probably meant, for "did you mean" hints and typo detection.
 
 /**
- * Returns the known word with the smallest edit distance to `word`, if that is at most `maxEdits`. The first one wins a
- * tie.
+ * Returns the known word with the smallest edit distance to `word`, if that is at most `maxEdits` and less than the
+ * known word's length. The first one wins a tie.
  */
 export function nearestWord(word: string, known: readonly string[], maxEdits = 2): string | undefined {
   let best: string | undefined
@@ -10,7 +10,6 @@ export function nearestWord(word: string, known: readonly string[], maxEdits = 2
   for (const candidate of known) {
     if (Math.abs(word.length - candidate.length) >= minDistance) continue
     const distance = editDistance(word, candidate)
-    // The second test rejects a short candidate that would have to be replaced entirely.
     if (distance < minDistance && distance < candidate.length) {
       minDistance = distance
       best = candidate

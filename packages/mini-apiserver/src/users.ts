@@ -17,7 +17,7 @@ const authenticated = 'system:authenticated'
 /** The administrator, who may do everything. */
 export const admin: User = { name: 'admin', groups: ['system:masters', authenticated], isAdmin: true }
 
-/** Returns an authenticated user without any permissions. */
+/** Returns an authenticated user who is not an administrator. */
 export function plainUser(name: string): User {
   return { name, groups: [authenticated], isAdmin: false }
 }

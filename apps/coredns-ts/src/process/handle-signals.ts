@@ -12,8 +12,8 @@ export interface Running {
 }
 
 /**
- * Installs the handlers, and returns a function to call once the server has started. Until then, SIGTERM exits at once
- * and SIGUSR1 is deferred. `finish` runs after a graceful shutdown.
+ * Installs the handlers, and returns a function to call once the server has started. Until then, SIGTERM and SIGINT
+ * exit at once and SIGUSR1 is deferred. `finish` runs after a graceful shutdown.
  */
 export function handleSignals(
   process: Pick<NodeJS.Process, 'on' | 'exit'>,

@@ -1,6 +1,5 @@
-// Creates and binds listening sockets as raw file descriptors, for the `batched` UDP backend, which calls libc
-// directly. As in CoreDNS, they use SO_REUSEPORT, so processes of the same user can share a port and the kernel
-// distributes queries among them.
+// Creates and binds UDP and TCP sockets as raw file descriptors, by calling libc directly. As in CoreDNS, they use
+// SO_REUSEPORT, so processes of the same user can share a port and the kernel distributes queries among them.
 
 import type { PeerAddress } from '@kubewire/dns-core'
 import { type Libc, linux, openSocket, systemError } from './libc.ts'

@@ -5,8 +5,8 @@
 import type { Node } from '@kubewire/kube-model'
 
 /**
- * The time of an IP family's last successful sync, and of its oldest pending sync request, in milliseconds since the
- * epoch.
+ * The time of an IP family's last successful sync, and of its oldest pending sync request, in milliseconds on the
+ * monotonic clock.
  */
 export interface FamilyHealth {
   readonly updatedAtMs?: number

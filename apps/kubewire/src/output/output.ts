@@ -119,8 +119,8 @@ function summarizeAssumptions(summarized: readonly Problem[]): string {
 }
 
 /**
- * Prints the result of an `explain` command, and reports the related problems. Problems of unrelated objects are only
- * counted, unless `-v` is given. Errors in objects do not give exit code 1, because the trace was still produced.
+ * Prints the result of an `explain` command, and reports the related problems. Most problems of unrelated objects are
+ * only counted, unless `-v` is given. Errors in objects do not give exit code 1, because the trace was still produced.
  */
 export function reportExplained(
   output: Output,
@@ -157,8 +157,7 @@ function hiddenProblemsNote(count: number): string {
 }
 
 /**
- * Reports whether a problem can affect any trace, because it concerns a whole file, a ConfigMap with settings, or
- * unreadable input.
+ * Reports whether a problem can affect any trace, because it concerns a whole file, a ConfigMap or unreadable input.
  */
 function affectsEveryTrace(problem: Problem): boolean {
   return isUnreadable(problem) || ['ConfigMap', 'File'].includes(problem.object.kind)

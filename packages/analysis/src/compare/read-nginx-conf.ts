@@ -128,8 +128,8 @@ export function serversOf(nodes: readonly SourceNode[]): readonly SourceNode[] {
 }
 
 /**
- * Returns a sample for every server name and location in the file, so that hosts and paths missing from Kubewire's
- * configuration are compared too.
+ * Returns a sample for every server name and location, except named, internal and status locations, so that hosts and
+ * paths missing from Kubewire's configuration are compared too.
  */
 export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
   return serversOf(nodes).flatMap(({ children }) => {

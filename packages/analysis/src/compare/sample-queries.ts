@@ -18,7 +18,7 @@ export interface SampleQuery {
    * an upstream server.
    */
   readonly isClusterRecord: boolean
-  /** True if the name is written in a Service or the Corefile. If such a query is skipped, the report says so. */
+  /** True for a non-reverse name that is written in a Service or the Corefile. The report mentions it if skipped. */
   readonly isConfiguredName?: boolean
 }
 
@@ -76,7 +76,8 @@ function serviceQuery(service: Service, domain: string): SampleQuery {
 }
 
 /**
- * Returns queries for the names in a plugin's arguments. A regular expression is replaced by one name that matches it.
+ * Returns queries for the names in the arguments of `hosts`, `rewrite`, `template`, `file`, `forward` or `acl`. A
+ * regular expression is replaced by one name that matches it.
  */
 function directiveQueries(
   { name: { text: plugin }, args, block = [] }: Directive,

@@ -43,8 +43,8 @@ function caseLine({ classname, name, outcome, detail }: JunitCase): string {
 
 const entities: { readonly [character: string]: string } = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
 
-// Escapes markup, and substitutes U+FFFD for what XML 1.0 cannot represent: most control characters, lone surrogates,
-// U+FFFE and U+FFFF.
+// Escapes markup, and substitutes U+FFFD for control characters other than tab and newline, lone surrogates, U+FFFE and
+// U+FFFF. XML 1.0 cannot represent most of these.
 function escapeXml(text: string): string {
   return text.replaceAll(
     /[&<>"]|[^\t\n\x20-\x7e\xa0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu,

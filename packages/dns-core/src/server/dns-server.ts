@@ -40,7 +40,7 @@ export type Answer =
       readonly condition?: ResendCondition
       /**
        * Whether the reply may depend on more than the cluster objects of the query name: a plugin looked up another
-       * name, such as a CNAME target, or marked the reply as cacheable.
+       * name, such as a CNAME target, or marked the reply as cacheable. Never set together with `repeat`.
        */
       readonly hasOtherInputs?: boolean
     }
@@ -263,8 +263,8 @@ function echoedOptionCodes({ plan }: RunningBlock): number[] {
 }
 
 /**
- * Echoes the query's options that any rewrite rule names. COMPAT: this applies in every server block (CoreDNS
- * edns.SetSupportedOption).
+ * Echoes the query's options that any rewrite rule names, unless the reply is BADVERS or already has options. COMPAT:
+ * this applies in every server block (CoreDNS edns.SetSupportedOption).
  */
 function echoOptions(answer: Answer, query: Query, echoedCodes: ReadonlySet<number>): Answer {
   if (answer.kind !== 'reply' || answer.reply.rcode === rcode.BADVERS) return answer

@@ -210,9 +210,9 @@ function otherBytes(
 function soaData(texts: readonly string[], nameAt: (index: number) => Name | undefined): RecordData | undefined {
   const [mname, rname] = [nameAt(0), nameAt(1)]
   const times = texts.slice(2).map(parseTtl)
-  // COMPAT: missing times default to 0 (miekg/dns scan_rr.go, SOA).
   if (mname === undefined || rname === undefined) return undefined
   if (times.length === 0 || times.includes(undefined)) return undefined
+  // COMPAT: missing times default to 0 (miekg/dns scan_rr.go, SOA).
   const [serial = 0, refreshSeconds = 0, retrySeconds = 0, expireSeconds = 0, minimumSeconds = 0] = times
   return { kind: 'soa', mname, rname, serial, refreshSeconds, retrySeconds, expireSeconds, minimumSeconds }
 }

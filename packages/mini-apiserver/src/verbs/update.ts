@@ -158,8 +158,8 @@ function carriedMetadata({ metadata }: ApiObject, old: ApiObject): ApiObject['me
   }
 }
 
-// Returns the result of a status write. For a built-in kind, it also takes the labels, annotations and finalizers from
-// the request. For a custom kind, it takes only the status.
+// Returns the result of a status write. For a built-in kind, it also takes the labels, annotations, owner references
+// and finalizers from the request. For a custom kind, it takes only the status.
 function withStatusOf(old: ApiObject, object: ApiObject, kind: ApiKind): ApiObject {
   const next = copyJson(old)
   if (object['status'] === undefined) delete next['status']

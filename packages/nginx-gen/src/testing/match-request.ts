@@ -67,11 +67,11 @@ function explain({ problems = [] }: IngressUnderTest, trace: Trace): string {
   const { steps = [] } = explainRequest(trace)
   const lastSteps = steps.filter(({ kind }) => kind !== 'detail').slice(-4)
   const { namespace, ingress_name: name } = trace.variables
-  // Show the problems of the Ingress that served the request, or all problems if none did.
+  // Only the problems of the Ingress that served the request are relevant, or all problems if none did.
   const isRelevant = ({ object }: Problem): boolean =>
     !name || printRef(object) === printRef({ ...object, namespace, name } as typeof object)
   const relevant = problems.filter((problem) => !problem.code.startsWith('CLI_ASSUMED') && isRelevant(problem))
-  // A rejected Ingress has no location, so the trace cannot name it. Rejections are therefore always listed.
+  // A rejected Ingress has no location, so the trace cannot name it. Rejections are therefore always relevant.
   const rejections = problems.filter(({ effect }) => effect === 'rejects')
   const listed = new Set([...rejections.slice(0, 10), ...relevant.slice(0, 3)])
   return [

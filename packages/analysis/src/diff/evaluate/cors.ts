@@ -31,8 +31,8 @@ export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
 }
 
 /**
- * Returns the remaining CORS headers that a browser reads, normalized for order and letter case. For a redirect, `diff`
- * compares no guards, so the result also includes the text of `corsGuard`.
+ * Returns the remaining CORS headers that a browser reads, normalized for order and letter case, or none if the origin
+ * is not allowed. For a redirect, `diff` compares no guards, so the result also includes the text of `corsGuard`.
  */
 export function corsDetails(
   { method, headers = {} }: SimulatedRequest,

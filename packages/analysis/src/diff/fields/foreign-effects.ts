@@ -11,7 +11,7 @@ import { withSortedKeys } from '../report/flatten-value.ts'
 /**
  * Returns effects for:
  *
- * - Ingresses that are rejected or deny all requests, perhaps only because the input lacks a Secret or setting;
+ * - Ingresses with an error or a canary problem, perhaps only because the input lacks a Secret or setting;
  * - TLS Secrets that are not in the input;
  * - with `includesOthers`, the Ingresses and ConfigMaps of other controllers.
  */

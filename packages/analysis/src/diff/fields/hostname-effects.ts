@@ -1,5 +1,5 @@
-// Lists the records of the k8s_gateway DNS plugin for dns-effects.ts. The plugin's zones cannot be enumerated, so every
-// hostname that an object declares is queried.
+// Lists the records of the k8s_gateway DNS plugin for dns-effects.ts. The plugin's zones cannot be enumerated, so the
+// hostnames of Ingresses, routes, Services and Nodes are queried.
 
 import { type DnsServer, isUnder, printRecord, queryOf, rrType } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'

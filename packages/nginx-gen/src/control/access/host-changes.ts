@@ -51,6 +51,7 @@ export function hostChanges(
 
 /**
  * Reports whether the new version of an Ingress adds a kind of check that rejects clients which the old version admits.
+ * Always false for a canary.
  */
 export function gainsProtection(
   previous: ParsedIngress,

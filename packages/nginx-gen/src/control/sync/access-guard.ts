@@ -1,6 +1,6 @@
 // Fails closed while reloads are failing. If a path has gained an access check that needs a reload, nginx would keep
-// serving it unprotected, so this makes it answer 503 until a reload succeeds. It also reports the objects whose
-// changes are waiting. synchronizer.ts calls it.
+// serving it unprotected, so this makes it answer 503 until a reload succeeds, provided that nginx has Lua. It also
+// reports the objects whose changes are waiting. synchronizer.ts calls it.
 
 import { printRef } from '@kubewire/kube-model'
 import { hasLua } from '../../read/flags/form.ts'
@@ -43,7 +43,7 @@ export class AccessGuard {
     if (this.#pushed !== null) this.#pushed = undefined
   }
 
-  /** Reports whether the grace period is over and `update` has not yet pushed the list. */
+  /** Reports whether the grace period is over and the list has not been pushed yet, or may have been lost. */
   isDue(): boolean {
     return this.#isOverdue() && (!this.#isActive || this.#pushed === undefined)
   }

@@ -40,7 +40,7 @@ export interface StreamBackend {
    * address.
    */
   readonly isHeadless?: boolean
-  /** The distinct ports of the endpoints, sorted. */
+  /** The distinct ports of the endpoints, sorted. Empty for a Gateway's passthrough on an HTTPS port. */
   readonly targetPorts: readonly number[]
   readonly endpoints: readonly BackendEndpoint[]
 }

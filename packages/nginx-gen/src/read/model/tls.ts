@@ -21,7 +21,7 @@ export interface Certificate {
 
 /** All certificates in use. */
 export interface TlsModel {
-  /** `undefined` if none is configured. The daemon then generates a self-signed one. */
+  /** `undefined` if none is configured or it is unusable. The daemon then generates a self-signed one. */
   readonly defaultCertificate: Certificate | undefined
   /** The certificates, sorted by id. */
   readonly certificates: readonly Certificate[]

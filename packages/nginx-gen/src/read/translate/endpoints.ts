@@ -44,7 +44,10 @@ export function findServicePort(service: Service, port: string): ServicePort | u
   )
 }
 
-/** Returns the ready endpoints of a Service port, without duplicates, in the order of the slices. */
+/**
+ * Returns the ready endpoints of a Service port, without duplicates, in the order of the slices. Topology hints may
+ * limit them to the controller's zone. An ExternalName Service gives its target instead.
+ */
 export function endpointsOf(
   service: Service,
   port: ServicePort,
