@@ -18,8 +18,8 @@ export function iptablesSupport({ version, backend }: IptablesVersion): { readon
 }
 
 /**
- * Returns whether the kernel can delete a chain in the transaction that removes its last reference. Throws if nft or
- * the kernel is too old.
+ * Returns whether the kernel can delete a chain in the transaction that removes its last reference. Throws if nft is
+ * too old, or if the kernel is and `skipsKernelCheck` is false.
  */
 export function nftablesSupport(host: {
   readonly version: string

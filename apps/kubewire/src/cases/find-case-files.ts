@@ -6,7 +6,7 @@ import { compareText } from '@kubewire/kube-model'
 import { InputError } from '../exit-code.ts'
 
 /**
- * Returns the given files, with each directory replaced by the YAML files below it, sorted by path.
+ * Returns the given files, with each directory replaced by its YAML files (sorted, recursive, without node_modules).
  *
  * @throws InputError when a path cannot be read, or a directory contains no YAML file
  */

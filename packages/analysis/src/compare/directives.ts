@@ -40,8 +40,8 @@ const impliedDirectives = [
   /^error_page 401 = @(?:signin-)?[\da-f]+$/,
 ]
 
-// Returns the directives of one block that are compared, including the CORS headers inside its `if` blocks. Cached,
-// because the `http` block grows with the number of hosts.
+// Returns the directives of one block that are compared, including the headers-more directives (CORS) inside its `if`
+// blocks. Cached, because the `http` block grows with the number of hosts.
 const comparedIn = oncePer((level: readonly SourceNode[]) =>
   level
     .flatMap((node) => (node.name === 'if' ? node.children.filter(({ name }) => name.startsWith('more_')) : node))

@@ -209,8 +209,8 @@ function throughControllerPods(context: ExplainContext, from: Peer, question: Qu
 }
 
 /**
- * Returns paths with the verdict `unknown` if a file was not rendered, or if an object has several definitions. The
- * unread part may contain a route or policy that allows more.
+ * Returns `unknown` paths for input that may hide a more permissive route or policy: an unrendered file (unless
+ * `isComplete`), or an object other than a Namespace or Secret that has several definitions.
  */
 function unreadPaths({ input, options }: ExplainContext): readonly NetworkPath[] {
   const unread = options.isComplete ? undefined : input.skipped?.find(mayHideObjects)

@@ -47,7 +47,7 @@ export interface LeaseOptions {
    * the system time.
    */
   readonly wallMs?: () => number
-  /** Called for every failed request. The election continues. */
+  /** Called when a request fails, other than by a lost race or a missing Lease. The election continues. */
   readonly onError?: (error: WatchError) => void
 }
 
@@ -64,10 +64,10 @@ const maxReleaseAttempts = 3
 const clusterClosed = Symbol('the cluster was closed')
 
 /**
- * Takes part in an election while subscribed. Emits the result of the first attempt, and then every change of leader.
- * If the Lease cannot be renewed within the renew deadline, `isLeader` becomes false before other candidates may take
- * over. Unsubscribing releases the Lease. Closing the cluster ends the election without releasing it. Most programs
- * need `runAsLeader` instead.
+ * Takes part in an election while subscribed. Emits the leader once it is known, and then every change of leader. If
+ * the Lease cannot be renewed within the renew deadline, `isLeader` becomes false before other candidates may take
+ * over. By default, unsubscribing releases the Lease. Closing the cluster ends the election without releasing it. Most
+ * programs need `runAsLeader` instead.
  *
  * @throws Error when the durations contradict each other
  */

@@ -8,7 +8,7 @@ import { printComment } from './print-comment.ts'
 
 /**
  * Formats the result of `diff` as text for a terminal, as Markdown for a pull request comment, or as JSON. The Markdown
- * says that the check fails if a section in `options.failOn` has changes. By default, any difference fails.
+ * says that the check fails if a section in `options.failOn` (default: all) has changes that are not accepted.
  */
 export function printDiff(
   result: NetworkDiff,

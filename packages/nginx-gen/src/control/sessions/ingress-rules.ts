@@ -47,7 +47,7 @@ export function findIngressRules(
 }
 
 function rulesOf(server: SessionServer, session: RequestSession, rules: SessionRules): readonly MatchingRule[] {
-  // Every host has a `/` location for the default backend. It counts only for a session that went to that backend.
+  // A location of the default backend counts only for a session that went to that backend.
   const locations = server.locations.filter(
     ({ route }) => route.backend !== defaultBackendName || session.backend === defaultBackendName,
   )

@@ -63,8 +63,8 @@ export function serveTarget(
 }
 
 /**
- * Reports whether a redirect must wait for an access check: either source ranges, or an ExternalAuth filter that
- * precedes the redirect in the rule.
+ * Reports whether a redirect must wait for an access check: either source ranges without `satisfy: any`, or an
+ * ExternalAuth filter that precedes the redirect in the rule.
  */
 export function redirectsLate(
   { redirect, externalAuth: filter }: RuleTarget['filters'],

@@ -45,8 +45,8 @@ const tokenPattern =
   /\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]{0,40}\}|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]?|\(\?(?:[imsxJU-]+[):]|P<|>|'\w+'|#[^)]*\))|[*+?}]\+/gs
 
 /**
- * Translates a PCRE2 pattern. Returns `undefined` for the known cases of syntax that PCRE2 rejects but JavaScript would
- * accept.
+ * Translates a PCRE2 pattern. Returns `undefined` for known syntax that JavaScript would accept, but that PCRE2 rejects
+ * or that has no translation, such as `\g` and `\p{Greek}`.
  */
 export function pcreSource(pattern: string): PcreSource | undefined {
   let flags = ''
@@ -59,7 +59,7 @@ export function pcreSource(pattern: string): PcreSource | undefined {
   }
   const rewriteEscape = (text: string): string => {
     if (text.startsWith('\\Q')) return text.slice(2).replace(/\\E$/, '').replaceAll(/\W/g, '\\$&')
-    // Reject unknown escapes, and Unicode properties other than the general categories.
+    // Reject unknown escapes, `\C`, `\g`, and Unicode properties other than the general categories.
     if (/^\\[FIJLMOTUYijlmquyCg]|^\\[pP]\{(?!\^?[CLMNPSZ][a-z]?\})/.test(text)) isValid = false
     const isPcreOnly = /^\\(?:[pPKRXGvVE]|x\{)/.test(text)
     return isPcreOnly ? approximate('.') : (escapes[text] ?? text)
