@@ -93,7 +93,7 @@ describe.skipIf(missing !== undefined)('the ingress daemon goes on serving', () 
   })
 
   const certificateOf = async (name: string): Promise<string> => {
-    const words = ['s_client', '-connect', '127.0.0.1:443', '-servername', host(name)]
+    const words = ['s_client', '-no-CAfile', '-connect', '127.0.0.1:443', '-servername', host(name)]
     const { stdout } = await world.netns.run('openssl', words, { input: '' })
     return /subject=.*CN ?= ?([^\n,]*)/.exec(stdout)?.[1] ?? ''
   }

@@ -68,7 +68,7 @@ describe.skipIf(missing !== undefined)('a controller that may read named Secrets
     }
   }
   const served = async (): Promise<string> => {
-    const words = ['s_client', '-connect', '127.0.0.1:443', '-servername', 'tea.example.org']
+    const words = ['s_client', '-no-CAfile', '-connect', '127.0.0.1:443', '-servername', 'tea.example.org']
     const { stdout } = await netns.run('openssl', words, { input: '' })
     return /subject=.*CN ?= ?([^\n,]*)/.exec(stdout)?.[1] ?? ''
   }
