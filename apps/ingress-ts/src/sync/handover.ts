@@ -22,8 +22,8 @@ export interface NginxParts {
 }
 
 /**
- * How long to wait until the old workers no longer accept connections. They do so for 100 ms after the new ones start
- * (ngx_master_process_cycle).
+ * How long to wait for the old workers to stop accepting connections. nginx signals them 100 ms after it starts the new
+ * ones (ngx_master_process_cycle).
  */
 const oldWorkersMs = 500
 /**

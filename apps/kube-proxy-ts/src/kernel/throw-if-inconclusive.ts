@@ -6,7 +6,7 @@ import { CommandError } from '@kubewire/daemon-kit'
 import { isLockError } from './iptables.ts'
 
 /**
- * Rethrows an inconclusive error: the xtables lock was held, the program was killed, or it failed to run for a
+ * Rethrows an inconclusive error: the xtables lock was held, the program got SIGKILL, or it failed to run for a
  * temporary reason. Returns `undefined` for any other error.
  */
 export function throwIfInconclusive(error: unknown): undefined {

@@ -72,7 +72,7 @@ const limitations = [
 
 /**
  * Compares the running server's replies with Kubewire's. A difference is reported only if two consecutive rounds give
- * the same result. Between rounds, the function waits for the server's cache to expire (at most 30 seconds) and reads
+ * the same result. Between rounds, the function waits for the server's cache to expire (at most 31 seconds) and reads
  * the objects again.
  *
  * @throws InputError if the Corefile has no cluster zone, or the server does not serve one of its cluster zones

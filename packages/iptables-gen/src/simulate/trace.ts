@@ -37,7 +37,7 @@ export interface Outcome {
   readonly assumptions: readonly string[]
 }
 
-/** All paths that a packet can take. Their probabilities add up to 1 if no assumption was needed. */
+/** The paths that a packet can take. Their probabilities add up to 1, unless there are assumptions or `isCut`. */
 export interface Trace {
   readonly packet: Packet
   readonly outcomes: readonly Outcome[]

@@ -87,7 +87,7 @@ export function completeSides(
     for (const one of inputs.flatMap(({ objects }) => appliedObjects(objects.filter(isReadKind))))
       if (one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) added.push(one)
 
-  // An Ingress without a class is taken to be served if it has ingress-nginx annotations or is being migrated.
+  // All Ingresses without a class count as served in a migration, or if one of them has ingress-nginx annotations.
   const isMeantForNginx = (ingress: Ingress): boolean =>
     classOf(ingress) === undefined && vendorAnnotations(ingress).some((key) => key.startsWith(nginxPrefix))
   const flags =

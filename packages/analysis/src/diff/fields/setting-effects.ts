@@ -81,7 +81,7 @@ interface AttachedCanary {
   readonly ingresses: () => readonly ObjectRef[]
 }
 
-/** Returns the canaries, keyed by the name of their primary backend. */
+/** Returns the first canary of each primary backend, keyed by the primary's name. */
 function canariesOf(snapshot: ClusterSnapshot, model: Model): ReadonlyMap<string, AttachedCanary> {
   const byName = new Map(model.backends.map((backend) => [backend.name, backend]))
   return new Map(

@@ -78,8 +78,8 @@ export function diagnosePorts(
 }
 
 /**
- * Explains why a backend has no address. Returns nothing if its Service or port does not exist, which is reported
- * elsewhere.
+ * Explains why a backend has no address. Returns nothing if its Service, or the port that an Ingress names, does not
+ * exist, which is reported elsewhere.
  *
  * @param ingress - the `namespace/name` of an Ingress that uses the backend
  */
