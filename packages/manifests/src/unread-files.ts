@@ -33,8 +33,8 @@ const networkingValue = /^\s*(?:ingress|service|networkPolicy|httpRoute):\s*$/m
 const hasKind = /^\s*kind:|"kind":/m
 
 /**
- * Returns the unread YAML files whose id passes `isWanted`. Inside a chart, that is every file that neither helm nor a
- * release reads.
+ * Returns the unread YAML files whose id passes `isWanted`, except excluded ones and most hidden ones. A file in a
+ * chart is unread if neither helm nor a release reads it.
  */
 export function unreadFiles(
   config: Config,

@@ -1,6 +1,6 @@
-// A metadata-only watch of all Secrets, from which the Secret cache (referenced-secrets.ts) learns what to fetch again.
-// A 403 is always retried: RBAC may forbid the watch permanently, but an API server that is starting also forbids
-// everything for a moment.
+// A metadata-only watch of all Secrets except Helm's, from which the Secret cache (referenced-secrets.ts) learns what
+// to fetch again. A 403 is always retried: RBAC may forbid the watch permanently, but an API server that is starting
+// also forbids everything for a moment.
 
 import { systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, createInformer, type Informer, type WatchError } from '@kubewire/informer'

@@ -7,8 +7,8 @@ import type { ProxyContext } from '../proxy-context.ts'
 import { recordEvent } from '../report/events.ts'
 
 /**
- * Starts both servers. If an address cannot be bound and `bindAddressHardFail` is set, this rejects. Without that
- * setting, it keeps retrying in the background.
+ * Starts each server whose address is not empty. If an address cannot be bound and `bindAddressHardFail` is set, this
+ * rejects. Without that setting, it keeps retrying in the background.
  */
 export async function startServers(context: ProxyContext): Promise<void> {
   const { options, cluster, metrics, clock, nodeInformer, nodeName, state } = context

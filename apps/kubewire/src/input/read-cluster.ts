@@ -55,7 +55,7 @@ interface ReadContext {
 
 /**
  * Lists every kind that kubewire analyses. A kind that the user may not list is reported, and recorded in the result's
- * `partial`.
+ * `partial`. If Gateway API discovery is forbidden, its kinds are skipped silently.
  *
  * @throws ClusterError when the cluster is not configured or does not respond
  */
@@ -188,8 +188,8 @@ const resources: readonly Resource<KubeObject>[] = [
 ]
 
 /**
- * Lists the Gateway API objects. With `-n`, it also lists the Gateways, backends and ReferenceGrants of the other
- * namespaces that the routes refer to.
+ * Lists the Gateway API objects. With `-n`, it also lists the backends, ConfigMaps and Gateway API objects other than
+ * routes in the namespaces that routes and ListenerSets refer to.
  */
 async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeObject[]> {
   const { cluster, values } = readContext

@@ -1,5 +1,4 @@
-// Prints the "tour" after `kubewire up` has started: commands to paste into another terminal, each with its real
-// current output.
+// Prints the "tour" after `kubewire up` has started: commands to paste into another terminal.
 
 import { keyOf } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'
@@ -15,7 +14,7 @@ const kubewire = process.argv[1] ?? ''
 const traceLineCount = 4
 
 /**
- * Runs the tour's commands and prints them with their output.
+ * Prints the tour's commands. The checks and the trace are also run, and their output is shown.
  *
  * @param remedy - tells the user how to get the daemons that cannot run here
  */

@@ -12,7 +12,7 @@ import { decidingHop, fails, type Hop, unknown } from './hop.ts'
 import { nginxPrefix } from './ingress-rules.ts'
 import { settingOf, type WebRequest } from './web-request.ts'
 
-/** Returns the hops at which nginx denies the request or might. Empty if the request continues to its backends. */
+/** Returns the hops at which nginx denies the request or might. Empty if the request continues or is redirected. */
 export function accessHops(
   context: ExplainContext,
   model: Model,

@@ -10,7 +10,7 @@ import type { HopProblem } from './hop.ts'
 
 /**
  * Returns a fix that allows only this connection. If `policy` selects only the workload at its end of the connection,
- * the fix adds a rule to it. Otherwise the fix is a new policy.
+ * the fix adds a rule to it. Otherwise it adds a new policy. If a Pod has no stable label, it only suggests one.
  *
  * @param serviceSelector - The selector of the destination's Service, so that the fix covers all its endpoints.
  */

@@ -20,7 +20,7 @@ export interface Edns {
   readonly options: readonly EdnsOption[]
 }
 
-/** An IP address and port. An IPv6 address has no brackets or zone. */
+/** An IP address and port. An IPv6 address has no brackets, but a link-local one may end in `%DEVICE`. */
 export interface PeerAddress {
   readonly address: string
   readonly port: number

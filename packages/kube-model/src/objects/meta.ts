@@ -49,7 +49,7 @@ export interface ObjectRef {
   readonly name: string
 }
 
-/** `namespace/name`, or `name` for a cluster-scoped object. Only `objectKey` creates values of this type. */
+/** `namespace/name`, or `name` for a cluster-scoped object. Create one with `objectKey` or `keyOf`. */
 export type ObjectKey = string & { readonly __brand: 'ObjectKey' }
 
 /** Builds the key of an object in stores and snapshots, like client-go's `cache.MetaNamespaceKeyFunc`. */

@@ -1,6 +1,6 @@
-// Lint rule `ndots-cost`: reports host names in containers' environment variables that the resolver first tries with
-// each search suffix. This applies to names with fewer than `ndots` (5) dots and no trailing dot (resolv.conf(5)), and
-// typically means four lookups, each for A and AAAA.
+// Lint rule `ndots-cost`: reports complete host names in containers' environment variables that the resolver first
+// tries with each search suffix. This applies to names with fewer than `ndots` (5) dots and no trailing dot
+// (resolv.conf(5)), and typically means four lookups, each for A and AAAA.
 
 import type { ClusterSnapshot, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'

@@ -1,5 +1,5 @@
-// Generates the static rules of KUBE-FORWARD, which drop INVALID packets and accept marked packets and established
-// connections. registry.ts lists them with the other rule generators.
+// Generates the static rules of KUBE-FORWARD, which accept marked packets and established connections, and with
+// `dropsInvalid` drop INVALID packets. registry.ts lists them with the other rule generators.
 
 import type { Match } from '../../match/registry.ts'
 import { rule } from '../../ruleset/rule.ts'

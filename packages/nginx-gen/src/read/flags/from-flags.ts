@@ -42,7 +42,7 @@ const optionOfFlag: { readonly [N in keyof IngressFlags]?: keyof ControllerOptio
   'enable-metrics': 'metrics',
 }
 
-/** The names of the flags that affect the rendered configuration. */
+/** The names of the flags that `toControllerOptions` reads. */
 export const controllerOptionFlags: readonly (keyof IngressFlags)[] = [
   ...(Object.keys(optionOfFlag) as (keyof IngressFlags)[]),
   'v',
