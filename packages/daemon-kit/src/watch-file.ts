@@ -45,8 +45,8 @@ export interface WatchDirectoryOptions extends WatchFileOptions {
 }
 
 /**
- * Emits the contents of all files below a directory, by relative path, on subscription and whenever a file is changed,
- * added or removed. Names that start with a dot are ignored.
+ * Emits the contents of the readable files below a directory, by relative path, on subscription and whenever one is
+ * changed, added or removed. Names that start with a dot are ignored.
  */
 export function watchDirectory(
   path: string,

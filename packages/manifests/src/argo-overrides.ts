@@ -1,5 +1,5 @@
-// Reads a directory's `.argocd-source*.yaml` files, in which Argo CD Image Updater commits new image tags. Only
-// overrides of images are supported. start-release.ts applies them when it renders a chart.
+// Reads a directory's `.argocd-source*` files, in which Argo CD Image Updater commits new image tags. Only overrides of
+// images are supported. start-release.ts applies them when it renders a chart.
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { InputError } from '@kubewire/analysis'

@@ -35,8 +35,8 @@ export interface Responder {
  * Returns the hop for one backend, or undefined if nothing about it was observed.
  *
  * @param direct - The result of connecting to the backend's address from the Pod that calls it.
- * @param seen - The backend's sockets, and its replies through a port-forward, which connects to the Pod's loopback
- * address.
+ * @param observations - The backend's sockets, and its replies through a port-forward, which connects to the Pod's
+ * loopback address.
  */
 export function diagnoseBackend(
   clientPath: ClientPath,

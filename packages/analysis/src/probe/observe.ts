@@ -35,7 +35,7 @@ export interface ProbeExchange {
 export interface PathObservations {
   readonly clientPath: ClientPath
   readonly lookup: ObservedLookup | undefined
-  /** The request to the destination, followed by one for each redirect. */
+  /** The request to the destination, then one for each redirect that was followed. */
   readonly exchanges: readonly ProbeExchange[]
   readonly clusterIp: ProbeReply | undefined
   /** The result of connecting to each backend from the Pod that calls it. */

@@ -38,8 +38,8 @@ spec: {type: ExternalName, externalName: a.shop.svc.cluster.local}
 const maxChainLength = 20
 
 /**
- * Follows ExternalName targets from `start`. Returns the chain of Services if it leads back to `start`, and otherwise
- * `undefined`.
+ * Follows ExternalName targets from `start`. Returns the chain of Services if it leads back to `start` within
+ * `maxChainLength` steps, and otherwise `undefined`.
  */
 function loopFrom(snapshot: ClusterSnapshot, start: Service): readonly string[] | undefined {
   const first = keyOf(start)

@@ -10,7 +10,7 @@ import { rcode, rrType } from '../../message/record-types.ts'
 import { createWeights, type WeightedSource, weightedSource } from './loadbalance-weights.ts'
 
 interface LoadbalanceConfig {
-  /** Addresses inside these prefixes come first, in the order of the prefixes. */
+  /** Addresses inside these prefixes come first, in the order of the prefixes. Ignored if `weighted` is set. */
   readonly preferred: readonly Cidr[]
   /** Set if the policy is `weighted`. */
   readonly weighted?: WeightedSource
