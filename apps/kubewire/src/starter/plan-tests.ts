@@ -37,8 +37,8 @@ const isReadable = (input: Input | undefined): input is Input =>
   input !== undefined && !input.problems.some(isUnreadable)
 
 /**
- * Plans one scenario file per environment. Files of environments that are no longer declared lose their generated
- * assertions.
+ * Plans one scenario file per readable environment. Files of environments that are no longer declared lose their
+ * generated assertions.
  */
 export async function planTests(
   config: Config,

@@ -25,8 +25,8 @@ export function isFindingsFormat(value: string): value is FindingsFormat {
 }
 
 /**
- * Formats findings. The `text` and `github` formats omit suppressed findings, and the others mark them. `version` is
- * the tool version to record in SARIF output.
+ * Formats findings. The `json` and `sarif` formats mark suppressed findings, and the others omit them. `version` is the
+ * tool version to record in SARIF output.
  */
 export function printFindings(findings: readonly RuleFinding[], format: FindingsFormat, version?: string): string {
   return printers[format](findings, version)

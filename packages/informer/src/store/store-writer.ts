@@ -42,7 +42,7 @@ export class ContentWriter<T extends KubeObject> {
     this.#emptyContent = emptyContent
   }
 
-  /** See `StoreWriter.apply`. */
+  /** Applies one event to the store and returns the changes, if any. */
   apply(event: ResourceEvent<T>): readonly InformerEvent<T>[] {
     switch (event.type) {
       case 'init':

@@ -49,7 +49,7 @@ class KeyedQueue<K> implements WorkQueue<K> {
   readonly #keyOf: (item: K) => unknown
   readonly #rateLimiter: RateLimiter<unknown>
   readonly #queue: K[] = []
-  // The keys that need processing: those in `#queue` and those in `#again`.
+  // The keys that need processing: those in `#queue` and those in `#addedWhileProcessing`.
   readonly #dirty = new Set<unknown>()
   readonly #processing = new Set<unknown>()
   // Items that were added while their key was being processed. `done` queues them.

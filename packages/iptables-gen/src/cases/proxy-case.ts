@@ -61,7 +61,7 @@ export interface CaseStep extends Pick<ProxyCase, 'chains' | 'rules' | 'absent'>
   readonly conntrackTable?: readonly CaseTrackedFlow[]
   /** Whether the step must keep (`op: keep`) or delete each of the listed conntrack entries. */
   readonly conntrack?: readonly Readonly<Record<string, unknown>>[]
-  /** The IDs of the `conntrackTable` entries that must still exist after the step. */
+  /** The IDs of all `conntrackTable` entries that must remain after the step. No other entry may remain. */
   readonly remaining?: readonly number[]
   /** Conntrack entries to create before the step, in a second format that has no IDs. */
   readonly seed?: readonly Readonly<Record<string, unknown>>[]

@@ -6,7 +6,7 @@ import { stringify } from 'yaml'
 import type { ProxyConfiguration } from './defaults.ts'
 import { type FieldValue, fields } from './fields.ts'
 
-/** Returns all fields as a nested object, with durations in Go's format. */
+/** Returns the fields as a nested object, with durations in Go's format. */
 export function configurationData(configuration: ProxyConfiguration): { readonly [name: string]: unknown } {
   const root: Record<string, unknown> = {
     apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',

@@ -21,7 +21,7 @@ const maxForks = 2000
  *
  * @param ruleset - from `buildRuleset` or `parseSave`
  * @param machine - the host's local addresses, and optionally the contents of `recent` lists and ipsets
- * @returns every path that the packet can take
+ * @returns every path that the packet can take, unless `isCut` says that the simulation reached a limit
  * @example
  * simulatePacket(ruleset, packet, { localAddresses: [] }).outcomes.map((o) => o.packet.destination.text)
  */

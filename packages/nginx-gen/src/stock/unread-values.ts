@@ -27,8 +27,8 @@ export function scalarText(value: unknown): string | undefined {
 }
 
 /**
- * Reports whether an Exact or Prefix path, such as `/a//b`, has a part that nginx's URI normalization changes. An API
- * server rejects such paths.
+ * Reports whether an Exact or Prefix path has `//`, `%2f` or a dot segment, which nginx's URI normalization removes
+ * from requests. An API server rejects such paths.
  */
 export function matchesNoRequest(path: string, pathType: unknown): boolean {
   return (pathType === 'Exact' || pathType === 'Prefix') && /\/\/|\/\.\.?(?:\/|$)|%2f/i.test(path)

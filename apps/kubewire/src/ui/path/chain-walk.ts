@@ -9,7 +9,7 @@ export interface ChainVisit {
   readonly table: TableName
   readonly hook: string
   readonly chain: string
-  /** The 1-based positions of the rules that applied. */
+  /** The 1-based positions of the rules that applied, and 0 if the chain's DROP policy did. */
   readonly rules: Set<number>
 }
 

@@ -1,6 +1,6 @@
 // Lint rule `local-policy-blackhole`: reports nodes that drop a Service's packets because its external or internal
-// traffic policy is Local and they have no ready endpoint (KEP-1669, KEP-2086). It simulates a packet against each
-// node's rules.
+// traffic policy is Local and they have no ready endpoint (KEP-1669, KEP-2086). It simulates a TCP packet against each
+// node's rules, and skips Services without a TCP port.
 
 import { buildRuleset, proxyOptions, simulatePacket } from '@kubewire/iptables-gen'
 import {

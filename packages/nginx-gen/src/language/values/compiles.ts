@@ -9,7 +9,7 @@ import { pcreSource } from './pcre-source.ts'
 /** nginx limits the length of an argument, and real patterns are far shorter than this. */
 const maxPatternLength = 1024
 
-/** Reports whether PCRE2 will compile `pattern`, which is given without nginx's `~` prefix. */
+/** Predicts whether PCRE2 compiles `pattern`, given without nginx's `~` prefix. Some valid patterns give false. */
 export function compiles(pattern: string): boolean {
   if (pattern.length > maxPatternLength) return false
   const source = pcreSource(pattern)?.source
@@ -25,7 +25,7 @@ export function compiles(pattern: string): boolean {
   }
 }
 
-/** Syntax that JavaScript accepts but PCRE2 rejects, such as `\x` without a hex digit or `\c` without a letter. */
+/** Syntax that JavaScript accepts but PCRE2 may reject. These checks also match some patterns that PCRE2 accepts. */
 const lenientInJavaScript: readonly RegExp[] = [
   /\(\?<[=!][^)]*[*+{?]/, // a look-behind of variable length
 

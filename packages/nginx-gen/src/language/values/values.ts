@@ -26,8 +26,8 @@ export interface ValueParser<T> {
 }
 
 /**
- * Parses the text of an annotation or a ConfigMap key. Returns `undefined` if it is invalid. If `validates` is false,
- * the parser's `unvalidated` variant is used.
+ * Parses the text of an annotation or a ConfigMap key. Returns `undefined` if it is invalid. If `validates` is false, a
+ * single-line parser's `unvalidated` variant is used, if it has one.
  */
 export function parseValue<T>(parser: ValueParser<T>, text: string, validates: boolean): T | undefined {
   if (parser.multiline) return parser.parse(text)
@@ -68,7 +68,8 @@ export function textOf(pattern: RegExp, expected: string): ValueParser<string> {
 export const anyLine: ValueParser<string> = textOf(/^/, 'text on one line')
 
 /**
- * Splits a text into arguments as nginx would. Returns `undefined` if the text would end the directive or open a block.
+ * Splits a text into arguments as nginx would. Returns `undefined` if the text is malformed or too long, would end the
+ * directive or open a block, or has a control character in an argument.
  */
 export function argumentsOf(text: string): readonly string[] | undefined {
   const { kind, words, next } = lexStatement(`${text};`, 0)
@@ -281,7 +282,7 @@ export const regexText: ValueParser<string> = validatedText(
   'a regular expression of letters, digits and / - . _ ~ : ^ $ [ ] ( ) { } * + ? | & = \\',
 )
 
-/** Accepts a host name, or `~` followed by a regex that compiles. */
+/** Accepts a non-empty name with the characters of `regexText`. After a leading `~`, the regex must compile. */
 export const serverName: ValueParser<string> = {
   expected: 'a server name',
   parse: (text) => {
