@@ -66,8 +66,8 @@ export function printProblem(problem: Problem): string {
 }
 
 /**
- * Quotes a user-supplied value for a problem's message: as a JSON string with control characters escaped, truncated to
- * 80 characters.
+ * Quotes a user-supplied value for a problem's message: truncates it to 80 characters, and prints it as a JSON string
+ * with control characters escaped.
  */
 export function quoteFound(found: unknown): string {
   const text = typeof found === 'string' ? found : (JSON.stringify(found) ?? String(found))

@@ -121,7 +121,7 @@ async function answerRequest(
   write(200, { 'content-type': contentType, 'cache-control': `max-age=${maxAgeSeconds(reply)}` }, reply)
 }
 
-/** Returns the DNS message of a request, or `undefined` if it is missing or malformed. */
+/** Returns the DNS message of a request, or `undefined` if it is missing, too large or malformed. */
 async function readMessage(request: Request, url: URL, options: StreamOptions): Promise<Uint8Array | undefined> {
   const bytes = await readBytes(request, url, options)
   return bytes === undefined || decodeMessage(bytes) === undefined ? undefined : bytes

@@ -54,8 +54,8 @@ export interface ClusterStateOptions {
 }
 
 /**
- * Identifies a changed object. `previous` is set only for an update that cannot affect the nginx configuration, such as
- * a status update.
+ * Identifies a changed object. `previous` is set only for an Ingress update that cannot affect the nginx configuration,
+ * such as a status update.
  */
 export interface StateChange extends PipelineChange {
   readonly previous?: KubeObject
@@ -67,7 +67,7 @@ export interface ClusterState {
   slicesOf(service: ObjectKey): readonly EndpointSlice[]
   /** Emits each change of a watched object. For an EndpointSlice, the key is that of its Service. */
   readonly changes$: Observable<StateChange>
-  /** Whether IngressClasses could be listed at startup. If not, IngressClass support is off, as in ingress-nginx. */
+  /** Whether IngressClasses could be listed at startup. If not, they are watched only once RBAC allows it. */
   readonly hasIngressClasses: boolean
   /** Returns the resource version of each cache, by plural resource name. */
   readonly seenVersions: () => { readonly [plural: string]: string }

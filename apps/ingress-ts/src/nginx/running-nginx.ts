@@ -79,7 +79,7 @@ export function watchReload(master: number): () => boolean {
 
 /**
  * Returns the text of nginx.conf if the workers are running it. That is checked by the configuration ID, or for a file
- * without one, by whether all workers started after the file was written.
+ * without one, by whether all child processes started after the file was written.
  */
 async function configOf(master: number, runDir: string): Promise<string | undefined> {
   const file = join(runDir, 'nginx.conf')

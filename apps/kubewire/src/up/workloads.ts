@@ -1,5 +1,5 @@
 // The demo's workload controller. It watches workloads and Pods, and executes the steps from `planWorkloads` against
-// the API server: creating, starting and deleting Pods.
+// the API server: creating, starting and deleting Pods, and updating the status of Deployments.
 
 import { createSyncLoop } from '@kubewire/daemon-kit'
 import { type Cluster, createInformer, defineResource } from '@kubewire/informer'

@@ -146,8 +146,8 @@ export function verdictOf(hops: readonly Hop[]): Verdict {
 }
 
 /**
- * Returns the Services to which an Ingress or route sends the request, as `svc/NAMESPACE/NAME`. Includes Services that
- * are not in the input. The list is empty if the verdict is `fails`.
+ * Returns the Services to which the request is sent, as `svc/NAMESPACE/NAME`. Includes Services that are not in the
+ * input. The list is empty if the verdict is `fails`.
  */
 export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
   // The objects after the last routing step include a Service that is missing from the input.

@@ -58,9 +58,9 @@ export interface NftFault {
   readonly mayBeSpelling: boolean
 }
 
-/** Returns every difference between the kernel's listing and `wanted`. Pass `undefined` if the table does not exist. */
+/** Returns the differences between the kernel's listing and `wanted`. Pass `undefined` if the table does not exist. */
 export function auditNftListing(listed: ListedTable | undefined, wanted: NftTable): readonly NftFault[] {
-  // A missing or unexpected object is certainly a difference. Different text may only be nft's formatting.
+  // A missing or unexpected table, chain, set or map is certainly a difference. Anything else may be nft's formatting.
   const certainDifference = (what: string): NftFault => ({ what, mayBeSpelling: false })
   const textualDifference = (what: string): NftFault => ({ what, mayBeSpelling: true })
   if (listed === undefined) return [certainDifference('the table is missing')]

@@ -38,8 +38,8 @@ const savedRules = mappingOf(mappingOf(orBlank(mappingOf(v.nullable(texts))), ta
 const nftTables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chains', 'sets', 'maps'])), family)
 
 /**
- * Any word other than `node` and `pod`, such as `outside`, means `external`, which existing scenarios rely on. A word
- * within one edit of `node` or `pod` is rejected as a typo.
+ * Any word other than `node` and `pod`, such as `outside`, means `external`. A word within one edit of `node` or `pod`
+ * is rejected as a typo.
  */
 const clientKind = v.pipe(
   text,

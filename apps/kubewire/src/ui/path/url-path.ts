@@ -141,7 +141,7 @@ function serversAround(model: Model, { server: chosen }: Trace, { server }: Deci
   )
 }
 
-/** Adds a card for each server, and returns the ID of the chosen server's card. */
+/** Adds a card for each server. Returns the ID of the chosen server's card, or else of the request's card. */
 function drawServers(drawing: Drawing, servers: readonly SourceNode[], trace: Trace): string {
   let chosen = 'question'
   for (const [at, server] of servers.entries()) {

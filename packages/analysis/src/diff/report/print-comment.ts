@@ -1,4 +1,4 @@
-// Formats the result of `diff` as a pull request comment: whether the check passes, one sentence for each change of
+// Formats the result of `diff` as a pull request comment: whether the check passes, up to ten sentences on changes of
 // access, and everything else in a collapsed block. Called by `printDiff`.
 
 import { groupBy, printProblem } from '@kubewire/kube-model'

@@ -1,5 +1,5 @@
-// Lint rule `tls-secret-missing`: reports a Secret that an Ingress's `tls` section names and that does not exist.
-// Clients then get the self-signed default certificate.
+// Lint rule `tls-secret-missing`: reports a Secret that an Ingress's `tls` section names, unless it exists or
+// cert-manager will issue it. Clients then get the default certificate.
 
 import { type KubeObject, sortedObjects } from '@kubewire/kube-model'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'

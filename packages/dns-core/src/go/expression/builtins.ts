@@ -104,9 +104,7 @@ function parseFloatStrictly(digits: string): number {
   return value
 }
 
-/**
- * Splits like Go's `strings.SplitN`: the last of `limit` parts contains the remainder. A limit below 1 means no limit.
- */
+/** Splits into at most `limit` parts, the last of which contains the remainder. A limit below 1 means no limit. */
 function splitText(value: string, separator: string, limit: number): string[] {
   const parts = value.split(separator)
   return limit < 1 || parts.length <= limit

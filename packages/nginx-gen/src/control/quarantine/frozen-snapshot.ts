@@ -6,7 +6,7 @@ import { collectionOf } from './collection-of.ts'
 
 /**
  * Returns a copy of the snapshot that later changes to the cluster do not affect. Secrets are fetched on demand, so
- * each is frozen at its first lookup instead; any that is needed has already been fetched by then.
+ * each is frozen at its first `get` instead, and iterating over them shows the live collection.
  */
 export function frozenSnapshot({ secrets, ...others }: ClusterSnapshot): ClusterSnapshot {
   const frozen = Object.entries(others).map(([kind, objects]) => [kind, collectionOf<KubeObject>(objects)])

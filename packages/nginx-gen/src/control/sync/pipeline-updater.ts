@@ -10,7 +10,7 @@ import type { SyncPort } from './sync-port.ts'
 /** An update can find Secrets to fetch, whose content may refer to further Secrets. Each step needs another update. */
 const maxRepeatedUpdates = 3
 
-/** Updates the pipeline until it has the Secrets and DNS results that it needs. */
+/** Updates the pipeline, and repeats that up to `maxRepeatedUpdates` times for the Secrets and DNS results it needs. */
 export class PipelineUpdater {
   readonly #pipeline: Pipeline
   readonly #port: SyncPort

@@ -60,7 +60,7 @@ export function gatewaySource(
   const shared = sharedSource(model)
   const { trustedProxies, usesProxyProtocol = shared.usesProxyProtocol } = parameters
   if (trustedProxies === undefined && usesProxyProtocol === shared.usesProxyProtocol) return { ...shared, isBehindHop }
-  // A Gateway uses one source only: the PROXY protocol if it is enabled, or else X-Forwarded-For from its proxies.
+  // A Gateway's own parameters give one source: the PROXY protocol if enabled, else X-Forwarded-For from its proxies.
   const readsHeader = trustedProxies !== undefined && !usesProxyProtocol
   const header = readsHeader ? 'X-Forwarded-For' : undefined
   return { trusted: trustedProxies ?? [], usesProxyProtocol, header, isBehindHop }
@@ -90,7 +90,7 @@ export function renderPeerTrust(source: ClientSource, variable: string): ConfigN
  * @param peerTrustVariable - the variable that `renderPeerTrust` sets; it is read only with the PROXY protocol
  */
 export function renderSenderTrust(source: ClientSource, variable: string, peerTrustVariable: string): ConfigNode {
-  // Avoids `$remote_addr`: it is not final before the second try, and nginx would cache the value read here.
+  // With two sources or the hop, `$remote_addr` is not final before the second try, and nginx would cache it too early.
   if (usesProtocolAndHeader(source)) {
     const entries = [directive('default', 0), directive('1:1', 1)]
     return block('map', [interpolated(`${peerTrustVariable}:$proxy_protocol_addr_trusted`), variable], entries)
