@@ -1,4 +1,4 @@
-// `kubewire dns render` prints every record of the cluster zones in zone file format.
+// `kubewire dns render` prints the records of the cluster zones, except the reverse zones, in zone file format.
 
 import { forwardZones } from '@kubewire/analysis/internal'
 import { type DnsRecord, printZone } from '@kubewire/dns-core'

@@ -63,8 +63,8 @@ export function addRouteStages(parts: GatewayStageParts): PipelineStage {
 }
 
 /**
- * Resolves a route against its parents, and records the host names that it claims. Returns undefined if it is deleted
- * or not watched.
+ * Resolves a route against its parents, and records the host names that it claims. Returns undefined if the route is
+ * deleted, malformed or not watched.
  */
 function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners | undefined {
   const { view, outputs, settings, tables } = parts
@@ -172,7 +172,7 @@ function withConditions(
   return withConflicts(route, listeners, features, settings().model.settings)
 }
 
-/** If the listener is invalid, makes the route's hosts answer 503 on its socket. */
+/** If the listener is invalid and there is a routing table, makes the route's hosts answer 503 on its socket. */
 function putInvalidListenerHosts(
   parts: GatewayStageParts,
   route: RestrictedRoute,

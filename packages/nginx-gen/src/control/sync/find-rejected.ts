@@ -218,7 +218,7 @@ class Search {
       const isAlreadyQuarantined = quarantine.list('setting').some((entry) => entry.key === key)
       // A quarantined key falls back to its last good value. Without one, there is nothing left to discard.
       if (isAlreadyQuarantined && !lastGood[key]) continue
-      // Never drop an unedited key that configures a listener or a protection.
+      // An unedited key that configures a listener or a protection is not newly quarantined.
       const isUneditedVitalSetting = inCluster[key] === lastGood[key] && isVitalSetting(key)
       if (!isAlreadyQuarantined && isUneditedVitalSetting) continue
       const before = withKeys(keys.slice(0, keys.indexOf(key)))

@@ -60,8 +60,8 @@ export function listenerSocket(
 }
 
 /**
- * Returns the socket that the clients of a rejected listener would reach. Only the port is used, because the protocol
- * may be what is wrong.
+ * Returns the socket that the clients of a rejected listener would reach. On the address of the Ingresses only the port
+ * counts, because the protocol may be what is wrong.
  */
 export function reachedSocket(
   { httpPort, httpsPort }: ControllerOptions,
