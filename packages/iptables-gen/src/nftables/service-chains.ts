@@ -115,8 +115,8 @@ export function clusterPolicyRules(clusterChain: string, { masqueradeBit }: NftO
 }
 
 /**
- * Returns the rules for external traffic under `externalTrafficPolicy: Local`. Traffic from Pods and from the node goes
- * to `clusterChain`, which picks among all endpoints, and the rest to `localChain`, which picks among this node's.
+ * Returns the rules for external traffic under `externalTrafficPolicy: Local`. Traffic from the node and, with a
+ * `detector`, from Pods goes to `clusterChain` (all endpoints). The rest goes to `localChain` (this node's), if any.
  */
 export function localPolicyRules(
   clusterChain: string,

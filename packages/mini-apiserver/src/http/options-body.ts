@@ -5,9 +5,7 @@ import { badRequest } from '../api-status.ts'
 import { decodeText, mediaTypeOf } from '../request/decode-body.ts'
 import { decodeProtobufType } from '../request/protobuf.ts'
 
-/**
- * Returns the options in the body, or an empty object if there is no body. Throws a 400 error if the body is invalid.
- */
+/** Returns the options in the body, or `{}` if it has none. Throws a 400 error for malformed JSON or another `kind`. */
 export function parseOptionsBody(body: Uint8Array, contentType: string): JsonObject {
   if (body.length === 0) return {}
   if (mediaTypeOf(contentType) === 'application/vnd.kubernetes.protobuf') {

@@ -5,7 +5,7 @@ import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChain } from '../chain-names.ts'
 import { commentOf, inChain, originOf, type PortSection, toAddress, transportMatches } from './section.ts'
 
-/** Sends traffic for each external IP to the port's KUBE-EXT chain. */
+/** If the port has endpoints, sends traffic for each external IP to its KUBE-EXT chain. */
 export const externalIpSection: PortSection = (port) => {
   const { facts: portInfo, endpoints, hash } = port
   if (!endpoints.hasEndpoints || portInfo.externalIps.length === 0) return []

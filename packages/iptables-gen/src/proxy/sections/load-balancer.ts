@@ -6,7 +6,7 @@ import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChain, firewallChain } from '../chain-names.ts'
 import { commentOf, inChain, originOf, type PortSection, toAddress, transportMatches } from './section.ts'
 
-/** Sends traffic for each load balancer IP to KUBE-EXT, or to KUBE-FW if the Service has source ranges. */
+/** If the port has endpoints, sends each load balancer IP's traffic to KUBE-EXT, or with source ranges to KUBE-FW. */
 export const loadBalancerSection: PortSection = (port) => {
   const { facts: portInfo, endpoints, hash } = port
   // `vips` are the load balancer IPs that the node must handle (`ipMode: VIP`).

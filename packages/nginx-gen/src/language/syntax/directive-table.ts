@@ -170,6 +170,7 @@ export const directiveTable: { readonly [name: string]: string } = {
   modsecurity_rules: 'HSL 1',
   modsecurity_rules_file: 'HSL 1',
   modsecurity_transaction_id: 'HSL 1',
+  // other filters
   gzip_vary: 'HSL flag',
   sub_filter: 'HSL 2',
   sub_filter_once: 'HSL flag',
