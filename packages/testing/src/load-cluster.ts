@@ -48,7 +48,7 @@ export interface LoadOptions {
    * of unknown.
    */
   readonly isComplete?: boolean
-  /** The node whose Service rules are tested; default: the first Node in the files, else `node-1`. */
+  /** The node whose Service rules are tested; default: the first Node by name, else `node-1`. */
   readonly node?: string
   /**
    * The Pod CIDR, such as `10.42.0.0/16`, which determines the client addresses that count as Pods. Separate two IP

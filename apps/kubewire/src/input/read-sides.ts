@@ -326,7 +326,7 @@ type ValueDigests = Parameters<typeof changedValues>[0]
 
 /**
  * Returns the values of each side's kubewire.yaml. They are compared too, because an edit of sources or exclusions
- * could hide a change.
+ * could hide a change. A newly added file without exclusions is not compared.
  */
 function writtenSettings(oldSide: DeclaredSide, newSide: DeclaredSide): readonly [ValueDigests, ValueDigests] {
   if (oldSide.isBorrowed && !newSide.config.settings.exclude?.length) return [[], []]

@@ -36,7 +36,7 @@ export function ingressChanges(
   // A change with a `setting` and no `symptoms` is one whose setting makes the controller accept more, so a translation
   // reveals which Ingresses need it. The other changes are always returned, without Ingresses.
   const testable = unset.filter(({ setting, symptoms }) => setting && !symptoms)
-  // A problem has an `effect` if it rejects an Ingress or denies requests. Without any, skip the extra translations.
+  // A problem has an `effect` if something is rejected, denied or ignored. Without any, skip the extra translations.
   const hasErrors = translation.problems.some(({ effect }) => effect !== undefined)
   const problemsWith = (applied: readonly VersionChange[]): readonly Problem[] =>
     hasErrors ? withSettings(input, controller, applied).translation.problems : []

@@ -48,8 +48,8 @@ export type WatchFrame<T> =
       readonly type: 'DELETED'
       readonly object: T
       /**
-       * The object still exists, but the resource's transform filtered it out. `object` has only its name, namespace,
-       * uid and resourceVersion.
+       * The object still exists, but the resource's transform filtered it out or threw. `object` has only its name,
+       * namespace, uid and resourceVersion.
        */
       readonly isHidden?: true
     }

@@ -67,7 +67,7 @@ export interface ItemResult {
 /**
  * Decodes, checks and defaults one object.
  *
- * @param at - the item's index in the input, which identifies it in problems if it has no name
+ * @param index - the item's index in the input, which identifies it in problems if it has no name
  */
 export function readItem(item: Item, index: number, { findProtections }: Checks): ItemResult {
   const given = typedObject(item)

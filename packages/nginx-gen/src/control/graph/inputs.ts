@@ -19,7 +19,7 @@ import type { Graph } from './graph.ts'
 export interface ClusterView {
   /**
    * Returns the current objects. The collections may change in place. When a kind is added, the pipeline must be given
-   * a `PipelineChange` of kind `collections`.
+   * a `PipelineChange` of kind `kinds`.
    */
   snapshot(): GatewaySnapshot
   slicesOf(service: ObjectKey): readonly EndpointSlice[]

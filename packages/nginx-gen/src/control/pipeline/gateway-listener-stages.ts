@@ -115,7 +115,8 @@ function putPolicies(parts: GatewayStageParts): void {
 }
 
 /**
- * Translates all TLS, TCP and UDP routes. If an Ingress and a TLSRoute have the same host name, the Ingress serves it.
+ * Translates all TLS, TCP and UDP routes. If an Ingress and a TLSRoute on the shared address have the same host name,
+ * the Ingress serves it.
  */
 function putStreams({ outputs, settings, tables }: GatewayStageParts): void {
   const { slicesOf } = settings()

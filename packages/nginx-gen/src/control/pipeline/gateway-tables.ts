@@ -78,7 +78,7 @@ export interface GatewayTables {
   readonly policies: PipelineTable<GatewayResolution['policies']>
   /** The ports of TLS, TCP and UDP routes that the TCP/UDP nginx serves. */
   readonly streams: PipelineTable<readonly GatewayStream[]>
-  /** The hosts of TLSRoutes on the shared HTTPS port. */
+  /** The TLS listeners that share a port with HTTPS, and their routes. */
   readonly passthrough: PipelineTable<readonly GatewayPassthrough[]>
 }
 

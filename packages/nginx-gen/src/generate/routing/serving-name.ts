@@ -6,7 +6,7 @@ import { block, type ConfigNode, type ConfigTree, directive } from '../../langua
 import { replaceTexts } from '../../language/syntax/replace-texts.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 
-/** Replaces `$server_name` by `$serving_name` throughout the tree, including in snippets. */
+/** Replaces `$server_name` by `$serving_name` in directives and snippets, but not in the arguments of a block. */
 export function withServingName(tree: ConfigTree): ConfigTree {
   return tree.map(withServingNameIn)
 }

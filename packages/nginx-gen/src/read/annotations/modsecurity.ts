@@ -168,7 +168,7 @@ export function renderModsecurity(settings: Settings, { modules }: ControllerOpt
   ]
 }
 
-/** Turns the globally enabled ModSecurity off in an internal location, so that a request is not inspected twice. */
+/** Turns the globally enabled ModSecurity off in an internal location or server, to avoid a second inspection. */
 export function withoutModsecurity(settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
   return modules.modsecurity !== undefined && settings['enable-modsecurity'] ? [modsecurityOff()] : []
 }

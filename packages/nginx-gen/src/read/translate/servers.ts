@@ -178,7 +178,7 @@ function takenByCanary(parsed: ParsedIngress, path: string, backend: string): Pr
 const positionsOf = oncePerObject((_: ServerDraft) => new Map([['Prefix /', 0]]))
 
 /**
- * Adds a location to a server and returns true, or reports a conflict if an older Ingress has the same path and type.
+ * Adds a location to a server and returns true, or reports a conflict if an earlier rule has the same path and type.
  */
 function addPath(server: ServerDraft, added: LocationDraft, problems: Problem[]): boolean {
   const { path, pathType } = added
