@@ -3,7 +3,7 @@
 import { type Problem, printRef } from '@kubewire/kube-model'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 
-/** Returns the suggestion, or `undefined` for a problem whose message already says what was expected. */
+/** Returns the suggestion, or `undefined` if there is none for this kind of problem. */
 export function suggestFix(
   { code, reason, missing, needsSetting }: Problem,
   flags: Pick<IngressFlags, 'controller-class' | 'ingress-class'>,

@@ -12,8 +12,8 @@ export interface HealthPortsOptions {
   readonly isProxyHealthy: () => boolean
   readonly log: Log
   /**
-   * Called when listening fails on an address. The other addresses are still served, and the next `setServices` tries
-   * again.
+   * Called when listening fails, unless the error is the same as last time. The other addresses are still served, and
+   * the next `setServices` tries again.
    */
   readonly onListenFailure: (service: { readonly namespace: string; readonly name: string }, message: string) => void
 }
@@ -109,7 +109,7 @@ async function syncListeners(
   }
   const errors: string[] = []
   for (const address of addresses.filter((candidate) => !servers.has(candidate))) {
-    // Every request gets the same response, whatever its path or body.
+    // Every path gets the same response.
     await serveEndpoints({
       address,
       port,

@@ -24,8 +24,8 @@ export class IptablesError extends Error {
 }
 
 /**
- * Reports whether a command failed because another process held the xtables lock. Such an error gives no information
- * about the kernel or the rules.
+ * Reports whether a command failed because the xtables lock was held or resources ran out. Such an error gives no
+ * information about the kernel or the rules.
  */
 export function isLockError(error: unknown): boolean {
   return error instanceof IptablesError && error.code === 'IPT_LOCK'

@@ -18,7 +18,7 @@ export type Source = string | readonly AnyObject[] | Input
  * Converts a source into an `Input`. Text and objects are treated as manifests, so cluster IPs and endpoints are
  * inferred.
  *
- * @throws ArgumentError when an object has no `kind`
+ * @throws ArgumentError when an object of an array has no `kind` or is too large
  */
 export function toInput(source: Source): Input {
   if (typeof source === 'string') return readManifests(source)

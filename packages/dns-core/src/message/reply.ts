@@ -104,7 +104,7 @@ export function hasAnswers({ answer, encoded }: Reply): boolean {
   return encoded.aliases.length > 0 || encoded.addressCount > 0
 }
 
-/** Returns a copy of the reply with `edit` applied to every record. */
+/** Returns a copy of the reply with `edit` applied to every record, except those in `encoded`. */
 export function mapRecords(reply: Reply, edit: (record: DnsRecord) => DnsRecord): Reply {
   return {
     ...reply,

@@ -10,8 +10,8 @@ import type { ScannedFile } from './manifest-set.ts'
 const maxFileBytes: number = 64 * 1024 * 1024
 
 /**
- * Reads every `*.yaml`, `*.yml` and `*.json` file, sorted by path. An unreadable directory is returned as one
- * unreadable file, so that a mistyped path is reported instead of yielding an empty cluster.
+ * Reads the `*.yaml`, `*.yml` and `*.json` manifests, sorted by path. If `directory` is unreadable, it is returned as
+ * one unreadable file, so that a mistyped path is reported. An unreadable subdirectory is skipped silently.
  */
 export async function readManifestDirectory(directory: string): Promise<ScannedFile[]> {
   try {

@@ -21,7 +21,7 @@ export interface WantedStreams {
   /** Whether the HTTP nginx also reads some of the stream tables, for TLS passthrough to headless Services. */
   readonly hasPassthrough: boolean
   readonly tables: StreamTables
-  /** The model that `text` and `tables` were rendered from. */
+  /** The model that `tables` was rendered from. `text` may still have listeners and backends that it lacks. */
   readonly model: Model
 }
 

@@ -1,6 +1,6 @@
-// Adds realip directives to every location of a rendered tree, including the locations in snippets. They serve the
-// "second try": the realip module's second attempt to replace the client address, just before the access checks.
-// real-ip.ts explains when it is needed.
+// Adds realip directives to the locations of a rendered tree, including those in snippets. They serve the "second try":
+// the realip module's second attempt to replace the client address, just before the access checks. real-ip.ts explains
+// when it is needed.
 
 import { type Argument, type Block, type ConfigNode, type TextArgument, word } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
@@ -10,7 +10,7 @@ import { oncePerObjectAndInput } from '../../read/model/once-per-object.ts'
 import { type ClientSource, isHiddenByHop, renderSecondTry } from './real-ip.ts'
 
 /**
- * Returns the nodes with the second try added to each location.
+ * Returns the nodes with the second try added to each location that does not configure realip itself.
  *
  * With SSL passthrough, HTTPS connections arrive through a stream server on loopback (the "hop"), so `$remote_addr` can
  * be the hop's address until the second try. In that case, `$remote_addr` is also replaced by `$kubewire_remote_addr`,
