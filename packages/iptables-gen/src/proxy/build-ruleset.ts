@@ -177,7 +177,7 @@ function findChanges(
     const key = sliceServiceKey(slice, options.family)
     if (key !== undefined) addTo(slicesByKey, key, slice)
   }
-  // The Services of the previous build. Those that remain in this map after the loop were deleted.
+  // The Services of the previous build. Those left after the loop were deleted or are no longer proxied.
   const missing = new Map(before?.services.map((previous) => [previous.key, previous] as const))
   const changes: ChangedService[] = []
   for (const service of snapshot.services) {

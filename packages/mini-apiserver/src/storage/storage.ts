@@ -40,7 +40,7 @@ export interface StorageOptions {
    * The initial version. It must exceed the values that have a special meaning to clients, such as 0. Defaults to 1000.
    */
   readonly firstVersion?: number
-  /** The number of changes kept for each resource. Defaults to 1000. */
+  /** The minimum number of changes kept for each resource. Defaults to 1000. */
   readonly historySize?: number
 }
 

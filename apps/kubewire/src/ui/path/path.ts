@@ -4,7 +4,7 @@
 
 import type { Explanation, ObjectRef } from '@kubewire/kube-model'
 
-/** What a card represents, which determines its style. `traceRequest` is the traced request itself. */
+/** What a card represents, which determines its style. `question` is the traced request itself. */
 export type CardKind = 'question' | 'plugin' | 'chain' | 'server' | 'location' | 'backend' | 'endpoint' | 'outcome'
 
 /** Whether a step or result is a success, a failure, or neither. */

@@ -29,8 +29,8 @@ export function mainConfigMap(snapshot: ClusterSnapshot, reference: ObjectKey | 
 }
 
 /**
- * Returns the snapshot without the ConfigMap values that nginx has rejected. A protective key is not simply removed: it
- * gets its last good value, or else the marker `rejectedValue`, which denies requests.
+ * Returns the snapshot without the ConfigMap values that nginx has rejected. A protective key gets its last good value.
+ * Without one, a harmless snippet is removed, and any other gets the marker `rejectedValue`, which denies requests.
  *
  * @param leftOut - the rejected value of each key
  * @param good - the settings that nginx last accepted
