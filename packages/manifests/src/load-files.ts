@@ -19,7 +19,7 @@ export function loadFiles(values: FileValues, hooks: ReadHooks = {}): Input {
   const input = readFound(found, values.namespace, hooks)
   const { skipped = [] } = input
   if (input.objects.length > 0) return input
-  // An empty result is not an error if a manifest was invalid, or if something that may contain objects was skipped.
+  // An empty result is not an error if a manifest was invalid, or a release, encrypted or remote part was skipped.
   const hasInvalidManifest = input.problems.length > found.problems.length
   const hasSkippedObjects = skipped.some(({ reason }) => ['release', 'encrypted', 'remote', 'field'].includes(reason))
   if (hasInvalidManifest || hasSkippedObjects) return input

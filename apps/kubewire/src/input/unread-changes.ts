@@ -85,7 +85,7 @@ export function unreadChanges(
 
 /**
  * Reports whether an unread file was removed, and its removal cannot let more clients in even if another tool deployed
- * it. These removals can:
+ * it. The result is false for:
  *
  * - a file with any networking kind other than Service, such as a policy, or a route that guards part of a host;
  * - a values file whose chart remains, because the chart falls back to its defaults.

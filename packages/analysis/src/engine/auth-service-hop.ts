@@ -15,8 +15,8 @@ type Field = Pick<HopProblem, 'object' | 'field'>
 const isIngressNginx = oncePer(runsIngressNginx)
 
 /**
- * Returns a failing hop (step of the connection) if the auth Service is broken, or if the sign-in page is behind the
- * same authentication. The hop has `needsLogin` set, because the URL is still protected.
+ * Returns a failing hop (step of the connection) if the client is stopped by a broken auth Service, or by a sign-in
+ * page behind the same authentication. The hop has `needsLogin` set, because the URL is still protected.
  *
  * @param fields - The fields that configure `auth-url` and `auth-signin`, to report as the cause.
  */

@@ -38,7 +38,7 @@ export interface DnsResponse {
   readonly answer: readonly string[]
   readonly authority: readonly string[]
   readonly additional: readonly string[]
-  /** Present if objects were skipped for lack of a `kind`, or the Corefile names files or variables that were not passed. */
+  /** Present if objects were skipped, an option is misspelt, or the Corefile names missing files or variables. */
   readonly problems?: readonly Problem[]
 }
 

@@ -21,8 +21,8 @@ export function printNftRule(rule: NftRule, family: NftTable['family'], form: Nf
 }
 
 /**
- * Prints an element as `KEY`, `KEY : ADDRESS . PORT` or `KEY [comment "…"] : VERDICT`. Comments are truncated to the
- * kernel's limit of 128 bytes.
+ * Prints an element as `KEY`, `KEY : ADDRESS . PORT` or `KEY [comment "…"] : VERDICT`. Comments are truncated to 128
+ * characters, because the kernel's limit is 128 bytes.
  */
 export function printNftElement(element: AnyElement): string {
   if (typeof element === 'string') return element

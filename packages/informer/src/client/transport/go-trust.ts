@@ -60,8 +60,8 @@ function hasName(certificate: X509Certificate, name: string): boolean {
 }
 
 /**
- * Returns the first system bundle found. Adds Node's built-in CAs if there is none, and on macOS and Windows, where Go
- * would use the platform's verifier.
+ * Returns the first system bundle found. Adds Node's built-in CAs if there is none, or if the platform is not Linux. On
+ * macOS and Windows, Go would use the platform's verifier.
  */
 function defaultBundle(): readonly string[] {
   const bundle = bundles.map(readCertificates).find(({ length }) => length > 0) ?? []
