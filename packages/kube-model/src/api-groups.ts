@@ -14,7 +14,7 @@ export const builtInVersions: ReadonlyMap<string, string> = byKind({
   'networking.k8s.io/v1': 'Ingress IngressClass NetworkPolicy ServiceCIDR',
 })
 
-/** The kinds that this project reads: the built-in ones, and ServiceImport of the Multi-Cluster Services API. */
+/** The current apiVersions of the built-in kinds, and of ServiceImport of the Multi-Cluster Services API. */
 const knownVersions = new Map([...builtInVersions, ['ServiceImport', 'multicluster.x-k8s.io/v1alpha1']])
 
 /**

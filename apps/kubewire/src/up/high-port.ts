@@ -24,7 +24,7 @@ export interface HighPorts {
 /** The number of ports that are reserved for mock Pods. */
 export const endpointPortCount = 60
 
-/** Finds 80 consecutive free ports, starting at 10053 and trying every 100th port from there. */
+/** Finds 80 consecutive ports that are free for TCP, starting at 10053 and trying every 100th port from there. */
 export async function findHighPorts(): Promise<HighPorts> {
   for (let base = 10_053; base < 20_000; base += 100) {
     const ports = Array.from({ length: 80 }, (_, i) => base + i)

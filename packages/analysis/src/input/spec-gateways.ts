@@ -134,8 +134,8 @@ function portableRoute(route: GatewayRoute): GatewayRoute {
 }
 
 /**
- * Creates a placeholder for each Gateway that routes refer to and the input lacks. It accepts all of those routes, so
- * that their backends are still resolved.
+ * Creates a placeholder for each Gateway that routes refer to and the input lacks. Its listeners follow the routes'
+ * parentRefs and admit every namespace, so that the routes' backends are still resolved.
  */
 function absentGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayRoute[]): readonly Gateway[] {
   const references = routes.flatMap((route) =>

@@ -54,7 +54,7 @@ export interface LintResult {
   /** True if no finding or problem should fail a CI run. */
   readonly isClean: boolean
   readonly findings: readonly RuleFinding[]
-  /** Documents that could not be read or that the API server would reject, and invalid suppressions. */
+  /** Unreadable or duplicate documents, those that the API server would reject, and invalid suppressions. */
   readonly problems: readonly Problem[]
   /** Sentences that say what was checked and what was not. */
   readonly notes: readonly string[]

@@ -112,8 +112,7 @@ function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: Watc
   const { initialList } = context.settings
   const canFallBack = initialList === 'auto'
   if (ending.kind !== 'failed') {
-    // The server accepted the request but never marked the end of the initial events. It is an old server, or there is
-    // a proxy in between.
+    // The request ended or timed out before the end of the initial events, as with an old server or some proxies.
     return canFallBack ? fallBackToPages(state, context, pagedForMs) : relistAfterBackoff(state, errorOf(state, ending))
   }
   const { error } = ending
@@ -125,7 +124,7 @@ function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: Watc
       return relistAfterBackoff(state, error)
     case 'INF_SERVER': {
       const code = error.status?.code ?? 500
-      // A 400, 405, 415 or 422 means that streaming is unsupported. A 5xx does not, so only this one list is paged.
+      // A status below 500, such as 422, is taken to mean that streaming is unsupported. A 5xx pages only this list.
       return canFallBack
         ? fallBackToPages(state, context, code < 500 ? pagedForMs : 0)
         : relistAfterBackoff(state, error)
@@ -181,8 +180,8 @@ function watchBroke<T>(state: WatchState, error: WatchError, context: WatchConte
   }
 }
 
-// Handles a failed probe or watch. After a transient error the version is still valid, so the watch resumes. Any other
-// error causes a relist.
+// Handles a failed probe or watch. After a transient error the version is still valid, so the watch resumes, up to
+// `maxFailedResumes` times. Any other error causes a relist.
 function resumeFailed<T>(state: WatchState, error: WatchError): WatchTransition<T> {
   if (!isTransient(error)) return relistAfterBackoff(state, error)
   // An outage does not count as a failed resume, because a list would fail too. That includes a 5xx on the probe, as

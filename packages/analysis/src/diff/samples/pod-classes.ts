@@ -27,7 +27,7 @@ export type WorkloadSides = readonly [before: Workloads, after: Workloads]
 
 const nameLabel = 'kubernetes.io/metadata.name'
 const unnamedNamespace = '(another)'
-/** The maximum number of workloads per group and side. More would give the same results. */
+/** The maximum number of sample workloads per group and side. */
 const maxExamples = 5
 
 /**

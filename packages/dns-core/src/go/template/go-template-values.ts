@@ -24,7 +24,7 @@ export function printValue(value: TemplateValue): string {
   return String(value)
 }
 
-/** Reports whether Go treats a value as true in a condition. */
+/** Reports whether a value is true in a condition. Unlike in Go, an empty map and a bigint zero are true. */
 export function isTrue(value: TemplateValue): boolean {
   if (Array.isArray(value)) return value.length > 0
   return value !== undefined && value !== '' && value !== 0 && value !== false

@@ -59,7 +59,7 @@ export interface CanaryPolicy {
  */
 export interface Backend {
   readonly name: string
-  /** The Service. `undefined` for the built-in 404 server, and if the Service does not exist. */
+  /** `undefined` for the built-in 404 server, for an `auth-keepalive` backend, and if the Service does not exist. */
   readonly service: ObjectRef | undefined
   /** The port as the Ingress specifies it, by number or by name. */
   readonly port: string

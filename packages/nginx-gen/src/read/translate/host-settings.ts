@@ -1,5 +1,5 @@
-// Merges the host-wide settings of all Ingresses that share a host, for finish-server.ts. For each setting, the oldest
-// Ingress that sets it wins.
+// Merges the host-wide settings of all Ingresses that share a host, for finish-server.ts. The oldest Ingress that sets
+// a value wins, except that any Ingress can turn on SSL passthrough or deny the host.
 
 import { clientCertificates } from '../annotations/client-certificates.ts'
 import { proxyTls } from '../annotations/proxy-tls.ts'

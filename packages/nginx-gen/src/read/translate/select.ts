@@ -61,7 +61,7 @@ export function createSelector(
 
 /**
  * Returns a predicate that reports whether an Ingress belongs to this controller's class. `spec.ingressClassName`
- * decides first, then the class annotation, and otherwise `watchWithoutClass`.
+ * decides first if `hasIngressClasses` is set, then the class annotation, and otherwise `watchWithoutClass`.
  */
 export function ownClass(snapshot: ClusterSnapshot, options: ControllerOptions): (ingress: Ingress) => boolean {
   const classes = new Set<string>()
