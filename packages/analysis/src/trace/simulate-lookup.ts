@@ -17,7 +17,7 @@ export interface NameLookup {
   readonly client: string
 }
 
-/** The queries of a lookup, in order. The last one has the final answer. */
+/** The queries of a lookup, in order. The last has the final answer. There are none if the Pod bypasses cluster DNS. */
 export interface NameLookupResult {
   /** True if the search list produced several candidates, even if the first one was answered. */
   readonly isWalk: boolean

@@ -45,7 +45,7 @@ export interface Admission {
 
 /**
  * Decides whether `ingress` may be created, or may replace the Ingress of the same name. An Ingress of another class or
- * of an unwatched namespace is only inspected for unsafe values, as by `--deep-inspect`.
+ * of an unwatched namespace is only inspected for unsafe values, as by `--deep-inspect`. One being deleted is allowed.
  *
  * @param snapshot - the current cluster, with or without an earlier version of the Ingress
  */

@@ -22,7 +22,7 @@ import type { Settings } from '../../read/config-map/registry.ts'
 import type { Model } from '../../read/model/model.ts'
 import { hostOf } from '../../read/translate/rule-parts.ts'
 
-/** For each snippet annotation or ConfigMap key, the nginx blocks that enclose its text, outermost first. */
+/** The snippet annotations and ConfigMap keys that are checked, each with its enclosing blocks, outermost first. */
 const contexts: { readonly [key: string]: readonly string[] } = {
   'http-snippet': ['http'],
   'server-snippet': ['http', 'server'],
@@ -36,8 +36,8 @@ const contexts: { readonly [key: string]: readonly string[] } = {
 const generatedVariables = /^(?:authheader\d+|auth_cookie|ssl_redirect|cors)$/
 
 /**
- * Returns a problem for each snippet that nginx is expected to reject, and for each annotation that uses an undefined
- * nginx variable. The second argument is the result of `translateIngresses` for the same snapshot.
+ * Returns a problem for each HTTP snippet that nginx is expected to reject, and for each annotation that uses an
+ * undefined nginx variable. The second argument is the result of `translateIngresses` for the same snapshot.
  */
 export function predictSnippetFaults(
   snapshot: ClusterSnapshot,

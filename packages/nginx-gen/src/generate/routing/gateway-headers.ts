@@ -76,9 +76,9 @@ export function renderSharedRouter(model: Model): {
 }
 
 /**
- * Adds a Lua hook that restores the default header handling to each server that has a `server_name`. These servers need
- * it because the headers that precede `Host` are parsed with the settings of another server: the default one, or the
- * one selected by SNI.
+ * Adds a Lua hook that restores the default header handling to each server with a `server_name` and no such hook of its
+ * own. These servers need it because the headers that precede `Host` are parsed with the settings of another server:
+ * the default one, or the one selected by SNI.
  */
 export function withDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree {
   const { underscores, longLines } = acceptedOnSharedAddress(model)

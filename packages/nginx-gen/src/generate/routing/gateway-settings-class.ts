@@ -160,8 +160,8 @@ function withoutDirectives(nodes: readonly ConfigNode[], names: readonly string[
 }
 
 /**
- * Initializes a variable for each request header that nginx sets. The header directives read these variables, so a
- * filter can change the headers.
+ * Initializes a variable for each request header that nginx sets, except those with the client's address. The header
+ * directives read these variables, so a filter can change the headers.
  */
 function renderHeaderVariables({ headers }: RenderModel): readonly ConfigNode[] {
   return headers

@@ -9,7 +9,7 @@ import type { Balancing } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { withKnownVariables } from './variables.ts'
 
-/** The load balancing settings of one Ingress. If several Ingresses use a backend, the first one decides. */
+/** The load balancing settings of one Ingress. If several Ingresses use a backend, only one's settings apply. */
 export interface BalancingSettings {
   readonly balancing: Balancing
   readonly usesClusterIp: boolean

@@ -1,6 +1,6 @@
-// Defines the `global-auth-*` keys of the main ConfigMap, which configure external authentication for every Ingress
-// without its own `auth-url`. registry.ts merges them with the other keys, and read/annotations/external-auth.ts
-// applies them.
+// Defines the `global-auth-*` keys of the main ConfigMap, which configure external authentication for Ingresses that
+// have no `auth-url` and do not opt out. registry.ts merges them with the other keys, and
+// read/annotations/external-auth.ts applies them.
 
 import { flag, headerList, hostOfUrl, textOf, urlWithVariables, variables } from '../../language/values/values.ts'
 import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
