@@ -39,7 +39,7 @@ interface DiffInvocation<Values> {
 interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>> {
   readonly sides: DiffSides
   readonly format: 'text' | 'markdown' | 'json'
-  /** The paths of edited Helm values whose effect could not be compared. See `NetworkDiff`. */
+  /** Suggested `diff.harmlessValues` patterns for the edited values whose effect could not be compared. */
   readonly uncomparedValues: readonly string[]
   readonly uncomparedChanges: readonly string[]
   /**
@@ -103,8 +103,8 @@ export async function compareSides<
 }
 
 /**
- * Compares both sides and prints the differences. The exit code is 1 if there are any, and 3 if an input could not be
- * read.
+ * Compares both sides and prints the differences. The exit code is 1 if there are any, even uncompared ones, and 3 if
+ * the new side has unreadable input.
  */
 export async function runDiff<Values extends DiffValues>(
   invocation: DiffInvocation<Values>,

@@ -23,7 +23,7 @@ function isValidFileName(key: string): boolean {
   return /^[-._a-zA-Z0-9]{1,253}$/.test(key)
 }
 
-/** Returns the total size in bytes of base64 values, in which four characters encode three bytes. */
+/** Returns the total decoded size of base64 values. Padding is counted, so each may be up to two bytes too large. */
 function decodedSize(data: JsonObject): number {
   return Object.values(data).reduce<number>((sum, value) => sum + (String(value).length * 3) / 4, 0)
 }

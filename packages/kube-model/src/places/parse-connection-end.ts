@@ -15,7 +15,7 @@ export interface ConnectionEnd {
   readonly port?: number
   /** The protocol of the Service port, if a Service was named. */
   readonly protocol?: string
-  /** True if the address is a placeholder for a Pod that has none yet. */
+  /** True if the Pod's status has no IP, so that the address is from an EndpointSlice or is a placeholder. */
   readonly isAssumed?: boolean
 }
 
@@ -24,7 +24,7 @@ export interface ConnectionEnd {
  * or `node/NAME[:PORT]`. A Service's port is given by name or number, and defaults to its first. For short forms such
  * as `svc/tea`, call `resolveConnectionEnd` first.
  *
- * @throws PlaceError if the text has none of these forms, or names an object that is not in the snapshot
+ * @throws PlaceError if the text has none of these forms, or the snapshot lacks the object, its address or its port
  */
 export function parsePlace(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [, kind = '', rest = ''] = /^(pod|service|node)\/(.+)$/.exec(text) ?? []

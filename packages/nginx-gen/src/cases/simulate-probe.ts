@@ -58,7 +58,7 @@ export function checkRequest(
   // Gateway listeners are matched by the port of the URL, while Ingresses are served on nginx's own ports.
   const defaultPort = spec.scheme === 'https' ? 443 : 80
   const port = Number(/:(\d+)$/.exec(request.host)?.[1] ?? defaultPort)
-  // `branches` has one element for each possible outcome, such as the two backends of a weighted canary.
+  // `branches` has one element for each weighted backend of a route. An Ingress has only one, even with a canary.
   const { gateway, branches } = simulateController(model, { ...request, port }, undefined, () =>
     traceIngresses(request),
   )

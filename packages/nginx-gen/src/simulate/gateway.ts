@@ -66,8 +66,8 @@ const routesByName = oncePerObject(
 )
 
 /**
- * Simulates a request to the model's Gateways. Returns `undefined` if an Ingress serves the request, or if no listener
- * matches it.
+ * Simulates a request to the model's Gateways. Returns `undefined` if an Ingress serves the request, no listener
+ * matches it, or its path is malformed.
  *
  * @param gateway - the Gateway whose address the client connects to, as `namespace/name`. By default, Gateways and
  * Ingresses are assumed to share an address: an Ingress gets the requests for its hosts, and otherwise the Gateway with
@@ -124,7 +124,7 @@ function isLeftToIngresses(
     host: hasSolverIngress ? catchAllHost : host,
     variable: () => '',
   })
-  // Without a route in the table, an Ingress has the default server as a server block.
+  // A redirect comes from an Ingress. No match means that an Ingress's server block is the default server.
   if (ingressMatch.kind !== 'class') return true
   return Boolean(ingressMatch.set['ingress_name'])
 }

@@ -35,7 +35,7 @@ export interface MapService {
   readonly firstPort: number | undefined
   /** The Service's entry points from outside the cluster. */
   readonly entryPoints: readonly MapEntryPoint[]
-  /** Absent if the input has no EndpointSlice or running Pod for it. */
+  /** Absent if the Service is missing, or if the input is manifests that give it no endpoint with a real address. */
   readonly endpoints?: readonly MapEndpoint[]
   /** Whether an Ingress or route refers to the Service, but the input does not contain it. */
   readonly isMissing?: boolean

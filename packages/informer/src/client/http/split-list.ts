@@ -24,7 +24,9 @@ const longestGuessBytes = 1024 * 1024
 
 /** An incremental parser for one list response. */
 export interface ListSplitter {
-  /** Returns the items that this chunk completes. Throws a `SyntaxError` for invalid JSON. */
+  /**
+   * Returns further complete items, but may hold some back for a later call. Throws a `SyntaxError` for invalid JSON.
+   */
   push(chunk: Buffer): unknown[]
   /**
    * Returns the remaining items and the envelope, which is the list with empty `items`. Throws a `SyntaxError` if the

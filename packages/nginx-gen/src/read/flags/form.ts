@@ -1,6 +1,6 @@
 // Decides which of the four forms of nginx.conf is generated; they differ in how much is moved from the file into Lua.
-// Three public options determine the form: `balancing`, `routeData` and the pipeline's `routes`. Other code calls these
-// functions instead of reading those options.
+// The form depends on `balancing`, `routeData`, the pipeline's `routes` and an extension's annotations. Other code
+// calls these functions instead of reading those options.
 
 import type { ControllerOptions } from './controller-options.ts'
 
