@@ -43,7 +43,7 @@ export interface Informer<T extends KubeObject, Index extends string = never> ex
   readonly events$: Observable<InformerEvent<T>>
   /** Like `events$`, but without the initial `added` events for objects that are already stored. */
   readonly changes$: Observable<InformerEvent<T>>
-  /** Emits each error as it occurs, without replaying earlier ones. The informer retries by itself. */
+  /** Emits errors as they occur, except repeated transform and index errors. The informer retries by itself. */
   readonly errors$: Observable<WatchError>
   /**
    * Emits the current status and then every change. Changes of only the resourceVersion or event time are emitted at

@@ -112,8 +112,7 @@ export function proposeEnvironments(
     const files = [...otherValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart)), ...outside]
     const defaults = { chart: local(chart) }
     if (files.length === 0) choose(defaults, [chart])
-    // Pass no `definingFiles` files. Each values file's source reads the chart too, and would otherwise replace the
-    // defaults.
+    // Pass no `definingFiles`. Each values file's source reads the chart too, and would otherwise replace the defaults.
     else if (!used.has(resolve(chart)) && isDeployable({ name: '', config, sources: [defaults] }, render))
       choose(defaults, [])
     for (const { name } of files) choose({ ...defaults, values: [local(name)] }, [name])

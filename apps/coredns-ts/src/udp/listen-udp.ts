@@ -72,7 +72,7 @@ export async function listenUdp(
     } catch (cause) {
       endpoint.handlerAt('').queryHandler.boundary.report('listing network addresses', cause)
     }
-    // Wait at least 100 times as long as the scan's system time, so that scans use at most 1% of a core.
+    // Wait at least 100 times as long as the scan's system time, which limits that time to 1% of a core.
     const scanSystemMs = process.cpuUsage(before).system / 1000
     const delayMs = Math.max(scanIntervalMs, 100 * scanSystemMs)
     timer = setTimeout(() => {
@@ -88,8 +88,8 @@ export async function listenUdp(
     throw error
   }
   if (needsSocketPerAddress) await scan()
-  // Open the IPv6 wildcard even without an IPv6 address, because one may be added later. This fails only if the kernel
-  // has no IPv6.
+  // Open the IPv6 wildcard even without an IPv6 address, because one may be added later. A failure is ignored, since
+  // the kernel may have no IPv6.
   else if (isWildcard) await open('::').catch(() => {})
   return {
     update(next) {

@@ -81,7 +81,7 @@ export function isBuiltInBackend({ name, service }: Backend): boolean {
   return name === defaultBackendName && service === undefined
 }
 
-/** Determines the outcome. The checks are in the order in which nginx makes them. */
+/** Determines the outcome. The first check that applies decides. */
 function outcomeOf(
   request: SimulatedRequest,
   trace: Trace,

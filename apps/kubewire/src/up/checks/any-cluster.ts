@@ -100,8 +100,8 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   const port = ports.find(({ protocol = 'TCP' }) => protocol === 'TCP')?.port
   if (port === undefined) return checks
   const url = `http://${joinHostPort(clusterIP, port)}/`
-  // curl's exit code 7 means that it could not connect.
   const curl = ['curl', '-sS', '-g', '--max-time', '10'] as const
+  // curl's exit code 7 means that it could not connect.
   const connectionCheck = isReady
     ? programCheck(`${namespace}/${name} answers`, 'client', [...curl, url], / got GET \/ host /, connectionOptions)
     : programCheck(
@@ -141,8 +141,8 @@ function statusesOf({ metadata }: Ingress, settings: Settings): readonly number[
 }
 
 /**
- * Returns a check for each path of an Ingress. It accepts 200, any status that the annotations or ConfigMap `settings`
- * can cause, and a redirect to HTTPS.
+ * Returns a check for each URL of `urlsOf`. It accepts 200, any status that the annotations or ConfigMap `settings` can
+ * cause, and a redirect to HTTPS.
  */
 export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): readonly DemoCheck[] {
   const statuses = [...new Set([200, ...statusesOf(ingress, settings)])].join('|')

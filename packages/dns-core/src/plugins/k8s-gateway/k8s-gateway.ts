@@ -74,7 +74,7 @@ function answerInZone(zoneQuery: GatewayQuery): Eventually<Outcome> {
   if (isUnder(joinName(primary, zone), name)) return denial(zoneQuery, rcode.NXDOMAIN)
   const targets = targetsOf(zoneQuery, name)
   if (targets.length === 0 && fallsThrough(config.fallthrough, name)) return dns.next
-  // COMPAT: a SOA query is answered for every name in the zone, and only A, AAAA and TXT queries can get NXDOMAIN.
+  // COMPAT: a SOA query is answered for any remaining name, and only A, AAAA and TXT queries can still get NXDOMAIN.
   if (query.type === rrType.SOA) return dns.reply({ answer: [soaRecord(zoneQuery)] })
   if (query.type === rrType.NS && name === zone) return nameServers(zoneQuery)
   const isServedType = addressTypes.includes(query.type) || query.type === rrType.TXT

@@ -23,7 +23,7 @@ import type { IngressReader } from './read-ingress.ts'
 
 const namesOf = ({ annotations }: Family<unknown>): readonly string[] => annotations.flatMap(({ names }) => names)
 
-/** The annotations that control access. A Gateway's `parametersRef` can set them too. */
+/** The access annotations that an ExtensionRef or a Gateway's `parametersRef` can set. */
 export const accessAnnotations: readonly string[] = [externalAuth, basicAuth, sourceRanges]
   .flatMap(namesOf)
   .filter((name) => !/^auth-(snippet|keepalive)/.test(name))
@@ -180,8 +180,8 @@ function missingAuthKey(values: ReadonlyMap<string, string>): string | undefined
 }
 
 /**
- * Removes the defaults that apply only to Ingresses: the HTTPS redirect and the body size limit. Without a limit,
- * request bodies are streamed, unless `proxy-request-buffering` is set. `given` has the keys that were set explicitly.
+ * Removes what applies only to Ingresses: the HTTPS redirect, `proxy_redirect` and the default body size limit. Without
+ * a limit, request bodies are streamed, unless `proxy-request-buffering` is set. `given` has the explicitly set keys.
  */
 export function withRouteDefaults(
   features: FeatureValues,
