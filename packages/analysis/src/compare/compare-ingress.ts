@@ -69,7 +69,7 @@ type Simulators = readonly [
 /**
  * Compares the running nginx.conf with Kubewire's, request by request and then in its global settings.
  *
- * @throws InputError if nginx.conf cannot be used, or the controller's ConfigMap is missing from the input
+ * @throws InputError if nginx.conf cannot be used, or `--configmap` names a ConfigMap that its namespace lacks
  */
 export function compareIngress(
   input: Input,

@@ -11,8 +11,8 @@ import { next, type Plan, type StepInputs } from './plan.ts'
 import type { BackendReference } from './web-request.ts'
 
 /**
- * Continues from the controller to the referenced Service port. If the Service or port is missing, returns a failing
- * hop (the result of a step), which suggests a similar one if there is any.
+ * Continues from the controller to the referenced Service port. If the Service or port is missing, returns a hop (the
+ * result of a step) that reports this, and suggests a similar one if there is any.
  */
 export function backendHop(context: ExplainContext, { from, reference }: StepInputs['backend']): Plan {
   const { service: ref, port, protocol = 'TCP' } = reference

@@ -47,8 +47,8 @@ export function isReadKind({ apiVersion = '', kind = '' }: KubeObject): boolean 
 }
 
 /**
- * Returns an error if a current API server does not serve the object's apiVersion and kind. Custom resources are not
- * checked, except those of Gateway API.
+ * Returns an error if the object's apiVersion or kind is known to be removed or misspelt. Custom resources are not
+ * checked, except the kind names of Gateway API.
  */
 export function typeMetaError({
   apiVersion = '',

@@ -6,7 +6,7 @@ const wellFormed = /^[1-9][0-9]*$/
 
 /**
  * Compares two resourceVersions: negative if `a` is older, zero if equal, positive if newer, `undefined` if either is
- * not a number.
+ * missing, `0` or malformed.
  */
 export function compareVersions(a: string | undefined, b: string | undefined): number | undefined {
   if (a === undefined || b === undefined) return undefined
