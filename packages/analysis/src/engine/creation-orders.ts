@@ -1,13 +1,14 @@
 // Handles conflicting Ingresses or routes that have no `creationTimestamp`, as in manifest files. The oldest object
-// wins a conflict, so `explain` follows the request for the other possible creation orders too.
+// wins a conflict, so `explain` follows the request for other creation orders too.
 import { otherCreationOrders, undatedContenders } from '../input/creation-orders.ts'
 import { nameOfObject } from '../input/environments.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { combineAlternatives, type Hop, unknown, verdictOf } from './hop.ts'
 
 /**
- * Runs `followIn` for each possible creation order, and combines the resulting hops (steps of the connection). The
- * verdict is `unknown` if the orders disagree. The backends of every order are added to `context.arrivals`.
+ * Runs `followIn` for the default creation order and those of `otherCreationOrders`, and combines the resulting hops
+ * (steps of the connection). The verdict is `unknown` if the orders disagree. Their backends are added to
+ * `context.arrivals`.
  *
  * @param compared - With `verdict`, orders that all succeed but reach different backends only add a note. With
  * `verdict-and-backends`, they make the verdict `unknown`.

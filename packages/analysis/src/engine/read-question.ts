@@ -17,8 +17,8 @@ export interface Question {
   /** The destination: a URL, `HOST:PORT` or `svc/NAMESPACE/NAME[:PORT]`. The last two may end in `/udp` or `/sctp`. */
   readonly to: string
   /**
-   * The client: `pod/NAMESPACE/NAME`, a workload such as `deploy/NAMESPACE/NAME`, or an IP address. Defaults to a
-   * client on the internet.
+   * The client: `pod/NAMESPACE/NAME`, a workload such as `deploy/NAMESPACE/NAME`, `node/NAME` or an IP address.
+   * Defaults to a client on the internet.
    */
   readonly from?: string
   /** The HTTP method. Defaults to `GET`. */

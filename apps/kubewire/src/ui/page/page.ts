@@ -1,5 +1,5 @@
 // The entry point of the web UI in the browser. It holds the page state and passes every event to `stepPage`, which
-// returns the next state and the effects to run. Each view then redraws from that state.
+// returns the next state and the effects to run. The visible view then redraws from that state.
 
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
 import type { TraceKind } from '../engine/trace-request.ts'

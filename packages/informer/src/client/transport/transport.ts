@@ -34,7 +34,7 @@ export function createTransport({ proxyUrl, env = process.env }: TransportOption
     if (proxyText && !proxy) throw new Error('the proxy is not a valid http, https or socks5 URL')
     const pool = new HttpConnectionPool(createDial({ server, proxy, tls, env }))
     poolsByOrigin.set(server.origin, { tls, pool })
-    // A certificate was rotated. Open watches keep their connection until they end.
+    // The TLS credentials have changed. Open watches keep their connection until they end.
     if (existing !== undefined) {
       existing.pool.retire()
       retired = [...retired, existing.pool].filter(({ isEmpty }) => !isEmpty)

@@ -40,8 +40,8 @@ export interface Renderer {
 }
 
 /**
- * Creates a renderer with a cache. A server that is the same object as in the previous model is not rendered again.
- * Most programs need `generateNginx`, whose option `previous` uses such a cache.
+ * Creates a renderer with a cache. While the options, settings and paths are unchanged, it reuses the output of
+ * unchanged servers. Most programs need `generateNginx`, whose option `previous` uses such a cache.
  */
 export function createRenderer(): Renderer {
   let previous: RenderModel | undefined
