@@ -11,7 +11,7 @@ export const exitCode = {
   findings: 1,
   /** The command line is invalid. */
   usage: 2,
-  /** A file, a directory or standard input could not be read or parsed, or standard output could not be written. */
+  /** The input could not be read or parsed or exceeds a limit, or standard output could not be written. */
   unreadable: 3,
   /** The API server, or the DNS server of `dns compare`, could not be queried. */
   unreachable: 4,

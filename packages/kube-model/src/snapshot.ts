@@ -133,8 +133,8 @@ const skipped: unique symbol = Symbol.for('kubewire.skippedObjects')
  * Indexes the objects of a running cluster by kind and name. Nothing is inferred: for manifest files, which lack
  * addresses and endpoints, use `manifestSnapshot` of `@kubewire/kube-model/infer`.
  *
- * Null fields are dropped, and the last of duplicate objects wins. Other kinds and API groups are ignored. An object
- * without a `kind` is skipped, and the generators report it in their `problems`.
+ * Null fields are dropped, and the last of duplicate objects wins. Kinds that `GatewaySnapshot` lacks are ignored. An
+ * object that has no `kind` or is too large is skipped, and the generators report it in their `problems`.
  */
 export function snapshotOf(objects: Iterable<AnyObject>): ClusterSnapshot {
   const maps = new Map<keyof GatewaySnapshot, Map<ObjectKey, KubeObject>>()

@@ -20,8 +20,8 @@ type Probes = {
 }
 
 /**
- * Returns the first broken probe if every Pod that the Service selects has one, which means that the Service never gets
- * a ready endpoint.
+ * Returns the first broken probe if every Pod that the Service selects has one, so that the Service never gets a ready
+ * endpoint. Returns `undefined` with `publishNotReadyAddresses`.
  */
 export function neverReady(pods: PodIndex, { metadata, spec = {} }: Service): BrokenProbe | undefined {
   const { selector = {}, publishNotReadyAddresses } = spec

@@ -39,7 +39,7 @@ type Section = readonly [title: string, lines: readonly string[]]
 
 /**
  * Prints a section for each Ingress, Gateway, route, related ConfigMap, exposed Service, workload with host ports, and
- * networking object of another product, sorted by title.
+ * networking object of another product (except network policies), sorted by title.
  */
 export function printRoutes(input: Input, options: IngressOptions = {}): string {
   const { objects, skipped = [] } = input

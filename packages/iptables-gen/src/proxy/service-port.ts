@@ -58,8 +58,8 @@ const proxyNameLabel = 'service.kubernetes.io/service-proxy-name'
 const dnsLabel = /^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/
 
 /**
- * Reports whether kube-proxy handles a Service. It skips headless and ExternalName Services, and those labelled for
- * another proxy.
+ * Reports whether kube-proxy handles a Service. It skips ExternalName Services, those that are headless or have no
+ * cluster IP, and those labelled for another proxy.
  */
 export function isProxiedService(service: Service): boolean {
   const spec = service.spec
@@ -68,11 +68,11 @@ export function isProxiedService(service: Service): boolean {
 }
 
 /**
- * Returns the ports of a Service in one IP family, or none if it has no cluster IP in that family.
+ * Returns the ports of a Service in one IP family, or none if it is not proxied or has no cluster IP in that family.
  *
- * @returns the ports in the order of `spec.ports`, and an `IPT_SERVICE_NAME`, `IPT_SERVICE_ADDRESS`, `IPT_SERVICE_PORT`
- * or `IPT_SOURCE_RANGE` problem for each invalid value. A Service with an invalid name or cluster IP has no ports.
- * Other invalid values are skipped.
+ * @returns the ports in the order of `spec.ports`, and `IPT_SERVICE_NAME`, `IPT_SERVICE_ADDRESS`, `IPT_SERVICE_PORT` or
+ * `IPT_SOURCE_RANGE` problems. A Service with an invalid name or cluster IP has no ports. Other invalid values are
+ * skipped; an invalid node port or affinity timeout is not reported.
  * @see kube-proxy pkg/proxy/serviceport.go
  */
 export function servicePorts(service: Service, options: ServicePortOptions): WithProblems<readonly ServicePortInfo[]> {

@@ -135,7 +135,7 @@ function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingres
 }
 
 /**
- * Returns an error for each rule without paths, and each path that can match no request. An API server rejects these;
+ * Returns an error for each `http` without paths, and each path that can match no request. An API server rejects these;
  * here the requests would go to another Ingress.
  */
 function unmatchedPaths({ spec }: Ingress): readonly UnusableObject[] {
