@@ -1,6 +1,6 @@
 // Parses the annotations that apply to a whole host: `server-alias`, `ssl-ciphers`, `ssl-prefer-server-ciphers` and
-// `ssl-passthrough`. If several Ingresses of a host set one, the first wins (read/translate/servers.ts). Also defines
-// `http2-push-preload`, which applies to a location.
+// `ssl-passthrough`. The oldest Ingress that sets one wins, but any can turn on passthrough (host-settings.ts and
+// servers.ts in read/translate/). Also defines `http2-push-preload`, which applies to a location.
 
 import { quoteFound } from '@kubewire/kube-model'
 import { directive } from '../../language/syntax/node.ts'
