@@ -42,11 +42,9 @@ export function useNode(runtime: NodeRuntime | undefined): void {
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const cacheDir = join(root, 'node_modules/.cache/test-bundles')
-/** Entry points that reuse an RSA key; see stored-rsa-key.ts. Benchmarks and the `timed` stage run the real ones. */
-const testEntries: Partial<Record<DaemonName, string>> =
-  process.env['VITEST'] !== undefined && process.env['KUBEWIRE_STAGE_NAME'] !== 'timed'
-    ? { 'ingress-ts': 'test/harness/ingress-main.ts', 'mini-apiserver': 'test/harness/mini-apiserver-main.ts' }
-    : {}
+/** Benchmarks and the `timed` stage run ingress-ts and mini-apiserver unchanged. See stored-rsa-key.ts. */
+const reusesKey = process.env['VITEST'] !== undefined && process.env['KUBEWIRE_STAGE_NAME'] !== 'timed'
+const storedKey = 'test/harness/stored-rsa-key.ts'
 const bundles = new Map<string, Promise<string>>()
 
 /**
@@ -57,7 +55,8 @@ const bundles = new Map<string, Promise<string>>()
 export async function startDaemon(options: DaemonOptions): Promise<RunningProgram> {
   const { daemon, netns, isReady, readyLimitMs = 60_000, prepare, ...rest } = options
   const file = await bundleDaemon(daemon)
-  const words = [...node.command, file, ...(options.args ?? [])]
+  const preload = daemon === 'mini-apiserver' && reusesKey ? [`--import=${await bundleDaemon(storedKey)}`] : []
+  const words = [...node.command, ...preload, file, ...(options.args ?? [])]
   const all = prepare === undefined ? words : ['sh', '-c', `${prepare}; exec "$0" "$@"`, ...words]
   const program = { ...rest, env: { ...node.env, ...rest.env }, program: all[0] as string, args: all.slice(1) }
   const running = netns === undefined ? startProgram(program) : netns.start(program)
@@ -102,14 +101,15 @@ async function copyShared(daemon: DaemonName, shared: string, outDir: string): P
 }
 
 function entryOf(daemon: DaemonName): string {
-  return testEntries[daemon] ?? executables[daemon as keyof typeof executables]?.entry ?? daemon
+  if (daemon === 'ingress-ts' && reusesKey) return 'test/harness/ingress-main.ts'
+  return daemon in executables ? executables[daemon as keyof typeof executables].entry : daemon
 }
 
 async function bundleOne(daemon: DaemonName, outDir: string): Promise<string> {
   const { lua, page } = executables[daemon as keyof typeof executables] ?? {}
   const file = await bundleEntry(entryOf(daemon), outDir, lua)
   if (page !== undefined) await bundlePage(page, join(outDir, 'ui'))
-  if (daemon in testEntries) {
+  if (reusesKey && (daemon === 'ingress-ts' || daemon === storedKey)) {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
     writeFileSync(join(outDir, 'rsa-key.pem'), privateKey.export({ type: 'pkcs8', format: 'pem' }))
   }
