@@ -1,6 +1,6 @@
 // The two scripts that `kubewire explain --probe` runs to make real connections. Their text is constant: every name,
 // address and header is passed as an argument. They print the output of their tools, which
-// analysis/probe/read-output.ts interprets. Neither follows a redirect or uses a proxy.
+// packages/analysis/src/probe/read-output.ts interprets. Neither follows a redirect or uses a proxy.
 
 import { checkSeconds, maxOutputBytes, type ProbeOptions } from '@kubewire/analysis/internal'
 
