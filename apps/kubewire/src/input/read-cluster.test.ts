@@ -1,13 +1,15 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type KubeObject, keyOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserver'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { ClusterError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
-import { readCluster } from './read-cluster.ts'
+import { readCluster, readClusterInput } from './read-cluster.ts'
 
 const output: Output = { data: () => {}, note: () => {}, readStdin: async () => '', hasColour: false }
 const everything = { context: '', kubeconfig: '', namespace: '', selector: '' }
@@ -82,4 +84,34 @@ test('Opaque Secrets are read only if a live or planned Ingress references them'
       .map(keyOf)
       .sort(),
   ).toEqual(['vault/ca', 'vault/certificate', 'vault/users'])
+})
+
+test.each([
+  [403, [], ['no permission to discover Gateway API resources; continuing without them\n']],
+  [404, undefined, []],
+])('status %i from Gateway API discovery sets partial.HTTPRoute to %j', async (code, namespaces, expectedNotes) => {
+  const api = createServer((request, response) => {
+    const isDiscovery = request.url?.startsWith('/apis/gateway.networking.k8s.io/')
+    const body = isDiscovery
+      ? { kind: 'Status', status: 'Failure', code }
+      : { metadata: { resourceVersion: '1' }, items: [] }
+    response.writeHead(isDiscovery ? code : 200, { 'content-type': 'application/json' }).end(JSON.stringify(body))
+  })
+  await new Promise<void>((resolve) => api.listen(0, '127.0.0.1', resolve))
+  onTestFinished(() => void api.close())
+  const path = join(folder, `config-${code}`)
+  const config = {
+    'current-context': 'test',
+    contexts: [{ name: 'test', context: { cluster: 'test', user: 'test' } }],
+    clusters: [{ name: 'test', cluster: { server: `http://127.0.0.1:${(api.address() as AddressInfo).port}` } }],
+    users: [{ name: 'test', user: {} }],
+  }
+  await writeFile(path, JSON.stringify(config))
+  const notes: string[] = []
+  const input = await readClusterInput(
+    { ...everything, kubeconfig: path },
+    { ...output, note: (text) => void notes.push(text) },
+  )
+  expect(input.partial?.['HTTPRoute']).toEqual(namespaces)
+  expect(notes).toEqual(expectedNotes)
 })

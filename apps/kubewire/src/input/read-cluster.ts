@@ -28,7 +28,7 @@ import {
 } from '@kubewire/informer/resources'
 import type { KubeObject } from '@kubewire/kube-model'
 import { snapshotOf, withDefaultNamespace } from '@kubewire/kube-model'
-import { type GatewaySnapshot, gatewayKindOf, routeServices } from '@kubewire/kube-model/gateway'
+import { type GatewaySnapshot, gatewayKindOf, gatewayKinds, routeServices } from '@kubewire/kube-model/gateway'
 import { ClusterError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
 import { version } from '../version.ts'
@@ -55,7 +55,7 @@ interface ReadContext {
 
 /**
  * Lists every kind that kubewire analyses. A kind that the user may not list is reported, and recorded in the result's
- * `partial`. If Gateway API discovery is forbidden, its kinds are skipped silently.
+ * `partial`. If Gateway API discovery is forbidden, that applies to all of its kinds.
  *
  * @throws ClusterError when the cluster is not configured or does not respond
  */
@@ -192,10 +192,12 @@ const resources: readonly Resource<KubeObject>[] = [
  * routes in the namespaces that routes and ListenerSets refer to.
  */
 async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeObject[]> {
-  const { cluster, values } = readContext
+  const { cluster, values, output, partial } = readContext
   const kinds = await discoverGatewayKinds(cluster).catch((error: unknown) => {
-    if (error instanceof WatchError && error.status?.code === 403) return []
-    throw error
+    if (!(error instanceof WatchError) || error.status?.code !== 403) throw error
+    output.note('no permission to discover Gateway API resources; continuing without them\n')
+    for (const kind of Object.keys(gatewayKinds)) partial[kind] = []
+    return []
   })
   const served = [...kinds].map(([kind, version]) => gatewayResource(kind, version))
   const objects: KubeObject[] = []
