@@ -23,9 +23,12 @@ function isValidFileName(key: string): boolean {
   return /^[-._a-zA-Z0-9]{1,253}$/.test(key)
 }
 
-/** Returns the total decoded size of base64 values. Padding is counted, so each may be up to two bytes too large. */
+/** Returns the total decoded size of base64 values. Padding and line breaks do not count. */
 function decodedSize(data: JsonObject): number {
-  return Object.values(data).reduce<number>((sum, value) => sum + (String(value).length * 3) / 4, 0)
+  return Object.values(data).reduce<number>(
+    (sum, value) => sum + Math.floor((String(value).replaceAll(/[=\r\n]/g, '').length * 3) / 4),
+    0,
+  )
 }
 
 /** Returns an error for each forbidden change to an object that has `immutable: true`. */

@@ -66,7 +66,10 @@ export function validateMeta(object: ApiObject, kind: NamedKind): FieldError[] {
     // Annotation keys follow the rule for label keys, except that their prefix may contain upper-case letters.
     if (!isLabelKey(key.toLowerCase())) errors.push(invalidValue('metadata.annotations', key, keyRule))
   }
-  const annotationBytes = Object.entries(annotations).reduce((sum, [key, value]) => sum + key.length + value.length, 0)
+  const annotationBytes = Object.entries(annotations).reduce(
+    (sum, [key, value]) => sum + new TextEncoder().encode(key + value).length,
+    0,
+  )
   if (annotationBytes > maxAnnotationBytes) errors.push(tooLong('metadata.annotations', maxAnnotationBytes))
   finalizers.forEach((finalizer, i) => {
     if (!isLabelKey(finalizer)) errors.push(invalidValue(`metadata.finalizers[${i}]`, finalizer, keyRule))
