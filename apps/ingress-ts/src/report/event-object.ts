@@ -1,7 +1,7 @@
 // Finds the `involvedObject` for a Kubernetes Event about a problem or a rejected configuration.
 
 import type { KubeObject, ObjectRef } from '@kubewire/kube-model'
-import { gatewayKinds } from '@kubewire/kube-model/gateway'
+import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 
 const collectionByKind = new Map(
@@ -17,8 +17,13 @@ export function eventObject({ kind, namespace, name }: ObjectRef, { view }: Pick
   const cached = collection && view.snapshot()[collection]?.get(name, namespace)
   if (cached !== undefined) return cached
   return {
-    apiVersion: kind === 'Ingress' ? 'networking.k8s.io/v1' : 'v1',
+    apiVersion: apiVersionOf(kind),
     kind,
     metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
   }
+}
+
+function apiVersionOf(kind: string): string {
+  if (Object.hasOwn(gatewayKinds, kind)) return `${gatewayGroup}/v1`
+  return kind === 'Ingress' ? 'networking.k8s.io/v1' : 'v1'
 }
