@@ -36,7 +36,9 @@ export const flagParsers: {
   },
   int: (text) => {
     const isNumber = /^[+-]?(?:[0-9]+|0[xX][0-9a-fA-F]+|0[oO][0-7]+|0[bB][01]+)$/.test(text)
-    const value = Number(text.replace(/^\+/, ''))
+    // `Number` rejects a sign before a base prefix.
+    const magnitude = Number(text.replace(/^[+-]/, ''))
+    const value = text.startsWith('-') ? -magnitude : magnitude
     if (isNumber && Number.isSafeInteger(value)) return { value }
     return { error: `strconv.ParseInt: parsing ${JSON.stringify(text)}: invalid syntax` }
   },

@@ -39,6 +39,7 @@ describe('a flag is read', () => {
     ['a shorthand with an equals sign', pflag, ['-v=5'], { v: 5 }],
     ['a shorthand and a word', pflag, ['-v', '-3'], { v: -3 }],
     ['a hexadecimal number', flag, ['-v', '0x10'], { v: 16 }],
+    ['a negative hexadecimal number', flag, ['-v', '-0x10'], { v: -16 }],
     ['the last of a repeated flag counts', flag, ['-conf=a', '-conf=b'], { conf: 'b' }],
   ] as const)('%s', (_name, options, argv, expected) => {
     const { values, problems, given } = parseFlags(table, argv, options)
@@ -93,4 +94,11 @@ test('a check refuses a value of the right type', () => {
   const { problems, values } = parseFlags({ port }, ['-port=70000'])
   expect(values.port).toBe(53)
   expect(problems[0]?.message).toBe('invalid value "70000" for flag -port: too big')
+})
+
+test.each([
+  ['--nope=1', ['a']],
+  ['--nope', []],
+])('the unknown flag in `%s a` leaves the positional arguments %j', (unknown, args) => {
+  expect(parseFlags(table, [unknown, 'a'], pflag).args).toEqual(args)
 })

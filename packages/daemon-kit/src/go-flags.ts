@@ -113,7 +113,8 @@ function readLong(parser: ParserState, body: string, queue: string[]): void {
   const name = parser.hasWordSeparators ? written.replaceAll('_', '-') : written
   const flag = flagOf(parser.table, name)
   if (flag === undefined) {
-    handleUnknownFlag(parser, name, queue)
+    // `--name=value` already has its value, so the next argument must stay in the queue.
+    handleUnknownFlag(parser, name, inline === undefined ? queue : [])
     return
   }
   const text = inline ?? (flag.kind === 'bool' ? 'true' : queue.shift())

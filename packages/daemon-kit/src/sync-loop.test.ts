@@ -98,3 +98,11 @@ test('close waits for the run under way and starts no other', async () => {
   await closed
   expect(seen).toEqual(['applied 1', 'changed 10 ms'])
 })
+
+test('idle resolves after close, although a run was pending', async () => {
+  const { clock, loop, change } = setUp({ failures: 1 })
+  change(1)
+  await clock.advance(10)
+  await loop.close()
+  await expect(loop.idle()).resolves.toBeUndefined()
+})

@@ -75,8 +75,11 @@ export function createSyncLoop<Snapshot, Plan>(options: SyncLoopOptions<Snapshot
   }
   return {
     markDirty: () => dispatch({ type: 'dirty' }),
-    idle: () =>
-      state.isRunning || state.isDirty ? new Promise((resolve) => waiters.push(resolve)) : Promise.resolve(),
+    idle: () => {
+      // `state` is not updated after `close`, and a pending run never starts.
+      if (closing.signal.aborted) return running ?? Promise.resolve()
+      return state.isRunning || state.isDirty ? new Promise((resolve) => waiters.push(resolve)) : Promise.resolve()
+    },
     close: async () => {
       closing.abort()
       sleeping?.abort()
