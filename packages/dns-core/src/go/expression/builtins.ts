@@ -44,7 +44,8 @@ export const builtins: { readonly [name: string]: (...args: readonly ExpressionV
   abs: (value) => Math.abs(asNumber(value)),
   ceil: (value) => Math.ceil(asNumber(value)),
   floor: (value) => Math.floor(asNumber(value)),
-  round: (value) => Math.round(asNumber(value)),
+  // Go rounds halves away from zero.
+  round: (value) => Math.sign(asNumber(value)) * Math.round(Math.abs(asNumber(value))),
   max: (...values) => Math.max(...values.flat().map((value) => asNumber(value as ExpressionValue))),
   min: (...values) => Math.min(...values.flat().map((value) => asNumber(value as ExpressionValue))),
   sum: (values = null) => asList(values).reduce<number>((sum, value) => sum + asNumber(value), 0),
@@ -104,8 +105,9 @@ function parseFloatStrictly(digits: string): number {
   return value
 }
 
-/** Splits into at most `limit` parts, the last of which contains the remainder. A limit below 1 means no limit. */
+/** Splits into at most `limit` parts, the last of which contains the remainder. A negative limit means no limit. */
 function splitText(value: string, separator: string, limit: number): string[] {
+  if (limit === 0) return []
   const parts = value.split(separator)
   return limit < 1 || parts.length <= limit
     ? parts

@@ -154,7 +154,8 @@ function readBinary(reader: TokenReader, level: number): Expression {
     const operator = reader.takeIf(...operators)
     if (operator === undefined) return left
     if (operator !== 'not') {
-      left = { kind: 'binary', operator, left, right: readBinary(reader, level + 1) }
+      const isRightAssociative = operator === '**' || operator === '^'
+      left = { kind: 'binary', operator, left, right: readBinary(reader, isRightAssociative ? level : level + 1) }
       continue
     }
     // A negated operator, as in `a not in b`.

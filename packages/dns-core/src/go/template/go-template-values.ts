@@ -24,10 +24,10 @@ export function printValue(value: TemplateValue): string {
   return String(value)
 }
 
-/** Reports whether a value is true in a condition. Unlike in Go, an empty map and a bigint zero are true. */
+/** Reports whether a value is true in a condition. A struct always is, because it has the field `isStructure`. */
 export function isTrue(value: TemplateValue): boolean {
-  if (Array.isArray(value)) return value.length > 0
-  return value !== undefined && value !== '' && value !== 0 && value !== false
+  if (typeof value === 'object') return Object.keys(value).length > 0
+  return value !== undefined && value !== '' && value !== 0 && value !== 0n && value !== false
 }
 
 function printItem(item: TemplateObject[string]): string {
