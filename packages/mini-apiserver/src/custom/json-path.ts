@@ -3,7 +3,7 @@
 
 import { isObject, type Json } from '@kubewire/kube-model/internal/api'
 
-const dotStep = /\.([\w-]+|\['[^']+'\])/ // .name
+const dotStep = /\.((?:[\w-]|\\\.)+|\['[^']+'\])/ // .name or .app\.kubernetes
 const indexStep = /\[(\d+|\*)\]/ // [0] or [*]
 const quotedStep = /\['([^']+)'\]/ // ['name']
 const filterStep = /\[\?\(@\.([\w.-]+)\s*==\s*["']([^"']*)["']\)\]/ // [?(@.key=="value")]
@@ -12,13 +12,11 @@ const step = new RegExp([dotStep, indexStep, quotedStep, filterStep].map(({ sour
 /** Returns the first value at `path`, or `undefined` if there is none or the syntax is not supported. */
 export function readJsonPath(value: Json, path: string): Json | undefined {
   let found: Json | undefined = value
-  // Hide escaped dots, as in `app\.kubernetes\.io`, behind a placeholder so that they do not separate steps.
-  const text = path.replaceAll('\\.', '\u0001')
   let end = 0
-  for (const match of text.matchAll(step)) {
+  for (const match of path.matchAll(step)) {
     end = match.index + match[0].length
     const [, name, index, quoted, filterKey, filterValue] = match
-    const key = (name ?? quoted)?.replaceAll('\u0001', '.')
+    const key = (name ?? quoted)?.replaceAll('\\.', '.')
     if (key !== undefined) found = isObject(found) ? found[key] : undefined
     else if (!Array.isArray(found)) return undefined
     else if (filterKey !== undefined) {
@@ -27,5 +25,5 @@ export function readJsonPath(value: Json, path: string): Json | undefined {
     if (found === undefined) return undefined
   }
   // Text that remains after the last step is unsupported syntax.
-  return end === text.length ? found : undefined
+  return end === path.length ? found : undefined
 }

@@ -45,6 +45,8 @@ describe('the schema of a custom kind', () => {
     ['a missing field', {}, 'spec.type: Required value'],
     ['too small', { type: 'A', size: 0 }, 'should be greater than or equal to 1'],
     ['another type', { type: 'A', size: 'x' }, 'must be of type integer: "string"'],
+    ['an array for an integer', { type: 'A', size: [] }, 'must be of type integer: "array"'],
+    ['null for an integer', { type: 'A', size: null }, 'must be of type integer: "null"'],
     ['a pattern', { type: 'A', name: 'A1' }, "should match '^[a-z]+$'"],
     ['too long a list', { type: 'A', list: [{}, {}, {}] }, 'must have at most 2 items'],
     ['a map of the wrong type', { type: 'A', map: { k: 'x' } }, 'spec.map.k'],

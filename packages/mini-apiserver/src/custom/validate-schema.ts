@@ -50,7 +50,7 @@ function jsonTypeOf(value: Json): string {
 }
 
 function typeCause(value: Json, schema: Schema, path: string): FieldError {
-  const actualType = jsonTypeOf(value) === 'number' ? (Number.isInteger(value) ? 'integer' : 'number') : typeof value
+  const actualType = jsonTypeOf(value)
   const expectedType = schema['x-kubernetes-int-or-string'] === true ? 'integer,string' : String(schema['type'])
   return {
     reason: 'FieldValueTypeInvalid',

@@ -14,7 +14,7 @@ import {
   textAt,
   textsAt,
 } from '@kubewire/kube-model/internal/api'
-import type { FieldError } from '../api-status.ts'
+import { type FieldError, internalError } from '../api-status.ts'
 import type { ServicePools, WriteContext } from './write-context.ts'
 
 type Family = 'IPv4' | 'IPv6'
@@ -194,7 +194,7 @@ function addressProblem(address: string, pools: ServicePools, isTrusted: boolean
   return pools.isAddressTaken(address) ? 'provided IP is already allocated' : undefined
 }
 
-/** Validates the requested node ports, and allocates the missing ones and the health check port. */
+/** Validates the requested node ports, and allocates the missing ones and the health check port. Throws if none is free. */
 function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContext, oldSpec?: JsonObject): FieldError[] {
   const type = textAt(spec, 'type')
   const wantsPorts = type === 'NodePort' || (type === 'LoadBalancer' && spec['allocateLoadBalancerNodePorts'] !== false)
@@ -223,7 +223,9 @@ function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContex
   const needsHealthPort = type === 'LoadBalancer' && spec['externalTrafficPolicy'] === 'Local'
   if (needsHealthPort && !numberAt(spec, 'healthCheckNodePort')) {
     const free = pools.freePort(chosen)
-    if (free !== undefined) spec['healthCheckNodePort'] = free
+    if (free === undefined)
+      throw internalError('Internal error occurred: failed to allocate a HealthCheck NodePort 0: range is full')
+    spec['healthCheckNodePort'] = free
   }
   return []
 }
@@ -257,7 +259,7 @@ function assignNodePort(
     return
   }
   const free = pools.freePort(chosen)
-  if (free === undefined) return
+  if (free === undefined) throw internalError('Internal error occurred: failed to allocate a nodePort: range is full')
   chosen.add(free)
   port['nodePort'] = free
 }

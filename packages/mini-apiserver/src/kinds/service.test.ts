@@ -121,6 +121,19 @@ describe('what Services get and give back', () => {
     })
   })
 
+  it('returns 500 once all node ports are allocated', async () => {
+    const server = createTestServer()
+    const create = (name: string, spec: object) => server.ask(`POST ${path}`, { metadata: { name }, spec })
+    const ports = Array.from({ length: 2768 }, (_, i) => ({ name: `p${i}`, port: i + 1, nodePort: 30000 + i }))
+    expect((await create('all', { type: 'NodePort', ports })).status).toBe(201)
+    expect(await create('a', { type: 'NodePort', ports: P })).toMatchObject({
+      status: 500,
+      body: { message: 'Internal error occurred: failed to allocate a nodePort: range is full' },
+    })
+    const local = { type: 'LoadBalancer', externalTrafficPolicy: 'Local', allocateLoadBalancerNodePorts: false }
+    expect((await create('b', { ...local, ports: P })).body['message']).toMatch(/HealthCheck NodePort 0: range is full/)
+  })
+
   it('a range that is full refuses', async () => {
     const server = createTestServer({ serviceCidrs: ['192.0.2.0/30'] })
     const make = (name: string) => server.ask(`POST ${path}`, { metadata: { name }, spec: { ports: P } })

@@ -70,6 +70,8 @@ describe('decoding JSON by a type', () => {
       { spec: { renewTime: '2026-01-01T00:00:00.123456789Z' } },
       'cannot parse',
     ],
+    ['a boolean for a number', 'core.ServicePort', { port: true }, 'cannot unmarshal bool into'],
+    ['an array for a number', 'core.ServicePort', { port: [] }, 'cannot unmarshal array into'],
     ['a number beyond 32 bits', 'core.ServicePort', { port: 2 ** 31 }, 'cannot unmarshal number 2147483648'],
   ])('refuses %s', (_name, type, value, message) => {
     expect(() => decodeJson(value as never, type)).toThrow(message)

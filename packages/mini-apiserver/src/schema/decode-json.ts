@@ -219,7 +219,7 @@ function jsonTypeName(value: Json): string {
 }
 
 function wrongType(value: Json, context: DecodeContext, type: FieldType): DecodeError {
-  const found = jsonTypeName(value) === 'boolean' ? 'bool' : typeof value
+  const found = jsonTypeName(value)
   return new DecodeError(
     `json: cannot unmarshal ${found} into Go struct field ${fieldName(context)} of type ${goType(type)}`,
   )
