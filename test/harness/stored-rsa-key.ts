@@ -16,7 +16,7 @@ if (process.argv[2] !== 'webhook-certificate') {
 // For mini-apiserver, which uses Web Crypto.
 const { subtle } = crypto
 Object.defineProperty(subtle, 'generateKey', {
-  value: async (algorithm) => ({
+  value: async (algorithm: crypto.webcrypto.RsaHashedImportParams) => ({
     privateKey: await subtle.importKey('jwk', privateKey.export({ format: 'jwk' }), algorithm, true, ['sign']),
     publicKey: await subtle.importKey('jwk', publicKey.export({ format: 'jwk' }), algorithm, true, ['verify']),
   }),
