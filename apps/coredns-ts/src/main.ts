@@ -45,6 +45,8 @@ async function main(argv: readonly string[]): Promise<void> {
   const workerNumber = Number(process.env[workerNumberVariable] ?? 0)
   if (workerNumber > 0) await runAsWorker(workerNumber, flags, log)
   else {
+    // `handleSignals` returns the function to call once the server has started. The callback runs after a graceful
+    // shutdown.
     const onRunning = handleSignals(process, log, () => {
       if (flags.pidFile !== '') rmSync(flags.pidFile, { force: true })
     })

@@ -99,8 +99,9 @@ const stringMapsByKind = new Map<string | undefined, string[][]>([
 ])
 
 /**
- * Normalizes the string map at `path`: null becomes an empty string, and `undefined` entries are removed. An access
- * rule that is `undefined` gets an invalid value instead, so that it denies access.
+ * Normalizes the string map at `path`: null becomes an empty string, and `undefined` entries are removed. Removing an
+ * access rule (see `isAccessRule`) would allow everyone in, so it gets the invalid value `(undefined)` instead, which
+ * denies access.
  */
 function normalizeStringMap(value: unknown, path: readonly string[]): unknown {
   if (typeof value !== 'object' || value === null) return value

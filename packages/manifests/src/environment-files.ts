@@ -25,7 +25,10 @@ export interface FileIndex {
   digestOf(environment: Environment): string
   /** Returns the hash of a file, given its path from the repository root, or `undefined` if it does not exist. */
   hashOf(id: string): string | undefined
-  /** Returns the YAML files that rendering did not read, given the `readPaths` of the rendered inputs. */
+  /**
+   * Returns the YAML files that rendering did not read and that `isWanted` accepts. `readPaths` are the files and
+   * directories that it did read.
+   */
   unread(readPaths: readonly string[], isWanted: (id: string) => boolean): readonly UnreadFile[]
 }
 
@@ -61,8 +64,8 @@ export function indexFiles(config: Config): FileIndex {
     const isYaml = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test(file)
     if (![...files].some((file) => isYaml(file) && releasePattern.test(textAt(file)))) return files
     add(join(root, '.sourceignore'))
-    // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path is computed at
-    // deployment, any file of the repository may be used.
+    // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path comes from a
+    // template or variable (`isComputed`), it could be any file of the repository.
     let previousSize = 0
     while (previousSize < files.size) {
       previousSize = files.size

@@ -115,18 +115,21 @@ class WorkerGroup implements Workers {
 
   private receive(worker: Worker, message: Exclude<FromWorker, { kind: 'serving' }>): void {
     switch (message.kind) {
-      // The reply to a request that `request` sent.
+      // The worker's reply to a `tell` or `reload` message.
       case 'told':
         this.pendingRequests.get(message.id)?.(message.value)
         return
+      // The Corefile has changed.
       case 'changed':
         void this.reload()
         return
+      // The worker asks for the metrics or readiness of all workers. `fact` says which of the two.
       case 'gather':
         void this.gather(message.fact).then((values) => send(worker, { kind: 'gathered', id: message.id, values }))
     }
   }
 
+  /** Asks the workers for a report with a `tell` message, and returns the reports that arrive in time. */
   private async gather(reportKind: WorkerReportKind): Promise<readonly unknown[]> {
     // Query the serving workers. The first worker is included even while it starts, so that it can answer `/ready` and
     // `/metrics` before the others exist.

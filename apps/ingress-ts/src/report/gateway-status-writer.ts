@@ -80,7 +80,7 @@ export function createGatewayStatusWriter({
         send: () => writeStatus(update),
       }
     })
-    // Keep the pending writes of the routes that were not checked this time.
+    // The callback selects the pending writes to replace. Those of routes that were not checked this time are kept.
     queue.replace(writes, (object) => {
       if (checkedRoutes === undefined || !object.kind.endsWith('Route')) return true
       return checkedRoutes.has(printRef(object))

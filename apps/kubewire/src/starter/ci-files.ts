@@ -19,6 +19,9 @@ export interface StarterFile {
 
 /**
  * Returns the files to write, and notes for the user. The copy of kubewire is included only if the workflow runs it.
+ *
+ * @param gitPackage - the Git URL from `--install-from`. With it, a new workflow installs kubewire instead of running
+ * the copy.
  */
 export async function ciFiles(
   config: Config,

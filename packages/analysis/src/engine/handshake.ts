@@ -29,7 +29,8 @@ export function noteServerName({ notes }: ExplainContext, { serverName, host, po
 }
 
 /**
- * Returns a failure if the Ingress's TLS Secret for the host is known not to exist. Only the names of Secrets are read.
+ * Returns a failure if the Ingress's TLS Secret for the host does not exist. That is known only if the input has all
+ * Secrets of the namespace, which `hasAll` reports. Only the names of Secrets are read.
  */
 export function missingTlsSecret(
   { snapshot, hasAll }: ExplainContext,

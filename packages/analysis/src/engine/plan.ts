@@ -10,7 +10,7 @@ import type { SimulatedLookup } from './look-up.ts'
 import type { ConnectionTarget } from './read-question.ts'
 import type { BackendReference, WebRequest } from './web-request.ts'
 
-/** The input of each step, by step name. */
+/** The input of each step, by step name. `stepHandlers` in hops.ts says what each step does. */
 export interface StepInputs {
   readonly namedService: { readonly from: Peer; readonly target: ConnectionTarget; readonly namespace: string }
   readonly name: { readonly from: Peer; readonly target: ConnectionTarget; readonly lookup: SimulatedLookup }
@@ -75,13 +75,16 @@ export type Purpose =
    */
   | { readonly kind: 'request'; readonly request: WebRequest; readonly hasHost: boolean }
 
-/** An Ingress class or Gateway that could receive a request. */
+/**
+ * An Ingress class or Gateway that could receive a request. The "main controller" below is the ingress controller that
+ * `findController` infers from the input, by default that of class `nginx`.
+ */
 export interface EntryPoint {
   /** A description for messages, such as `the controller of class nginx`. */
   readonly name: string
-  /** True for a class or Gateway that the main simulated controller does not serve. */
+  /** True for a class or Gateway that the main controller does not serve. */
   readonly hasOtherController: boolean
-  /** True if the main simulated controller serves it on that controller's own address. */
+  /** True if the main controller serves it on that controller's own address. */
   readonly sharesAddress: boolean
   /**
    * How closely it matches the host: 0 for an exact host, 1 for a wildcard, 2 for a rule without a host, and higher for

@@ -54,7 +54,8 @@ function resolve(snapshot: GatewaySnapshot, ownGateways: OwnGateways): SpecGatew
   const handled = new Set(ownGateways.gateways.map(({ object }) => keyOf(object)))
   const routes = routesOf(snapshot)
   const absent = absentGateways(snapshot, routes)
-  // Keep only the fields that every implementation treats alike, which excludes a Service's `appProtocol`.
+  // A "portable" object has only the fields that every implementation treats alike. A Service's `appProtocol` is not
+  // one of them.
   const portable: GatewaySnapshot = snapshotOf([
     ...wellFormed('Gateway', snapshot.gateways)
       .filter((one) => !handled.has(keyOf(one)))

@@ -1,9 +1,7 @@
 // The zone-file lexer. It splits text into logical lines of tokens for the record parsers, and handles quotes,
 // comments, and parentheses that span lines (RFC 1035 §5.1).
 
-/**
- * A token, without its quotes. `position` is its position for error messages: the line, and the column after the token.
- */
+/** A token, without its quotes. `position` is `LINE:COLUMN` for error messages, with the column after the token. */
 export interface ZoneToken {
   readonly text: string
   readonly isQuoted: boolean
@@ -72,8 +70,8 @@ export function splitZoneText(whole: string): ZoneLine[] {
     } else {
       const isQuoted = c === '"'
       const { text: tokenText, end } = isQuoted ? readQuoted(text, i) : readPlain(text, i)
-      // COMPAT: the column is the one after the token, or that of its last character at the end of a line (miekg/dns
-      // scan.go).
+      // COMPAT: report the column after the token. If the token ends the line, report the column of its last character
+      // (miekg/dns scan.go).
       const column = end - lineStart + (end >= text.length || text[end] === '\n' ? 0 : 1)
       // `readQuoted` ends past the text if the closing quote is missing.
       tokens.push({ text: tokenText, isQuoted, isUnclosed: end > text.length, position: `${line}:${column}` })

@@ -102,6 +102,7 @@ export function createStore<T extends KubeObject, Index extends string = never>(
       apply: (event) => writer.apply(event),
       addIndexers: (indexers) => {
         addIndexers(indexers)
+        // If a list is in progress, the content that it is building needs the new indexes too.
         writer.indexersAdded((content) => {
           for (const [name, valuesOf] of indexFunctions) content.addIndex(name, tableOf(name, valuesOf))
         })

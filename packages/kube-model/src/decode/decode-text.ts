@@ -1,8 +1,8 @@
 // Decodes the bytes of a manifest file to text, as kubectl does.
 
 /**
- * Decodes UTF-8, or UTF-16 if there is such a byte order mark, as PowerShell's `>` writes. The mark is removed. With
- * `fatal`, invalid bytes throw.
+ * Decodes the bytes as UTF-8, or as UTF-16 if they start with a UTF-16 byte order mark, as files written by
+ * PowerShell's `>` do. The mark is removed. With `fatal`, invalid bytes throw.
  */
 export function decodeText(bytes: Uint8Array, options: { readonly fatal?: boolean } = {}): string {
   return new TextDecoder(encodingOf(bytes), options).decode(bytes)

@@ -62,6 +62,7 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
         const { groups } = mapRows(state.summary, state.filter, Number.POSITIVE_INFINITY)
         picturedServices = groups.flatMap(({ services }) => services)
       }
+      // `surveys` has each Service's callers, and whether its Ingresses and Gateways reach it.
       picture.show(picturedServices, state.surveys)
       drawnState = state
       for (const [key, row] of rows) row.show(state.surveys[key])
@@ -69,6 +70,7 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
   }
 }
 
+/** Shows which parts of the input were not rendered or read, and so are missing from the map. */
 function showGaps(element: HTMLElement, gaps: readonly string[]): void {
   element.hidden = gaps.length === 0
   element.replaceChildren(

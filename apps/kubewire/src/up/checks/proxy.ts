@@ -1,5 +1,6 @@
 // The Service checks of `kubewire up` for examples/shop. They send real TCP connections and UDP datagrams through the
-// rules that kube-proxy-ts installed.
+// rules that kube-proxy-ts installed. `client` and `outside` are the network namespaces in which a check runs. A check
+// with `isInTour` also appears among the commands to try that `kubewire up` prints.
 
 import { demoNetwork } from '../plan.ts'
 import { answeringEndpoints, type DemoCheck, endpointsOf, programCheck } from './check.ts'

@@ -19,7 +19,10 @@ export function ingressChanges(before: InferredController, after: InferredContro
   return diffEffects(effectsAgainst(before, after), effectsAgainst(after, before))
 }
 
-/** Returns the effects of the first controller, limited to what can differ from the second. */
+/**
+ * Returns the effects of the first controller. It skips the hosts that are equal in the second controller, and the
+ * backends that the second lacks.
+ */
 function effectsAgainst(
   { snapshot, translation: { value: model } }: InferredController,
   { translation: { value: otherModel } }: InferredController,
@@ -38,6 +41,8 @@ function effectsAgainst(
       leafEffects(`backend ${name}`, {
         ...rest,
         endpoints: endpoints.map(({ address, port }) => joinHostPort(address, port)).sort(),
+        // If the input has no EndpointSlices for the Service, `unknownTargets` adds the fields that decide its
+        // endpoints, such as its selector.
         ...unknownTargets(snapshot, service && snapshot.services.get(service.name, service.namespace)),
       }),
     ),
@@ -85,7 +90,8 @@ function requestEffects(model: Model): readonly ObservedEffect[] {
         const request = { scheme, host: name, path }
         const { trace, decision } = simulateIngresses(model, request)
         const { backends: serving } = decision
-        // Passes `http` to omit the certificate, which belongs to the host and would be repeated for every path.
+        // With `https`, the steps would include the certificate, which belongs to the host and would be repeated for
+        // every path. So the scheme is always `http` here.
         const dataPlaneSteps = explainDataPlane(model, serving, { ...request, scheme: 'http' })
         return {
           subject: `host ${host}`,

@@ -12,8 +12,8 @@ export interface ServiceAddress {
 }
 
 /**
- * Returns the addresses of a Service port: its cluster IP, its external and load balancer IPs, and its node port on
- * `node`.
+ * Returns the addresses of a Service port: its cluster IP, its external IPs, its load balancer IPs with `ipMode: VIP`
+ * (`vips`), and its node port on `node`.
  */
 export function frontEnds(
   { facts: servicePort }: PortView,

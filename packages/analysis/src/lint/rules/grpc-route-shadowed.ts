@@ -1,5 +1,6 @@
 // Lint rule `grpc-route-shadowed`: reports a GRPCRoute whose calls go to an HTTPRoute with a match of equal precedence.
-// The finding is the status condition that the controller would write.
+// Each finding comes from a `kubewire/ShadowedByHTTPRoute` condition (`lostTieCondition`) that the controller would
+// write to the route's status.
 
 import { lostTieCondition } from '@kubewire/kube-model/internal/gateway'
 import { exampleRoute, gatewayFindings } from '../gateway-findings.ts'

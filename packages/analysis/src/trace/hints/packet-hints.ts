@@ -33,7 +33,8 @@ export function packetHints(input: Input, settings: ProxySettings, packet: Packe
   // The other nodes that have an endpoint.
   const otherNodes = [...new Set(backends.flatMap(({ nodeName }) => nodeName ?? []))].filter((name) => name !== node)
   return [
-    // Run the `explain` engine from its `service` step, and print the cause of its failure.
+    // Run the `explain` engine from its `service` step, and report why it fails. Only a failure at the stage `service`
+    // counts, or also at `backend` if the Service has no endpoints.
     ...failureStep(
       follow(context, [next('service', { ...call, node })]),
       'service',
@@ -70,7 +71,10 @@ function serviceCallOf(
   return { ...call, service, port, via: externalAddresses(service).includes(ip.text) ? 'loadBalancer' : 'clusterIP' }
 }
 
-/** Returns a step if the packet would always reach an endpoint on the node in `settings`, and none otherwise. */
+/**
+ * Returns an explanation step if the packet would always reach an endpoint when the rules of `settings.node` handle it,
+ * and none otherwise.
+ */
 function outcomeOnNode(snapshot: ClusterSnapshot, settings: ProxySettings, packet: Packet): Explanation[] {
   const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, settings, packet.destination.family))
   const trace = simulatePacket(ruleset, packet, { localAddresses: localAddresses(nodeOf(snapshot, settings)) })

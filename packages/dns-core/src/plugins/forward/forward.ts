@@ -1,5 +1,6 @@
 // The `forward` plugin: sends queries to upstream resolvers. This file resolves the upstreams, picks the directive that
-// matches a query, and enforces `max_concurrent`. The daemon owns the sockets, behind `ports.exchange`.
+// matches a query, and enforces `max_concurrent`. It opens no sockets: `ports` is the interface through which a plugin
+// does all I/O, and the daemon implements `ports.exchange`.
 
 import type { Context, Plugin } from '../../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
@@ -39,8 +40,8 @@ export const forward: PluginDefinition<readonly ForwardConfig[]> = definePlugin(
         for (const forwarder of forwarders) forwarder.close()
       },
       startError: forwarders.find(({ startError }) => startError !== undefined)?.startError,
-      // The server may resend a stored response without running the plugins. Such responses come only from plugins
-      // earlier in the chain, so they may bypass this one.
+      // `isTransparent` lets the server resend a stored response without calling this plugin. That is safe, because
+      // such responses come only from plugins earlier in the chain.
       isTransparent: true,
     } satisfies Plugin
   },
@@ -134,8 +135,8 @@ function forwardThrough(
       }
       // Lets the cache store the received bytes without encoding the reply again.
       context.answeredBy.received = result
-      // Relay the records in wire format only if the upstream echoed the name in the client's letter case, because
-      // compressed names point into the question.
+      // `acceptsEncoded` means that the earlier plugins accept records in wire format. Relay them in that format only
+      // if the upstream echoed the name in the client's letter case, because compressed names point into the question.
       const canRelay = context.acceptsEncoded && result.question?.name === query.name
       return replied(canRelay ? result.reply : withDecodedRecords(result.reply))
     },

@@ -29,7 +29,7 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
     // rule can match the query for any client.
     ignores: (query) => rules.every((rule) => !rule.dependsOnClient && rule.apply(query, new Map()) === undefined),
     // `treatsAlike` lets one stored NXDOMAIN answer all names below `suffix`. That is safe if no rule can match any of
-    // those names. A rule without a known `nameEnding` may match any name.
+    // those names. `nameEnding` is how every name that a rule matches ends; a rule without it may match any name.
     treatsAlike: (suffix) =>
       rules.every(({ nameEnding = '' }) => !suffix.endsWith(nameEnding) && !nameEnding.endsWith(suffix)),
   }),
@@ -102,8 +102,8 @@ function optionsToEcho(
 }
 
 /**
- * Attaches the echoed options. COMPAT: a client without EDNS is treated as accepting the UDP size of the OPT record
- * that a rule added.
+ * Sets the EDNS options that the reply echoes (`repeatedOptions`). COMPAT: if a rule added an OPT record to a query
+ * without EDNS, the client is treated as accepting that record's UDP size.
  */
 function withOptions(
   reply: Reply,

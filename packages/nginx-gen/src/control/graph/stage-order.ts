@@ -18,7 +18,7 @@ export const stageOrder = [
   'allowed-ingresses', // one Ingress, without the host names that it may not use
   'regroup', // the groups of Ingresses that can affect each other
   'groups', // one group of Ingresses, translated into servers and backends
-  'layout', // whether the routing table can be used, and the wildcard and regex names that could capture its hosts
+  'layout', // whether the routing table can be used, and the wildcard and regex names of the server blocks
   'placement', // one group, placed in nginx.conf or in the routing table
   'gateway-ports', // the ports and certificates of all Gateways
   'backend-policies', // the status of all BackendTLSPolicies

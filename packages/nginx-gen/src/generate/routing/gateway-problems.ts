@@ -113,8 +113,8 @@ export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = 
   const keepsHost = (server: Server): boolean => {
     if (solverPaths(server) === undefined || whyNoGateways(model) !== undefined) return true
     routing ??= routingOf(model, defaultConfigPaths, undefined)
-    // A host with only ACME challenge paths is left to routes, unless it needs a server block, which takes all paths of
-    // its host.
+    // This host has only ACME challenge paths, so Gateway API routes may have it. The exception is a host that needs
+    // its own server block (`reason` says why), because that block takes all paths of the host.
     return routing.inspectServer(server).reason !== undefined
   }
   const byName = new Map<string, IngressHost>()
@@ -122,7 +122,8 @@ export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = 
     const refs = locations.flatMap(({ route }) => route.ingress ?? [])
     const ingress = refs[0] ? printRef(refs[0]) : 'an Ingress'
     const solverNamespaces = [...new Set(refs.map(({ namespace = 'default' }) => namespace))]
-    // A wildcard or regex alias gets only the hosts that no route names, so it takes nothing from routes.
+    // A wildcard or regex alias serves only hosts that no Gateway API route names, so only exact aliases conflict with
+    // routes.
     const exact = aliases.filter((alias) => aliasPatterns(alias)[0]?.match === 'exact')
     for (const name of [host, ...exact]) byName.set(name, { name, ingress, solverNamespaces })
   }
@@ -194,8 +195,8 @@ export function withShadowedHosts(
   model: Model,
   hasCatchAll = false,
 ): GatewayResolution {
-  // Collects the listeners on the address shared with Ingresses: TLS passthrough listeners, and those of ports without
-  // a `localPort`.
+  // Collects the listeners on the address shared with Ingresses: TLS passthrough listeners, and HTTP or HTTPS listeners
+  // whose port has no `localPort` (a separate port on which nginx listens for that Gateway).
   const tlsListeners = resolution.gateways
     .filter(({ object }) => model.options.gateway && sharesAddress(model.options.gateway, object))
     .flatMap(({ listeners }) => listeners.filter(({ object }) => object.protocol === 'TLS'))
@@ -216,8 +217,8 @@ export function withShadowedHosts(
 }
 
 /**
- * Sets `ResolvedRefs` to False on each parent where one of the route's rules denies requests, because that rule's
- * access rules cannot be combined with each other or with the Gateway's.
+ * Sets `ResolvedRefs` to False on each parent where the access rules of one route rule, such as IP allow lists or
+ * authentication, cannot be combined with each other or with the Gateway's. Such a route rule denies requests.
  */
 export function withConflicts(
   route: ResolvedRoute,

@@ -18,8 +18,8 @@ export function hasClientAddress({ name }: RequestHeader): boolean {
 }
 
 /**
- * Returns the variable that contains a header's value. For a managed header, such as X-Forwarded-For, that is the value
- * that nginx sends and not the client's.
+ * Returns the name, without `$`, of the variable that contains a header's value. For a managed header, such as
+ * X-Forwarded-For, that is the value that nginx sends and not the client's.
  */
 export function valueVariable(header: string, managed: readonly RequestHeader[]): string {
   const managedHeader = managed.find(({ name }) => name.toLowerCase() === header.toLowerCase().replaceAll('_', '-'))
