@@ -3,9 +3,9 @@ import { dirname, sep } from 'node:path'
 import { groupBy } from '@kubewire/kube-model'
 
 /**
- * Returns the root directory of each cluster. If the entries are in several subdirectories of `clusters/`, those are
- * the roots. Otherwise the roots are inferred from Kustomizations with the same name, which must belong to different
- * clusters: `envs/dev/apps.yaml` and `envs/prod/apps.yaml` give `envs/dev` and `envs/prod`.
+ * Returns the root directory of each cluster. If the files of `entries` are in several subdirectories of `clusters/`,
+ * those are the roots. Otherwise the roots are inferred from Kustomizations with the same name, which must belong to
+ * different clusters: `envs/dev/apps.yaml` and `envs/prod/apps.yaml` give `envs/dev` and `envs/prod`.
  *
  * @param entries - the Flux Kustomizations that nothing else deploys, with the absolute paths of their files
  * @returns an empty list if there is only one cluster
@@ -26,7 +26,10 @@ export function clusterDirectories(
   return [...new Set(roots)].sort((a, b) => a.length - b.length)
 }
 
-/** Cuts each file's directory after the first segment in which they differ. Returns none if one has no such segment. */
+/**
+ * Returns each file's directory up to the first segment in which they differ: `a/dev/x/f.yaml` and `a/prod/f.yaml` give
+ * `a/dev` and `a/prod`. Returns an empty list if they do not differ, or if one directory ends before that segment.
+ */
 function divergingDirectories(files: readonly string[]): readonly string[] {
   const paths = files.map((file) => dirname(file).split(sep))
   const [first = []] = paths

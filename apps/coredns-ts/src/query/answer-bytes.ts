@@ -62,6 +62,7 @@ export function answerBytes(
   queryHandler.inFlight.queries++
   let answer: Answer | Promise<Answer>
   try {
+    // `true` lets forwarded records stay in wire format, because the reply is only encoded here.
     answer = queryHandler.listener.answer(request.query, undefined, true)
   } catch (cause) {
     fail(request, cause)

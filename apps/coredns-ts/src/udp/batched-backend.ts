@@ -11,7 +11,10 @@ import { createBatchedDialer } from './batched-dialer.ts'
 import { DatagramBatch, type ReturnPath } from './datagram-batch.ts'
 import type { DatagramAddresses, DatagramReceiver, UdpBackend } from './udp-backend.ts'
 
-/** Creates the backend, which also provides upstream UDP sockets and TCP listeners on raw descriptors. */
+/**
+ * Creates the backend. It also uses libc, instead of Node's sockets, for UDP queries to upstreams and for TCP
+ * listeners.
+ */
 export function createBatchedBackend(libc: Libc): UdpBackend {
   const batch = new DatagramBatch(libc)
   const polls = new PollSet(libc)
@@ -51,7 +54,8 @@ interface OpenSocket {
 function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, addresses: DatagramAddresses): void {
   const { fd, batch } = socket
   const count = batch.receive(fd)
-  // Whether the latest datagram of this batch got a pre-encoded response, which is the fast path.
+  // Whether the previous datagram of this batch got a pre-encoded response (the fast path). If so, its end time serves
+  // as the next one's start time, which saves a clock read.
   let wasPreEncoded = false
   for (let slot = 0; slot < count; slot++) {
     try {

@@ -15,6 +15,7 @@ import { listenForWorkers } from '../nginx/listen-for-workers.ts'
 import type { SessionReport } from './session-report.ts'
 import { isRunning } from './worker-files.ts'
 
+/** The dependencies of `serveSessions`. */
 export interface SessionParts {
   /**
    * Returns the rules to check sessions against. Returns `undefined` before the first sync, when every session would
@@ -32,6 +33,7 @@ const maxRequestBytes = 64 * 2 ** 20
 const requestTimeoutMs = 5000
 /** How long one request may block the event loop. The worker resubmits the sessions that were not checked in time. */
 const timeSliceMs = 25
+/** How often the state of workers that have exited is discarded. */
 const sweepIntervalMs = 2000
 
 /** Listens on `path`. A worker that gets no response keeps its previous decisions, and tries again. */

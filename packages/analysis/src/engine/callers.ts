@@ -31,11 +31,14 @@ export interface CalledPorts {
 export interface ServiceCallers {
   /** The workloads that the Service selects. */
   readonly workloads: readonly ObjectRef[]
-  /** Empty if the Service has neither a selector nor endpoints. */
+  /**
+   * The Service's ports, grouped by the clients that they allow. Empty if the Service has neither a selector nor
+   * endpoints.
+   */
   readonly called: readonly CalledPorts[]
 }
 
-/** Represents every Pod that is not in the input: it has no labels, and no policy names its namespace. */
+/** Represents every Pod that is not in the input: it has no labels, and no NetworkPolicy names its namespace. */
 const unknownPod: KnownPod = { ...typicalDnsPod, namespace: '(another)', labels: {} }
 
 /**

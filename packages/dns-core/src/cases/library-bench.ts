@@ -23,7 +23,10 @@ import { type DnsCase, type DnsCaseQuery, type DnsCaseStep, fillCorefile } from 
 /** The values of the Corefile placeholders `{{port}}` and `{{port2}}`. */
 const listenerPorts = { port: 53, port2: 5353 }
 
-/** Creates the server factory ("bench") for `runDnsCase` whose servers run in this process, with a simulated clock. */
+/**
+ * Creates a "bench", the factory with which `runDnsCase` starts a server. Its servers run in this process, with a
+ * simulated clock.
+ */
 export function createLibraryBench(): CaseServerBench {
   return { start: async (scenario) => startLibrary(scenario), close: async () => {} }
 }
@@ -35,7 +38,8 @@ interface IndexWatch {
 
 function startLibrary(scenario: DnsCase): CaseServer {
   const objects = new Map<string, KubeObject>(scenario.cluster.map((object) => [idOf(object), object]))
-  // The kubernetes plugin receives objects through an index (`watches`), and other plugins through a sink (`sinks`).
+  // The kubernetes plugin receives objects through a zone index, which `watches` records. Other plugins receive them
+  // through an `ObjectSink`, which `sinks` maps to the resource that it watches.
   const watches: IndexWatch[] = []
   const sinks = new Map<ObjectSink, WatchedResource>()
   const clock = { nowMs: 1_700_000_000_000 }

@@ -39,6 +39,8 @@ export function buildReply(parts: ReplyParts): Reply {
     throw new Error('expected an object such as { answers: [record] } as the argument of reply()')
   const { answer, answers, authority, authorities, additional, additionals, ...rest } = parts
   const unknownEntries = Object.entries(rest).filter(([key]) => !Object.hasOwn(replyFields, key))
+  // An unknown key is taken for a misspelling if its value contains records, or if the argument has no known key at
+  // all.
   const areAllKeysUnknown = unknownEntries.length === Object.keys(parts).length
   const misspelledEntry = unknownEntries.find(([, value]) => areAllKeysUnknown || containsRecords(value))
   if (misspelledEntry !== undefined)

@@ -29,8 +29,8 @@ export function importAdvancesSerial(before: ClusterService, after: ClusterServi
 }
 
 /**
- * Reports whether an update of a slice advances a serial. It compares the cluster, and the ports, ready addresses,
- * hostnames and zones in order.
+ * Reports whether an update of an EndpointSlice advances a serial. It does if the ports, the ready addresses, their
+ * hostnames or zones, or the source cluster of an imported slice changed. A different order counts as a change.
  */
 export function sliceAdvancesSerial(before: ClusterSlice, after: ClusterSlice): boolean {
   if (before.addresses.length !== after.addresses.length || before.cluster !== after.cluster) return true

@@ -39,7 +39,7 @@ export function parseBindingText(
     if (number === undefined || bytes === undefined || parameters.has(number)) return undefined
     parameters.set(number, bytes)
   }
-  // Room for the 2-byte priority and the longest target name.
+  // The buffer has room for the 2-byte priority and the longest target name, which is written uncompressed.
   const priorityAndTarget = new Uint8Array(258)
   priorityAndTarget[0] = Number(priority) >> 8
   priorityAndTarget[1] = Number(priority) & 255

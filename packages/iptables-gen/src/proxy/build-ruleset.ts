@@ -40,7 +40,9 @@ export interface BuiltRuleset extends Tally {
   readonly problems: readonly Problem[]
   /** All Service ports, in the order of their rules. */
   readonly ports: readonly PortView[]
-  /** The number of endpoints over all Service ports, including unused ones. */
+  /**
+   * The total number of endpoints of all Service ports, including endpoints that get no traffic, such as unready ones.
+   */
   readonly endpointCount: number
   /**
    * True if `endpointCount` exceeds `largeClusterEndpoints`. Per-endpoint rules are then generated without comments.
@@ -207,7 +209,7 @@ function nextState(
 ): BuilderState {
   const previousServices = before?.services ?? []
   let endpointCount = before?.endpointCount ?? 0
-  // Resolve all changed Services first, because whether their rules get comments depends on the total of endpoints.
+  // Resolve all changed Services first, because the total number of endpoints decides whether their rules get comments.
   const resolvedServices = changed.map(({ key, service, slices }) => {
     const previous = findService(previousServices, key)
     const resolved = service && readService(key, service, slices, options)

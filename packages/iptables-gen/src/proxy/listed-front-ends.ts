@@ -35,7 +35,8 @@ export function listedFrontEnds(listing: string): FrontEnds {
   for (const [map] of listing.matchAll(flatMaps))
     for (const [, address, port] of map.matchAll(flatElements))
       keys.push(address === undefined ? Number(port) : joinHostPort(address, Number(port)))
-  // Endpoints are needed only for NodePorts, and most clusters have no UDP NodePort.
+  // Another program may DNAT the same port number as a NodePort, so the tracker recognizes a NodePort's conntrack
+  // entries by their endpoints. Endpoints are parsed only for that, and most clusters have no UDP NodePort.
   const endpoints = keys.some((key) => typeof key === 'number') ? [...listing.matchAll(endpointPattern)] : []
   const serving = new Set(endpoints.map(addressKey))
   // The Service's name is unknown, so the key is used instead.

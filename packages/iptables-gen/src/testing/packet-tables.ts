@@ -8,6 +8,10 @@ import type { PacketRow, PacketSetup } from './describe-packets.ts'
 export interface PacketTable {
   readonly title: string
   readonly setup: PacketSetup
+  /**
+   * Each row has the client, the destination, the expected endpoints or outcome, whether the source is masqueraded, and
+   * the test's name.
+   */
   readonly rows: readonly PacketRow[]
 }
 

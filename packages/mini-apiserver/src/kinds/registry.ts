@@ -17,7 +17,10 @@ import { secret } from './secret.ts'
 import { service } from './service.ts'
 import { daemonSet, deployment, replicaSet, statefulSet } from './workloads.ts'
 
-/** Every kind that is served without a CRD. */
+/**
+ * Every kind that is served without a CRD. `plainKinds` are those with little or no validation or behaviour, such as
+ * ServiceAccount. `reviewKinds` are TokenReview and the like.
+ */
 export const builtInKinds: readonly ApiKind[] = [
   configMap,
   endpoints,

@@ -71,7 +71,8 @@ export function planRouteChange(
 ): DataChange | undefined {
   const { model, data } = partial
   if (model.gateway === undefined || running.model.gateway === undefined) return undefined
-  // `routed` has the hosts that are served from the routing table. Both renderings must use that table.
+  // `routed` has the hosts that are served from the routing table. If it is empty, that rendering does not use the
+  // table, and the fast path does not apply.
   if (running.routed.size === 0 || partial.routed.size === 0) return undefined
   if (!deepEqual(running.settingTexts, partial.settingTexts) || externalNames(model).length > 0) return undefined
   const keys = model.gateway.ports.flatMap((port) =>

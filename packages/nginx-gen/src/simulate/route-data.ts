@@ -22,6 +22,7 @@ export function applyRouteData(key: string | undefined, lookup: RouteLookup, sta
     ...(allowed.length > 0 ? [directive('deny', 'all')] : []),
   ])
   const origin = state.request.headers.get('origin') ?? ''
+  // `origins` is a regex of the allowed CORS origins. `$route_cors` is `1` if the request's Origin matches it.
   if (data.origins !== undefined)
     state.values.set('route_cors', compilePattern(data.origins, true)?.test(origin) ? '1' : '')
   return true

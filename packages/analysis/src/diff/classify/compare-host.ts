@@ -19,8 +19,8 @@ export interface RequestFinding {
   readonly newAnswer: AccessAnswer
   readonly finding: DiffFinding
   /**
-   * Another Ingress class or Gateway also serves the URL with its own rule, so the answers apply at only one of the
-   * addresses.
+   * True if another Ingress class or Gateway also serves the URL with its own rule. Each has its own address, so the
+   * two answers apply only at the address of the one that was compared.
    */
   readonly isAtOneAddress: boolean
   /** The network paths that were compared, from both sides. */
@@ -35,8 +35,8 @@ interface SentRequest {
 }
 
 /**
- * Returns all findings for one host. Each request is sent from every client that the protections distinguish. The
- * simplest requests and clients come first.
+ * Returns all findings for one host. Each request is sent once from every kind of client that the source ranges and
+ * authentication settings treat differently. The simplest requests and clients come first.
  */
 export function classifyHost(
   { hostname, sockets, requests }: HostRequests,
@@ -76,8 +76,8 @@ export function addressesFor(paths: readonly AccessPath[]): readonly string[] {
 }
 
 /**
- * Returns the clients at one address that these paths distinguish, by network and credentials. Within a network, those
- * with the fewest credentials come first.
+ * Returns one client at `address` for each combination of network (internet or private) and credentials that these
+ * paths may treat differently. Within a network, the clients with the fewest credentials come first.
  */
 export function clientsAt(address: string, paths: readonly AccessPath[]): readonly Client[] {
   const networks = paths.some(({ isInternal }) => isInternal) ? [false, true] : [false]
@@ -129,8 +129,8 @@ function compareRequest(
     )
     return findings.map((finding) => ({ request, ...answers, finding, paths, isAtOneAddress }))
   }
-  // If entry points were removed and none was added, check whether the client loses access through each removed one
-  // that no other entry point replaces.
+  // If entry points were removed and none was added, their clients may lose access. Check each removed entry point,
+  // unless a remaining one replaces it.
   const isReplaced = (paths: readonly AccessPath[]): boolean => pathsOf(after).some((path) => takesOver(path, paths))
   const removedEntryPoints = hasAdded
     ? []

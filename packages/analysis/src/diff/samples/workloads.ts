@@ -65,7 +65,8 @@ export function differingObjects([before, after]: readonly [Input, Input]): Read
  */
 export function onlyUnrendered({ skipped = [] }: Input, other: Input): readonly string[] {
   const shared = new Set(other.skipped?.map(({ name, id = name }) => id))
-  // `field` means that only some fields of an object were not rendered.
+  // Parts that were skipped for these reasons hide no Service or route. `field` means that only some fields of an
+  // object were not rendered. A part without a `digest` cannot affect networking.
   const reasonsHidingNoObject = ['encrypted', 'not-manifest', 'field']
   return skipped
     .filter(({ reason, digest }) => digest !== undefined && !reasonsHidingNoObject.includes(reason))

@@ -119,9 +119,9 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
     if (found === undefined) return true
     return isGatewayService(found, options, snapshot) && !deepEqual(comparedFields(found), comparedFields(service))
   }
-  // A Service is obsolete if its Gateway now shares the address of the Ingresses, or belongs to another controller. A
-  // missing GatewayClass does not count, because a load balancer address is hard to get back. When the Gateway is
-  // deleted, garbage collection removes its Service.
+  // A Service is obsolete if its Gateway now shares the address of the Ingresses, or belongs to another controller. The
+  // Service is kept if the GatewayClass is missing, because deleting it would release a load balancer address that is
+  // hard to get back. When the Gateway is deleted, garbage collection removes its Service.
   const isObsolete = ({ metadata }: Service): boolean => {
     const owner = snapshot.gateways?.get(metadata?.ownerReferences?.[0]?.name ?? '', metadata?.namespace)
     const controller =
@@ -147,6 +147,8 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
  * Allocates a local port for each listener socket (a Gateway's protocol and port), and returns the write to the
  * ConfigMap if its data has changed. Ports are allocated round-robin, so that a freed port is not reused while load
  * balancers may still send traffic to it.
+ *
+ * @param lastGood - further entries for the ConfigMap, with the last valid parameters of each GatewayClass
  */
 function planPorts(
   gateways: readonly ResolvedGateway[],
@@ -213,7 +215,10 @@ function socketsWithinBudget(
   return recordedFirst.filter((socket, index) => index < budgets.gatewayPortsPerNamespace || recorded.has(socket))
 }
 
-/** Returns the key under which the ConfigMap records a port of a Gateway's Service. */
+/**
+ * Returns the listener socket of a port of a Gateway's Service, as the ConfigMap records it: `namespace/gateway:port`,
+ * followed by `/UDP` for UDP.
+ */
 function socketOf({ metadata }: Service, { port, protocol = 'TCP' }: ServicePort): string {
   return ownSocket({ metadata: { ...metadata, name: metadata?.ownerReferences?.[0]?.name ?? '' } }, { port, protocol })
 }

@@ -20,8 +20,9 @@ export interface Refusal {
 }
 
 /**
- * Checks the client's address and the authentication that it has passed against the requirements of a rule of `object`.
- * Returns `undefined` if the rule admits the client.
+ * Checks a session against the requirements of a rule of `object`. Returns `undefined` if the rule admits the client.
+ * `requirements.logins` has the kinds of authentication that the rule requires (`basic`, `external`), and
+ * `session.logins` those that the client passed.
  */
 export function checkAdmission(
   requirements: AccessRequirements,
@@ -43,15 +44,15 @@ function checkChangedRanges(
   requirements: AccessRequirements,
   { client, logins, applied = [] }: RequestSession,
 ): ReturnType<typeof checkAddress> {
-  // `applied` lists the checks that nginx applied when the session began. Under `satisfy any`, credentials may have
-  // admitted a client that does not pass the lists.
+  // `applied` has a token for each check that nginx applied when the session began, and `any` stands for `satisfy any`.
+  // In that mode, credentials may have admitted a client that does not pass the address lists.
   const hasAuthenticated = logins.some((authMethod) => authMethod !== 'certificate')
   const wasSatisfyAny = applied.includes('any')
   const hasPassedLists = wasSatisfyAny ? requirements.satisfiesAny && !hasAuthenticated : true
   const rangesIfChanged = (list: RangeList): readonly string[] => {
     // An unknown client address is not checked at all.
     if (client === '') return []
-    // `applied` also has a token for each list that nginx applied.
+    // The token of an address list contains a hash of its ranges, so it is found only if the list is unchanged.
     const isAlreadyPassed = hasPassedLists && applied.includes(rangesToken(list, requirements[list]))
     return isAlreadyPassed ? [] : requirements[list]
   }

@@ -40,8 +40,9 @@ export function perRoutePrefix(name: `route_${string}`, text: string): Argument 
 }
 
 /**
- * Hashes directives, ignoring the text that is stored in the routing table. `perRoute` marks such text with a
- * `carrier`, the variable through which Lua supplies it.
+ * Hashes directives without their per-route values, so that routes that differ only in those values get the same hash.
+ * Such a value is stored in the routing table. `perRoute` marks it with a `carrier`, the variable through which Lua
+ * supplies it.
  */
 export function hashOfClassPart(nodes: readonly ConfigNode[]): string {
   const blanked = nodes.map((node) =>

@@ -66,8 +66,8 @@ const retryConditions =
   'error|timeout|invalid_header|http_500|http_502|http_503|http_504|http_403|http_404|http_429|non_idempotent|off'
 
 /**
- * Returns a parser for `off`, or two arguments made of `characters`. Any other single argument would make nginx reject
- * the whole configuration, and so block every later reload.
+ * Returns a parser for `off`, or for two arguments made of `characters`. A single argument other than `off` would make
+ * nginx reject the whole configuration, and so block every later reload.
  */
 function pairOf(characters: string): ValueParser<string> {
   return validatedText(new RegExp(`^(?:off|[${characters}]+ +[${characters}]+)$`), 'off, or two words', argumentPair)
@@ -375,8 +375,11 @@ function renderGrpcTimeouts(value: ProxyAnnotations): ConfigNode[] {
 }
 
 /**
- * Renders `proxy_redirect`. nginx derives the value `default` from the preceding `proxy_pass`, and allows that only if
- * it has no variables (`hasConstantPass`). Otherwise the equivalent is written out.
+ * Renders `proxy_redirect`. nginx derives the value `default` from the preceding `proxy_pass`, and allows it only if
+ * that directive has no variables. For a `proxy_pass` with a variable, the equivalent of `default` is written out.
+ *
+ * @param hasConstantPass - true with Lua, where the upstream is always `upstream_balancer`. Without Lua, it is
+ * `$proxy_upstream_name`.
  */
 function renderRedirect(
   { redirectFrom: from, redirectTo: to }: ProxyAnnotations,

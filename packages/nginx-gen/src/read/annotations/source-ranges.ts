@@ -81,6 +81,8 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
       if (context.isBlank(annotation) || read(annotation)?.length === 0)
         context.deny(annotation, 'expected addresses, got an empty list')
     }
+    // `isBuiltIn` marks the `/` location of the catch-all server that no Ingress defines. The ConfigMap's lists do not
+    // apply to it.
     return {
       allowed: sorted(read(allowlistSourceRange) ?? (isBuiltIn ? [] : settings['whitelist-source-range'])),
       denied: sorted(read(denylistSourceRange) ?? (isBuiltIn ? [] : settings['denylist-source-range'])),
@@ -94,8 +96,8 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
     if (value.satisfy !== undefined) placed.push(at('response', directive('satisfy', value.satisfy)))
     if (value.allowed.length === 0 && value.denied.length === 0) return placed
     if (rangesAsData(value, context) !== undefined) return placed
-    // A location with its own access rules inherits none from `http`, so `block-cidrs` is repeated. ingress-nginx omits
-    // it here.
+    // A location with its own access rules inherits none from `http`, so `block-cidrs` is repeated. ingress-nginx does
+    // not repeat it.
     const deniedRanges = [...settings['block-cidrs'], ...value.denied]
     placed.push(
       at(
