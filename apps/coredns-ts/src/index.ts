@@ -50,6 +50,7 @@ export async function startDnsServer(options: {
     extension: '',
     udpBackend: 'auto',
     workers: 1,
+    // Fail if a port is in use, instead of sharing it through SO_REUSEPORT.
     isExclusive: true,
     isQuiet: true,
     log,

@@ -26,7 +26,10 @@ export interface FileValues extends ChartValues {
   readonly kustomize?: readonly string[]
   readonly recursive: boolean
   readonly exclude?: readonly string[]
-  /** If undefined, only the kustomizations in `kustomize` may fetch remote parts, as with kubectl. */
+  /**
+   * Whether rendering may download remote resources. If undefined, only the kustomizations in `kustomize` may, as with
+   * kubectl.
+   */
   readonly 'allow-downloads'?: boolean | undefined
   readonly variables?: { readonly [name: string]: string }
 }
@@ -45,7 +48,9 @@ export interface FoundFiles {
   readonly problems: Problem[]
   /** The Flux and Argo CD objects that were rendered or are already in `skipped`, by `printRef`. */
   readonly followed: Set<string>
+  /** How each directory, file and Flux or Argo CD release is deployed, by its ID. */
   readonly origins: Map<string, string>
+  /** The templates of the Helm charts that were rendered. */
   readonly templates: NonNullable<Input['templates']>[number][]
   /** Whether a subdirectory was skipped because `-R` was not given. */
   hasSubdirectories: boolean

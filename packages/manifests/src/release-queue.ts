@@ -19,11 +19,15 @@ interface Entry {
 }
 
 /**
- * If a repository serves several clusters, a release sees the objects of its own cluster and those that belong to none.
+ * The releases that wait to be rendered. A release is one directory or chart, such as the one that a HelmRelease
+ * deploys.
+ *
+ * If a repository serves several clusters, a release can refer to the objects of its own cluster and to those that
+ * belong to no cluster.
  */
 export class ReleaseQueue {
   #waiting: Entry[] = []
-  /** The known objects by `printRef`, then by cluster. */
+  /** The known objects, keyed by a reference such as `ConfigMap shop/values`, and then by cluster. */
   readonly #objects = new Map<string, Map<string | undefined, KubeObject>>()
   /** Files that may contain ConfigMaps or Secrets. They are parsed only when a release looks something up. */
   readonly #unparsed: ManifestFile[] = []
@@ -34,7 +38,7 @@ export class ReleaseQueue {
     else if (/ConfigMap|Secret/.test(file.text)) this.#unparsed.push(file)
   }
 
-  /** Removes the queued releases of a file that a rendered version replaces. */
+  /** Removes the queued releases of a file, when the file is replaced by its rendered version. */
   drop(file: ManifestFile): void {
     this.#waiting = this.#waiting.filter((entry) => entry.file !== file)
   }

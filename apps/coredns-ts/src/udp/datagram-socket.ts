@@ -1,4 +1,4 @@
-// The listening UDP socket of the `dgram` backend.
+// The listening UDP socket of the `dgram` backend, which uses Node's `dgram` module.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -27,14 +27,16 @@ export async function bindDatagramSocket(
   const socket = createSocket({
     type: family === 6 ? 'udp6' : 'udp4',
     ipv6Only: family === 6,
-    // Either option lets sockets on specific addresses share the port with the wildcard socket.
+    // SO_REUSEPORT, or SO_REUSEADDR where Node lacks it, lets sockets on specific addresses share the port with the
+    // wildcard socket.
     ...(hasReusePort ? { reusePort: true } : { reuseAddr: isWildcard }),
     recvBufferSize: socketBufferBytes,
     // The default lookup would call the resolver and wait a tick for every datagram sent.
     lookup: (host, _options, callback) => callback(null, host, family),
   })
   let isOpen = true
-  // No callback is passed to `send`: it would cost a third more, and a failed send cannot be handled anyway.
+  // No callback is passed to `socket.send`: it would make each send a third more expensive, and a failed send cannot be
+  // handled anyway.
   const send = (bytes: Uint8Array, to: PeerAddress): void => {
     // A datagram can have source port 0, but Node throws when sending to it.
     if (!isOpen || to.port === 0 || bytes.length > maxDatagramBytes) return
@@ -44,6 +46,8 @@ export async function bindDatagramSocket(
   socket.on('message', (message, remote) => {
     try {
       const addresses = { client: () => remote, localAddress }
+      // Try the fast path, which copies an already encoded response into `response` and returns 0 if there is none. The
+      // argument `false` is `reusesEndTime`, which applies only to datagrams that are received in batches.
       const length = receiver.answerPreEncoded(message, message.length, response, false, addresses)
       if (length > 0) send(response.subarray(0, length), remote)
       else receiver.answer(message, addresses, { send: (reply) => send(reply, remote) })

@@ -27,7 +27,13 @@ import { installedModules } from '../nginx/installed-modules.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import { linkStandardOutput } from '../nginx/standard-output.ts'
 
-/** Returns the options that nginx-gen generates the configuration with. */
+/**
+ * Returns the options that nginx-gen generates the configuration with.
+ *
+ * @param hasIngressClasses - whether IngressClass objects could be listed
+ * @param zone - the topology zone of the controller's node
+ * @param sessionsDirectory - the directory in which nginx workers record their long-running requests and connections
+ */
 export function controllerOptions(
   flags: IngressFlags,
   hasIngressClasses: boolean,
@@ -117,7 +123,10 @@ export function requestMetricsOf(
   })
 }
 
-/** Returns the preferred directory for buffered bodies, or `undefined` to use the run directory. */
+/**
+ * Returns the preferred directory for buffered bodies, or `undefined` to use the run directory. `isTakeover` is true if
+ * this controller takes over an nginx that is already running.
+ */
 export function wantedTempDirectory(flags: IngressFlags, isTakeover: boolean): string | undefined {
   const runDir = flags['run-directory']
   // Keep the directory of an nginx that is being taken over, because nginx rejects a reload that moves a cache.

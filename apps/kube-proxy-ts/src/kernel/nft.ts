@@ -22,8 +22,8 @@ class NftError extends Error {
 /** The nft commands that the proxy uses. */
 export interface Nft {
   /**
-   * Loads `text` as one transaction once `after` has resolved. The process starts immediately, but gets its input only
-   * then. If `after` rejects, this rejects without loading anything.
+   * Loads `text` as one transaction once `after` has resolved. The nft process starts immediately, but its input is
+   * held back until then. If `after` rejects, the returned promise rejects and nothing is loaded.
    */
   load(text: string, after?: Promise<void>): Promise<void>
   /** Reports whether the proxy's table exists. Also false if nft is not installed or not supported. */
@@ -51,6 +51,8 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
   const load = async (text: string, inputAfter: Promise<unknown>): Promise<void> => {
     if (session !== undefined && fitsSession(text)) {
       await inputAfter
+      // The long-lived process resolves to false if it did not load the transaction. `nft -f` then tries it and reports
+      // any error.
       if (await session(text)) return
     }
     const { exitCode, stderr } = await runNft(['-f', '-'], { input: text, inputAfter })
@@ -100,7 +102,8 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       return [Number(major), Number(minor), Number(patch)]
     },
     async takesRulesInChains(family) {
-      // Dry-run a chain with a jump to a missing chain. The check fails only if nft actually processes the rule.
+      // Dry-run a chain with a jump to a missing chain. An nft that processes the rule rejects this, and one that drops
+      // the rule accepts it.
       const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}-probe`
       const probe = `add table ${table}\nadd chain ${table} probe { jump missing; }\n`
       const isAccepted = async (text: string) => (await run(['-c', '-f', '-'], text)).exitCode === 0

@@ -112,6 +112,7 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
       log.info('Using iptables', { family: familyName(family), version, backend, kubeletHint: hinted ?? 'none' })
       usable.push({ kind: 'iptables', family, iptables, variant: backend, reusesRestoreProcess })
     } catch (error) {
+      // A temporary failure does not show that the family is unsupported, so it is rethrown.
       throwIfInconclusive(error)
       reasons.push(messageOf(error))
       log.info('No iptables support for family', { ipFamily: familyName(family), err: messageOf(error) })
@@ -129,7 +130,7 @@ async function nftablesFamilies(log: Log, layout: NftLayout): Promise<readonly U
   const skipsKernelCheck = Boolean(process.env['KUBE_PROXY_NFTABLES_SKIP_KERNEL_VERSION_CHECK'])
   const { deletesChainsAtOnce } = nftablesSupport({ version, kernel: release(), layout, skipsKernelCheck })
   log.info('Using nftables', { version, layout })
-  // This is a property of the nft program, so one family is enough.
+  // The result depends only on the nft program, so probing with IPv4 is enough.
   const takesRulesInChains = await nft.takesRulesInChains(4)
   const families = await kernelFamilies()
   return families.map((family) => ({ kind: 'nftables', family, nft, takesRulesInChains, deletesChainsAtOnce }))

@@ -30,6 +30,7 @@ type DiffValues = SideValues & { readonly output: string }
 /** The parsed command line of a diff command. */
 interface DiffInvocation<Values> {
   readonly values: Values
+  /** The names of the flags that the user set explicitly. */
   readonly given: ReadonlySet<string>
   readonly args: readonly string[]
   readonly output: Output
@@ -41,6 +42,7 @@ interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>> {
   readonly format: 'text' | 'markdown' | 'json'
   /** Suggested `diff.harmlessValues` patterns for the edited values whose effect could not be compared. */
   readonly uncomparedValues: readonly string[]
+  /** The entries of `notCompared` that describe a change. The other entries are unchanged or harmless. */
   readonly uncomparedChanges: readonly string[]
   /**
    * Concatenates the list that `select` returns for each environment's result, and labels each change with its
@@ -65,7 +67,8 @@ export async function compareSides<
     throw new UsageError('expected -o text, markdown or json')
   const sides = await readSides(args, values, output)
   const { pairs } = sides
-  // The edits that no environment renders.
+  // `rest` has the edits that no environment renders, such as those of files that none reads. `harmless` lists the
+  // edits of harmless values only, and `paths` are suggestions for `diff.harmlessValues`.
   const { differing: unrenderedEdits = [], harmless = [], paths = [] } = sides.rest ?? {}
   output.progress?.('comparing', true)
   const results: { readonly name: string | undefined; readonly result: Result }[] = []

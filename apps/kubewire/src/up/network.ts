@@ -5,7 +5,10 @@ import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { addressLines, createNamespace, inNamespace, ipBatch, mustRun, removeNamespace, splitCommand } from './netns.ts'
 import { type DemoPlan, demoLinks, demoNetwork } from './plan.ts'
 
-/** The preferred source addresses (IPv4, then IPv6) of each namespace's default routes. */
+/**
+ * The preferred source addresses (IPv4, then IPv6) of each network namespace's default routes. `pods` has the mock
+ * Pods, `addons` the DNS server and nginx, and `client` the Pod `toolbox`.
+ */
 const sourceAddresses = { pods: [], addons: [demoNetwork.ingressPod], client: demoNetwork.client }
 
 /** Creates the network. After an error, the caller must call `removeNetwork` to clean up. */
@@ -57,6 +60,7 @@ export async function removeNetwork(plan: DemoPlan): Promise<void> {
 const forwarding =
   'echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding 2>/dev/null; true'
 
+/** Connects the network namespace `role` to that of the node with a veth pair. */
 async function connect(plan: DemoPlan, role: keyof typeof demoLinks): Promise<void> {
   const { nodeDevice, nodeAddresses, device, addresses } = demoLinks[role]
   const { node } = plan.namespaces

@@ -13,8 +13,8 @@ const luaKeys = ['use-forwarded-headers', 'http-redirect-code', 'hsts'] as const
 const hstsKeys = ['hsts-max-age', 'hsts-include-subdomains', 'hsts-preload'] as const
 
 /**
- * Compares the settings in the running `init_by_lua_block` with Kubewire's. Returns nothing for ingress-nginx 1.12 and
- * later, which keeps them outside nginx.conf.
+ * Compares the settings in the `init_by_lua_block` of the running ingress-nginx with Kubewire's. Returns an empty list
+ * for ingress-nginx 1.12 and later, which keeps them outside nginx.conf.
  */
 export function luaDifferences(
   running: Config,
@@ -41,8 +41,8 @@ export function luaDifferences(
 }
 
 /**
- * Compares the maps of blocked user agents and referers, and the `map` and `geo` variables that both configurations
- * define.
+ * Compares the `map` and `geo` blocks whose variable both configurations define. The maps of blocked user agents and
+ * referers are compared even if only one configuration has them.
  */
 export function mapDifferences(running: Config, ours: Config): readonly DirectiveDifference[] {
   const mapsOf = (config: Config): Config =>
@@ -75,7 +75,10 @@ export function streamDifferences(running: Config, ours: Config, { stream }: Mod
   return differingDirectives(theirs, new Map(ourPorts))
 }
 
-/** Describes the backend and directives of each `stream` server, keyed by a label such as `TCP port 5432`. */
+/**
+ * Describes the backend and directives of each `stream` server, keyed by a label such as `TCP port 5432`. `backends`
+ * maps such labels to backend names. For any other port, the name is read from the server block.
+ */
 function streamPorts(config: Config, backends: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const ports = new Map<string, string>()
   const streamLevel = effectiveDirectives([config], 'stream')[0]?.children ?? []

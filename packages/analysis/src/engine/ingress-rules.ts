@@ -16,6 +16,7 @@ export interface IngressPathRule {
   readonly host: string
   readonly path: string
   readonly pathType: string
+  /** The rule's field path in the Ingress, such as `spec.rules[0].http.paths[1]`. */
   readonly field: string
   readonly backend: IngressBackend | undefined
 }
@@ -59,7 +60,7 @@ export function rulesIn(ingresses: readonly Ingress[]): readonly IngressPathRule
 
 /**
  * Returns the next step of `explain`, from the controller to a rule's Service. For a backend that is not a Service,
- * returns the result `unknown` instead.
+ * returns a hop with the verdict `unknown` instead.
  */
 export function toBackend(
   from: Peer,

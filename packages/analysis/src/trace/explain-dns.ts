@@ -69,7 +69,7 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
   }
 }
 
-/** Reports whether some of the queries are for a Service, and the snapshot has none of those Services. */
+/** Reports whether at least one query is for a Service name, and none of the queried Services is in the snapshot. */
 function namesOnlyMissingServices(
   queries: readonly { readonly name: string }[],
   { services }: ClusterSnapshot,

@@ -1,5 +1,5 @@
-// The scenario driver that runs in process, without a kernel. It generates rules from the scenario's objects and traces
-// packets with the simulator.
+// Runs proxy test scenarios ("cases") in process, without a kernel. This driver generates rules from a scenario's
+// objects and traces packets with the simulator.
 
 import {
   deepEqual,
@@ -205,7 +205,10 @@ function simulateIptablesFlow(state: State, { ruleset }: BuiltRuleset, flow: Cas
   return { verdict, targets: dnatTargets(trace.outcomes), trace: text }
 }
 
-/** Maps each `ip:port` that an accepted packet is translated to, to whether the packet is masqueraded. */
+/**
+ * Returns the DNAT destinations of the accepted packets. The key is `ip:port`, and the value says whether the packet is
+ * also masqueraded.
+ */
 function dnatTargets(outcomes: readonly Pick<NftOutcome, 'packet' | 'verdict'>[]): FlowResult['targets'] {
   const targets = new Map<string, boolean>()
   for (const { packet, verdict } of outcomes)

@@ -61,7 +61,8 @@ export interface PlanOptions {
  */
 export function planRestore(installed: Ruleset, wanted: Ruleset, options: PlanOptions): readonly RestoreStep[] {
   const { family } = wanted
-  // Reversing the traversal order puts the filter table before nat, as in kube-proxy's input to iptables-restore.
+  // `tableNames` is in the order in which a packet traverses the tables. Reversing it puts filter before nat, as in
+  // kube-proxy's input to iptables-restore.
   const diffs = tableNames
     .toReversed()
     .flatMap((table) => diffTable(table, installed.tables[table], wanted.tables[table], { family }) ?? [])

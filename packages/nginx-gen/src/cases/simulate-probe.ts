@@ -160,8 +160,8 @@ function checkDistribution(
     const matching = servingBackends.filter(({ backend }) => namesOf(backend.name, world).includes(name))
     const count = Math.round(repeat * matching.reduce((sum, { probability }) => sum + probability, 0))
     const isEndpoint = world.backends.some((backend) => backend.name === name)
-    // The simulator picks a Service, but not an endpoint within it. If the Service has several endpoints, the requests
-    // of one test server cannot be counted.
+    // The simulator picks a Service, but not an endpoint within it. If `name` is a test backend whose Service has
+    // several endpoints, its share of the requests is therefore unknown.
     if (isEndpoint && matching.some(({ backend }) => backend.endpoints.length > 1))
       unevaluated.push(`distribution of ${name}`)
     else if (count < min || count > max)

@@ -31,7 +31,8 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
     const findings = new Map<NetworkPolicy, LintFinding>()
     for (const pod of podIndex(objects).all) {
       const query = { from: peerOf(pod), to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
-      // `isAllowed` is true, false, or a text that says why the result is undecided.
+      // `isAllowed` is true, false, or a text that says why the result is undecided. `isolating` lists the policies
+      // that select the Pod for egress. Each of `rules` says whether its `peers` and `ports` match the query.
       const { isAllowed, isolating, rules, undecidedPolicy } = policies.decide(query, 'egress')
       const policy = isolating.find((one) => rulesOf(one, 'egress')?.length)
       if (policy === undefined || findings.has(policy)) continue

@@ -56,8 +56,8 @@ export interface WantedConfig {
 }
 
 /**
- * What a push sends: only the changes, all data, or all but the routes. The last follows a reload, which loads the
- * routes itself.
+ * What a push sends: only the changes, all data, or all data except the routes. `all-but-routes` is used after a
+ * reload, in which nginx loads the routes itself.
  */
 export type PushScope = 'changes' | 'all-but-routes' | 'all'
 
@@ -75,8 +75,9 @@ export interface NginxSyncState {
   /** Whether the first sync has completed. */
   readonly hasStarted: boolean
   readonly nextPush: PushScope
-  /** The earliest time of the next rendering. `nextReloadMs` is the same for reloads. */
+  /** The earliest time at which the next rendering may start. */
   readonly nextRenderMs: number
+  /** The earliest time at which the rate limit allows the next reload. */
   readonly nextReloadMs: number
   /** The number of failures since the last successful sync. */
   readonly failures: number
@@ -89,9 +90,14 @@ export interface NginxSyncState {
 }
 
 /**
- * An input of the machine. The first five kinds may arrive at any time, and the others report the result of a command.
- * `overdue` means that reloads have failed for so long that paths whose new access check is not yet loaded may have to
- * be denied.
+ * An input of the machine. The following kinds may arrive at any time, and the others report the result of a command.
+ *
+ * - `changed`: the input has changed;
+ * - `elapsed`: the time of a `wake` command has come;
+ * - `exited`: nginx has exited;
+ * - `data-lost`: a push has failed, so all data must be pushed again;
+ * - `overdue`: reloads have been failing for a long time. A path whose new access check is not loaded yet may now have
+ *   to be denied.
  */
 export type NginxSyncEvent =
   | { readonly kind: 'changed' | 'elapsed' | 'exited' | 'data-lost' | 'overdue' }
@@ -103,8 +109,11 @@ export type NginxSyncEvent =
   | { readonly kind: 'failed'; readonly error: unknown; readonly hasUnpushed?: boolean }
 
 /**
- * An action for the synchronizer. `accept` records the last good versions and reports the change, which causes statuses
- * to be written.
+ * An action for the synchronizer. The less obvious kinds are:
+ *
+ * - `accept`: records the served versions of the objects as the last good ones, to fall back on if a later version is
+ *   rejected. It also reports the change, which causes statuses to be written;
+ * - `report-unread`: reports that the first sync is still waiting for Secrets.
  */
 export type NginxSyncCommand =
   | { readonly kind: 'render' | 'adopt' | 'check-regexes' | 'test' | 'reload' | 'accept' | 'report-unread' }

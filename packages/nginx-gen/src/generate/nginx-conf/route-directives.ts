@@ -1,7 +1,7 @@
 // Assembles the body of a location for location.ts: `set` directives that identify its route, followed by its settings.
 //
-// Consecutive locations differ little, so they share nodes, which are then printed only once. For example, the exact
-// and the prefix location of a Prefix rule get the same list.
+// Consecutive locations differ little, so they reuse the same directive objects, which are then converted to text only
+// once. For example, a path of type Prefix has an exact and a prefix location, and both get the same array.
 
 import { type ConfigNode, type Directive, literal, type TextArgument, word } from '../../language/syntax/node.ts'
 import type { Route } from '../../read/model/location.ts'

@@ -70,7 +70,8 @@ export function renderSessionRecord(context: RenderContext): readonly Placed[] {
   // Under `satisfy any`, only one check has to pass, so the record must also say which one did.
   if (requirements.satisfiesAny && requirements.logins.length > 0)
     return [record, ...renderUsedAuthMethod(requirements)]
-  // If the address is not final yet, it is omitted above. A value in `$kubewire_login` tells Lua to read it later.
+  // The record above omits an address that may still change. Any value in `$kubewire_login`, even `none`, makes Lua
+  // read the address after the access checks.
   return addressMayChange ? [record, at('variables', directive('set', '$kubewire_login', 'none'))] : [record]
 }
 
@@ -87,12 +88,12 @@ function mayChangeAddress(context: RenderContext): boolean {
 }
 
 /**
- * Lists the access rules of a location as tokens (short words) for the session record. `logins` are its authentication
- * methods.
+ * Lists the access rules of a location as tokens (short words) for the session record. `requirements.logins` are the
+ * location's authentication methods.
  *
- * The token of a list of source ranges is a hash of them, and is written to nginx.conf. Ranges that are stored in the
- * routing table get none, or every change of them would cause a reload. They need none either, because no snippet
- * affects them and Lua interprets them as the controller does.
+ * A list of source ranges is represented by its hash, which is written to nginx.conf. Ranges that are stored in the
+ * routing table get no token, because every change to them would then cause a reload. They do not need one, since no
+ * snippet affects them and Lua interprets them as the controller does.
  */
 function listRuleTokens(requirements: AccessRequirements, context: RenderContext): readonly string[] {
   const { clientAuth } = context.server
@@ -152,8 +153,8 @@ function renderAuthMethodByAddress(
 }
 
 /**
- * Returns the SNI names that each HTTPS port passes through. Each name maps to its Ingress or route and its Services,
- * as formatted by `printOrigin`.
+ * Returns a map from each HTTPS port to the SNI names that it passes through. Each name maps to its origin: one string,
+ * from `printOrigin`, that names the Ingress or route and its Services.
  */
 function passthroughNames({ servers, gateway, options }: Model): ReadonlyMap<number, ReadonlyMap<string, string>> {
   const byPort = new Map<number, Map<string, string>>()
@@ -168,6 +169,7 @@ function passthroughNames({ servers, gateway, options }: Model): ReadonlyMap<num
     if (passthrough !== undefined && root?.ingress !== undefined)
       add(options.httpsPort, host, printOrigin(root.ingress, [serviceOf(root)]))
   }
+  // `own` has the ports of a Gateway that does not share the address of the Ingresses.
   for (const { own: ownPorts, hosts } of gateway?.passthrough ?? [])
     for (const { hostname, route, targets } of hosts) {
       // The `stream` server that reads the SNI name records the session before a later one picks the backend, so all
@@ -178,7 +180,10 @@ function passthroughNames({ servers, gateway, options }: Model): ReadonlyMap<num
   return byPort
 }
 
-/** Reports whether the HTTP nginx has SSL passthrough sessions that the njs script must record. */
+/**
+ * Reports whether any HTTPS port has SSL passthrough connections that must be recorded. An njs (nginx JavaScript)
+ * script records them.
+ */
 export function recordsPassthrough(model: Model): boolean {
   return watchesSessions(model.options) && passthroughNames(model).size > 0
 }
@@ -203,7 +208,10 @@ export function renderPassthroughRecording(model: Model): readonly ConfigNode[] 
 /**
  * Renders the `proxy_pass` of the `stream` server that reads the SNI name, and the map that it needs. The njs script
  * records a connection when nginx evaluates `$stream_note`. The map omits that variable for connections that go to the
- * HTTPS server (`terminating`), so the script does not run for them.
+ * HTTPS server, so the script does not run for them.
+ *
+ * @param target - the nginx variable that contains the connection's destination
+ * @param terminating - the value of `target` for the HTTPS server, which terminates TLS
  */
 export function renderRecordedTarget(
   target: string,

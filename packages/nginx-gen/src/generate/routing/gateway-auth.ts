@@ -11,7 +11,10 @@ import { sentVariable, usualAuthHeaders, valueVariable } from './header-variable
 
 /** The parts of an ExternalAuth filter that must be written into nginx.conf. */
 export interface AuthTransport {
-  /** The filter's `allowedHeaders`, except those in `usualAuthHeaders`. */
+  /**
+   * The filter's `allowedHeaders`, except the `usualAuthHeaders`: common ones such as `Cookie`, which every auth
+   * subrequest declares anyway.
+   */
   readonly headers: readonly string[]
   readonly tls: RouteUpstreamTls | undefined
 }
@@ -66,14 +69,15 @@ export function renderAuth(
   return {
     body: [directive('auth_request', path)],
     server: [block('location', ['=', path], children)],
-    // The empty maps declare the variables in which Lua passes the common request headers to the auth service.
+    // The empty maps declare one variable for each of the `usualAuthHeaders`. Lua fills it if the filter allows that
+    // header.
     http: [pool.node, ...usualAuthHeaders.map((name) => block('map', [literal(''), `$${sentVariable(name)}`], []))],
   }
 }
 
 /**
- * Returns the headers of the auth subrequest: the filter's `allowed` headers, the common ones that Lua fills on demand,
- * `Authorization`, and the counter that detects proxy loops. `managed` are the headers that nginx sets itself.
+ * Returns the headers of the auth subrequest: the filter's `allowed` headers, the `usualAuthHeaders`, `Authorization`,
+ * and `X-Ingress-Hops`, the counter that detects proxy loops. `managed` are the headers that nginx sets itself.
  */
 function headersOf(allowed: readonly string[], managed: readonly RequestHeader[]): readonly RequestHeader[] {
   const names = new Set(['authorization', 'x-ingress-hops', ...allowed.map((name) => name.toLowerCase())])

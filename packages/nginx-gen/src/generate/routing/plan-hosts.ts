@@ -70,9 +70,9 @@ export function wwwRedirectsNeedBlocks({ settings }: Model): boolean {
   return settings['server-snippet'] !== ''
 }
 
-// Reports whether the settings read capture groups of the location's regex. A routed host is served by named locations,
-// which have no regex. `rewrite` directives and values stored with the route do not count, because they have their own
-// pattern.
+// Reports whether the settings read capture groups of the location's regex, such as `$1`. A routed host cannot provide
+// them, because it is served by named locations, which have no regex. `rewrite` directives, and values that the routing
+// table stores together with a pattern, do not count, because they use the groups of their own pattern.
 const needsCaptures = oncePerObject(({ body, server, redirects }: RenderedSettings): boolean => {
   const reads = (node: ConfigNode): boolean => {
     if (node.kind === 'raw') return readsCaptures(node.text)

@@ -19,8 +19,8 @@ export interface ErrorHandling {
   /** The backend of `service`. It is set during translation, if the Service has endpoints or `isStandby` is true. */
   readonly backend: string | undefined
   /**
-   * Whether lua/kubewire/substitute.lua chooses the substitute for each request, so that nginx.conf does not depend on
-   * which backends have endpoints.
+   * Whether lua/kubewire/substitute.lua decides for each request whether to fall back to the substitute, so that
+   * nginx.conf does not depend on which backends have endpoints.
    */
   readonly isStandby?: boolean
   /** The status codes that get a custom page. If `undefined`, those of the ConfigMap apply. */
@@ -103,8 +103,8 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
       service,
       backend: undefined,
       codes: read(customHttpErrors),
-      // COMPAT: the ConfigMap key of the same name is not the default here. It applies only to the ConfigMap's own
-      // status codes (template, http part).
+      // COMPAT: this annotation does not default to the ConfigMap key `disable-proxy-intercept-errors`. That key
+      // applies only to the ConfigMap's own `custom-http-errors` (the `http` block of ingress-nginx's template).
       keepsUpstreamErrors: read(disableProxyInterceptErrors) ?? false,
     }
   },

@@ -9,7 +9,10 @@ import { budgets, whyTooLarge } from '../flags/budgets.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 
-/** The allowance for each host and path of an Ingress. It includes a path of up to `includedPathBytes`. */
+/**
+ * The estimated size of each host and each path of an Ingress, without annotations. It covers the first
+ * `includedPathBytes` of a path, and the rest is counted separately.
+ */
 const bytesPerEntry = 1024
 const includedPathBytes = 128
 /** The routing table stores a path up to three times. */
