@@ -9,9 +9,9 @@ import type { LoginOptions, ReachOptions } from './match-reach.ts'
 
 declare global {
   namespace jest {
-    // The methods are declared here instead of inherited. If a project declares them too, its declarations then become
-    // overloads instead of errors. vitest extends this interface, so each signature must equal the one that is declared
-    // for vitest.
+    // The methods are declared here instead of inherited, so that a project can declare them too: its declarations
+    // become overloads instead of errors. vitest extends this interface, so each signature must equal the one that is
+    // declared for vitest.
     interface Matchers<R> {
       /**
        * Asserts the reply of cluster DNS to the query `NAME. TYPE`. It must be awaited.
@@ -20,7 +20,7 @@ declare global {
        */
       toAnswer(question: string, expected: string | readonly string[] | ExpectedReply): Promise<void>
       /**
-       * Asserts where kube-proxy's rules send a new connection, without NetworkPolicy.
+       * Asserts where kube-proxy's rules send a new connection. NetworkPolicies are ignored.
        *
        * @param from - `deploy/shop/web`, `pod/shop/web-0`, an address or `node`
        * @param to - `svc/shop/api:80` or `10.96.4.4:80`, optionally followed by `/udp` or `/sctp`

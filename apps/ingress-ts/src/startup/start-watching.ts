@@ -1,5 +1,5 @@
-// The "watch" step of `serve`. Starts the informers and the two other changing inputs of the configuration: DNS names
-// and busy ports.
+// The "watch" step of `serve`. Starts the informers, and tracks the two other changing inputs of the configuration: the
+// addresses of DNS names, and the TCP and UDP ports that nginx cannot bind (busy ports).
 
 import type { ClusterView } from '@kubewire/nginx-gen/internal'
 import { type ClusterState, createClusterState } from '../cluster/cluster-state.ts'

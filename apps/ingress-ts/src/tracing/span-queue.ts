@@ -1,6 +1,6 @@
-// Passes the OpenTelemetry spans that nginx's workers send to the exporter (spans.ts), and counts them. The exporter is
-// loaded when the first span arrives, and replaced when its ConfigMap settings change. `startReporting` creates the
-// queue.
+// Receives OpenTelemetry spans from nginx's workers, passes them to the exporter (spans.ts), and counts them. The
+// exporter is loaded when the first span arrives, and replaced when its ConfigMap settings change. `startReporting`
+// creates the queue.
 
 import type { Settings } from '@kubewire/nginx-gen'
 import type { DaemonContext } from '../daemon-context.ts'

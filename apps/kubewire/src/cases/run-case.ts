@@ -1,5 +1,6 @@
 // Runs one validated scenario for `kubewire test`: loads its manifests, builds its cluster and evaluates its
-// assertions. The result of one assertion is called a probe.
+// assertions. The result of one assertion is called a probe. A scenario's `area` is what it tests: DNS, proxy, ingress
+// or connections.
 
 import { dirname, isAbsolute, join } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis/errors'
@@ -45,9 +46,8 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
   })
   try {
     if (area.name === 'connections') return resultOf(await area.run(file, input, environment))
-    // A scenario's area is the kind of thing that it tests. The DNS, proxy and ingress areas read only the file's data,
-    // so `fillCluster` adds the manifests' objects to that data. It also replaces placeholders such as
-    // `{{service/shop/tea}}` with addresses.
+    // The DNS, proxy and ingress areas read only the file's data, so `fillCluster` adds the manifests' objects to that
+    // data. It also replaces placeholders such as `{{service/shop/tea}}` with addresses.
     const data = fillCluster(withSettings(scenario, environment), input?.objects.filter(isReadKind) ?? [])
     return resultOf(await area.run({ ...file, data }))
   } catch (error) {

@@ -47,8 +47,8 @@ export function updateBaseline(file: string, findings: readonly RuleFinding[], w
 }
 
 /**
- * Returns the findings that the baseline makes known; each entry matches at most one. `stale` counts the checked
- * entries that no longer match a finding.
+ * Returns the `known` findings: those that match a baseline entry, and those of `laterRules` that the baseline does not
+ * cover yet. Each entry matches at most one finding. `stale` counts the checked entries that no longer match any.
  */
 export function matchBaseline(
   file: string,

@@ -40,6 +40,8 @@ export function startHighPortDemo(
     const context = highPortContext(demoContext({ ...plan, stateDirectory }, api.cluster, input), ports, hasNginx())
     if (!context.hasIngress) return { context, api, crashed: dns.crashed }
 
+    // Without root, the mock Pods listen on loopback addresses instead of their Pod IPs. So ingress-ts reaches the API
+    // server through a relay that rewrites EndpointSlices to those addresses.
     const pods = loopbackPods(ports.endpoints)
     closers.push((await startPods(pods, api.cluster, report, signal)).close)
     const relay = await startSliceRelay(api, pods.rewriteSlice)

@@ -30,6 +30,7 @@ export function accessHops(
   }
   if (decision.kind === 'proxied' && decision.isPassthrough) return []
   const access = accessOf(model, request, branch)
+  // Add a note if source ranges are configured but nginx may see a node's address instead of the client's.
   noteReplacedAddress(context, model, access)
   // An unevaluated regex location may take the request instead, so this location's access checks may not apply.
   const isUncertain = decision.kind === 'unknown' && decision.by === 'regex'
@@ -132,8 +133,8 @@ export function problemHop(context: ExplainContext, model: Model, problem: Probl
 }
 
 /**
- * Names the settings that the annotation needs. A snippet needs both `allow-snippet-annotations` and a risk level, but
- * the problem names only one setting.
+ * Returns the names of the ConfigMap settings that would allow the rejected annotation. A snippet needs both
+ * `allow-snippet-annotations` and a risk level, but `needsSetting` names only one setting.
  */
 function settingsFor({ path, needsSetting }: Problem): string {
   return `${path.endsWith('-snippet"]') ? 'allow-snippet-annotations and ' : ''}${needsSetting}`

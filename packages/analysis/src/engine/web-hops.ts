@@ -66,7 +66,10 @@ export function throughBest(
   )
 }
 
-/** Returns the `route` step for an entry point. `pod` is the controller Pod, if one is known. */
+/**
+ * Returns the `route` step for an entry point. `pod` is the controller Pod. Without it, the controller is an `unseen`
+ * peer: a Pod that is not in the input.
+ */
 export function toRoutes(entryPoint: EntryPoint, pod: KnownPod | undefined, request: WebRequest): PendingStep {
   return next('route', {
     entryPoint,
@@ -85,8 +88,9 @@ export function entryPointHop(context: ExplainContext, { from, entryPoint, reque
   if (privacy?.isInternal && isOnInternet) {
     const what = `${printRef(privacy.object)} ${privacy.isDeclared ? 'has' : 'seems by its name or class to have'} an internal load balancer`
     const fix = 'connect from the private network, and ask with --from such an address'
-    // Users' tests use the default client, which has no address, to mean any external client. Do not fail that client
-    // if only the object's name or class suggests an internal load balancer.
+    // `isDeclared` means that an annotation makes the load balancer internal. Otherwise only a name or class suggests
+    // it, which is not enough to fail the default client. That client has no address, and users' tests use it to mean
+    // any external client.
     if (privacy.isDeclared || from.ip !== undefined)
       return [fails('service', { what: `${what}, and the client is on the internet`, object: privacy.object, fix })]
     context.notes.add(`${what}; the client is taken to be on its network`)
@@ -182,8 +186,8 @@ export function vendorHop(
 }
 
 /**
- * Returns an `unknown` hop if a custom resource or unrendered input names the host. It may create an Ingress or route
- * that takes precedence over a wildcard.
+ * Returns an `unknown` hop if a custom resource, or a chart or other input that was not rendered, names the host. It
+ * may create an Ingress or route for exactly that host, which would take precedence over a wildcard.
  */
 export function closerClaimHop({ input }: ExplainContext, host: string): Hop | undefined {
   // In a live cluster, the objects that operators and Helm releases create are already in the input.
@@ -216,7 +220,7 @@ function mayBeServedElsewhere({ input, snapshot }: ExplainContext): boolean {
  * Returns the hop for a host that no Ingress or route serves. The hop fails in two cases, and is otherwise `unknown`:
  *
  * - A route names the host but has no Gateway.
- * - `isCertain` is set, and nothing outside the input could serve the host.
+ * - The request is meant for this cluster (`isCertain`), and nothing outside the input could serve the host.
  */
 export function unclaimedHost(context: ExplainContext, host: string, isCertain: boolean): Hop {
   const vendor = vendorHop(context, host) ?? closerClaimHop(context, host)

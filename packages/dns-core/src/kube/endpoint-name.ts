@@ -14,8 +14,8 @@ export function endpointName(address: EndpointAddress, usesPodNames: boolean): s
 }
 
 /**
- * Converts an address to a label such as `10-244-1-5` or `fd00--1`. A trailing dash is followed by a zero (CoreDNS
- * plugin/kubernetes/kubernetes.go).
+ * Converts an address to a label such as `10-244-1-5` or `fd00--1`. If the label would end in a dash, a zero is
+ * appended: `fd00::` becomes `fd00--0` (CoreDNS plugin/kubernetes/kubernetes.go).
  */
 function addressLabel(address: string): string {
   if (!address.includes(':')) return address.replaceAll('.', '-')

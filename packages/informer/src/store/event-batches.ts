@@ -1,5 +1,8 @@
-// Helpers that produce the event streams of `createInformer`. The informer publishes one batch of changes per watch
-// event. A subscriber that joins during a batch then gets those objects only once: from the store, not from the batch.
+// Helpers that produce the event streams of `createInformer`.
+//
+// The informer publishes all changes from one watch event as one batch. This prevents duplicates: a subscriber that
+// joins while a batch is being delivered reads those objects from the store, and does not receive the rest of the
+// batch.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { Observable } from 'rxjs'

@@ -63,7 +63,9 @@ export interface CaseStep extends Pick<ProxyCase, 'chains' | 'rules' | 'absent'>
   readonly conntrack?: readonly Readonly<Record<string, unknown>>[]
   /** The IDs of all `conntrackTable` entries that must remain after the step. No other entry may remain. */
   readonly remaining?: readonly number[]
-  /** Conntrack entries to create before the step, in a second format that has no IDs. */
+  /**
+   * Like `conntrackTable`, but the entries have no IDs and some fields have other names, such as `src` for `origSrc`.
+   */
   readonly seed?: readonly Readonly<Record<string, unknown>>[]
   readonly saved?: SavedState
   /** The chains that differ from the top-level `saved`. The changes accumulate from step to step. */
@@ -151,6 +153,10 @@ export interface ProxyCase {
   readonly tables?: NftTables
   /** The number of local endpoints that each health check node port must report, by port. */
   readonly healthCounts?: Readonly<Record<string, number>>
+  /**
+   * The expected number of IPv4 Service ports whose internal or external traffic policy is Local, but whose endpoints
+   * are all on other nodes.
+   */
   readonly noLocalEndpoints?: { readonly internal?: number; readonly external?: number }
   readonly requests?: readonly CaseRequest[]
   /** The health check node ports that must be open. */
@@ -161,7 +167,8 @@ export interface ProxyCase {
 /** The keys allowed in a flow's `expect`. */
 export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf('verdict dnat masquerade')
 
-// `anyOf` lists keys that may have any value. `note` and `beyondOriginal` are remarks that the runner ignores.
+// `anyOf` lists keys that may have any value. The runner ignores `note` and `beyondOriginal`, which marks an
+// expectation that differs from the behaviour of upstream kube-proxy.
 const flowKeys: CaseKeys = {
   ...anyOf('note beyondOriginal'),
   from: anyOf('kind ip iface'),

@@ -9,8 +9,8 @@ import { exactSlots } from './flat-ladder.ts'
 const orders = new WeakMap<readonly EndpointInfo[], readonly EndpointInfo[]>()
 
 /**
- * Returns the endpoints in slot order. Up to `exactSlots` endpoints keep their order. In a longer list, each endpoint
- * takes the first free slot in its own pseudo-random sequence.
+ * Returns the endpoints in slot order. A list of at most `exactSlots` (16) endpoints keeps its order. In a longer list,
+ * each endpoint takes the first free slot in its own pseudo-random sequence.
  */
 export function inSlotOrder(endpoints: readonly EndpointInfo[]): readonly EndpointInfo[] {
   if (endpoints.length <= exactSlots) return endpoints

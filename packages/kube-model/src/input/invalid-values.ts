@@ -46,7 +46,8 @@ function whyInvalid(stored: KubeObject, decoded: DecodedFields): readonly Object
     .map(({ steps, message }) => ({ field: printFieldPath(steps), message }))
   // The validators below require correct types.
   if (wrongTypes.length > 0) return basicErrors
-  // They apply their own defaults, except that a Secret's `stringData` must already be merged into `data`.
+  // The validators apply defaults themselves, so they get the object without defaults. A Secret is the exception,
+  // because its `stringData` must already be merged into `data`.
   return [...basicErrors, ...checkMetadata(stored), ...valueErrors(stored.kind === 'Secret' ? stored : withoutDefaults)]
 }
 

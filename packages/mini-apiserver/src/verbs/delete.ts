@@ -12,7 +12,8 @@ import type { ServerState } from '../server-state.ts'
 /**
  * Deletes an object. A Namespace, or an object with finalizers or a grace period, is only marked as terminating.
  *
- * @returns the response body: the object if it is only marked or its kind responds with it, and otherwise a `Status`
+ * @returns the response body. It is the object if that was only marked, or if its kind has `deleteReturnsObject` (as
+ * Pod does). Otherwise it is a `Status`.
  */
 export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObject, options: DeleteOptions): JsonObject {
   checkPreconditions(kind, object, options)
@@ -33,8 +34,8 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
   // COMPAT: when a scheduled Pod is deleted immediately, watchers first see it marked with a grace period of 0.
   const lastState = isOnNode(kind, object) ? markTerminating(state, kind, object, 0, false) : object
   const removed = removeObject(state, kind, object) ?? object
-  // A scheduled Pod is returned in that terminating state. Any other object, if the response includes it, has the
-  // resourceVersion of its deletion.
+  // The response shows a scheduled Pod in that terminating state. It shows any other object with the resourceVersion of
+  // its deletion.
   return responseBody(kind, kind.deleteReturnsObject && lastState === object ? removed : lastState)
 }
 

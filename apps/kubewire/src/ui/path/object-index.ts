@@ -9,7 +9,8 @@ export interface ObjectIndex {
   /** Returns the objects that have this address: Services first, then Pods, then the owners of endpoints. */
   ofAddress(address: string): readonly ObjectRef[]
   /**
-   * Returns the texts for an endpoint in a diagram. If the address was made up for the simulation, they name the
+   * Returns the texts for an endpoint in a diagram: the `title` and `label` of its card (`10.244.1.5`, `endpoint
+   * :8080`), and its full `name` (`10.244.1.5:8080`). If the address was made up for the simulation, they name the
    * workload instead.
    */
   endpoint(

@@ -11,9 +11,10 @@ import { withSortedKeys } from '../report/flatten-value.ts'
 /**
  * Returns effects for:
  *
- * - Ingresses with an error or a canary problem, perhaps only because the input lacks a Secret or setting;
- * - TLS Secrets that are not in the input;
- * - with `includesOthers`, the Ingresses and ConfigMaps of other controllers.
+ * - Ingresses that have an error or a canary problem. They may work in the cluster, if the cause is a Secret or setting
+ *   that the input lacks.
+ * - TLS Secrets that are not in the input.
+ * - The Ingresses and ConfigMaps of other controllers, if `includesOthers` is set.
  */
 export function foreignEffects(
   { snapshot, translation, ignoredIngresses }: InferredController,

@@ -12,7 +12,7 @@ import { addressesAround, firstOfEach } from './clients.ts'
 import { labelSets, type Party, podClasses, syntheticParty, type WorkloadSides, workloadParty } from './pod-classes.ts'
 import { policyProfile } from './service-pairs.ts'
 
-/** The connections to check for one Pod in one direction. */
+/** The connections to check in one direction for the Pod under test, `subject`. */
 export interface PolicyChecks {
   readonly subject: Party
   readonly direction: Direction
@@ -106,9 +106,10 @@ function portNames(rules: readonly PolicyRule[]): readonly string[] {
 }
 
 /**
- * Returns one address from each group that the `ipBlock` peers distinguish. `isExcluded` means that newly admitting the
- * address counts as a lost protection. It is set in two cases: an `except` on the old side lists the address, or no
- * block other than a `/0` contains it.
+ * Returns one address from each group that the `ipBlock` peers distinguish.
+ *
+ * An address is marked `isExcluded` if an `except` on the old side contains it, or if no block other than a `/0` does.
+ * If only the new side admits such an address, `diff` reports a lost protection.
  */
 function addressClasses(peers: readonly PolicyPeer[], oldPeers: readonly PolicyPeer[]): readonly Party[] {
   const blocks = peers.flatMap(({ ipBlock }) => ipBlock ?? [])

@@ -55,6 +55,10 @@ export interface ForwardConfig {
 
 const unlimited = Number.POSITIVE_INFINITY
 
+/**
+ * The properties of a `forward` block, with their minimum and maximum number of arguments. With
+ * `readsExtraArgumentAsProperty`, an extra argument is reported as an unknown property, as in CoreDNS.
+ */
 export const forwardProperties: { readonly [name: string]: PropertySpec } = {
   except: { min: 1, max: unlimited, syntax: 'ZONES...', summary: 'Names that are not forwarded.' },
   force_tcp: { min: 0, max: 0, syntax: '', summary: 'Always uses TCP to the upstream.' },

@@ -135,7 +135,7 @@ function watchedKinds(settings: {
 }): WatchRequest['kinds'] {
   const scope = (labelSelector: string, fieldSelector = ''): WatchScope => ({ labelSelector, fieldSelector })
   const activePodSelector = 'status.phase!=Succeeded,status.phase!=Failed,status.phase!=Unknown'
-  // A label name without a value selects the slices that have that label.
+  // Select the EndpointSlices of ServiceImports: those that have the label `importedServiceLabel`, with any value.
   const importedSliceSelector =
     settings.labels === '' ? importedServiceLabel : `${settings.labels},${importedServiceLabel}`
   return {

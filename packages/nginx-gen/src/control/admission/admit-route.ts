@@ -11,8 +11,8 @@ import type { Admission } from './admit-ingress.ts'
 /**
  * Decides whether `route` may be created, or may replace the route of the same name. `route.kind` must be set.
  *
- * @param ownershipError - called with `--host-ownership`; returns why the route may not use its hostnames, or
- * `undefined` if it may
+ * @param ownershipError - returns why the route may not use its hostnames, or `undefined` if it may. It is called only
+ * if `--host-ownership` is set.
  */
 export function admitRoute(
   snapshot: GatewaySnapshot,

@@ -72,6 +72,8 @@ function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners 
   const found = objectOf(view.snapshot()[gatewayKinds[kind]], name)
   const [object] = wellFormed<GatewayRoute>(kind, found ? [found] : [])
   if (!object) return undefined
+  // The scope has the options and indexes for resolving routes. It is the only entry of its table, under the key `''`,
+  // and is absent if Gateway API is not served.
   const scope = tables.scopes.get('')
   if (!scope) return undefined
   const isUnwatched = scope.options.watches?.(object.metadata?.namespace ?? '') === false
@@ -130,10 +132,13 @@ function serveRoute(
   if (listeners.length === 0) return
   const served = { route, listeners, features }
   putRouteResources(parts, key, served, resources)
+  // The layout has the cluster-wide properties that decide whether a host can be served from the routing table.
   const layout = parts.layout.get('')
   // Without a routing table, the stage `base-config` renders the route into nginx.conf.
   if (!layout?.usesRoutingTable) return
   consumers.putEntries(served)
+  // Where a wildcard or regex server block would capture one of the route's host names, list that name in the
+  // `server_name` of the server block that uses the routing table.
   for (const { hostname, isShared } of listeners)
     if (isShared) outputs.putTableNames(namesOfRoute(route.hostnames, hostname), needsListingTestOf(layout))
 }

@@ -6,8 +6,9 @@ import { directiveTable } from './directive-table.ts'
 import { rareDirectives } from './rare-directives.ts'
 
 /**
- * An nginx context, as one letter: `M` main, `E` events, `H` http, `S` server, `L` location, `J` if in a server, `I` if
- * in a location, `X` limit_except, `U` upstream, `T` stream, `V` stream server, `W` stream upstream.
+ * An nginx context, as one letter: `M` main, `E` events, `H` http, `S` server, `L` location, `J` an `if` block in a
+ * server, `I` an `if` block in a location, `X` limit_except, `U` upstream, `T` stream, `V` stream server, `W` stream
+ * upstream.
  */
 export type NginxContext = 'M' | 'E' | 'H' | 'S' | 'L' | 'J' | 'I' | 'X' | 'U' | 'T' | 'V' | 'W'
 
@@ -54,8 +55,9 @@ export function hasKeys(blockName: string): boolean {
 
 const keyedBlocks: ReadonlySet<string> = new Set(['map', 'geo', 'geoip2', 'types', 'split_clients', 'charset_map'])
 
-// The arguments in which `$` is a literal character. `if` is not listed: a comparison with `=` expands variables, and a
-// pattern is passed as a `regex` argument, which is never escaped.
+// For each directive, the indexes of the arguments in which `$` is a literal character. The `if` directive needs no
+// entry: its comparisons with `=` expand variables, and its patterns are passed as `regex` arguments, which are never
+// escaped.
 const plainArguments: { readonly [name: string]: 'all' | readonly number[] } = {
   location: 'all',
   server_name: 'all',
@@ -96,6 +98,9 @@ const plainArguments: { readonly [name: string]: 'all' | readonly number[] } = {
 
 const ruleCache = new Map<string, DirectiveRule>()
 
+/**
+ * Parses a row of `directiveTable`, such as `MHSLTV 1-`: the contexts, the number of arguments, and `{` for a block.
+ */
 function readRow(row: string): DirectiveRule {
   const [contexts = '', count = '', mark = ''] = row.split(' ')
   const isFlag = count === 'flag'

@@ -37,8 +37,9 @@ export interface CookieAffinity {
   readonly changeOnFailure: boolean
   readonly locations: { readonly [host: string]: readonly string[] }
   /**
-   * Set for a Gateway API route, which sets the cookie on every path. It lists the names that Ingress backends for the
-   * same Service port would have. The route accepts the cookies of all of them, and writes the cookie of the first.
+   * Set only for a Gateway API route, which sets the cookie on every path. An Ingress can refer to the same Service
+   * port by number, name or target port, and each gives a different backend name. This lists those names. The route
+   * accepts the cookies of all these backends, and writes the cookie of the first.
    */
   readonly ingressBackends?: readonly string[]
 }
@@ -63,7 +64,10 @@ export interface Backend {
   readonly service: ObjectRef | undefined
   /** The port as the Ingress specifies it, by number or by name. */
   readonly port: string
-  /** Set for a Gateway API route, which identifies a port by its number and never by its target port. */
+  /**
+   * The resolved Service port, set only for a Gateway API route. Endpoints are then looked up by it instead of by
+   * `port`, because a route's port number must never match a `targetPort`.
+   */
   readonly servicePort?: ServicePort
   readonly endpoints: readonly BackendEndpoint[]
   readonly balancing: Balancing

@@ -44,12 +44,13 @@ export function translateBase(
 ): TranslationBase {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const { value: configured, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
-  // In a running controller (only then is `options.host` set), old workers get no shutdown timeout by default, because
-  // the controller limits them by their memory use instead. With serial reloads they need one, or the next reload could
-  // wait forever.
+  // `options.host` is set only in a running controller. There, `worker-shutdown-timeout` defaults to 0 (no timeout),
+  // because the controller limits old workers by their memory use instead. Serial reloads still need the timeout, or
+  // the next reload could wait forever.
   const needsShutdownTimeout = data?.['worker-shutdown-timeout'] !== undefined || configured['enable-serial-reloads']
   const keepsWorkers = options.host !== undefined && !needsShutdownTimeout
   const settings = keepsWorkers ? { ...configured, 'worker-shutdown-timeout': '0' } : configured
+  // `unapplied` lists the access-restricting keys that could not be applied. The paths that they protect are denied.
   const context = { snapshot, options, settings, unapplied: unappliedKeys(problems) }
   const reader = createIngressReader(context)
   const referenceProblems: Problem[] = []

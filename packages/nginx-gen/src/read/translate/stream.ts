@@ -96,6 +96,7 @@ function withBackend(
   const needsEndpoints = host === undefined || isExternal
   if (needsEndpoints && backend.endpoints.length === 0) return unusable('has no ready endpoint')
   const withEndpoints = { ...entry, endpoints: backend.endpoints }
+  // `backend` is a deprecated field of `StreamService`, which repeats the Service, its port and its endpoints.
   return { service: host?.hasResolver && !isExternal ? { ...withEndpoints, backend } : withEndpoints }
 }
 
