@@ -40,6 +40,7 @@ export async function createDaemonContext(
   // The limit applies to each shutdown step. It is long because nginx waits for its open connections.
   const shutdown = createShutdown({ log, limitMs: 300_000 })
   const metrics = createMetrics()
+  // `trackContact` wraps the cluster so that its watches update the gauge `kubewire_apiserver_silence_seconds`.
   const trackContact = createContactMetric(metrics)
   const cluster = trackContact(
     await connectCluster({ ...clusterOptions(flags), ...clientIdentity('ingress-ts', version, log) }),

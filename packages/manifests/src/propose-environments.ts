@@ -52,10 +52,14 @@ export function proposeEnvironments(
   const filesOf = (source: EnvironmentSource): ReadonlySet<string> =>
     index.filesOf({ name: '', config, sources: [source] })
   let chosen: readonly { readonly source: EnvironmentSource; readonly definingFiles: readonly string[] }[] = []
+  // The absolute paths that were read while rendering the chosen sources.
   const used = new Set<string>()
   /**
-   * Adds a source, unless the chosen sources already read all of its defining files. In turn, a chosen source is
-   * removed if the new one reads all of its defining files. A source without any is always kept.
+   * Adds a source, unless the chosen sources already include it. In turn, removes the chosen sources that the new one
+   * includes, as an overlay includes its base.
+   *
+   * One source includes another if rendering it reads all of the other's `definingFiles`, such as its
+   * kustomization.yaml. A source without defining files is always kept.
    */
   const choose = (source: EnvironmentSource, definingFiles: readonly string[]): void => {
     const isIn = (paths: ReadonlySet<string>, files: readonly string[]): boolean =>
@@ -112,7 +116,8 @@ export function proposeEnvironments(
     const files = [...otherValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart)), ...outside]
     const defaults = { chart: local(chart) }
     if (files.length === 0) choose(defaults, [chart])
-    // Pass no `definingFiles`. Each values file's source reads the chart too, and would otherwise replace the defaults.
+    // Pass no `definingFiles`, so that the chart with its defaults stays chosen. The sources with values files read the
+    // chart too, and would otherwise replace it.
     else if (!used.has(resolve(chart)) && isDeployable({ name: '', config, sources: [defaults] }, render))
       choose(defaults, [])
     for (const { name } of files) choose({ ...defaults, values: [local(name)] }, [name])
@@ -161,8 +166,9 @@ function isInInnerChart(path: string, chart: string): boolean {
 }
 
 /**
- * Guesses which chart a values file is for, among the charts that know most of its keys. A chart whose name is in the
- * file's path wins. Otherwise the chart that knows the most keys does, and a tie gives `undefined`.
+ * Guesses which chart a values file is for. The candidates are the charts that define more than half of its top-level
+ * keys. One whose name is in the file's path wins. Otherwise the one that defines the most keys wins, and a tie gives
+ * `undefined`.
  */
 function chartOfValues(
   { name, text }: ManifestFile,

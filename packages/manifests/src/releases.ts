@@ -34,5 +34,7 @@ export function releasesOf(object: KubeObject, find: ObjectLookup): readonly Rel
         return []
     }
   }
+  // `classifyFields` adds `unread`, the paths of the spec's fields that are neither handled nor known to be harmless,
+  // and `relevant`, the spec without the harmless fields.
   return releases().map((release) => ({ ...release, ...classifyFields(kind, spec) }))
 }

@@ -46,6 +46,7 @@ export const command: CliCommand = defineCommand({
     const { values, given, output } = invocation
     const failOnFlag = given.has('fail-on') ? sectionsNamed(values['fail-on']) : undefined
     const { format, sides, result: found } = await compareAll(invocation)
+    // Mark the findings that the file of accepted changes lists. `unused` counts its new entries that match no finding.
     const { result, unused } = withAccepted(found, sides)
     const failOn = failOnFlag ?? sides.settings?.failOn
     output.data(printDiff(result, format, { failOn }))
@@ -85,6 +86,7 @@ async function compareAll(invocation: Invocation<typeof flags>): Promise<Compari
         corefile,
       }),
   )
+  // `changesIn` concatenates one section of the results of all environments.
   const lists = {
     exposed: changesIn((result) => result.exposed),
     lostProtections: changesIn((result) => result.lostProtections),
@@ -114,7 +116,10 @@ function howToAccept({ name, old }: AcceptedFile, unused: number): readonly stri
 
 const maxSuggestions = 10
 
-/** Returns a hint that lists the Helm values at `paths` in the form needed for `diff.harmlessValues`. */
+/**
+ * Returns the lines of a hint on how to declare these Helm values harmless. They list the `paths` as YAML items for
+ * `diff.harmlessValues` in kubewire.yaml.
+ */
 function howToAllow(paths: readonly string[]): readonly string[] {
   if (paths.length === 0) return []
   return [

@@ -22,6 +22,7 @@ export function readRules(rules: Dump): ReadonlyMap<IpFamily, ProxySide> {
   )
 }
 
+/** The rules of each IP family. A `ProxySide` is one of the two rulesets that `proxy compare` compares. */
 type SidesByFamily = readonly (readonly [IpFamily, ProxySide])[]
 
 function nftablesSides({ text, fileName }: Dump): SidesByFamily {
@@ -31,8 +32,8 @@ function nftablesSides({ text, fileName }: Dump): SidesByFamily {
     throw new InputError(`${fileName}: cut off: its last table does not end`)
   return ([4, 6] as const).flatMap((family) => {
     const parsed = parseNftRuleset(text, family)
-    // The parser's assumption that other tables have no effect is acceptable, because only kube-proxy's table is
-    // compared.
+    // The parser lists what it had to assume about the ruleset. It may assume that other tables have no effect, because
+    // only kube-proxy's table is compared. Any other assumption is an error.
     const assumption = parsed?.assumptions.find((one) => !one.startsWith('the other tables'))
     if (assumption !== undefined)
       throw new InputError(`${fileName}: cannot be compared without assuming that ${assumption}`)

@@ -12,8 +12,9 @@ import { controllerPods, gatewayOfService, servicesOf } from './controller-pods.
 type Objects = Pick<Input, 'snapshot' | 'objects'>
 
 /**
- * Groups the LoadBalancer and NodePort Services by what they expose: a Gateway (keyed by its reference), `controller`
- * or `other`. Cached for each input and set of controller options.
+ * Groups the LoadBalancer and NodePort Services by what they expose. The key is a Gateway's printed reference,
+ * `controller` for the ingress controller, or `other` for anything else. Cached for each input and set of controller
+ * options.
  */
 const exposedServices = oncePer(({ snapshot, objects }: Objects) =>
   oncePer(({ ingressClass }: Model['options']) => {

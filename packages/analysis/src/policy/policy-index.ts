@@ -81,8 +81,8 @@ export const networkPolicies: (objects: readonly KubeObject[]) => readonly Netwo
 /**
  * Builds the index. Policies are grouped by namespace and first selector label, so that a lookup checks few of them.
  *
- * @param isComplete - True if the files are the whole cluster. A Namespace that they lack then has no labels, instead
- * of unknown ones.
+ * @param isComplete - True if the input is the whole cluster. A namespace without a Namespace object then counts as
+ * having no labels. Otherwise its labels are unknown.
  */
 export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const all = networkPolicies(input.objects)
@@ -90,6 +90,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
     const [label = []] = Object.entries(spec?.podSelector?.matchLabels ?? {})
     return `${metadata?.namespace} ${label.join('=')}`
   })
+  // Policies of other APIs, such as CiliumNetworkPolicy or AdminNetworkPolicy. They are recognized but not evaluated.
   const otherPolicies = input.objects.filter(isOtherPolicy).map(withDefaultNamespace)
   const kinds = ['NetworkPolicy', ...otherPolicyKinds.map(({ kind, group }) => `${kind}.${group}`)]
   const partlyRead = kinds.filter((kind) => input.partial?.[kind] !== undefined)
@@ -100,11 +101,16 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
       .flatMap((label) => byLabel.get(`${namespace} ${label.join('=')}`) ?? [])
       .filter((policy) => selects(policy.spec?.podSelector, labels) && rulesOf(policy, direction) !== undefined)
   const malformed = all.filter((policy) => unknownField(policy) !== undefined)
+  // Inputs that were not rendered. `policiesIn` is the namespace in which one may define NetworkPolicies, or `*` for
+  // any.
   const unrendered = (input.skipped ?? []).filter(({ policiesIn }) => policiesIn !== undefined)
-  // In a live cluster, the generated policies are already in the input.
+  // Objects that generate NetworkPolicies, such as a Capsule Tenant. In a live cluster, the generated policies are
+  // already in the input.
   const generators = input.isCluster ? [] : policyGenerators(input.objects)
 
-  /** Returns the reasons why the result could differ: policies of other APIs, and policy kinds that RBAC hides. */
+  /**
+   * Returns an undecided result if a policy of another API could apply, and one for each policy kind that RBAC hides.
+   */
   const unevaluatedPolicies = (
     pod: KnownPod,
     direction: Direction,
@@ -128,8 +134,8 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   }
 
   /**
-   * Returns a reason for each malformed, unrendered or generated NetworkPolicy that could select the Pod. The caller
-   * needs these only if no known rule allows the connection, because NetworkPolicies are additive.
+   * Returns an undecided result for each malformed, unrendered or generated NetworkPolicy that could select the Pod.
+   * The caller needs these only if no known rule allows the connection, because NetworkPolicies are additive.
    */
   const unreadablePolicies = ({ namespace, labels }: KnownPod, direction: Direction): readonly PartialDecision[] => [
     ...malformed
@@ -187,7 +193,10 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
 
 type PartialDecision = Pick<PolicyDecision, 'isAllowed' | 'undecidedPolicy'>
 
-/** Reports whether the client is the Pod's own node, from which NetworkPolicy always allows connections. */
+/**
+ * Reports whether the client is the Pod's own node, from which NetworkPolicy always allows connections. If that cannot
+ * be decided, returns the reason as a string.
+ */
 function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): PolicyMatch {
   if (client.kind === 'pod' && client.pod.spec.hostNetwork) {
     const { nodeName } = client.pod

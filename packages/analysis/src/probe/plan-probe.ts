@@ -1,6 +1,8 @@
-// Plans what `explain --probe` may contact: the destination as each client addresses it, and the backends that the
-// offline `explain` finds behind it. Planning sends nothing. It reads the steps of that offline prediction, whose kind
-// is in `hop`: resolving a name, passing a Service, routing in a controller, checking NetworkPolicy, and so on.
+// Plans what `explain --probe` may contact: the destination as each client addresses it, and the backends behind it.
+// Planning sends nothing. It reads the steps of the path that `explain` predicts offline. A step's `hop` is its kind,
+// such as resolving a name, passing a Service, routing in a controller or checking NetworkPolicy.
+//
+// A "check" is one DNS lookup, TCP connection or HTTP request to attempt. A "call" is a connection to a Service.
 
 import { type Ip, joinHostPort, type ObjectRef, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
 import { followQuestion } from '../engine/diagnosis.ts'
@@ -85,7 +87,10 @@ export interface ProbePlan {
   readonly description: string
   readonly settings: ProbeSettings
   readonly clientPaths: readonly ClientPath[]
-  /** What cannot be observed, regardless of the user's permissions. */
+  /**
+   * Messages about what the probe cannot observe, regardless of the user's permissions, such as `only TCP connections
+   * are tried`.
+   */
   readonly gaps: readonly string[]
 }
 
@@ -162,7 +167,10 @@ export function isMeshed({ spec }: KnownPod): boolean {
   return containers.some(({ name = '' }) => meshContainers.includes(name))
 }
 
-/** Returns the Service's `targetPort` field for a backend, or the Pod if no Service is involved. */
+/**
+ * Returns the object and field that determine a backend's port: the Service and its `targetPort`, or else the Pod
+ * without a field.
+ */
 export function portField({ call, pod }: ProbeBackend): {
   readonly object: ObjectRef | undefined
   readonly field: string
@@ -218,7 +226,8 @@ function clientPathOf(
   }
   const isTcp = (call?.protocol ?? target.protocol) === 'TCP'
   const isName = !target.isService && target.ip === undefined
-  // For a `svc/…` destination, a Pod uses the cluster IP, and this machine the load balancer or node port.
+  // For a `svc/…` destination, a Pod connects to the cluster IP. This machine connects to the load balancer or node
+  // port.
   const clusterAddress = call?.via === 'clusterIP' && client !== 'here' ? serviceAddress(call) : undefined
   const serviceHostPort = client === 'here' && call ? externalHostPort(context, call) : clusterAddress
   const hostPort = target.isService ? serviceHostPort : {}
@@ -296,14 +305,15 @@ function backendsOf(context: ExplainContext, request: ProbeCheck, steps: readonl
     if (step.hop === 'route') route = step.stepInput
     if (step.hop === 'address')
       loopback = isLoopback(step.stepInput.ip) && step.stepInput.from.kind === 'pod' ? step.stepInput.ip : undefined
-    // An egress-only policy step is not the final one: it concerns a DNS Pod or a controller.
+    // Backends are taken from the NetworkPolicy steps. A step that checks only egress leads to a DNS Pod or a
+    // controller, not to a backend.
     if (step.hop !== 'policy' || step.stepInput.directions.join() === 'egress') continue
     const { flow, call } = step.stepInput
     const { to, port, protocol } = flow
     const pod = runningPod(to)
     const isPodOrEndpoint = pod !== undefined || call !== undefined
     if (to.ip === undefined || !isPodOrEndpoint) continue
-    // Skip controllers, beyond which the path continues.
+    // Skip an endpoint that is not the final destination, such as an ingress controller.
     if (beyondEndpoint(context, pod, call?.purpose)) continue
     const key = joinHostPort(pod ? `${pod.namespace}/${pod.name}` : to.ip.text, port)
     if (backends.has(key)) continue

@@ -3,8 +3,12 @@
 import type { ProbeCheck } from './commands.ts'
 
 /**
- * How to handle a redirect. Only `follow` is followed. `away` leads to another host, and `port` to another explicit
- * port of this host. `unmapped` changes the scheme on a non-default port, so the new port is not known.
+ * The kind of a redirect. The probe follows only the first:
+ * - `follow`: stays at the destination, and `check` is the next request.
+ * - `away`: leads to another host, or is not a valid HTTP or HTTPS URL.
+ * - `port`: leads to another explicit port of this host.
+ * - `unmapped`: leads from a non-default port to a default one, as from `http://host:30080` to `https://host`. It is
+ *   not known which port to connect to.
  */
 export type ProbeRedirect =
   | { readonly kind: 'follow'; readonly check: ProbeCheck }

@@ -22,7 +22,10 @@ export interface ProbeFixture extends Partial<Question>, Partial<ProbeOptions>, 
   readonly outputs?: { readonly [pattern: string]: string }
   /** The listening sockets, each as a /proc/net table and address, such as `tcp 00000000:1F90`. */
   readonly sockets?: readonly string[]
-  /** The error output of kubectl, keyed by a regular expression over its first arguments. */
+  /**
+   * The error output of kubectl, keyed by a regular expression over its first six arguments. The values `deadline` and
+   * `no-kubectl` simulate a timeout and a missing kubectl.
+   */
   readonly errors?: { readonly [pattern: string]: string }
 }
 
@@ -85,7 +88,8 @@ function resultOf(
   const stderr = find(errors, kubectl.slice(0, 6).join(' '))
   if (stderr !== undefined)
     return { stdout: '', stderr, failure: stderr === 'deadline' || stderr === 'no-kubectl' ? stderr : 'exit' }
-  // Skip `-e`, the script, `--`, the method and the headers. The local port `1` is arbitrary.
+  // `node` returns the arguments for Node.js, given a local port, which is arbitrary here. The check follows the first
+  // five: `-e`, the script, `--`, the method and the headers.
   if (node) return { stdout: outputOf(kubectl.length > 0 ? 'forward' : 'here', node('1').slice(5)), stderr: '' }
   const rows = sockets.map((socket) => {
     const [table = '', address] = socket.split(' ')

@@ -25,11 +25,11 @@ export interface ResponseEntryOptions
 /**
  * Creates an entry and stores its bytes in `table`.
  *
- * Compression is forced, so that the reply's names point into the question and take on each client's letter case. There
- * are two exceptions:
+ * Name compression is forced, so that the reply's names point into the question and take on each client's letter case.
+ * Two kinds of reply are instead compressed only where CoreDNS would compress them:
  *
- * - A reply of the cache plugin is encoded as the plugin chain would send it.
- * - An NXDOMAIN that covers a whole subtree cannot point into the question, whose length varies.
+ * - A reply of the cache plugin, which is encoded as the plugin chain would send it.
+ * - An NXDOMAIN that covers a whole subtree. It cannot point into the question, whose length varies.
  */
 export function createResponseEntry(
   query: Query,
@@ -38,7 +38,8 @@ export function createResponseEntry(
   table: ResponseTable,
 ): ResponseEntry {
   const { group, evictionKey, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = entryOptions
-  // A reply of the cache plugin is keyed by the cache's permission to resend it, which also supplies the remaining TTL.
+  // For a reply of the cache plugin, `evictionKey` is a `ResendPermit`. The permit says whether the cached reply may
+  // still be sent, and with which TTL.
   const repeat = typeof evictionKey === 'string' ? undefined : evictionKey
   const isCached = repeat !== undefined
   // Encode as for TCP without EDNS, so that the response is not truncated and has no OPT record.
@@ -74,6 +75,7 @@ export function createResponseEntry(
     maxUdpBytes,
     cluster,
     expiresMs: cluster === undefined ? 0 : Math.floor((cluster.nowMs?.() ?? 0) + 1000 * minTtlSeconds(reply)),
+    // A negative response ends in a SOA record, whose serial is kept up to date from `serials`.
     serials: reply.answer.length === 0 ? cluster?.index.serials : undefined,
     repeat,
     // A record's TTL starts 6 bytes before its data.

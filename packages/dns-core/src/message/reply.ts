@@ -26,8 +26,8 @@ export interface Reply {
    */
   readonly ednsOptions?: readonly EdnsOption[]
   /**
-   * Whether the reply's own OPT record has the DO bit, regardless of the query. COMPAT: the OPT records that plugins
-   * create have it.
+   * Whether the reply's own OPT record has the DO bit, regardless of the query. COMPAT: a plugin that creates an OPT
+   * record sets the DO bit in it.
    */
   readonly saysDnssecOk?: boolean
   /** The UDP size that the reply's own OPT record advertises to clients without EDNS. */
@@ -75,7 +75,7 @@ export const emptyReply: Reply = {
   additional: [],
 }
 
-/** Returns the empty reply that the server sends for a `fail` outcome. */
+/** Returns the empty reply that the server sends when a plugin returns only an error code (the outcome `fail`). */
 export function failureReply(
   failure: { readonly rcode: number } & Pick<Reply, 'recursionDesired' | 'udpSize' | 'repeatedOptions'>,
 ): Reply {

@@ -29,8 +29,8 @@ export function clusterSourceOf(
 }
 
 /**
- * Like `clusterSourceOf`, but considers only the plugins after `autopath`. With the result, `autopath` and the cache
- * recognize search-list names that cannot exist.
+ * Like `clusterSourceOf`, but considers only the plugins after `autopath`. `autopath` and the cache use the result to
+ * recognize which names formed from a client's DNS search list cannot exist.
  */
 export function searchSourceOf(plugins: readonly NamedPlugin[], nowMs: () => number): Pick<ServerFacts, 'searched'> {
   const at = plugins.findIndex(({ name }) => name === 'autopath')
@@ -45,8 +45,8 @@ export function cacheSourceOf(plugins: readonly NamedPlugin[]): Pick<ServerFacts
   const at = plugins.findIndex(({ name }) => name === 'cache')
   if (at < 0) return {}
   const before = handlersOf(plugins.slice(0, at))
-  // `autopath` is allowed only directly before the cache. A plugin between them would see names other than the
-  // client's.
+  // `autopath` is allowed only directly before the cache, because a plugin between them would see names other than the
+  // client's. With `autopath`, a response is stored only together with a condition on the clients that may get it.
   const needsCondition = before.at(-1)?.name === 'autopath'
   const bypassed = needsCondition ? before.slice(0, -1) : before
   if (!bypassed.every(mayBypass)) return {}
@@ -58,8 +58,9 @@ function handlersOf(plugins: readonly NamedPlugin[]): readonly NamedPlugin[] {
 }
 
 /**
- * Reports whether a pre-encoded response may bypass a plugin. That holds for all queries if the plugin leaves answers
- * unchanged (`isTransparent`), and otherwise only for those that its `ignores` accepts.
+ * Reports whether a pre-encoded response may bypass a plugin, at least for some queries. A plugin that leaves answers
+ * unchanged (`isTransparent`) may always be bypassed. One with an `ignores` method may be bypassed for the queries for
+ * which that returns true.
  */
 function mayBypass({ plugin }: NamedPlugin): boolean {
   return plugin.isTransparent === true || plugin.ignores !== undefined

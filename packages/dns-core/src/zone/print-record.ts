@@ -45,6 +45,7 @@ function printData(type: number, data: RecordData): string {
   }
 }
 
+/** Formats data that is stored as raw bytes. Returns `undefined` if the type is unknown or the bytes do not decode. */
 function otherText(type: number, bytes: Uint8Array): string | undefined {
   switch (type) {
     case rrType.SVCB:

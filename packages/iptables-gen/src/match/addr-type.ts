@@ -77,6 +77,7 @@ export function hasAddressType(packet: PacketState, end: 'source' | 'destination
   const mayBeBroadcast = (ip.value & 0b11n) === 0b11n
   const impossibleTypes = mayBeBroadcast ? ['LOCAL', 'MULTICAST'] : ['LOCAL', 'MULTICAST', 'BROADCAST']
   if (types.every((type) => impossibleTypes.includes(type))) return false
-  // The remaining cases depend on the routes, unless the caller told the simulator to assume unicast addresses.
+  // The remaining cases depend on the routing table. `presuming` returns `undefined` unless the caller told the
+  // simulator to assume unicast addresses.
   return presuming(packet, 'unicast', types.includes('UNICAST'))
 }

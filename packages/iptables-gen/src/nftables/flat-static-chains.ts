@@ -28,22 +28,24 @@ const addressings: readonly Addressing[] = ['ips', 'nodeports']
 const pools: readonly Pool[] = ['endpoints', 'local']
 // nft 1.0.6 cannot use `meta l4proto` in the key of a DNAT map or an interval set, so each protocol has its own.
 const protocols = ['tcp', 'udp', 'sctp']
-/** The special treatments of a destination. Each has a set of the destinations that get it; see `traitSet`. */
+/**
+ * The ways in which a destination can be handled, each with its own set of destinations. `external` and
+ * `external-local` are for external traffic under the Cluster and the Local policy, and `rejected` is for a destination
+ * without endpoints.
+ */
 const traits = ['external', 'external-local', 'rejected'] as const
 const keyFields = { ips: serviceIpKey, nodeports: nodePort }
 const slotFields = { ips: ['daddr', 'dport'], nodeports: ['dport'] } as const
 
-/**
- * Returns the name of the set of destinations that are handled a certain way: as external traffic under the Cluster or
- * Local policy, or by rejecting them.
- */
+/** Returns the name of the set of destinations that have this trait, such as `flat/rejected-ips`. */
 export function traitSet(trait: (typeof traits)[number], addressing: Addressing): string {
   return `flat/${trait}-${addressing}`
 }
 
 /**
- * Returns the name of the set of destinations that have a size class in this pool. Those with few endpoints have none,
- * and use `smallLadder`. With `bit` (1, 2, 4 or 8), the set holds those whose class number has that bit set.
+ * Returns the name of the set of destinations that have a size class in this pool. A destination with at most four
+ * endpoints has no class, and uses `smallLadder`. With `bit` (1, 2, 4 or 8), the set contains only the destinations
+ * whose class number has that bit set.
  */
 export function sizeSet(pool: Pool, addressing: Addressing, bit?: number): string {
   return `flat/size-${pool}-${addressing}${bit === undefined ? '' : `-${bit}`}`

@@ -8,6 +8,10 @@ import { firewallChain, natParts, sharedElements, type VerdictMapEntry } from '.
 import { nodePort, serviceIpKey, staticChains } from './static-chains.ts'
 import type { NftMap, NftSet } from './table.ts'
 
+/**
+ * kube-proxy's layout. `containers` returns the shared sets and maps. For one Service port, `ownParts` returns the
+ * chains and sets that only it uses, and `elementGroups` its elements in the shared maps.
+ */
 export const kubeProxyLayout: TableLayout = {
   chains: staticChains,
   containers: (options) => [...sharedSets(options), ...sharedMaps],
@@ -20,8 +24,8 @@ export const kubeProxyLayout: TableLayout = {
 }
 
 /**
- * Wraps a verdict map element in an `ElementGroup`. Its ID is the map and key, so only one Service port can own that
- * key.
+ * Wraps a verdict map element in an `ElementGroup` whose ID is the map's name and the element's key. If several Service
+ * ports use the same ID, only one element is installed.
  */
 export function elementGroupOf({ map, element }: VerdictMapEntry): ElementGroup {
   return { id: `${map} ${element.key}`, entries: () => [[map, element]] }

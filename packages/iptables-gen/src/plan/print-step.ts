@@ -41,8 +41,8 @@ export function* printEdit(
 ): Generator<StepPart> {
   const { table, creates, rewrites, ensures, inserts, deletes, removes } = edit
   let tableHeader = `*${table}\n`
-  // Declaring a chain creates or flushes it. These chains are declared in the first chunk, because the new chains may
-  // jump to them.
+  // Declaring a chain creates or flushes it. The first chunk declares the chains that must exist (`ensures`) and those
+  // to delete or rewrite, because the new chains (`creates`) may jump to them.
   let declared = [...ensures, ...removes, ...rewrites.flatMap(({ names }) => names)]
   let lines: string[] = []
   let ruleCount = 0

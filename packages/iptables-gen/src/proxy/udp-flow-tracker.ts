@@ -35,8 +35,8 @@ export interface UdpFlowTracker {
    */
   staleFinder(isNodePortAddress: AddressTest): (flow: TrackedFlow) => string | undefined
   /**
-   * Call this when a cleanup starts, and call the returned function if it succeeds. That forgets the destinations that
-   * had been removed by the start.
+   * Call this when a cleanup starts, and call the returned function if it succeeds. That function forgets the
+   * destinations that were removed before the cleanup started.
    */
   beginCleanUp(): () => void
 }
@@ -46,7 +46,8 @@ const maxRemoved = 10_000
 
 /** Creates a tracker that knows no Service port yet. */
 export function createUdpFlowTracker(): UdpFlowTracker {
-  // Destinations that earlier rules had. One that the installed rules have again is not treated as removed.
+  // Maps each destination that earlier rules had to its former Service ports. If the installed rules contain the
+  // destination again, they take precedence over this map.
   const removedDestinations = new Map<string | number, readonly UdpFrontEnd[]>()
   let lastInstalled: BuiltRuleset | undefined
   const remember = (key: string | number, frontEnds: readonly UdpFrontEnd[]): void => {

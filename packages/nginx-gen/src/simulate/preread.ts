@@ -49,7 +49,8 @@ export function followPreread(nodes: readonly SourceNode[], request: FullRequest
  */
 export function afterPreread(http: readonly SourceNode[], request: FullRequest, port: number): FullRequest {
   const header = childrenNamed(http, 'real_ip_header')[0]?.args[0]?.toLowerCase() ?? ''
-  // These `geo` blocks exist only if the configuration restores the client's address from the PROXY header.
+  // These `geo` blocks exist only if the configuration restores the client's address from the PROXY protocol header.
+  // `$kubewire_is_hop` is 1 for a connection that comes from the stream server.
   const hasProxyProtocolGeo = childrenNamed(http, 'geo').some(
     ({ args }) => args[0] === '$proxy_protocol_addr' || args[0] === '$kubewire_is_hop',
   )
@@ -58,7 +59,10 @@ export function afterPreread(http: readonly SourceNode[], request: FullRequest, 
   return { ...request, port, clientAddress: knowsClient ? request.clientAddress : '127.0.0.1' }
 }
 
-/** Returns the map entry for a host. A map with the `hostnames` flag is not evaluated. */
+/**
+ * Returns the map entry for a host: an exact name, else the first matching regex, else `default`. Returns `undefined`
+ * for a map with the `hostnames` flag, which is not simulated.
+ */
 function entryFor(entries: readonly SourceNode[], host: string): SourceNode | undefined {
   if (childrenNamed(entries, 'hostnames').length > 0) return undefined
   return (

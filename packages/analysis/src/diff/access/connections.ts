@@ -62,8 +62,8 @@ export function serviceEntries(
     const isOwnService =
       workloadsBehind(callee).every((workload) => workload === clientName) &&
       callee.endpoints.every(({ peer }) => peer.kind === 'pod')
-    // This client represents Pods that are not in the input. Their labels are unknown, so `unknown` is no evidence of a
-    // change.
+    // `otherNamespacesClient` represents the Pods that are not in the input. Their labels are unknown, so the outcome
+    // `unknown` is no evidence of a change.
     const isInconclusive = clientName === otherNamespacesClient && isUncertain({ oldAnswer, newAnswer })
     // If the Pods of one side are only assumed from the Service's selector, they cannot be compared with the known Pods
     // of the other side.
@@ -91,6 +91,7 @@ export function serviceEntries(
         ...policyObjects(side, clientIn(side, clientName), 'egress'),
         ...(callee.service ? [refOf(callee.service, 'Service')] : []),
       ])
+    // `witnessOf` turns this sample into the example connection that the report shows for the change.
     const sample = {
       client: clientName,
       request: `${callee.name} of ${callee.subject}`,
@@ -105,8 +106,9 @@ export function serviceEntries(
     }
     const affectedWorkloads = [
       ...workloadsBehind(callee).map((one) => `ingress ${one}`),
-      // A callee without a Service, such as the internet, has no specific address. Omit its clients, so that
-      // `connectionEntries` keeps their entries from `workloadEntries`, which do name an address.
+      // If the callee is not a Service, such as the internet, this entry names no destination address. Do not list its
+      // clients as affected, so that `connectionEntries` also keeps their entries from `workloadEntries`, which name
+      // one.
       ...(callee.service === undefined ? [] : clients.map((one) => `egress ${one}`)),
     ]
     return { section, change, affectedWorkloads }
@@ -160,7 +162,8 @@ function entriesOf(
   checks: PolicyChecks,
 ): readonly PolicyEntry[] {
   const { subject, direction, connections } = checks
-  // In `sides`, `ports` and `peers`, index 0 is the old side and index 1 the new side.
+  // `subject` is the workload under test, and `other` is the opposite end of a connection. In `sides`, `ports` and
+  // `peers`, index 0 is the old side and index 1 the new side.
   const oldPolicies = podPolicies(sides[0], 0, checks)
   const newPolicies = podPolicies(sides[1], 1, checks)
   const findings = connections.flatMap((connection) => {

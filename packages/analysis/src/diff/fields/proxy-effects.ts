@@ -87,6 +87,8 @@ function proxyEffects(
     // Builds the rules of one Service at a time, because each simulated packet would otherwise traverse the rules of
     // all Services.
     const serviceSnapshot = snapshotOf([{ ...service, kind: 'Service' }, ...slicesOf(snapshot, service)])
+    // If the Service's Pods are not in the input, `unknownTargets` returns the fields that determine its endpoints,
+    // such as the selector, so that those are compared instead.
     const spec = { trafficDistribution: service.spec?.trafficDistribution, ...unknownTargets(snapshot, service) }
     return [
       ...families.flatMap(({ options, node }) => familyEffects(serviceSnapshot, options, node)),
@@ -97,8 +99,8 @@ function proxyEffects(
 }
 
 /**
- * Returns the node, state and hints of each endpoint for which they affect routing. Packets are simulated on only one
- * node, so they would not show these.
+ * Returns the node, state and topology hints of the endpoints that have hints, or of all endpoints if a traffic policy
+ * is Local. Packets are simulated on only one node, so they would miss changes that affect other nodes.
  */
 function endpointPlacement(snapshot: ClusterSnapshot, service: Service): object {
   const isLocal = service.spec?.externalTrafficPolicy === 'Local' || service.spec?.internalTrafficPolicy === 'Local'
@@ -133,6 +135,8 @@ function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: S
     ['from a pod', podIp],
     ['from outside', outsideAddress(family)],
   ]
+  // A `view` is one Service port, and its `facts` are the port's addresses and settings. Its front ends are the
+  // addresses and ports at which clients reach it.
   const packets = ports.flatMap((view) =>
     frontEnds(view, node).flatMap(({ ip, port, name }) =>
       clients.flatMap(([from, source]): ObservedEffect[] => {
@@ -197,7 +201,7 @@ const fieldNames: { readonly [setting: string]: string } = {
 }
 
 function policyEffects({ facts: servicePort }: PortView, family: IpFamily): readonly ObservedEffect[] {
-  // Omits the names and addresses, which the effects of the packets already cover.
+  // Keep only the settings, such as session affinity. The simulated packets already cover the names and addresses.
   const { id, key, service, namespace, serviceName, portName, protocol, ...others } = servicePort
   const { clusterIp, externalIps, vips, port, nodePort, sourceRanges, ...policies } = others
   const ranges = sourceRanges.map(({ text }) => text)

@@ -14,8 +14,8 @@ import {
 const outsideIPv6Address = '2001:db8::99'
 
 /**
- * Returns one address for each possible combination of membership in these CIDR lists. The candidates lie at the edges
- * of the ranges. The first result is always `outsideAddress`, the sample client on the internet.
+ * Returns sample addresses that these CIDR lists tell apart: no two samples are in exactly the same lists. They are
+ * taken from the edges of the ranges. The first is always `outsideAddress`, the sample client on the internet.
  */
 export function addressesAround(allLists: readonly (readonly string[])[]): readonly string[] {
   const nonEmptyLists = allLists.filter((list) => list.length > 0)
@@ -43,7 +43,10 @@ export function boundaryAddresses(ranges: readonly string[]): readonly string[] 
   return [...new Set(addresses)]
 }
 
-/** Returns every set of credentials that these auth requirements distinguish, smallest first. */
+/**
+ * Returns the combinations of credentials for sample clients to send, starting with none and ordered by size. Of
+ * several credentials that satisfy exactly the same requirements, only the first is used.
+ */
 export function credentialSets(requirements: readonly AuthRequirement[]): readonly (readonly Credential[])[] {
   const accepted = requirements.flatMap(({ kind, accepts }) => accepts.map((id) => ({ kind, id })))
   const distinct = firstOfEach(accepted, (credential) =>

@@ -14,8 +14,8 @@ import type { Translation } from '@kubewire/nginx-gen'
 import { claimsOf, matchesHost } from '@kubewire/nginx-gen/internal'
 
 /**
- * Returns a step for each Ingress that lost the host to another namespace. If no accepted Ingress serves the host, also
- * returns one for each ignored Ingress that defines it.
+ * Returns a line of explanation for each Ingress that cannot use the host because another namespace owns it. If no
+ * accepted Ingress serves the host, also returns one for each ignored Ingress that defines it.
  */
 export function unservedHost(
   snapshot: ClusterSnapshot,
@@ -49,7 +49,8 @@ function hostOwnershipProblem(
 ): Problem | undefined {
   const key = printRef(refOf(ingress, 'Ingress'))
   const paths = claimsOf(ingress, prefix)
-    // `unclaimed` is the match type of a rule without a host.
+    // A claim is a host name or pattern that the Ingress uses. `unclaimed` is the catch-all, as in a rule without a
+    // host.
     .filter((claim) => claim.source !== 'tls' && claim.match !== 'unclaimed' && matchesHost(claim, host))
     .map(({ path }) => path)
   return problems.find(

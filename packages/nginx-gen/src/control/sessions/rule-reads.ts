@@ -57,7 +57,8 @@ export class RuleReads<Reader> {
         readsOfReader.add(cached)
         return cached.value
       }
-    // Reading a property of the proxy returns the recording version of the lookup with that name.
+    // Reading a property of this JavaScript Proxy returns a function that calls the `SessionRules` method of that name
+    // and records the call.
     return new Proxy(this.#rules as SessionRules, { get: recordingLookup })
   }
 

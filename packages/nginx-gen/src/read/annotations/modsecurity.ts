@@ -107,6 +107,7 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
       if (wouldBlock) context.deny(enableOwaspCoreRules, missingCoreRules)
       else context.warn(enableOwaspCoreRules, missingCoreRules, 'its rules are not applied')
     }
+    // `isBuiltIn` is true for the `/` location of the catch-all server, which belongs to no Ingress.
     if (files === undefined && !context.isBuiltIn) {
       if (wouldBlock) context.deny(modsecuritySnippet, missingModuleMessages.modsecurity)
       else if (isOn) context.unavailable(enableModsecurity, 'requests are not inspected')
@@ -122,7 +123,7 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
     const rules =
       snippetText === undefined || !settings['allow-snippet-annotations'] ? undefined : quotedText(snippetText)
     if (rules === null) context.refuse(modsecuritySnippet, 'expected rules in which each single quote is escaped')
-    // Warns about settings that only another major version of the OWASP core rule set reads.
+    // Warn if the snippet sets variables that the installed major version of the OWASP core rule set does not read.
     const versionMismatch = whyVariablesIgnored(rules ?? '', files?.coreRulesVersion)
     if (versionMismatch !== undefined) context.warn(modsecuritySnippet, versionMismatch, unreadFallback)
     const outdated = whyOutdated(files?.coreRulesVersion)

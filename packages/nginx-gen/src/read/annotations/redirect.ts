@@ -127,6 +127,7 @@ export const redirect: BuiltInFamily<RedirectAnnotations> = {
     if (value.relative && !settings['relative-redirects'])
       placed.push(at('response', directive('absolute_redirect', 'off')))
     if (value.target !== undefined)
+      // With dynamic routing, `perRoute` stores the URL in the routing table, so that changing it needs no reload.
       placed.push(at('return', directive('return', value.code, perRoute('route_redirect', interpolated(value.target)))))
     return placed
   },

@@ -25,6 +25,7 @@ export function addAuthBackends(
       affinityMode: undefined,
       canary: undefined,
       alternatives: [],
+      // Marks the backend as not created by a canary Ingress.
       isOrdinary: true,
     })
   }
