@@ -14,6 +14,7 @@ export interface HostRoutes {
   readonly name: string
   /** Redirects that are checked before any route, such as that of `app-root`. */
   readonly redirects: readonly PathRedirect[]
+  /** The route of each exact path. */
   readonly exact: { readonly [path: string]: number }
   /** The route of each path prefix that ends in a slash. */
   readonly prefix: { readonly [path: string]: number }
@@ -24,7 +25,10 @@ export interface HostRoutes {
   /** The regex paths, in the order that they would have in nginx.conf. The first match wins. */
   readonly patterns: readonly PathPattern[]
   readonly routes: readonly RouteEntry[]
-  /** The paths of the host's ACME challenges. Set only if the host has no other paths. */
+  /**
+   * The paths of the host's ACME challenges. Set only if its Ingresses have no other paths, in which case Gateway API
+   * routes may serve the rest of the host.
+   */
   readonly challenges?: readonly string[]
 }
 
@@ -34,7 +38,7 @@ export interface HostAlias {
   readonly of: string
 }
 
-/** The entry of a host that only redirects to its name with or without `www.`. */
+/** The entry of a host that only redirects to the same name with `www.` added or removed. */
 export interface HostMoved {
   readonly kind: 'moved'
   readonly status: number
@@ -64,11 +68,15 @@ export interface RouteEntry {
   readonly set: readonly string[]
   /** The variables whose values are templates that refer to other variables or to capture groups of `pattern`. */
   readonly fill?: readonly { readonly variable: string; readonly parts: readonly TemplatePart[] }[]
+  /** The regex that is matched against the URI to get the capture groups for `fill`. */
   readonly pattern?: string
   /** The key of a separate routing table entry, which holds the route's source ranges, CORS origins and timeouts. */
   readonly data?: string
   /** The maximum request body size in bytes. Absent if there is no limit. */
   readonly maxBody?: number
-  /** The redirect target for a URI that lacks only the trailing slash, as it appears in the Location header. */
+  /**
+   * The route's path, if it ends in a slash, escaped for the Location header. With `/app/`, a request for `/app` is
+   * redirected to it.
+   */
   readonly slash?: string
 }
