@@ -67,6 +67,7 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
       // Fail the reload if a file that is being served, such as a zone file, has become unreadable.
       next.files.requireFilesOf(frontend.running().files)
       await frontend.switchTo(next)
+      // Record `next` as the running configuration, and poll the Corefile as its `reload` plugin specifies.
       corefileWatch.enter(next)
     },
     onStart: corefileWatch.stop,
@@ -74,6 +75,8 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
       countFailure()
       corefileWatch.resume()
     },
+    // Called when a configuration that failed for lack of a sync with the API server has now synced. With `-workers`,
+    // `group` connects the worker processes, and all of them reload.
     retry: () => (group === undefined ? corefileChanges$.next() : group.reportChange()),
   })
   corefileChanges$.subscribe(() => void reload(reloadFailedPrefix))

@@ -1,6 +1,6 @@
 // Turns a daemon's connection flags into an API server connection, using a kubeconfig, the Pod's service account, or a
 // server URL with TLS files. This is the only file of the package that can cause `@kubernetes/client-node` to be
-// loaded, which the informer does only for an `auth-provider`.
+// loaded. The informer package loads it only if the kubeconfig uses an `auth-provider`.
 
 import type { Cluster } from '@kubewire/informer'
 import { connectCluster as connectInformerCluster } from '@kubewire/informer/connect'

@@ -52,8 +52,8 @@ export function createHandover(
   let previousFiles: ReadonlySet<string> = new Set()
   let current: PendingReload | undefined
   /**
-   * The configuration that nginx ran before the current attempt. It is kept after a failed reload, when nginx.conf no
-   * longer matches it.
+   * The text of the nginx.conf that the running nginx has loaded, read before the file is overwritten. It is kept after
+   * a failed reload, because the file then holds a configuration that nginx did not load.
    */
   let textBefore: string | undefined
   const load = async (
@@ -78,7 +78,7 @@ export function createHandover(
         writeFileSync(files.routesFile, (pending.lines ?? []).join(''), { mode: 0o600 })
         pending.lines = undefined
       },
-      // This reload recreates some of nginx's shared dictionaries. nginx fills them from the seed file.
+      // Runs only if the reload recreates some of nginx's shared dictionaries. nginx fills them from the seed file.
       seed: async () =>
         writeFileSync(files.seedFile, JSON.stringify({ ...data, generation: await push.generation() }), {
           mode: 0o600,
@@ -130,8 +130,8 @@ function hasClients(statusPage: string): boolean {
 
 /**
  * Creates the function that drains keep-alive connections before a reload. A reload closes idle connections, which
- * loses any request that a client has just sent on one. So for `--reload-drain`, nginx first responds with `Connection:
- * close`.
+ * loses any request that a client has just sent on one. To prevent that, nginx first adds `Connection: close` to its
+ * responses for the duration of `--reload-drain`.
  */
 function createDrain({ push, flags, log }: NginxParts): () => Promise<void> {
   let drainsUntilMs = Number.NEGATIVE_INFINITY

@@ -28,6 +28,8 @@ export function comparisonReporter(
   return (result, problems) => {
     output.data(printComparison(result, format, output.isVerbose))
     const code = reportWithoutFailing(output, problems)
+    // `changes` lists the known differences between the running version and Kubewire. One with a `setting` needs a
+    // ConfigMap key or a flag to keep the old behaviour.
     const changesSettings = result.changes.some(({ setting }) => setting)
     const differs = result.counts.different > 0 || result.counts.notCompared > 0 || changesSettings
     return code === exitCode.fine && differs ? exitCode.findings : code

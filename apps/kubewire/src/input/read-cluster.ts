@@ -38,7 +38,10 @@ import type { ClusterValues } from './cluster-flags.ts'
 export interface ReadClusterOptions {
   /** Objects that are about to be applied. The Secrets that they reference are read too. */
   readonly planned?: readonly KubeObject[]
-  /** Namespaces to try, in addition to that of the context, if a cluster-wide list is forbidden. */
+  /**
+   * The namespaces to list one by one if a cluster-wide list is forbidden. The namespace of the kubeconfig context is
+   * always tried too.
+   */
   readonly fallback?: readonly string[]
   /** Whether to also list Deployments, StatefulSets and DaemonSets. */
   readonly readsWorkloads?: boolean
@@ -188,8 +191,8 @@ const resources: readonly Resource<KubeObject>[] = [
 ]
 
 /**
- * Lists the Gateway API objects. With `-n`, it also lists the backends, ConfigMaps and Gateway API objects other than
- * routes in the namespaces that routes and ListenerSets refer to.
+ * Lists the Gateway API objects. With `-n`, routes and ListenerSets may refer to other namespaces. In those, it also
+ * lists the Services, EndpointSlices, ConfigMaps, and all Gateway API kinds except routes.
  */
 async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeObject[]> {
   const { cluster, values, output, partial } = readContext

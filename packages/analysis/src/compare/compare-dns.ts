@@ -82,6 +82,7 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
   const { text, fileName } = first.corefile
   const [version] = runningVersions('CoreDNS', first.input.objects, runningVersion)
   const files = mountedFiles(first.input.snapshot)
+  // The known differences between this CoreDNS version and Kubewire, which may explain a differing reply.
   const changes = changesSince('CoreDNS', version, [text, ...Object.values(files)].join('\n'))
   const inputNotes = [
     fileName === assumedCorefile
@@ -199,9 +200,9 @@ function needsUpstream({ type, isClusterRecord }: SampleQuery, reply: Reply): bo
 }
 
 /**
- * Names the symptom of a difference, or returns an empty string. Each known change between CoreDNS versions has a
- * pattern, `symptoms`, for the symptom that it causes. Both symptoms concern endpoint names that are derived from an IP
- * address.
+ * Returns `endpoint name`, `endpoint PTR` or `''` as the symptom of a difference. Both symptoms concern endpoint names
+ * that are derived from an IP address. The caller uses the symptom to find a known change between CoreDNS versions, by
+ * matching it against the `symptoms` pattern of each change.
  */
 function symptomOf(theirs: Reply, ours: Reply): string {
   const theirRecords = new Set(printData(theirs.answer))

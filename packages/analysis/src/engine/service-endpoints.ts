@@ -22,7 +22,10 @@ export interface ServiceEndpoint {
   readonly nodeName: string | undefined
 }
 
-/** Returns a Service's EndpointSlices. If RBAC hides them, derives them from the Pods. */
+/**
+ * Returns a Service's EndpointSlices. If RBAC did not allow listing them in a live cluster, they are derived from the
+ * Pods.
+ */
 export function slicesFor(context: ExplainContext, service: Service): readonly EndpointSlice[] {
   const { namespace } = service.metadata ?? {}
   if (!context.input.isCluster || context.hasAll('EndpointSlice', namespace)) return slicesOf(context.snapshot, service)
@@ -31,8 +34,8 @@ export function slicesFor(context: ExplainContext, service: Service): readonly E
 }
 
 /**
- * Returns the endpoints that receive connections to a Service port. An endpoint that may be a Pod outside the input
- * gets a peer of kind `unseen`.
+ * Returns the endpoints that receive connections to a Service port. Each has a `peer`: a known Pod, a plain address, or
+ * `unseen` if the endpoint may be a Pod that is not in the input.
  */
 export function endpointsOf(
   context: ExplainContext,

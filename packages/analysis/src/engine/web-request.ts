@@ -38,7 +38,10 @@ export function isHttp({ lacksUrl, port, protocol }: WebRequest): boolean {
   return !lacksUrl || (protocol === 'TCP' && (port === 80 || port === 443))
 }
 
-/** Returns the object and field for a key of the controller's ConfigMap, to report as the cause of a failure. */
+/**
+ * Returns the controller's ConfigMap and the field `data.KEY`, so that a setting can be reported as the cause of a
+ * failure.
+ */
 export function settingOf({ options }: Model, key: string): { readonly object: ObjectRef; readonly field: string } {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   return { object: { kind: 'ConfigMap', namespace, name }, field: `data.${key}` }

@@ -60,7 +60,7 @@ export const admitsAll = (ranges: readonly string[], client: { readonly family: 
 interface GatewayAccess extends Privacy {
   /** The source ranges that the Gateway's load balancer allows. */
   readonly ranges: readonly string[]
-  /** The allowlist that nginx applies. `denied` is its denylist. */
+  /** The source ranges of the allowlist that nginx applies. `denied` holds those of its denylist. */
   readonly allowed: readonly string[]
   readonly denied: readonly string[]
   /** The keys in the Gateway's parameters that require authentication. */

@@ -49,8 +49,8 @@ export function hostsIn(text: string): readonly string[] {
 }
 
 /**
- * Matches the Ingress class, and the annotations of deployment tools, dashboards and the like, which do not change how
- * a request is served.
+ * Matches the annotation keys that do not change how a request is served: `kubernetes.io/ingress.class`, and those of
+ * deployment tools, dashboards and the like.
  */
 const bookkeeping =
   /^(?:kubectl\.kubernetes\.io|kubernetes\.io\/(?:ingress\.class|tls-acme|description|change-cause)|gateway\.networking\.k8s\.io\/generator$|lint\.kubewire|.*\b(?:helm\.sh|argoproj\.io|fluxcd\.io|cert-manager\.io|gethomepage\.dev|hajimari\.io|prometheus\.io|config\.kubernetes\.io|k14s\.io|cattle\.io)\/|external-dns\.|gatus\.|forecastle\.)/

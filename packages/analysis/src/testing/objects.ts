@@ -1,4 +1,5 @@
-// Builders of Kubernetes objects for this package's tests. A `key` is `NAME` or `NAMESPACE/NAME`.
+// Builders of Kubernetes objects for this package's tests. A `key` is `NAME` or `NAMESPACE/NAME`, and `rest` holds
+// additional top-level fields, such as `status`.
 import type { KubeObject } from '@kubewire/kube-model'
 
 /** Builds any object. `type` is the apiVersion and kind, such as `v1 Service`. */

@@ -40,6 +40,8 @@ export const errors: PluginDefinition<ErrorsConfig> = definePlugin({
       summary: 'Counts matching errors and logs one line for each period.',
     },
   },
+  // The directive may appear only once in a server block (`isOnce`), and `configure` validates its lines
+  // (`checksItself`).
   isOnce: true,
   checksItself: true,
   configure(input) {
@@ -97,6 +99,8 @@ function consolidationOf(input: ConfigureInput, line: Directive): Consolidation 
 }
 
 function createErrors(consolidations: readonly Consolidation[], ports: Ports): Plugin {
+  // Both are indexed like `consolidations`: the number of errors in the current period, and the function that cancels
+  // the timer of that period's summary.
   const counts = consolidations.map(() => 0)
   const summaryTimers = new Map<number, () => void>()
   const summarize = (index: number): void => {
@@ -129,11 +133,12 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
   return {
     handle(query, context) {
       return whenReady(context.next(query), (outcome) => {
+        // If `rewrite` has turned a failure into a reply, the error is in `answeredBy.error`.
         const error = outcome.kind === 'fail' ? outcome.error : context.answeredBy.error
         if (error === undefined) return outcome
         const level = countError(error)
-        // COMPAT: log the rewritten question. A failure that `rewrite` turned into a reply is logged with code 0
-        // (NOERROR).
+        // COMPAT: log the question as `rewrite` modified it, and log code 0 (NOERROR) for a failure that became a
+        // reply.
         const { name, type } = context.answeredBy.rewritten ?? query
         const code = outcome.kind === 'fail' ? outcome.rcode : rcode.NOERROR
         const queryText = `${code} ${foldName(name)} ${typeName(type)}`

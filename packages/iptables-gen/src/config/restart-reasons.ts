@@ -32,6 +32,8 @@ export function nodeBaseline(node: Node | undefined): NodeBaseline {
 /**
  * Returns the reason why the current Node requires a restart, if any. Addresses that first appear after startup count
  * as a change.
+ *
+ * @param usesPodCidrs - true with `detectLocalMode: NodeCIDR`; otherwise a change of the Pod CIDRs is ignored
  */
 export function nodeRestartReason(
   baseline: NodeBaseline,

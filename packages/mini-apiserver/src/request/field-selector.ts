@@ -46,7 +46,8 @@ function readField(field: string, object: ApiObject, kind: ApiKind): string {
 function checkField(field: string, kind: ApiKind): void {
   if (field === 'metadata.name' || (field === 'metadata.namespace' && kind.isNamespaceSelectable)) return
   if (Object.hasOwn(kind.selectable, field)) return
-  // kube-apiserver has two messages. The style `own` marks custom kinds and kinds with selectable fields of their own.
+  // kube-apiserver uses the first message for custom resources and for kinds that have their own selectable fields
+  // (`selectorStyle` is `own`), and the second for all other kinds.
   throw badRequest(
     kind.selectorStyle === 'own'
       ? `field label not supported: ${field}`

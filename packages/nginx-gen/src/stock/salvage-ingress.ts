@@ -25,7 +25,11 @@ export interface Salvaged {
   readonly hasAllAnnotations: boolean
 }
 
-/** Recovers what it can from an unreadable object. Returns `undefined` if the object does not look like an Ingress. */
+/**
+ * Recovers what it can from an unreadable object. Returns `undefined` if the object does not look like an Ingress.
+ * `source` is the object or the text of its document, and `protections` lists the access restrictions and fields that
+ * were found misspelled or misplaced.
+ */
 export function salvageIngress({ source, kind: intendedKind, protections }: Unread): Salvaged | undefined {
   if (typeof source === 'string') return salvageDocument(source)
   const metadata = fieldOf(source, 'metadata')

@@ -79,6 +79,8 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   const { name = '', namespace = '' } = service.metadata ?? {}
   const dnsName = `${name}.${namespace}.svc.cluster.local`
   const isReady = readyEndpoints(slicesOf(snapshot, service)).length > 0
+  // `isInTour` prints the check's command after startup, for the user to try. `needsNode` marks a check that needs the
+  // network namespaces and kube-proxy-ts, and therefore root.
   const dnsOptions = { isInTour: true }
   const connectionOptions = { isInTour: true, needsNode: true }
   if (type === 'ExternalName') {
@@ -101,7 +103,8 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   if (port === undefined) return checks
   const url = `http://${joinHostPort(clusterIP, port)}/`
   const curl = ['curl', '-sS', '-g', '--max-time', '10'] as const
-  // curl's exit code 7 means that it could not connect.
+  // curl runs in the network namespace `client`. A mock Pod replies `NAME at ADDRESS got GET / host …`, and curl's exit
+  // code 7 means that it could not connect.
   const connectionCheck = isReady
     ? programCheck(`${namespace}/${name} answers`, 'client', [...curl, url], / got GET \/ host /, connectionOptions)
     : programCheck(

@@ -1,5 +1,5 @@
-// Produces the answers for end-to-end checks in `diff`: from the hops that `explain` followed, or from the endpoints of
-// a Service port. Called by access/broken-connections.ts.
+// Determines for `diff` whether a client's connection reaches a backend (an `AccessAnswer`), either from the steps that
+// `explain` followed or from the endpoints of a Service port. Called by access/broken-connections.ts.
 
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
 import { decidingHop, type Hop, verdictOf } from '../../engine/hop.ts'
@@ -10,9 +10,10 @@ import type { AccessAnswer } from './answer.ts'
 const outcomes = { reaches: 'admitted', partly: 'partly', unknown: 'unknown', fails: 'not-admitted' } as const
 
 /**
- * Converts the hops of a connection (the steps that `explain` followed) into the answer that `diff` compares. `diff`
- * reports a new entry in `uncertainties` as a possibly broken connection. Uncertainty about credentials, source ranges
- * or policies is therefore left out, or adding a protection would be reported that way.
+ * Converts the hops of a connection (the steps that `explain` followed) into the answer that `diff` compares.
+ *
+ * `diff` reports a new entry in `uncertainties` as a possibly broken connection. Uncertainty about credentials, source
+ * ranges or policies is left out of that list, so that adding a protection is not reported as breaking a connection.
  */
 export function hopsAnswer(hops: readonly Hop[]): AccessAnswer {
   const outcome = outcomes[verdictOf(hops)]

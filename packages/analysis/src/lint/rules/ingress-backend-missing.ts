@@ -41,7 +41,8 @@ spec:
         if (snapshot.services.get(name, namespace) !== undefined) return [finding(ingress, path, message)]
         const intended = similar(namespace, name)
         if (intended !== undefined) return [finding(ingress, path, `${message}; did you mean ${intended}?`)]
-        // The last argument is the note that replaces the error if the files may not be the whole cluster.
+        // The Service may be defined elsewhere. Unless the input is known to be the whole cluster, this finding is
+        // therefore only a note, with the last argument as its text.
         return [
           finding(
             ingress,

@@ -37,8 +37,8 @@ spec: {podSelector: {matchLabels: {app: tee}}}
           .select(namespace, {})
           .map((pod) => ({ pod, label: misspeltLabel(selector.matchLabels ?? {}, pod.labels) }))
           .find(({ label }) => label !== undefined)
-        // Without a likely typo, the Pods may be defined elsewhere. The second message is shown instead of the first
-        // unless the input is known to be complete.
+        // Without a likely typo, the Pods may be defined elsewhere. Unless the input is known to be the whole cluster,
+        // the finding is then only a note, with the last argument as its text.
         return nearMatch === undefined
           ? [finding(policy, path, message, `${message} of the files; they must be defined elsewhere`)]
           : [finding(policy, path, `${message}; ${printRef(nearMatch.pod.ref)} has ${nearMatch.label}`)]

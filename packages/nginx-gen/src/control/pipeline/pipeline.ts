@@ -1,8 +1,9 @@
 // The ingress pipeline: it turns the cluster's objects into what nginx should run, and recomputes only what a change
-// affects. A *stage* is one step of that computation, and a *cell* is its result for one key, such as one Ingress.
-// Cells write their output to *tables*. See ../graph/graph.ts, and ../graph/stage-order.ts for the list of stages.
+// affects. A *stage* is one step of that computation, and a *cell* is its result for one key, such as one Ingress. A
+// stage with a single cell uses the key `''`. Cells write their output to *tables*, whose values are *committed* once
+// nginx has received them. See ../graph/graph.ts, and ../graph/stage-order.ts for the list of stages.
 //
-// The daemon calls `note` for each changed object, which marks the cells that read it. The synchronizer
+// The daemon calls `note` for each changed object, which marks the cells that read it as dirty. The synchronizer
 // (../sync/synchronizer.ts) calls `update` to recompute them. A start or a change of the main ConfigMap marks every
 // cell. The result has three parts:
 //
@@ -71,11 +72,13 @@ export class Pipeline {
   readonly #baseConfigStages: BaseConfigStages
   #settings: PipelineSettings | undefined
   /**
-   * The values that `#settings` was computed from. As long as they stay equal, it is kept and no cell is marked.
+   * The values that `#settings` was computed from. As long as they stay equal, `#settings` is kept and no cell is
+   * marked.
    */
   #settingsInputs: unknown
   #sharedDicts: DictionarySizes = {}
   #model: Model | undefined
+  /** The cached result of `sessionRules`, which decides whether open connections, such as WebSockets, may stay open. */
   #sessionRules: SessionRules | undefined
   /** Whether anything other than endpoints and DNS results has changed since the last `update`. */
   #hasNewObjects = false
@@ -114,6 +117,7 @@ export class Pipeline {
   /** Marks the cells that a change affects. Returns false if there are none, so that no sync is needed. */
   note(change: PipelineChange): boolean {
     const { kind, key } = change
+    // `names` means that the addresses of a DNS name have changed.
     if (kind !== 'endpointSlices' && kind !== 'names') {
       this.#hasNewObjects = true
       // Discard the cached session rules here rather than in `update`. They also depend on Services that no cell reads,
@@ -188,6 +192,8 @@ export class Pipeline {
       if (chosen === undefined) return []
       const { quarantine } = this
       const { reader, context } = this.settings
+      // `wanted` is the Ingress as it is in the cluster. `version` says what was translated: `wanted` itself, the last
+      // good version, or a denial (a replacement Ingress whose paths answer 503).
       const { wanted, version, parsed } = chosen
       const earlierEntry = quarantine
         .list('ingress')
@@ -196,16 +202,17 @@ export class Pipeline {
       const lastGood = version === 'wanted' ? quarantine.lastGoodOf(wanted, context) : undefined
       let servesLastGood = false
       if (lastGood !== undefined) {
-        // If nginx accepted this same version before, a change elsewhere has broken it, and the last good version fails
-        // too.
+        // If the last good version is the rejected Ingress itself, a change elsewhere has broken it, so it is rejected
+        // too. Otherwise it is served, unless the new version adds an access check that it lacks.
         if (isSameIngress(lastGood, wanted)) rejected.push({ version: 'last-good', parsed })
         else servesLastGood = !gainsProtection(reader(lastGood, true), parsed, context)
       }
+      // The other Ingresses on the same hosts. A change to one of them releases the entry.
       const neighbours = this.#ingress.groups
         .neighboursOf(parsed)
         .flatMap((other) => translated.get(other)?.wanted ?? [])
-      // A denial is a replacement Ingress whose paths answer 503. `prefix-denial` is the last one to try, so if nginx
-      // has rejected that too, nothing answers 503.
+      // `prefix-denial`, a denial without regex paths, is the last version to try. If nginx has rejected that too,
+      // nothing answers 503.
       const isDenied = version !== 'prefix-denial' && denialOf(wanted, context) !== undefined
       return [
         {
@@ -252,7 +259,7 @@ export class Pipeline {
 
   /**
    * Returns a snapshot for the admission webhook. After the first `update`, it has no endpoints, and only the Ingresses
-   * that could conflict with this one: those in the groups of its hosts, and those changed since the last `update`.
+   * that could conflict with this one: those grouped with its hosts, and those changed since the last `update`.
    */
   snapshotAround(ingress: Ingress): GatewaySnapshot {
     const snapshot = this.view.snapshot()
@@ -317,6 +324,7 @@ export class Pipeline {
     }
     const recorded = recordedInputs(this.view, this.#graph)
     const report = (problem: Problem): void => this.outputs.putProblems([problem])
+    // A Secret whose certificate and key have become unusable is replaced with its last good pair.
     const secrets = withLastGoodPairs(recorded.snapshot.secrets, quarantine.lastGood.pairs, options, report)
     const inputs = { ...recorded, snapshot: { ...recorded.snapshot, secrets } }
     const configMapKey = options.configMap as Parameters<typeof mainConfigMap>[1]

@@ -55,9 +55,10 @@ export class SubsetRenderer {
     )
     const { quarantine } = this.#pipeline
     this.#extensions = { current: source.extension, lastGood: source.quarantine.lastGood.extension }
-    // Copy the quarantined Secrets, ConfigMaps and regexes. An entry is released when the settings differ from those
-    // that it records, so omit its `settings` to keep it quarantined in every test.
+    // Copy the quarantine entries of kind `content`: Secrets, ConfigMaps and regexes. An entry is released when the
+    // current settings differ from its `settings` field. That field is omitted, so that the entry stays in every test.
     for (const { kind, key, reason } of source.quarantine.list('content')) quarantine.add({ kind, key, reason })
+    // Copy the last good certificate and key of each Secret.
     for (const [key, secret] of source.quarantine.lastGood.pairs) quarantine.lastGood.pairs.set(key, secret)
   }
 

@@ -24,8 +24,8 @@ export interface ConfigPaths {
   /** The directory for the Unix sockets that connect the stream servers of SSL passthrough. */
   readonly streamDir: string
   /**
-   * The controller's njs script and the directory of its target tables. Set only while SSL passthrough needs the
-   * script.
+   * The controller's njs script, and the directory of the files from which it reads endpoints. Set only while SSL
+   * passthrough needs the script: for a headless Service, or to record sessions.
    */
   readonly streamScript?: { readonly file: string; readonly tables: string }
   /** `accessLog` and `errorLog` replace the default log files. They are not used if the ConfigMap names other files. */

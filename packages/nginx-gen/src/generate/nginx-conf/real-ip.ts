@@ -139,6 +139,8 @@ export function renderRealIp(model: Model): readonly ConfigNode[] {
 /**
  * Renders the directives that make the hop connect from `hop.trusted` or `hop.untrusted`, depending on its peer.
  * Returns one list for the `stream` block and one for the hop's server. `port` makes the variable names unique.
+ * `variable` is the nginx variable that holds the hop's target, and `terminating` is the address of the HTTPS server
+ * that terminates TLS.
  */
 export function renderHopSource(
   source: ClientSource,

@@ -119,8 +119,9 @@ const namesSetBy = oncePerObject(({ location, server }: SettingsClass) => {
 })
 
 /**
- * Returns JSON for `drop_aliases` in Lua, listing the headers that a client must not send in another spelling, such as
- * `X_Real_IP` for `X-Real-IP`.
+ * Returns the reserved header names as JSON, for `drop_aliases` in Lua. These are headers that nginx sets or clears.
+ * Lua drops their other spellings from a request, such as `X_Real_IP` for `X-Real-IP`, because CGI programs and nginx
+ * variables treat both alike.
  */
 export function printReserved(
   settingsClass: SettingsClass,

@@ -42,9 +42,13 @@ export function luaHttpDirectives(
   const sizes = { ...defaultSharedDicts, ...sharedDicts }
   const masterCode = ['require("resty.core")', 'kubewire = require("kubewire")', 'kubewire.init()']
   const workerCode = [`kubewire.init_worker(${Math.trunc(maxBatchSize)})`]
+  // Since 1.27.1, an exiting nginx worker itself sends GOAWAY on an HTTP/2 connection whose handshake completes late,
+  // so the Lua workaround for that is disabled.
   if (sendsLateGoaway(options)) masterCode.push('require("kubewire.late_http2").leave_to_nginx()')
+  // With `watchesSessions`, the workers close open sessions that the current rules deny, and enforce
+  // `limit-connections` in Lua.
   if (watchesSessions(options)) {
-    // Enough for about 150,000 pairs of client and Ingress.
+    // 20m is enough to count the connections of about 150,000 pairs of client and Ingress.
     sizes['connection_counts'] ??= '20m'
     masterCode.push(loadSessionWatch)
     workerCode.push('session_watch.start("")')
@@ -131,8 +135,8 @@ export function luaRewrite(countsConnections = false): ConfigNode {
 export const hopsHeader: RegExp = /^x-ingress-hops$/i
 
 /**
- * Renders the loop protection for an error page or mirror location, whose requests could otherwise keep a proxy loop
- * going.
+ * Renders the hook that keeps an error page or a mirror from feeding a proxy loop. `count_hop` counts the request for
+ * an error page as a hop, and `mirror` drops a mirror subrequest that is part of a loop.
  */
 export function luaEndLoop(handler: 'count_hop' | 'mirror', options: ControllerOptions): readonly ConfigNode[] {
   return hasLua(options) ? [lua('rewrite_by_lua_block', `kubewire.${handler}()`)] : []
@@ -141,6 +145,9 @@ export function luaEndLoop(handler: 'count_hop' | 'mirror', options: ControllerO
 /**
  * Renders the hook for dynamic routing. It looks the request up in the routing table, and jumps to the named location
  * that has the route's settings.
+ *
+ * @param entry - the Lua function to call: `route` for Ingresses, `route_gateway` for a Gateway's servers, or
+ * `route_challenge` for the paths of ACME HTTP-01 challenges
  */
 export function luaRoute(entry: 'route' | 'route_gateway' | 'route_challenge' = 'route'): ConfigNode {
   return lua('rewrite_by_lua_block', `kubewire.${entry}()`)

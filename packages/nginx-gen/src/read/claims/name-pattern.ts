@@ -12,8 +12,8 @@ import { catchAllHost, type NamePattern } from '../model/server.ts'
 export type { NamePattern }
 
 /**
- * Returns the pattern for the host of an Ingress rule, where `*.` matches exactly one label. No host gives the
- * catch-all pattern, `unclaimed`.
+ * Returns the pattern for the host of an Ingress rule, where `*.` matches exactly one label. A rule without a host gets
+ * the catch-all pattern (`unclaimed`), which serves the requests that match no other name.
  */
 export function hostPattern(host: string | undefined): NamePattern {
   const name = host ? host.toLowerCase() : catchAllHost
@@ -55,7 +55,7 @@ export function mayOverlap(a: NamePattern, b: NamePattern): boolean {
 
 /**
  * Returns a function that reports whether a pattern overlaps any of `patterns`. An exact name is looked up in an index,
- * and compared one by one only with the regex and prefix patterns.
+ * and compared one by one only with the regex patterns and the `prefix` patterns, such as `shop.*`.
  */
 export function createOverlapTest(patterns: readonly NamePattern[]): (name: NamePattern) => boolean {
   const isIndexed = ({ match }: NamePattern): boolean => match !== 'regex' && match !== 'prefix'

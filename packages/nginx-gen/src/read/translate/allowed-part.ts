@@ -39,7 +39,8 @@ export function allowedPart(
       message: `its hosts need server blocks, and namespace ${parsed.namespace} would have more than ${blockLimit(context.options)} (--max-server-blocks)`,
       fallback: 'the Ingress is rejected; other Ingresses are not affected',
     })
-  // An Ingress over the limit must not add a server block. With `routed`, the routing table serves its denial.
+  // An Ingress over the limit must not add a server block, so its denial (the replacement that answers 503) is built in
+  // the `routed` form, which Lua serves from the routing table.
   const ingress = isOverBudget ? denialOf(parsed.ingress, context, 'routed') : parsed.ingress
   if (ingress === undefined) return undefined
   const remainder = ingressWithout(ingress, rejected, context.options.annotationsPrefix)
