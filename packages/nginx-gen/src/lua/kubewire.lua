@@ -64,8 +64,8 @@ function _M.init_worker(max_batch_size)
   end
 end
 
--- rewrite: answers 508 for a loop and 503 for a denied path, redirects to HTTPS, and chooses the main or canary
--- backend. Answers 503 if that has no endpoints.
+-- rewrite: answers 508 for a request loop and 503 for a path in denied_paths.lua, redirects to HTTPS, and chooses the
+-- main or canary backend. Without endpoints, it uses the `default-backend` annotation's Service, or else answers 503.
 function _M.rewrite()
   if ngx.worker.exiting() then
     late_http2.send_away()
@@ -91,7 +91,7 @@ end
 -- rewrite, after `rewrite`: enforces `limit-connections`.
 _M.limit_connections = connection_limit.apply
 
--- rewrite of an error page: counts the hop and picks the page's backend.
+-- rewrite of an error page: increments the loop counter (see hops.lua) and picks the page's backend.
 function _M.count_hop()
   hops.count()
   substitute.choose_error_backend()
@@ -108,6 +108,7 @@ end
 -- LuaJIT cannot compile a trace through `...`.
 local function with_draining(router)
   return function(drops_underscores, limits_size)
+    -- Reading the version also refreshes the state of drain.lua.
     backends.version()
     if ngx.worker.exiting() then
       late_http2.send_away()
@@ -123,7 +124,8 @@ end
 -- rewrite of the server that handles all hosts in the routing table: finds the route and jumps to its named location.
 _M.route = with_draining(route.route)
 
--- The routers with Gateway API: on the address of the Ingresses, on a Gateway's own ports, and for ACME challenges.
+-- rewrite, if Gateway API is enabled: the routers for the address that Gateways share with Ingresses, for a Gateway's
+-- own ports, and for ACME challenges in an Ingress's own server block.
 _M.route_shared = with_draining(route.route_shared)
 _M.route_gateway = with_draining(route.route_gateway)
 _M.route_challenge = route.route_challenge

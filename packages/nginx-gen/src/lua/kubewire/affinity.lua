@@ -42,6 +42,7 @@ local function is_enabled(settings)
   if not locations then
     return false
   end
+  -- Hosts in the routing table share one server block, so $serving_name has the host that the router matched.
   local server_name = ngx.var.serving_name or ngx.var.server_name
   -- "_" is the catch-all server.
   local host = server_name == "_" and "_" or ngx.var.host

@@ -67,8 +67,9 @@ function _M.forget_deleted()
   end
 end
 
--- Returns the current request's backend (nil without endpoints) and the name of its canary. If several Services have
--- the same backend name, the route's namespace and Service select one.
+-- Returns the current request's backend (nil without endpoints) and the name of its canary. Two Services can have the
+-- same backend name, such as `shop/eu-api` and `shop-eu/api`. The entry of that name then only says `ambiguous`, and
+-- the real entries have the namespace and Service as a suffix.
 function _M.of_request(version)
   local var = ngx.var
   local name = var.proxy_upstream_name
@@ -114,7 +115,8 @@ function _M.build(data, old)
     local dialled = host:find(":", 1, true) and "[" .. host .. "]" or host
     peers[i] = { host = host, dialled = dialled, port = port, key = dialled .. ":" .. endpoint.port }
   end
-  -- The backend names that affinity cookies may refer to.
+  -- The backend names that affinity cookies may refer to. A Gateway API route uses the names that Ingress backends for
+  -- the same Service port would have (`ingressBackends`), so that it accepts their cookies.
   data.cookie_names = data.affinity and data.affinity.ingressBackends or { data.name }
   -- The hashes that identify this backend in an affinity cookie.
   local keys = {}

@@ -28,8 +28,8 @@ local function failed_peers(ctx)
   return failed
 end
 
--- Reports whether the previous attempt connected. nginx lists a time or a dash for each attempt, and a colon for this
--- one.
+-- Reports whether the previous attempt connected. $upstream_connect_time has a time for each attempt that connected,
+-- and a dash for each that did not. In this phase it ends with " : " for the current attempt, as in "-, 0.002 : ".
 local function had_connected()
   return (ngx.var.upstream_connect_time or ""):find("%d : $") ~= nil
 end
@@ -83,6 +83,7 @@ local function use_next_endpoint(backend, ctx)
       backend.picker:note_failure(last_peer)
     end
   elseif last_peer and (ctx.kubewire_action or no_action).endsOnTimeout then
+    -- With `endsOnTimeout`, an attempt that connected and then timed out is not retried.
     local _, status = ngx_balancer.get_last_failure()
     ctx.kubewire_timed_out = status == ngx.HTTP_GATEWAY_TIMEOUT
   end

@@ -5,7 +5,7 @@
 -- The first dictionary has these keys:
 --
 -- - `shop.example`: an Ingress host
--- - `C shop.example`: marks a name that an object claims
+-- - `C shop.example`: marks a name that must not get the certificate of a wildcard `server-alias`
 -- - `Lhttps shop.example`: a Gateway listener, by scheme or port (its *socket*) and hostname
 -- - `M1 Lhttps shop.example`: the first extra certificate of that listener
 
@@ -30,7 +30,7 @@ local function id_of(host)
   end
   local wildcard = host:gsub("^[^.]+", "*", 1)
   id = hosts:get(wildcard)
-  -- A wildcard alias does not cover a name that another object claims.
+  -- The certificate of a wildcard `server-alias` does not apply to a name that an Ingress or route serves itself.
   if id and not hosts:get("C " .. host) and not hosts:get("C " .. wildcard) then
     return id
   end

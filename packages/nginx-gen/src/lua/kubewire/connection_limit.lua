@@ -78,6 +78,7 @@ function _M.apply()
   if not text or text == "" then
     return
   end
+  -- `is_unlimited` is "1" for a client in `limit-allowlist`. `key` identifies the Ingress and the client's address.
   local limit, status, is_unlimited, key = text:match("^(%d+) (%d+) (%d) (.+)$")
   local id = requests.id()
   if is_unlimited == "0" and not key_by_request[id] and not _M.count(id, ngx.worker.pid(), key, tonumber(limit)) then

@@ -86,8 +86,8 @@ local function store_certificates(body)
   return hosts_err and "certificate_servers: " .. hosts_err
 end
 
--- Loads the seed file, if any. A reload empties a dictionary whose size changes, so the controller leaves its data in
--- this file.
+-- Refills the shared dictionaries from seed.json, if it exists. A reload empties a dictionary whose size changes, so
+-- the controller writes the backends and certificates to this file before such a reload.
 function _M.load_seed()
   local file = io.open(ngx.config.prefix() .. "control/seed.json", "rb")
   if not file then
@@ -131,8 +131,8 @@ local push_handlers = {
   ["/drain"] = start_drain,
 }
 
--- Responds with the number of the controller whose pushes are accepted. A POST makes the caller the owner, so the newer
--- of two controllers wins.
+-- Responds with the number of the *owner*: the controller process whose pushes are accepted. A POST gives the caller
+-- the next number and makes it the owner, so the newer of two controllers wins.
 local function owner()
   if ngx.req.get_method() == "POST" then
     return respond(201, tostring(configuration:incr("owner", 1, 0)))

@@ -15,7 +15,8 @@ function _M.load()
     file:close()
   end
   expected_hash = token and #token >= 32 and ngx.sha1_bin("Bearer " .. token) or nil
-  -- If nginx already has an owner when this code first runs, that controller is from a release without tokens.
+  -- "owner" is the number of the controller whose pushes are accepted (see control.lua). If it is already set when this
+  -- code first runs, that controller is from a release without tokens.
   if configuration:add("authenticates", true) and configuration:get("owner") then
     configuration:set("has_tokenless_owner", true)
   end
@@ -35,8 +36,8 @@ function _M.check()
   if expected_hash and type(authorization) == "string" and ngx.sha1_bin(authorization) == expected_hash then
     return
   end
-  -- A controller from a release without tokens stops nginx on shutdown, unless this answer shows that it has been
-  -- replaced.
+  -- When a controller from a release without tokens shuts down, it stops nginx unless GET /owner shows that it has been
+  -- replaced. Answer 0, which is never a controller's number.
   if var.request_method == "GET" and var.uri == "/owner" and configuration:get("has_tokenless_owner") then
     return respond(200, "0")
   end

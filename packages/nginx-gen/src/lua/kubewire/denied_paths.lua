@@ -1,6 +1,6 @@
--- Identifies the paths that must answer 503 because they have a new access check that needs a reload, and reloads are
--- failing. The controller lists them in the routing table entry "Denied" (control/access/denied-paths.ts), which is
--- absent at all other times.
+-- Identifies the paths that must answer 503 while reloads are failing. These paths have gained an access check that
+-- needs a reload, so the running configuration would serve them unprotected. The controller lists them in the routing
+-- table entry "Denied" (control/access/denied-paths.ts), which is absent at all other times.
 
 local find_route = require("kubewire.match").find
 local hostnames = require("kubewire.hostnames")
@@ -18,8 +18,8 @@ local function load_entry(version)
   return entry
 end
 
--- Reports whether this is an ACME challenge, which is exempt. The path must be in normal form, because the backend gets
--- it as sent and might read another spelling differently.
+-- Reports whether this is an ACME challenge, which is never denied. The client must have sent a normalized path,
+-- because the backend gets the path as sent, and might resolve one like "/a/../b" differently than nginx.
 local function is_challenge(var, uri)
   local method = var.request_method
   if method ~= "GET" and method ~= "HEAD" then

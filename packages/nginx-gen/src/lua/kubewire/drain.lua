@@ -33,8 +33,8 @@ function _M.must_restart()
   return is_draining_request() and not ngx.req.is_internal()
 end
 
--- Adds `Connection: close` for a host with its own server block, where a request cannot restart. nginx sends its own
--- header too.
+-- While draining, adds `Connection: close` to the response of a host with its own server block. Such a request skips
+-- the Lua router, so it cannot restart in `@drain`. nginx still sends its own Connection header as well.
 function _M.announce()
   if not is_draining_request() or ngx.worker.exiting() then
     return

@@ -13,12 +13,13 @@ local route_data = require("kubewire.route_data")
 
 local _M = {}
 
--- The actions by ID. Jumping to a named location clears ngx.ctx, and a mirror has its own, so $gateway_action carries
--- the ID.
+-- The actions by ID. The ID is passed in $gateway_action, because jumping to a named location clears ngx.ctx, and a
+-- mirror subrequest has its own ngx.ctx.
 local actions = setmetatable({}, { __mode = "v" })
 local last_id = 0
 
--- Stores the action in nginx variables. The router calls this before it jumps to the route's named location.
+-- Stores the action's ID, the matched path prefix and the default port for redirects in nginx variables. The router
+-- calls this before it jumps to the route's named location.
 function _M.hand_over(action, prefix, port)
   if not action.id then
     last_id = last_id + 1
@@ -70,13 +71,15 @@ local function redirect(action)
   return ngx.redirect(scheme .. "://" .. authority .. path .. query, filter.statusCode or 302)
 end
 
--- Reports whether this is a GET or HEAD with a normalized path and no query. The backend gets the path as sent, and
--- might read another spelling differently.
+-- Reports whether this is a GET or HEAD with a normalized path and no query, as an ACME server sends it. nginx matches
+-- the normalized path, but the backend gets the path as sent, and might resolve one like "/a/../b" differently.
 function _M.is_plain_get(var)
   local method = var.request_method
   return (method == "GET" or method == "HEAD") and var.request_uri == var.uri
 end
 
+-- Applies one change of a RequestHeaderModifier filter. For a header that nginx sets itself, `change.variable` names
+-- the nginx variable to change instead.
 local function change_header(change)
   local name, value, variable = change.name, change.value, change.variable
   if hops.is_counter(name) then
@@ -121,6 +124,7 @@ function _M.begin()
   if action.status then
     return ngx.exit(action.status)
   elseif action.isChallenge and not _M.is_plain_get(var) then
+    -- A rule that solves ACME challenges is exempt from an access rule, so it accepts nothing else.
     return ngx.exit(ngx.HTTP_FORBIDDEN)
   elseif action.auth and has_dot_segment(var.request_uri:match("^[^?]*")) then
     -- A dot segment could escape the authentication service's path prefix and reach a page that answers 200.
@@ -128,6 +132,7 @@ function _M.begin()
   elseif action.cors and cors.is_preflight() then
     return ngx.exit(ngx.HTTP_NO_CONTENT)
   elseif action.redirect and not action.redirectsLate then
+    -- With `redirectsLate`, `change_request` redirects instead, after the source ranges and ExternalAuth are checked.
     return redirect(action)
   elseif not backend and not action.redirect then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)

@@ -17,7 +17,8 @@ for name in ("content-length content-type content-encoding"):gmatch("%S+") do
   never_copied[name] = true
 end
 
--- rewrite phase of the subrequest. `seconds` is the rule's `timeouts.request`.
+-- rewrite phase of the subrequest: sets its backend, headers and timeout. `auth.sent` lists the pairs of nginx
+-- variables through which request headers are passed on. `seconds` is the rule's `timeouts.request`.
 function _M.ask(auth, seconds)
   local var = ngx.var
   local backend = backends.get(auth.backend)
@@ -55,6 +56,8 @@ function _M.note_answer()
   ngx.status = ngx.HTTP_NO_CONTENT
 end
 
+-- Copies a header of the service's response into the request for the backend. For a header that nginx sets itself, it
+-- changes the variable in `auth.variables` instead.
 local function copy(auth, name, value)
   local variable = auth.variables[name]
   if never_copied[name] then

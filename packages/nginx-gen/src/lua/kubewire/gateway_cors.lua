@@ -1,5 +1,5 @@
 -- Sets the response headers of Gateway API's CORS filter, for gateway_action.lua. read/model/cors-policy.ts computes
--- the list.
+-- which headers to set.
 
 local _M = {}
 

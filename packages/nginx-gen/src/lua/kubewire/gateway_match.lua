@@ -24,11 +24,12 @@ local function attach_parts(entry, key, version)
   return true
 end
 
--- Says whether Ingresses serve the whole host (`is_ingress`), or only some ACME challenge paths (`challenges`).
-local function ingress_part(host, version)
+-- Returns the fields of a site that say what Ingresses serve: the whole host (`is_ingress`), or only a set of ACME
+-- challenge paths (`challenges`).
+local function ingress_fields(host, version)
   local entry = routes.of_host(host, version)
   local has_only_challenges = entry and entry.challenges
-  -- An Ingress for the host's wildcard serves all other paths.
+  -- If the host has only challenge paths but an Ingress has its wildcard, Ingresses still get the whole host.
   if not has_only_challenges or routes.get((host:gsub("^[^.]+", "*")), version) then
     return { is_ingress = entry ~= nil }
   end
@@ -62,7 +63,7 @@ end
 
 local function read_site(socket, host, version)
   local names = hostnames.covering(host)
-  local site = ingress_part(host, version)
+  local site = ingress_fields(host, version)
   site.is_solver = socket == "acme"
   local hostname, listener = find_listener(site.is_solver and "http" or socket, names, version)
   if listener then
@@ -94,8 +95,15 @@ local sites, sites_version, site_bytes = {}, nil, 0
 -- Bounds the cache, because clients choose the host names.
 local max_site_bytes = 8 * 1024 * 1024
 
--- Returns the site of a socket and host: its routing table entries, most specific first, and the listener's hostname
--- and port.
+-- Returns the site of a socket and host. It is a list with the rules of each route hostname that covers the host, most
+-- specific first. It also has the fields of `ingress_fields`, and these:
+--
+-- - `listener`, `port`, `is_passthrough`: the hostname, port and TLS mode of the listener, if there is one
+-- - `is_named`: there are rules whose listener or route has a hostname, rather than only catch-all rules
+-- - `is_closed`: the host belongs to an invalid listener, so catch-all rules must not serve it
+-- - `is_shared`: the socket is on the address of the Ingresses
+-- - `is_solver`: the socket is "acme"
+-- - `has_solver`: an Ingress serves the host, and a route solves its ACME challenges
 function _M.site(socket, host, version)
   if version ~= sites_version or site_bytes > max_site_bytes then
     sites, sites_version, site_bytes = {}, version, 0
@@ -136,8 +144,9 @@ end
 
 local golden_ratio = 0.6180339887498949
 
--- Returns the target that an affinity cookie names, or else picks one by weight. Stepping by the golden ratio spreads
--- even a few requests in proportion.
+-- Picks one of a rule's targets (backendRefs): the one that an affinity cookie names, or else one by weight. Instead of
+-- a random number, it uses a position between 0 and 1 that advances by the golden ratio. That splits even a few
+-- requests according to the weights.
 function _M.draw(rule)
   local targets = rule.targets
   if not targets[2] then

@@ -11,7 +11,7 @@ local slash_byte = byte("/")
 
 local _M = {}
 
-local function test(pattern, text, flags)
+local function matches_regex(pattern, text, flags)
   local found_at, _, err = find_pattern(text, pattern, flags)
   if err then
     -- Fail the request with 500, as nginx does, because a later route might lack this one's access rules.
@@ -37,7 +37,7 @@ local function all_conditions_match(conditions, values, is_header)
     if not found then
       return false
     end
-    local is_match = found == condition.value or condition.pattern and test(condition.pattern, found, "sjo")
+    local is_match = found == condition.value or condition.pattern and matches_regex(condition.pattern, found, "sjo")
     if not is_match then
       return false
     end
@@ -52,13 +52,19 @@ local function matches_conditions(route, uri, headers, query)
     and (not route.query or all_conditions_match(route.query, query, false))
 end
 
-local function child(parent, key)
+local function subtable(parent, key)
   parent[key] = parent[key] or {}
   return parent[key]
 end
 
--- Lists the routes that share one path, in order, and indexes their positions by an exact header value that they
--- require. Routes without one are in `others`.
+-- Builds the *chain* of one path: the list of its routes in order of precedence, following `next` from the zero-based
+-- index `at`. These fields of the chain let a lookup skip most routes:
+--
+-- - `by_header[name][value]`: the positions of the routes whose first exact header condition is this one
+-- - `names`: the keys of `by_header`
+-- - `others`: the positions of the routes without an exact header condition
+-- - `tested`: the set of header names in all conditions
+-- - `headers`, `query`: set if any route has a condition of that kind
 local function index_chain(routes, at)
   local chain = { by_header = {}, names = {}, others = {}, tested = {} }
   while at do
@@ -71,7 +77,7 @@ local function index_chain(routes, at)
         if not chain.by_header[header.name] then
           chain.names[#chain.names + 1] = header.name
         end
-        list = child(child(chain.by_header, header.name), header.value)
+        list = subtable(subtable(chain.by_header, header.name), header.value)
         break
       end
     end
@@ -124,7 +130,8 @@ local function first_match(entry, at, uri)
   return first_of(chain, lists, uri, headers, query)
 end
 
--- Looks up a path in the entry, or in its parts if it is large. `kind` is "exact" or "prefix".
+-- Returns the first matching route for a path. `kind` is "exact" or "prefix". A large Gateway API entry is split by
+-- path into parts, which are `entry[1]`, `entry[2]` and so on.
 local function match_by_path(entry, kind, path, uri)
   for i = 1, #entry do
     local at = entry[i][kind][path]
@@ -141,7 +148,7 @@ local function first_pattern(entry, uri)
   local lower_uri, flags = uri:lower(), entry.isCaseSensitive and "sjo" or "ijo"
   for i = 1, #patterns do
     local regex = patterns[i]
-    local is_match = sub(lower_uri, 1, #regex.start) == regex.start and test(regex.pattern, uri, flags)
+    local is_match = sub(lower_uri, 1, #regex.start) == regex.start and matches_regex(regex.pattern, uri, flags)
     local route = is_match and first_match(entry, regex.route, uri)
     if route then
       return route
@@ -163,7 +170,7 @@ end
 -- Finds the longest matching prefix that ends in a slash. It falls back to the result of `find_slashless_prefix`, and
 -- tries no prefix shorter than that.
 local function longest_prefix(entry, uri, slashless_prefix, slashless_index)
-  -- With segment matching, the path "/a" matches the prefix "/a/".
+  -- With `isBySegment` (Gateway API), the path "/a" matches the prefix "/a/". `longest` is the longest prefix's length.
   local adds_slash = entry.isBySegment and #uri < entry.longest
   local path = adds_slash and uri .. "/" or uri
   local min_length = slashless_prefix and #slashless_prefix or 1

@@ -39,7 +39,8 @@ function _M.restore_defaults(drops_underscores, limits_size)
 end
 
 -- Drops alternative spellings of the headers that nginx or a proxy in front of it sets, because CGI programs and nginx
--- variables treat X_User as X-User. `reserved.names` maps each dashed spelling to the one that nginx sets.
+-- variables treat X_User as X-User. `reserved.names` has the headers that nginx sets for this route. Each key is a name
+-- written with dashes only, and its value is the spelling that nginx uses.
 function _M.drop_aliases(reserved)
   local headers = ngx.req.get_headers(0)
   for name in pairs(headers) do
@@ -58,8 +59,8 @@ function _M.drop_aliases(reserved)
   end
 end
 
--- Replaces the client's ssl-client-* headers, in any spelling, with nginx's values. generate/routing/client-identity.ts
--- defines `identity`.
+-- Replaces the client's ssl-client-* headers, in any spelling, with nginx's values. `identity` maps each header to the
+-- nginx variable with its value, or to "" if the header is only removed (generate/routing/client-identity.ts).
 function _M.set_identity(identity)
   for name in pairs(ngx.req.get_headers(0)) do
     if identity[(name:gsub("_", "-"))] then

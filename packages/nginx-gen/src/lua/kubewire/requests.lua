@@ -6,7 +6,8 @@ local get_request = require("resty.core.base").get_request
 
 local uintptr = ffi.typeof("uintptr_t")
 
--- Each is keyed by request ID. Most requests end while still in `new_requests`.
+-- All three are keyed by request ID. A request moves from `new_requests` to `session_requests` when it becomes a
+-- session, but most end before that. `headers` keeps what `note_headers` recorded until `begin` takes it.
 local new_requests, session_requests, headers = {}, {}, {}
 -- This worker's sessions (see sessions.lua).
 local worker_sessions
@@ -23,8 +24,9 @@ function _M.id()
   return tonumber(ffi.cast(uintptr, get_request()))
 end
 
--- Records the names of all headers and the values of the `tested` ones, so that re-authorization finds the same rule as
--- the router. Subrequests are skipped, because a cancelled one has no log phase to clean up.
+-- Records the request's headers, so that re-authorization finds the same rule as the router. Values are kept only for
+-- the set `tested`: the names on which a route has a condition. Subrequests are skipped, because a cancelled one has no
+-- log phase to clean up.
 function _M.note_headers(all, tested)
   if not worker_sessions or ngx.is_subrequest then
     return
@@ -52,7 +54,8 @@ function _M.begin(backend)
   if headers[id] then
     request.headers, headers[id] = headers[id], nil
   end
-  -- After an internal redirect, keep both rules. `doubt` marks the session for re-authorization.
+  -- After an internal redirect, both the original and the redirected request must stay allowed, so keep both records.
+  -- `doubt` marks the session for re-authorization.
   if tracked and ngx.req.is_internal() and socket_of(tracked) == socket_of(request) then
     tracked.redirected = request
     worker_sessions:doubt(tracked)
@@ -65,8 +68,8 @@ function _M.begin(backend)
   end
 end
 
--- balancer phase: records the client address and authentication that the access phase settled, if the location sets
--- $kubewire_login.
+-- balancer phase: records the client's final address and the authentication method that it passed. A location sets
+-- $kubewire_login if these are known only after the access phase, for example with `satisfy any`.
 function _M.note_admission()
   local var = ngx.var
   local auth_method = var.kubewire_login

@@ -47,7 +47,8 @@ function _M.new(nodes)
   local count = #nodes * points_per_node
   local bits = math.floor(math.log(count) / math.log(2))
   local points, heads, links = points_of(nodes), int32_array(2 ^ bits), int32_array(count)
-  -- A link is the index of a point plus one; 0 ends the chain.
+  -- Each bucket is a linked list: `heads` has its first point, and `links` has each point's next one. Both store the
+  -- point's index plus one, so that 0 ends the list.
   for at = 0, count - 1 do
     local bucket = rshift(points[at], 32 - bits)
     links[at], heads[bucket] = heads[bucket], at + 1

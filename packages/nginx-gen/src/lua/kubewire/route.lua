@@ -2,7 +2,11 @@
 -- locations. It then sets the route's variables and jumps to its *settings class*: a named location that all paths with
 -- equal settings share.
 --
--- generate/routing/match.ts is the simulator's copy of this logic, and gateway_match.lua explains `site`.
+-- For Gateway API, a `socket` says where the request arrived, and a `site` has the listener and rules for that socket
+-- and the request's host (see gateway_match.lua). A *solver* is an HTTPRoute that answers ACME HTTP-01 challenges for a
+-- host of an Ingress.
+--
+-- generate/routing/match.ts is the simulator's copy of this logic.
 
 local backends = require("kubewire.backends")
 local denied_paths = require("kubewire.denied_paths")
@@ -26,7 +30,7 @@ local function redirect(entry)
 end
 
 -- Sets the variables whose values are templates, which may use the capture groups of the route's regex.
-local function fill(var, route, uri)
+local function fill_templates(var, route, uri)
   local groups, err
   if route.pattern then
     groups, err = match_pattern(uri, route.pattern, "jo")
@@ -40,8 +44,9 @@ local function fill(var, route, uri)
   end
 end
 
--- Sets only the $route_* variables, which replace per-path directives. It is for responses that nginx sends before a
--- location sets its variables. `set` is a flat list: name, value, name, value, and so on.
+-- Sets only the $route_* variables, which carry the per-path values of a settings class's directives. It is used for a
+-- 413 or a trailing-slash redirect, where other variables, such as $namespace, must stay unset. `set` is a flat list:
+-- name, value, name, value, and so on.
 local function set_route_variables(var, set)
   for i = 1, #set, 2 do
     if set[i]:find("^route_") then
@@ -51,9 +56,9 @@ local function set_route_variables(var, set)
 end
 
 -- Sets a route's variables and jumps to its settings class.
-local function enter(var, route, uri, lacks_slash)
-  -- nginx checks the body size and trailing slash before a location sets its variables. Do the same; the settings class
-  -- sends the response.
+local function jump_to_route(var, route, uri, lacks_slash)
+  -- nginx checks the body size and the trailing slash before a location sets its variables, so check them first here
+  -- too. $route_too_large makes the settings class answer 413, and $route_slash makes it redirect.
   if route.maxBody and (tonumber(var.content_length) or 0) > route.maxBody then
     ngx.log(ngx.ERR, "client intended to send too large body: ", var.content_length, " bytes")
     var.route_too_large = "1"
@@ -69,7 +74,7 @@ local function enter(var, route, uri, lacks_slash)
       var[set[i]] = set[i + 1]
     end
     if route.fill then
-      fill(var, route, uri)
+      fill_templates(var, route, uri)
     end
     route_data.hand_over(var, route)
   end
@@ -112,11 +117,11 @@ function _M.route()
     end
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
-  -- A wildcard host exposes the matched label.
+  -- For a wildcard host, $subdomain is the label that `*` matched.
   if label and byte(entry.name, 1) == asterisk_byte then
     var.subdomain = label
   end
-  return enter(var, route, uri, lacks_slash)
+  return jump_to_route(var, route, uri, lacks_slash)
 end
 
 -- Reports whether the TLS handshake selected a different listener than the request's host does (RFC 9113, 9.1.1).
@@ -137,8 +142,9 @@ local function variant_for_protocol(var, target)
   return target
 end
 
--- Returns the client's port for a route on the address of the Ingresses. With use-forwarded-headers, it also sets the
--- scheme and port, which only a trusted proxy can override. generate/routing/forwarded-origin.ts defines the variables.
+-- Returns the port that the client connected to, for a route on the address that Gateways share with Ingresses. With
+-- use-forwarded-headers, it also sets the variables for the client's scheme and port. It takes those from X-Forwarded-*
+-- headers only if a trusted proxy sent them (see generate/routing/forwarded-origin.ts).
 local function apply_shared_origin(var, site)
   local port = site.is_solver and var.https == "on" and "443" or site.port
   local scheme = var.gateway_scheme_shared
@@ -151,8 +157,8 @@ local function apply_shared_origin(var, site)
   return port
 end
 
--- Routes a request to a Gateway API rule. It calls `restart` to route again, and `unmatched` if no rule matches; both
--- get the remaining arguments.
+-- Routes a request to a Gateway API rule. It calls `unmatched(...)` if no rule matches, and `restart(...)` if the
+-- routing table changed during the lookup.
 local function route_site(var, socket, site, version, restart, unmatched, ...)
   if socket ~= "http" and site.listener and is_misdirected(var, socket, site, version) then
     return ngx.exit(421)
@@ -167,6 +173,8 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
     -- An ACME solver route bypasses the Ingress's access rules, so it may get only plain GET and HEAD requests.
     return ngx.exit(ngx.HTTP_FORBIDDEN)
   end
+  -- `match.targets`, `target.action` and `target.reserved` are keys of other routing table entries. A *target* is one
+  -- backendRef of the rule, and its *action* has the filters, timeouts and retries.
   local rule = routes.get(match.targets, version)
   local target = rule and gateway_match.draw(rule)
   local action = target and target.action and routes.get(target.action, version)
@@ -195,7 +203,7 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   if action then
     gateway_action.hand_over(action, match.prefix, port or var.pass_port)
   end
-  return enter(var, route, uri)
+  return jump_to_route(var, route, uri)
 end
 
 local function not_found()
@@ -243,8 +251,8 @@ function _M.route_challenge()
   return route_solver(_M.route_challenge, not_found)
 end
 
--- rewrite phase on the address that Ingresses and Gateways share. Ingresses keep their hosts, and an Ingress without a
--- host precedes a route without one. The arguments are those of `restore_defaults`.
+-- rewrite phase on the address that Ingresses and Gateways share. An Ingress wins over a route if both name the host,
+-- and also if neither names a host. The arguments are those of `request_headers.restore_defaults`.
 function _M.route_shared(...)
   local version, var = routes.version(), ngx.var
   local socket = var.scheme

@@ -1,8 +1,11 @@
 -- Gives each loaded nginx.conf its own routing table, under a key prefix in the shared dictionary, so that a worker
 -- never reads a route whose named location it lacks.
 --
--- Before a start or reload, the controller writes the new table to a file, one `[name, text]` on each line. It appends
--- what it pushes in the meantime, with null for a removal.
+-- Tables are numbered, and table 3 has the prefix "T3:". The key "tables" has the last number that was assigned, and
+-- "current" has the number of the table that receives pushes.
+--
+-- Before a start or reload, the controller writes the new table to a file, one `[name, text]` on each line. While nginx
+-- loads, the controller also appends each change that it pushes, with null for a removal.
 
 local cjson = require("cjson.safe")
 
@@ -10,9 +13,10 @@ local dict = ngx.shared.route_table
 
 -- How long a replaced table is kept. Old workers still route requests whose headers are arriving.
 local keep_old_seconds = 60
+-- How long after a reload old workers route without comparing their table with the new one (see `successor`).
 local handover_seconds = 2
 
-local own_table
+local own_number
 
 local _M = {}
 
@@ -20,10 +24,10 @@ local function prefix_of(number)
   return number == 0 and "" or "T" .. number .. ":"
 end
 
-local function drop(is_dropped)
+local function drop_tables(should_drop)
   for _, key in ipairs(dict:get_keys(0)) do
     local belongs_to_table = key ~= "current" and key ~= "tables"
-    if belongs_to_table and is_dropped(tonumber(key:match("^T(%d+):")) or 0) then
+    if belongs_to_table and should_drop(tonumber(key:match("^T(%d+):")) or 0) then
       dict:delete(key)
     end
   end
@@ -54,31 +58,31 @@ end
 -- init phase: loads this configuration's table and returns its prefix. Without a file, the current table is kept.
 function _M.load()
   local current = dict:get("current") or 0
-  own_table = current
+  own_number = current
   local file = io.open(ngx.config.prefix() .. "control/routes", "rb")
   if file then
-    drop(function(number)
+    drop_tables(function(number)
       return number ~= current and not dict:get(in_use_key(number))
     end)
-    own_table = dict:incr("tables", 1, 0)
-    local is_filled = fill(file, prefix_of(own_table))
+    own_number = dict:incr("tables", 1, 0)
+    local is_filled = fill(file, prefix_of(own_number))
     -- Drop older tables if space is short: a push may need half the dictionary, and matters more than old workers'
     -- requests.
     if not is_filled or dict:free_space() < dict:capacity() / 2 then
-      drop(function(number)
+      drop_tables(function(number)
         return number < current
       end)
     end
     -- If the table still does not fit, drop the current one too.
-    if not is_filled and not fill(file, prefix_of(own_table)) then
-      drop(function(number)
-        return number ~= own_table
+    if not is_filled and not fill(file, prefix_of(own_number)) then
+      drop_tables(function(number)
+        return number ~= own_number
       end)
-      assert(fill(file, prefix_of(own_table)))
+      assert(fill(file, prefix_of(own_number)))
     end
     file:close()
   end
-  return prefix_of(own_table)
+  return prefix_of(own_number)
 end
 
 -- init_worker phase: directs pushes to this table. Every worker does so, because any of them may receive the first
@@ -87,18 +91,18 @@ function _M.activate()
   -- A new worker's cached time is from when the master began loading, which may be more than `handover_seconds` ago.
   ngx.update_time()
   local replaced = dict:get("current") or 0
-  if replaced < own_table then
+  if replaced < own_number then
     dict:safe_set(in_use_key(replaced), true, keep_old_seconds)
   end
-  dict:set("current", own_table)
+  dict:set("current", own_number)
 end
 
 -- init_worker phase of the first worker: schedules the removal of older tables.
 function _M.drop_old_later()
   ngx.timer.at(keep_old_seconds, function(is_exiting)
     if not is_exiting then
-      drop(function(number)
-        return number < own_table
+      drop_tables(function(number)
+        return number < own_number
       end)
     end
   end)
@@ -107,8 +111,8 @@ end
 -- Returns the prefix of the table that replaced this worker's. It returns nil for the first `handover_seconds`, so that
 -- requests in flight during the reload are still routed.
 function _M.successor()
-  local seconds_left = dict:ttl(in_use_key(own_table)) or 0
-  local is_replaced = (dict:get("current") or 0) > own_table and keep_old_seconds - seconds_left >= handover_seconds
+  local seconds_left = dict:ttl(in_use_key(own_number)) or 0
+  local is_replaced = (dict:get("current") or 0) > own_number and keep_old_seconds - seconds_left >= handover_seconds
   return is_replaced and _M.current() or nil
 end
 

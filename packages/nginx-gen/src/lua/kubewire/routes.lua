@@ -7,20 +7,22 @@ local cjson = require("cjson.safe")
 local dict = ngx.shared.route_table
 local now = ngx.now
 local cached_version, cached_at
--- The key prefixes of this worker's table (see route_tables.lua).
-local version_key, host_key, next_key
--- In an old worker: the prefix of the new workers' table.
-local successor
--- A small fraction that is added to the version. Raising it invalidates all caches, but activates no staged entry.
+-- The keys of this worker's table (see route_tables.lua): its version, and the prefixes of settled and staged entries.
+local version_key, settled_prefix, staged_prefix
+-- The key prefix of the new workers' table. It is set only in an old worker, after a reload.
+local new_prefix
+-- A tiny fraction that is added to the table's version. Raising it invalidates every cache that depends on the version.
+-- It activates no staged entry, because the sum stays below the next whole number.
 local version_offset = 0
 
 -- Defaults for the empty fields that the controller omits (generate/routing/table.ts). A metatable supplies them,
 -- because extra fields in thousands of entries cost CPU cache.
 local none = {}
-local empty_parts = { redirects = none, exact = none, prefix = none, odd = none, patterns = none }
-local host_entry = { __index = empty_parts }
+local empty_fields = { redirects = none, exact = none, prefix = none, odd = none, patterns = none }
+local with_defaults = { __index = empty_fields }
 
--- The cache has two generations. An entry that is not used while `recent` fills up is dropped.
+-- The decoded entries by name, in two generations. When `recent` is full, it replaces `older`. Using an entry in
+-- `older` moves it back to `recent`, so only unused entries are dropped.
 local max_hosts = 20000
 local recent, older, count = {}, {}, 0
 
@@ -28,7 +30,7 @@ local _M = {}
 
 -- init phase: selects the table with this prefix.
 function _M.use(prefix)
-  version_key, host_key, next_key = prefix .. "version", prefix .. "host:", prefix .. "next:"
+  version_key, settled_prefix, staged_prefix = prefix .. "version", prefix .. "host:", prefix .. "next:"
 end
 
 local function remember(name, entry)
@@ -52,31 +54,33 @@ local function cached_entry(name)
   return entry
 end
 
--- Returns an entry's text and version: the staged value if its version is active, and otherwise the settled one.
-local function read_from(staged, settled, version)
-  local text, stamp = dict:get(staged)
+-- Returns an entry's JSON and its *stamp*: the table version that wrote it, which is stored in the dictionary's flags.
+-- A staged value is used once the table has reached its stamp. Otherwise the settled (permanent) value is used.
+local function read_from(staged_key, settled_key, version)
+  local text, stamp = dict:get(staged_key)
   if text and stamp <= version then
     -- An empty staged text is a removal.
     return text ~= "" and text or nil, stamp
   end
-  return dict:get(settled)
+  return dict:get(settled_key)
 end
 
 local function read(name, version)
-  local text, stamp = read_from(next_key .. name, host_key .. name, version)
-  if successor then
-    local latest = dict:get(successor .. "version") or 0
-    if text ~= read_from(successor .. "next:" .. name, successor .. "host:" .. name, latest) then
+  local text, stamp = read_from(staged_prefix .. name, settled_prefix .. name, version)
+  if new_prefix then
+    local latest = dict:get(new_prefix .. "version") or 0
+    if text ~= read_from(new_prefix .. "next:" .. name, new_prefix .. "host:" .. name, latest) then
       return ngx.exit(ngx.HTTP_CLOSE)
     end
   end
   return text, stamp
 end
 
--- Called before an old worker routes a request. If an entry that it reads differs in the table with this prefix, the
--- connection is closed like an idle one, so that the client retries on a new worker.
+-- Makes an old worker compare each entry that it reads with the new workers' table, which has the key prefix `prefix`.
+-- If they differ, it closes the connection without a response, so that the client retries on a new worker. Call this
+-- before routing each request. A `prefix` of nil turns the comparison off.
 function _M.compare_with(prefix)
-  successor, version_offset, cached_at = prefix, version_offset + 2 ^ -20, nil
+  new_prefix, version_offset, cached_at = prefix, version_offset + 2 ^ -20, nil
 end
 
 -- Returns the table's version, read at most once a millisecond; nil before the first push.
@@ -110,7 +114,7 @@ function _M.get(name, version)
     error("failed to decode the routes of " .. name, 0)
   end
   if entry.routes then
-    setmetatable(entry, host_entry)
+    setmetatable(entry, with_defaults)
   end
   entry.version, entry.stamp = version, stamp
   remember(name, entry)
@@ -136,7 +140,7 @@ end
 function _M.forget_deleted(version)
   for _, entries in ipairs({ recent, older }) do
     for name, entry in pairs(entries) do
-      if entry.version ~= version and not dict:ttl(host_key .. name) and not read(name, version) then
+      if entry.version ~= version and not dict:ttl(settled_prefix .. name) and not read(name, version) then
         entries[name] = nil
       end
     end

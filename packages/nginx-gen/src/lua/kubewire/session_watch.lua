@@ -11,21 +11,23 @@ local sessions = require("kubewire.sessions")
 local sockets = require("kubewire.sockets")
 local streams = require("kubewire.streams")
 
--- The maximum numbers of stuck sessions and of sessions to check in one query.
+-- Limits for one query. A *stuck* session is due to end, but shares its HTTP/2 connection with other requests.
 local max_reported_stuck = 20
 local max_sessions_per_query = 250
--- With a tick every second, this polls on every second tick.
+-- The time after which the worker polls for rule changes. The timer runs once a second, so it polls every 2 seconds.
 local poll_seconds = 1.5
 
 -- This worker's open sessions (see sessions.lua).
 local open_sessions = sessions.new()
+-- The controller's Unix socket, and this worker's file in `sessions/`.
 local address, own_file
+-- When this worker began to exit, and the descriptor of the client that `has_clients` last found.
 local exit_time, client_fd
 -- The controller's last response, and its time.
 local last_response, response_time = {}, 0
 local sequence = 0
--- For the next query: the reasons of denied sessions that cannot be ended yet, and the number of ended sessions by
--- cause.
+-- Statistics for the next query. `stuck` lists why each stuck session is denied. `ended` maps a cause of denial to the
+-- number of sessions that were ended for it.
 local stuck, ended = {}, {}
 local reported_refused_count = 0
 local has_closed_clients, is_checking, is_failing = false, false, false
@@ -65,7 +67,7 @@ local function send_query(submitted)
     return nil
   end
   last_response, response_time, reported_refused_count = response, ngx.now(), query.refusedCount
-  -- Some rules have changed, so drop the ended streams before their sessions are submitted again.
+  -- If rules have changed, sessions will be submitted again. First drop the TCP and UDP sessions that have closed.
   if not response.changed or response.changed[1] then
     streams.forget_closed(open_sessions)
   end
@@ -86,7 +88,7 @@ local function catch_up()
 end
 
 -- Sends an empty query if the counts of ended or denied sessions have changed.
-local function report()
+local function report_counts()
   local have_counts_changed = next(ended) or open_sessions.refused_count ~= reported_refused_count
   if have_counts_changed and not is_failing then
     send_query({})
@@ -112,8 +114,8 @@ local function end_sessions(list)
   end
 end
 
--- Closes client sockets, and backend sockets on the next call, because nginx would retry a request whose client is
--- still connected.
+-- The first call shuts down only the sockets of clients, and later calls also those to backends. If a backend's socket
+-- closed while the client was still connected, nginx would retry the request.
 local function close_all()
   for fd, _, is_client in sockets.connected() do
     if is_client or has_closed_clients then
@@ -123,6 +125,8 @@ local function close_all()
   has_closed_clients = true
 end
 
+-- Reports whether this worker is exiting and must end all its sessions, because the controller says so (`stop`) or
+-- `worker-shutdown-timeout` has passed.
 local function must_close_all(now)
   if not exit_time then
     return false
@@ -144,15 +148,15 @@ local function check()
   if must_close_all(now) then
     close_all()
   elseif open_sessions.refused_count > 0 then
-    local ending, waiting = open_sessions:to_end(now, last_response.endsShared, requests.young_sockets())
-    for i = 1, math.min(#waiting, max_reported_stuck) do
-      stuck[i] = waiting[i].reason
+    local ending, stuck_sessions = open_sessions:to_end(now, last_response.endsShared, requests.young_sockets())
+    for i = 1, math.min(#stuck_sessions, max_reported_stuck) do
+      stuck[i] = stuck_sessions[i].reason
     end
     if ending[1] then
       end_sessions(ending)
     end
   end
-  report()
+  report_counts()
 end
 
 local function serves_client(key, is_client)
@@ -230,7 +234,8 @@ function _M.start(path_to_run_directory)
   end
   sockets.note_listeners()
   requests.start(open_sessions)
-  -- Unlike a timer that schedules its successor, this survives a tick at which the worker has no free connection.
+  -- A timer needs a free connection slot to run. Without one, `every` misses one tick, whereas a chain of
+  -- `ngx.timer.at` calls would stop for good.
   ngx.timer.every(1, tick)
 end
 

@@ -1,8 +1,15 @@
--- A worker's record of its open sessions: which ones the controller must re-authorize, since when each has been denied,
--- and which to end. A session with a valid decision costs no work. session_watch.lua does the I/O.
+-- Keeps the state of a worker's open *sessions*: long-running requests, and TCP or UDP connections. session_watch.lua
+-- does the I/O. A session goes through these steps:
+--
+-- 1. `add` marks it as needing a *decision*: the controller's answer to whether the current rules allow it.
+-- 2. `question` puts it into a query to the controller, and `take` stores the decision from the response.
+-- 3. An allowed session costs no work until the rules of its *site* change. It then needs a new decision. A site is a
+--    protocol, port and host, such as "https 443 shop.example".
+-- 4. A denied session stays open for a grace period, and then `to_end` returns it. Field names say "refused" for
+--    denied.
 
--- The wait before a session is reported as stuck, because short requests may keep its HTTP/2 connection busy for a
--- moment.
+-- How long after its grace period a session that cannot be ended is reported as stuck (see `to_end`). Short requests
+-- may keep its HTTP/2 connection busy for a moment, which is not worth a report.
 local stuck_after_seconds = 5
 
 local _M = {}
@@ -12,18 +19,22 @@ function _M.new()
   return setmetatable({
     -- The set of sessions that need a decision.
     in_doubt = {},
-    -- For each denied session, the time at which it was first denied.
+    -- Maps each denied session to the time at which it was first denied.
     refused = {},
-    -- The sessions of each *site*: the controller's name for a protocol, port and host.
+    -- Maps a site's name to the set of its `sessions` and their `count`. The controller names a session's site in its
+    -- first decision.
     by_site = {},
-    -- The sites whose last session has ended since the last query.
+    -- The set of sites whose last session has ended since the last query. The controller can stop tracking them.
     left = {},
+    -- Maps a socket's name to its number of sessions. An HTTP/2 connection can carry several.
     count_by_socket = {},
     refused_count = 0,
+    -- How long a denied session stays open. Each response of the controller updates it.
     grace_seconds = 240,
   }, _M)
 end
 
+-- Records since when a session has been denied. A `time` of nil means that it is not denied.
 local function set_refused_time(self, session, time)
   if self.refused[session] then
     self.refused_count = self.refused_count - 1
@@ -49,7 +60,8 @@ local function leave_site(self, session)
   end
 end
 
--- Adds a session: a table with the `text` that describes it to the controller. Its `socket` is set until it is removed.
+-- Adds a session, which is a table whose `text` describes it to the controller. `socket` is the name of its connection
+-- (see `sockets.key_of`). `remove` clears `session.socket`, so a session without that field has ended.
 function _M:add(session, socket)
   session.socket, self.in_doubt[session] = socket, true
   self.count_by_socket[socket] = (self.count_by_socket[socket] or 0) + 1
@@ -69,7 +81,7 @@ function _M:remove(session)
   end
 end
 
--- Marks a session for re-authorization.
+-- Marks a session as needing a new decision, unless it has ended.
 function _M:doubt(session)
   if session.socket then
     self.in_doubt[session] = true
@@ -80,8 +92,8 @@ function _M:is_empty()
   return next(self.count_by_socket) == nil
 end
 
--- Reports whether to query the controller now. That includes any time when a session is denied, because its access may
--- be restored.
+-- Reports whether to query the controller now: a session needs a decision, a site has lost its last session, or a
+-- session is denied. A denied session counts because a rule change may allow it again before its grace period ends.
 function _M:has_news()
   return self.refused_count > 0 or next(self.in_doubt) ~= nil or next(self.left) ~= nil
 end
@@ -99,9 +111,10 @@ function _M:doubted()
   return keys_of(self.in_doubt)
 end
 
--- Builds the query for these sessions, in the format of control/sessions/worker-query.ts. Call `take` afterwards.
+-- Builds the query that asks for a decision on each session in the list `submitted`. control/sessions/worker-query.ts
+-- defines the format. Always call `take` afterwards, even if the query fails.
 function _M:question(submitted)
-  local described, left = {}, keys_of(self.left)
+  local described, emptied_sites = {}, keys_of(self.left)
   for i, session in ipairs(submitted) do
     self.in_doubt[session] = nil
     described[i] = {
@@ -115,30 +128,35 @@ function _M:question(submitted)
       wasRefused = self.refused[session] and true,
     }
   end
-  self.left, self.told_left = {}, left
-  return { sessions = described, left = left, refusedCount = self.refused_count }
+  -- `told_left` keeps the reported sites, so that `take` can restore them if the query fails.
+  self.left, self.told_left = {}, emptied_sites
+  return { sessions = described, left = emptied_sites, refusedCount = self.refused_count }
 end
 
--- Stores the decision on one session. `reason` is false if it is allowed, and `heir` is an object that has taken it
--- over.
-local function store_decision(self, session, reason, note, now)
+-- Stores the decision on one session. `reason` is the text that says why it is denied, or false if it is allowed.
+-- `details` has these fields:
+--
+-- - `site`: the name of the session's site
+-- - `cause`: the kind of denial, such as "address", which becomes a metric label
+-- - `heir`: the Ingress or route that now allows the session, if its original one no longer matches it
+local function store_decision(self, session, reason, details, now)
   if not session.site then
-    join_site(self, session, note.site or "")
+    join_site(self, session, details.site or "")
   end
   if not session.socket then
-    -- The session ended while the query was in flight.
+    -- The session ended while the query was in flight. Joining and leaving its site puts an empty site into `left`.
     return leave_site(self, session)
   end
-  session.reason, session.cause, session.heir = reason, note.cause or "", note.heir or session.heir
+  session.reason, session.cause, session.heir = reason, details.cause or "", details.heir or session.heir
   local refused_since = self.refused[session] or now
   set_refused_time(self, session, reason and refused_since or nil)
 end
 
--- Applies the controller's response. Without one, denied sessions stay denied, because nginx cannot have received a
--- change either.
+-- Applies the controller's response to the query for `submitted`. `response` is nil if the query failed. Denied
+-- sessions then stay denied, because a controller that is unreachable cannot have pushed new rules to nginx either.
 function _M:take(submitted, response, now)
   if not response then
-    -- The query was lost, so report its sites without sessions again.
+    -- The next query must repeat the empty sites of the failed one, except those that have a session again.
     for _, name in ipairs(self.told_left or {}) do
       if self.by_site[name] then
         self.left[name] = nil
@@ -149,11 +167,13 @@ function _M:take(submitted, response, now)
     response = { changed = {}, refusals = {} }
   end
   self.grace_seconds = response.graceSeconds or self.grace_seconds
+  -- `changed` lists the sites whose rules have changed. If it is absent, all sites need new decisions.
   for _, name in ipairs(response.changed or keys_of(self.by_site)) do
     for session in pairs(self.by_site[name] and self.by_site[name].sessions or {}) do
       self:doubt(session)
     end
   end
+  -- `refusals` has one decision for each submitted session, but ends early if the controller ran out of time.
   for i, session in ipairs(submitted) do
     if response.refusals[i] == nil then
       self:doubt(session)
@@ -163,8 +183,10 @@ function _M:take(submitted, response, now)
   end
 end
 
--- Returns the sessions to end now, and those that are *stuck*: due to end, but on an HTTP/2 connection that also
--- carries a permitted request. `busy_sockets` is the set of sockets with requests that are not yet sessions.
+-- Returns two lists of denied sessions whose grace period is over: those to end now, and those that are *stuck*.
+-- Ending a session closes its whole connection, so it is stuck while its HTTP/2 connection carries a request that is
+-- not due to end. With `ends_shared_connections`, such a connection is closed anyway. `busy_sockets` is the set of
+-- sockets with requests that are too new to be sessions.
 function _M:to_end(now, ends_shared_connections, busy_sockets)
   local due, due_by_socket = {}, {}
   for session, time in pairs(self.refused) do

@@ -45,8 +45,8 @@ local function read_option(fd, name)
   return ffi.C.getsockopt(fd, SOL_SOCKET, name, value, length) == 0 and value[0]
 end
 
--- Returns the highest possible descriptor. The table never shrinks, so the last known size serves if no file can be
--- opened.
+-- Returns the highest possible file descriptor, from the size of the process's descriptor table. That table never
+-- shrinks, so the last known size is used if /proc/self/status cannot be opened.
 local function last_descriptor()
   local file = io.open("/proc/self/status")
   if file then
@@ -67,9 +67,10 @@ function _M.note_listeners()
   end
 end
 
--- Converts a session's socket name to the key that `describe` returns. For TCP, the name is "ADDRESS PORT LOCAL-ADDRESS
--- LOCAL-PORT" of the client's connection. UDP clients share a socket, so it is "ADDRESS PORT fdN LOCAL-PORT" of the
--- socket to the backend.
+-- Converts the socket name in a session's record to the binary key that `describe` returns. The name has two forms:
+--
+-- - TCP: "PEER-ADDRESS PEER-PORT LOCAL-ADDRESS LOCAL-PORT" of the client's connection
+-- - UDP: "PEER-ADDRESS PEER-PORT fdN LOCAL-PORT" of the socket to the backend, because UDP clients share one socket
 function _M.key_of(name)
   local peer, peer_port, local_address, local_port = name:match("^(%S+) (%d+) (%S+) (%d+)$")
   local peer_bytes = peer and address_ranges.parse(peer)

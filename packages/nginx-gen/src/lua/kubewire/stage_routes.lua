@@ -1,6 +1,8 @@
 -- Applies a push to the routing table atomically, for control.lua. Entries are first *staged* under "next:" keys. One
 -- write to the version key activates them all, and they are then *settled* by moving them to their "host:" keys. If a
 -- worker dies halfway, the next push cleans up.
+--
+-- An entry's `stamp`, stored in the dictionary's flags, is the table version from which it is active.
 
 local cjson = require("cjson.safe")
 local route_tables = require("kubewire.route_tables")
@@ -46,7 +48,7 @@ local function clean_up()
 end
 
 -- Returns the active text of an entry.
-local function current(name)
+local function active_text(name)
   local text = dict:get(prefix .. "next:" .. name)
   if text then
     return text ~= "" and text or nil
@@ -58,7 +60,7 @@ end
 local function stage(hosts, is_full_push, version)
   local staged = {}
   local function put(name, text)
-    if (current(name) or "") == text then
+    if (active_text(name) or "") == text then
       return
     end
     local ok, err = dict:safe_set(prefix .. "next:" .. name, text, 0, version)
@@ -101,7 +103,7 @@ local function store_first_push(hosts)
   dict:set(prefix .. "version", 1)
 end
 
-local function take(body)
+local function apply_push(body)
   local before = dict:get(prefix .. "version")
   if not before then
     return store_first_push(body.hosts)
@@ -132,7 +134,7 @@ function _M.take(body)
     return "another push is under way"
   end
   prefix = route_tables.current()
-  local err = take(body)
+  local err = apply_push(body)
   dict:delete("lock")
   return err
 end
@@ -142,7 +144,7 @@ function _M.table()
   prefix = route_tables.current()
   local hosts = {}
   local function add(name)
-    hosts[name] = current(name)
+    hosts[name] = active_text(name)
   end
   each_key("host:", add)
   each_key("next:", add)

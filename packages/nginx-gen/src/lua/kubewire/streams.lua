@@ -47,8 +47,8 @@ function _M.forget_closed(sessions)
   next_scan_time = ngx.now() + (os.clock() - start_seconds) / max_scan_share
 end
 
--- Adds the sessions in the worker's file to `sessions`. Ended sessions are removed only when new ones arrive or some
--- are denied.
+-- Adds the sessions in the worker's file to `sessions`. Finding closed sessions takes a scan of all sockets, so this
+-- scans only if there are new or denied sessions.
 function _M.follow(path, sessions)
   for line in take_lines(path):gmatch("([^\n]+)\n") do
     local socket = line:match("^[^\t]*")

@@ -54,7 +54,7 @@ function _M.start(ratio, is_parent_based, trusts_parent)
   return header
 end
 
-local function short(text)
+local function truncate(text)
   return (text or ""):sub(1, 1024)
 end
 
@@ -70,18 +70,18 @@ function _M.finish()
     traceId = var.opentelemetry_trace_id,
     spanId = var.opentelemetry_span_id,
     parentId = var.opentelemetry_parent_id,
-    traceState = short(var.http_tracestate),
-    name = short(var.opentelemetry_span_name),
+    traceState = truncate(var.http_tracestate),
+    name = truncate(var.opentelemetry_span_name),
     startMs = math.floor(ngx.req.start_time() * 1000 + 0.5),
     endMs = math.floor(ngx.now() * 1000 + 0.5),
     attributes = {
-      ["http.method"] = short(var.request_method),
+      ["http.method"] = truncate(var.request_method),
       ["http.flavor"] = tostring(ngx.req.http_version()),
       ["http.scheme"] = var.scheme,
-      ["http.host"] = short(var.http_host or var.host),
+      ["http.host"] = truncate(var.http_host or var.host),
       ["http.server_name"] = var.serving_name or var.server_name,
-      ["http.target"] = short(var.request_uri),
-      ["http.user_agent"] = short(var.http_user_agent),
+      ["http.target"] = truncate(var.request_uri),
+      ["http.user_agent"] = truncate(var.http_user_agent),
       ["http.status_code"] = tonumber(var.status),
       ["net.host.port"] = tonumber(var.server_port),
       ["net.peer.ip"] = var.remote_addr,
