@@ -33,6 +33,7 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
   const recorded = new Map<string, number>()
   // The number of queued Events per namespace.
   const waiting = new Map<string, number>()
+  // At most one write runs at a time for each namespace, and four in total.
   const limit = limitByNamespace(1, 4)
   return {
     record: (event) => {

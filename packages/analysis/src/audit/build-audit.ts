@@ -30,7 +30,8 @@ import type { AuditEntry, HereStatus } from './audit-entry.ts'
 import { implicitBehaviours } from './behaviours.ts'
 
 /**
- * Returns the features in use, sorted by kind, name and object.
+ * Returns the features in use, sorted by kind, name and object. In each entry, `here` says how ingress-ts treats the
+ * feature, and `elsewhere` is its Gateway API equivalent.
  *
  * @param configMap - `NAMESPACE/NAME` of the controller's ConfigMap, if it has one.
  */

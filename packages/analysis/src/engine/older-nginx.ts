@@ -10,7 +10,10 @@ import type { ExplainContext } from './explain-context.ts'
 
 const snippetKeys = ['allow-snippet-annotations', 'annotations-risk-level']
 
-/** Caches the variants of each controller, keyed by the number of older defaults that they apply. */
+/**
+ * For each controller, caches its copies with older defaults. The key is the number of defaults that differ, which is
+ * enough to tell the copies apart.
+ */
 const variantCache = oncePer((_: InferredController) => new Map<number, InferredController>())
 
 /**

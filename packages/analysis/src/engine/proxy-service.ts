@@ -53,8 +53,8 @@ export function toService(context: ExplainContext, target: ConnectionTarget, cal
     next('service', entryPoint.trafficKind ? { ...call, purpose: { kind: 'entryPoint', entryPoint, request } } : call),
   ]
   if (portOf(service, port, protocol)) return plan
-  // The Service lacks the port. The controller derives its ports from the listeners, so report the Gateway's failure if
-  // there is one.
+  // The Gateway's Service lacks the port. That Service gets its ports from the Gateway's listeners, so if routing
+  // through the Gateway fails too, report that failure instead of the missing port.
   return [
     after([toRoutes(entryPoint, entryPoint.pods[0], request)], (hops) => (verdictOf(hops) === 'fails' ? hops : plan)),
   ]
@@ -98,7 +98,8 @@ function throughController(
   const candidates = entryPoints.filter(
     ({ rank, trafficKind }) => rank < unmatchedRank && (isWebPort || trafficKind !== undefined),
   )
-  // If a Gateway of ingress-ts has its own Service, it is served only through that Service.
+  // A Gateway that has its own Service is reachable only through that Service. This check is limited to Gateways of the
+  // simulated controller, for which `hasOtherController` is false.
   const viaOwnService = candidates.filter(
     ({ hasOtherController, gateway }) => !hasOtherController && gateway?.services.length,
   )

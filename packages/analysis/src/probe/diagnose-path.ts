@@ -1,6 +1,9 @@
 // Interprets what `explain --probe` observed for one client: the lookup, the reply from the destination, and whether a
 // backend explains that reply. The results are hops, the steps of the connection's path. Called from diagnose-probe.ts.
-// Among the observations, `direct` has the backends' replies to direct connections.
+//
+// The "real request" is the client's request to the destination; `exchanges` has it and the redirects that were
+// followed. Backends are also checked separately: `direct` has their replies to the Pod that normally calls them, and
+// `forwarded` is a reply through a port-forward. The client `'here'` is the machine that runs kubewire.
 
 import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
@@ -39,7 +42,8 @@ export function diagnosePath(
     const hop = diagnoseBackend(clientPath, backend, direct.get(backend), observed, candidateCauses)
     if (hop === undefined) return []
     if (last === undefined) {
-      // No real request was sent. If the request to the backend was guessed, the route may be blamed wrongly.
+      // No real request was sent. If the path or protocol that the controller would send to the backend was only
+      // guessed, a failure attributed to the route may be false, so report it as unknown.
       const blamesRoute = hop.verdict === 'fails' && hop.cause?.object === candidateCauses.route
       return blamesRoute && backend.isGuess ? { ...hop, verdict: 'unknown' as const } : hop
     }
@@ -49,8 +53,8 @@ export function diagnosePath(
   })
   const allBackendsFail =
     hopPerBackend.length === clientPath.backendCount && hopPerBackend.every(({ verdict }) => verdict !== 'reaches')
-  // Backend checks only imitate the real request if a controller sends that request, or if they used
-  // port-forwards. If the real request worked although all such checks failed, ignore the checks.
+  // The backend checks may differ from real traffic if a controller is in between, or if they only used port-forwards.
+  // If the real request worked although all such checks failed, ignore the checks.
   const isImitation = clientPath.controller !== undefined || [...direct.values()].every((reply) => reply === undefined)
   const isOverruled = works && allBackendsFail && isImitation
   // If the connection works, count each backend that was not observed as passing (an empty path).

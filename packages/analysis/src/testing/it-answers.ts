@@ -34,9 +34,9 @@ interface Details {
 }
 
 /**
- * One row of a table. `overrides` is the destination, or overrides of the table's settings. `outcome` is `reaches`
- * followed by the backends' Services, or a failure such as `fails at dns: Service web spec.ports`. Of two objects with
- * the same name, the later one wins.
+ * One row of a table. `overrides` is either the destination as a string, or settings that override the table's.
+ * `outcome` is `reaches` followed by the backends' Services, or a failure such as `fails at dns: Service web
+ * spec.ports`. `objects` are added after the table's common objects, and replace those with the same name.
  */
 type Case = readonly [
   title: string,

@@ -8,8 +8,8 @@ import { compareReply, type SeenReply, serialOf } from './compare-reply.ts'
 import { type DnsCaseQuery, expectKeys, readDnsCase } from './dns-case.ts'
 
 /**
- * Runs a case file on a server that `bench` starts, and returns one result for each query. If the server does not
- * start, every query fails.
+ * Runs a case file on a new server from `bench`, and returns one result for each query. If the server does not start,
+ * every query fails. `bench.live` is set only for a real server, whose answers reflect a change after a delay.
  */
 export async function runDnsCase(
   bench: CaseServerBench,
@@ -30,7 +30,8 @@ export async function runDnsCase(
     }))
   }
   try {
-    // The SOA serial in the last reply to each `q`, for `expect.serial`.
+    // Maps each query's text (`q`) to the SOA serial in its last reply, with which `expect.serial` compares the next
+    // one.
     const serials = new Map<string, number | undefined>()
     for (const [i, query] of scenario.queries.entries()) {
       results.push(await runQuery(server, query, `queries[${i}]`, serials))

@@ -31,8 +31,8 @@ import type {
 /** The client waits this much longer than `timeoutSeconds` for the server to end the watch. */
 const timeoutGraceMs = 15_000
 /**
- * The idle timeout while the deletion of a missing landmark is awaited. A resumed watch replays missed events
- * immediately, so the deletion is not coming after this much silence.
+ * The idle timeout after a probe did not find the landmark, while the watch should deliver its DELETED event. A resumed
+ * watch replays missed events immediately, so after this much silence that event is not coming.
  */
 const replayIdleMs = 5000
 /** The precision of `lastFrameAtMs`. */
@@ -66,8 +66,8 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
 }
 
 /**
- * Continues after a backoff delay. A failed list page is retried. Otherwise `resumeWith` decides: `state` relists,
- * `probe` probes, and anything else reopens the watch.
+ * Continues after a backoff delay. A failed list page is retried. Otherwise `resumeWith` decides: the value `'state'`
+ * relists, `'probe'` probes, and `'watch'` reopens the watch.
  */
 function resume<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   if (state.listing !== undefined) return beginPage(state, state.listing, context)
@@ -83,8 +83,8 @@ function onOpened<T>(state: WatchState, context: WatchContext): WatchTransition<
     const isFirst = listing?.page === 1
     const commands: readonly WatchCommand<T>[] = isFirst ? [{ kind: 'emit', event: initEvent(state) }] : []
     return {
-      // The objects of this page are about to be emitted, so it can no longer be retried. Clearing the token records
-      // that.
+      // The objects of this page are about to be emitted, so it can no longer be retried. Clearing the `continue` token
+      // records that.
       state: { ...state, listing: listing && { ...listing, continue: undefined }, deadlineMs: undefined },
       commands,
     }

@@ -10,6 +10,7 @@ export interface JumpTarget {
   readonly isGoto?: boolean
 }
 
+/** Unlike a target such as `DNAT`, a jump has no fixed name after `-j`, so `names` is empty. */
 export const jump: TargetDefinition<JumpTarget> = defineTarget<JumpTarget>({
   kind: 'jump',
   names: [],

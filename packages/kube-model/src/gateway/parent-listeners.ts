@@ -90,7 +90,10 @@ function listenerEntries(gateway: ResolvedGateway, gatewayIndex: number): readon
   })
 }
 
-/** Adds each listener to `shadowedBy` of the less specific listeners in other namespaces, whose requests it takes. */
+/**
+ * Fills in `shadowedBy`. For example, a listener for `shop.example.org` is added to that of a listener for
+ * `*.example.org` on the same address and port, if their Gateways are in different namespaces.
+ */
 function recordShadowing(entries: readonly ListenerEntry[]): void {
   // The listeners that reserve their hostname on a socket (an address and port).
   const reserving = entries.filter(({ listener }) => listener.heldSocket !== undefined)

@@ -37,8 +37,8 @@ function toServe(
     : branches.map(({ trace }) => controller.doubt?.(request, trace, isServed)).find(Boolean)
   const found = branches.flatMap((branch) => matchingExpectations(controller, branch))
   const pass = found.some((names) => names.includes(wanted))
-  // An uncertain result throws, unless it passes and this controller has a rule for the request. A Gateway regex that
-  // cannot be evaluated always throws.
+  // If the simulation may differ from a real cluster (`uncertainty`), the matcher throws, unless the expectation passes
+  // and this controller has a rule for the request. A Gateway regex that cannot be evaluated always throws.
   const isUnmatched = decision.kind === 'denied' && (decision.by === 'no-rule' || decision.by === 'listener')
   const hasRule = isServed || !isUnmatched
   const isConclusive = pass && hasRule && !gatewayTrace?.isUncertain
@@ -56,7 +56,8 @@ function toServe(
 }
 
 /**
- * Picks the text to show from the equivalent expectations of one outcome. For a backend, the second one has the path.
+ * Picks the text for the failure message from the expectations that match one outcome. For a backend these start with
+ * `backend NAME` and `backend NAME PATH`, and the second is shown.
  */
 function describeOutcome([first, second]: readonly string[]): string | undefined {
   return first === '404' ? first : (second ?? first)

@@ -1,6 +1,10 @@
 // The schema of proxy scenario files (`flows`), which `kubewire test` validates against.
-// test/conformance/cases/proxy/README.md describes the keys. A "blank" is null, `''`, `[]`, `{}`, `false` or `0`; see
-// values.ts.
+// test/conformance/cases/proxy/README.md describes the keys.
+//
+// `mapping` and `lenientMapping` take the required keys, then the optional ones. `lenientMapping` drops an optional key
+// whose value is invalid but "blank" (null, `''`, `[]`, `{}`, `false` or `0`), unless the key is listed in
+// `assertions`. `assertion` rejects an expectation that would compare nothing. `remarks` are ignored keys such as
+// `note`. See values.ts.
 import type { ProxyCase } from '@kubewire/iptables-gen/cases'
 import { nearestWord } from '@kubewire/kube-model'
 import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
@@ -25,7 +29,10 @@ import {
 } from './values.ts'
 
 const family = v.picklist(['IPv4', 'IPv6'])
-/** An IP family as a value: case-insensitive, and IPv4 if blank. `family` is the strict form, for mapping keys. */
+/**
+ * The schema of a `family:` value, which is case-insensitive and IPv4 if blank. The constant `family` above is the
+ * strict form, for the keys of a mapping.
+ */
 const ruleFamily = normalized((value) => (isBlank(value) ? 'IPv4' : value), keyword(family.options))
 const table = v.picklist(['filter', 'nat', 'mangle', 'raw'])
 const protocol = v.pipe(

@@ -18,8 +18,12 @@ export interface MapRow {
 
 type Open = (ref: ObjectRef) => void
 
-/** The symbol for each verdict. */
+/**
+ * The symbol for each verdict. `login` means that the entry point needs authentication, and `restricted` that it allows
+ * only some source ranges.
+ */
 export const marks = { reaches: '✓', fails: '✕', partly: '✕', unknown: '?', login: '⊙', restricted: '◐' } as const
+/** How many items of a long list are shown until the user clicks "more". */
 const shownAtFirst = 5
 
 /** Creates the row of a Service. `findings` are the lint findings about that Service. */

@@ -1,5 +1,6 @@
 // Converts a DNS trace into the web UI's diagram. Each name of the search list that was tried gets a row, with one card
-// (box) per plugin of the server block. Wires (lines) connect the cards, and what the query passes is "lit".
+// (box) per plugin of the server block. Wires (lines) connect the cards. The cards and wires on the query's path are
+// highlighted (`isLit`).
 
 import { explainNameAnswer, type NameLookupResult } from '@kubewire/analysis/internal'
 import { isUnder, type Listener, type QueryExplanation, type RunningBlock } from '@kubewire/dns-core'

@@ -19,7 +19,8 @@ export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
   if (allowedOrigin === origin) level = offersCredentials ? corsLevel.allowedWithCredentials : corsLevel.allowed
   else if (allowedOrigin === '*') level = corsLevel.allowed
   // Browsers refuse credentials with `*`. The safe fix is to list the origins, which raises the level but must not be
-  // reported as a lost protection. No rule lists the sample origin `unknownOrigin`, so it gets no such exemption.
+  // reported as a lost protection, so `acceptedLevel` permits that rise. The exception is `unknownOrigin`, a sample
+  // origin that no rule lists: allowing credentials for it is still reported.
   const mayBecomeListed = allowedOrigin === '*' && offersCredentials && origin !== unknownOrigin
   return {
     name: 'CORS',

@@ -56,8 +56,8 @@ function assumedAddresses({ objects, snapshot }: Input): Pools {
 }
 
 /**
- * Returns a permutation of addresses that gives each shifted object its old address back. The object that had taken
- * that address gets one that became free.
+ * Returns a map from each address on the new side to its replacement, which gives each shifted object its old address
+ * back. If another object has taken that old address, it gets one of the addresses that this frees.
  */
 function movesBetween(before: Pools, after: Pools): ReadonlyMap<string, string> {
   const moves = new Map<string, string>()

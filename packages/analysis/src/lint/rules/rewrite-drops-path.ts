@@ -29,12 +29,12 @@ export const rewriteDropsPath: LintRule = {
           (http?.paths ?? []).flatMap(({ path = '/', pathType }): LintFinding[] => {
             if (pathType === 'Exact') return []
             const [literalPrefix = ''] = /^[\w/.-]*/.exec(path) ?? []
-            // If the path continues with a group of literal alternatives, as in `/(tea)`, the sample requests would not
-            // match it.
+            // Skip a path that continues with a group of literal text, such as `/(tea|coffee)`. The two sample requests
+            // below would not match it.
             if (/^\(\w/.test(path.slice(literalPrefix.length))) return []
             const base = literalPrefix.replace(/\/$/, '')
-            // Sends two different paths below the rule's literal prefix. If the backend receives the same path for
-            // both, the rest is dropped.
+            // Simulate two different requests below the rule's literal prefix, such as `/tea/a` and `/tea/b`. If the
+            // backend receives the same path for both, the rewrite drops what follows the prefix.
             const [firstBackendPath, secondBackendPath] = [`${base}/a`, `${base}/b`].map((target) => {
               const request = {
                 scheme: hasTls ? 'https' : 'http',

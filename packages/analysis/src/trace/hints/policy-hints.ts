@@ -9,8 +9,9 @@ import { toEndpoint } from '../../engine/plan.ts'
 import type { Input } from '../../input/input.ts'
 
 /**
- * Returns one step if a policy denies the packet or might, and none otherwise.
+ * Returns a step for the printed trace if a policy denies the packet or might, and an empty list otherwise.
  *
+ * @param sent - The packet as the client sent it.
  * @param arrived - The packet after NAT, for each outcome that the rules accept.
  */
 export function policyHints(input: Input, sent: Packet, arrived: readonly Outcome['packet'][]): readonly Explanation[] {

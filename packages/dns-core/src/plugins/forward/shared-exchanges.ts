@@ -36,7 +36,11 @@ export class SharedExchanges {
     this.group = group
   }
 
-  /** Joins a recent exchange for an identical query, or starts a new one. */
+  /**
+   * Joins a recent exchange for an identical query, or starts a new one.
+   *
+   * @param acceptsEncoded - whether the reply's records may stay in wire format
+   */
   send(query: Query, acceptsEncoded: boolean): Promise<Attempt> {
     const { group, latestByKey } = this
     const key = mergeKey(query)
@@ -71,7 +75,8 @@ export class SharedExchanges {
     const reservation = upstream.memory?.claim(joinedQueryBytes)
     if (upstream.memory !== undefined && reservation === undefined) return undefined
     group.ports.metrics.add('kubewire_forward_merged_total', [])
-    // Use the first exchange's result, or the reply of a second exchange that starts when the join window ends.
+    // The joined queries get the first exchange's result. If it has not arrived when the join window ends, a second
+    // exchange starts, and its reply is used if it arrives first.
     exchange.joined ??= new Promise((resolve, reject) => {
       const cancel = group.ports.schedule(windowLeftMs, () => {
         queryUpstreams(group, query, acceptsEncoded, { upstream: undefined }).then((retry) => {

@@ -125,7 +125,7 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
   }
   return {
     handle: (query) => answerFrom(tables, config, query),
-    // Pre-encoded responses of later plugins may bypass this plugin for the queries that it passes on.
+    // If this plugin would pass a query on, the server may skip it and send a later plugin's pre-encoded response.
     ignores: (query) => answerFrom(tables, config, query).kind === 'next',
     // One pre-encoded NXDOMAIN may cover all names below `suffix` if this plugin passes them all on.
     treatsAlike(suffix) {

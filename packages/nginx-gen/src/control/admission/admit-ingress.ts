@@ -62,8 +62,8 @@ export function admitIngress(
 /**
  * Like `admitIngress`, but the snapshot need only contain the Ingresses that share a host with this one.
  *
- * @param ownershipError - called with `--host-ownership`; returns why the Ingress may not use its host names, or
- * `undefined` if it may
+ * @param ownershipError - called only if `--host-ownership` is on; returns why the Ingress may not use its host names,
+ * or `undefined` if it may
  */
 export function admitAmong(
   snapshot: ClusterSnapshot,
@@ -111,8 +111,9 @@ function admitTranslated(
   const firstError = ownProblems.find(
     (problem) => problem.severity === 'error' && problem.code !== 'NGX_ANNOTATION_REFERENCE',
   )
-  // COMPAT: an error that only denies requests, such as an allow list that does not parse, is admitted. Its locations
-  // answer 503 (see Extract in ingress-nginx).
+  // COMPAT: only an Ingress that the translation skips is rejected here. One with an error that merely denies requests,
+  // such as an allow list that does not parse, is admitted, and its locations answer 503 (see Extract in
+  // ingress-nginx).
   const isSkipped = skipped.some((object) => isRefTo(object, ingress))
   if (isSkipped && firstError !== undefined) return rejection(messageOf(firstError))
   const overlap = findOverlap(model, withNewIngress, ingress, options)

@@ -85,7 +85,8 @@ export function addBaseConfigStages(
     options.streamNginx !== undefined && settings().extension?.transform === undefined
   const withAllRoutes = (gateways: GatewayModel | undefined): GatewayModel | undefined =>
     gateways && gateway.complete(gateways, gateway.routes.values(), true)
-  // Adds the njs script to the files of the HTTP nginx, if TLS passthrough needs it.
+  // If TLS passthrough needs the njs script, adds it to the files of the HTTP nginx and returns the paths with which
+  // nginx.conf refers to it.
   const putScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
     const { script, directory } = options.streamNginx ?? {}
     if (script === undefined) return {}
@@ -125,8 +126,8 @@ export function addBaseConfigStages(
     const baseConfig = hasRoutingTable(form)
       ? renderBaseConfig(routingOf(model, paths, settings().routingOf(settingsModel)))
       : undefined
-    // `used` lists the settings classes of the routing table. If there are none, the text is complete and serves as its
-    // own ID.
+    // `used` has the settings classes that the routes use. If there are none, the code after this block prints the
+    // complete nginx.conf, and that text serves as its ID.
     if (baseConfig !== undefined && baseConfig.used.size > 0) {
       outputs.putRoutes(baseConfig.table, baseConfig.used.values())
       const routingTableHosts = new Set(baseConfig.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : [])))

@@ -37,8 +37,8 @@ const maxDelayMs = 30_000
 export class Retries {
   readonly #retries = new Map<ConfigCheck, Retry>()
   /**
-   * For each entry, the earlier entry of the same object that it replaced. That happens when nginx also rejects the
-   * version that was served instead of the rejected one.
+   * Maps a quarantine entry to the earlier entry of the same object that it replaced. For example, nginx rejects an
+   * Ingress (first entry), and later also rejects its last good version, which was served instead (second entry).
    */
   readonly #replaced = new WeakMap<Quarantined, Quarantined | undefined>()
   readonly #nowMs: () => number
@@ -55,7 +55,8 @@ export class Retries {
   }
 
   /**
-   * Adds an entry to the quarantine until `retest` passes. If it replaced an earlier entry, that one is then restored.
+   * Keeps an entry in the quarantine until `retest` passes. If the entry replaced an earlier one of the same object,
+   * releasing it restores the earlier one.
    */
   enforce(quarantine: Quarantine, entry: Quarantined, retest: ConfigCheck): void {
     const replaced = quarantine.current(entry)

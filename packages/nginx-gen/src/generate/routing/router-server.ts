@@ -25,7 +25,10 @@ export interface RouterParts {
   }[]
 }
 
-/** The first `server_name` of the server that lists names from the routing table (see listed-names.ts). */
+/**
+ * A placeholder as the first `server_name` of an additional router server. That server lists hosts of the routing table
+ * by name, so that another server's wildcard or regex cannot take their requests (see listed-names.ts).
+ */
 export const listingName = 'router.invalid'
 
 /** Renders an empty server and splits it into `RouterParts`. Without `name`, it is the default server. */

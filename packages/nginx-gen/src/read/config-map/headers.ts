@@ -29,8 +29,9 @@ export interface HeaderSettings {
 
 /**
  * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
- * (`notSimulated`). A `protective` key restricts access, so a running controller keeps its last good value.
+ * affect which requests are allowed. The others can, and `kubewire diff` either shows the effect (`simulated`) or
+ * cannot (`notSimulated`). A `protective` key restricts access, so if it gets an invalid value, a running controller
+ * keeps the last good one instead of using the default.
  */
 export const headerSettings: SettingTable<HeaderSettings> = {
   'add-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every response')),

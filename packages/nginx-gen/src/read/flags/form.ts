@@ -1,6 +1,7 @@
 // Decides which of the four forms of nginx.conf is generated; they differ in how much is moved from the file into Lua.
-// The form depends on `balancing`, `routeData`, the pipeline's `routes` and an extension's annotations. Other code
-// calls these functions instead of reading those options.
+// The form depends on the options `balancing` (whether Lua holds the endpoints), `routes` (whether it holds hosts and
+// paths) and `routeData` (whether it also holds settings such as timeouts), and on whether an extension adds
+// annotations (`extraFamilies`). Other code calls these functions instead of reading those options.
 
 import type { ControllerOptions } from './controller-options.ts'
 

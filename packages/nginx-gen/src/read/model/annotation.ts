@@ -235,8 +235,8 @@ export function defineFamily<V>(family: Family<V>): Family<V> {
 }
 
 /**
- * Returns a family's resolved value from the `features` of a location or Ingress. Throws if the family is not
- * registered.
+ * Returns a family's resolved value. `features` is the field of a location or Ingress that holds these values by family
+ * name. Throws if the family is not registered.
  */
 export function featureOf<V>(features: FeatureValues, family: Family<V>): V {
   if (!Object.hasOwn(features, family.name)) throw new Error(`no value of family ${family.name}`)
