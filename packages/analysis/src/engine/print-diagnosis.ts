@@ -36,6 +36,7 @@ export function printDiagnosis(
   ].join('')
 }
 
+/** Formats where a cause lies: its object, field, file and line. Returns an empty string if it names no object. */
 function subjectOf({ object, field, position }: Partial<Cause> = {}): string {
   const location = position === undefined ? '' : ` (${position.file}:${position.line})`
   return object === undefined ? '' : `${[printRef(object), field].join(' ').trim()}${location}`

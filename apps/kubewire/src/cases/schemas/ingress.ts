@@ -1,6 +1,9 @@
 // The schema of ingress scenario files (`requests`), which `kubewire test` validates against.
-// test/conformance/cases/ingress/README.md describes the keys. A "blank" is null, `''`, `[]`, `{}`, `false` or `0`; see
-// values.ts.
+// test/conformance/cases/ingress/README.md describes the keys.
+//
+// `mapping` and `lenientMapping` take the required keys first, and then the optional ones. `lenientMapping` drops an
+// optional key whose value is blank and invalid, unless `assertions` lists that key. A "blank" is null, `''`, `[]`,
+// `{}`, `false` or `0`; see values.ts.
 
 import { mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
 import type { IngressCase } from '@kubewire/nginx-gen/cases'

@@ -29,9 +29,11 @@ export function mainConfigMap(snapshot: ClusterSnapshot, reference: ObjectKey | 
 }
 
 /**
- * Returns the snapshot without the ConfigMap values that nginx has rejected. A protective key gets its last good value.
- * Without one, a harmless snippet is removed, and any other gets the marker `rejectedValue`, which denies requests.
+ * Returns the snapshot without the ConfigMap values that nginx has rejected. A protective key gets its last good value
+ * instead. If it has none, it gets the marker `rejectedValue`, which denies requests. The exception is a snippet that
+ * does not restrict access, which is removed.
  *
+ * @param reference - the `namespace/name` of the main ConfigMap
  * @param leftOut - the rejected value of each key
  * @param good - the settings that nginx last accepted
  */
@@ -102,8 +104,8 @@ export function isVitalSetting(key: string): boolean {
 }
 
 /**
- * Reports whether a key that nginx already serves may be dropped once it has blocked reloads for too long. A snippet
- * may not, because it could contain a protection or a listener.
+ * Reports whether a key that is part of the running configuration may be dropped once it has blocked reloads for too
+ * long. A snippet is never dropped, because it could contain a protection or a listener.
  */
 export function isExpendableSetting(key: string): boolean {
   return !isVitalSetting(key) && !key.endsWith('-snippet')

@@ -116,6 +116,7 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
   const context = renderContext(location, server, render)
   const outputs = [
     ...renderSessionRecord(context),
+    // DUMMY
     ...renderFamilies(location.features, context, render.model.options.extraFamilies),
   ]
   const { body, http } = withTlsPool(withSnippetContext(renderSettings(outputs, context, render)), context, render)

@@ -158,6 +158,7 @@ function canaryOf(
   return { canary: backend.name, policy: backend.canary }
 }
 
+/** Returns a hash of the backend's name, for use in nginx variable names. It is the `ID` of `$upstream_ID`. */
 function idOf(backend: string): string {
   return hashText(backend).slice(0, 16)
 }
