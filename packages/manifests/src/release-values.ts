@@ -39,7 +39,9 @@ export function parsedFiles(files: readonly string[], root: string): Fields {
 }
 
 /**
- * Returns a digest for each of the release's values, spec fields, variables and source files, by path.
+ * Returns a digest for each of the release's values, spec fields, variables and source files, by path. In the release,
+ * `relevant` is the spec without the fields that cannot affect networking, and `remote` is its chart if that is not in
+ * the repository.
  *
  * @param valueTexts - its values files and inline values, in order
  * @param files - the files of its chart or kustomization, if the repository has them

@@ -44,6 +44,7 @@ export function renderSources(
       isDeclared: true,
     })),
   )
+  // Render the releases that the Flux and Argo CD objects in the output name, recursively.
   renderer.follow()
   return renderer.finished()
 }
@@ -55,13 +56,19 @@ const maxReleaseNameLength = 53
 class Discovery {
   readonly #repository: Repository
   readonly #renderer: ReleaseRenderer
-  /** The directories that are named by releases in the unrendered files. */
+  /**
+   * The directories that Flux and Argo CD objects deploy, as found in the repository's files before anything is
+   * rendered.
+   */
   readonly #targets: readonly string[]
   /**
-   * The files with a release that deploys their own directory. Something else applies such a file, so it is read even
-   * if that directory's kustomization does not list it.
+   * The files with a Flux or Argo CD object that deploys the file's own directory. Such a file is applied from outside
+   * to bootstrap the cluster, so it is read even if that directory's kustomization does not list it.
    */
   readonly #bootstrapFiles: ReadonlySet<string>
+  /**
+   * The root directory of each cluster, such as `clusters/prod`. Empty if the repository describes only one cluster.
+   */
   readonly #clusters: readonly string[]
 
   constructor(repository: Repository, options: RepositoryRenderOptions) {
@@ -96,8 +103,8 @@ class Discovery {
     const containsReleases = (directory: string): boolean =>
       kustomizer.textsOf(directory).some((text) => /kustomize\.toolkit|argoproj/.test(text))
 
-    // The first pass renders what no release names, and follows its releases. The second pass renders the release
-    // targets that were not reached.
+    // The first pass renders the files and kustomizations that no Flux or Argo CD object deploys, and then everything
+    // that they deploy. The second pass renders the `#targets` that the first did not reach.
     for (const isSecondPass of [false, true]) {
       const shouldRender = (path: string): boolean => {
         if (this.#renderer.isDone(resolve(path))) return false
@@ -165,6 +172,7 @@ class Discovery {
     }
   }
 
+  /** Renders directories that no Flux or Argo CD object has deployed, each with a default release. */
   #renderAlone(paths: readonly string[], reason: Job['reason']): void {
     this.#renderer.render(paths.map((path) => ({ release: this.#defaultRelease(path), path, reason })))
   }

@@ -19,7 +19,10 @@ export async function freePort(): Promise<number> {
   }
 }
 
-/** Serializes the servers of one process, so that none can bind a port between another server's check and its bind. */
+/**
+ * Resolves when the latest `onUnusedPorts` call has finished. Each call waits for the previous one, so that no server
+ * of this process can bind a port between another server's check and its bind.
+ */
 let lastTurn: Promise<unknown> = Promise.resolve()
 
 /** Checks that all of the server's ports are unused, and then calls `listen`. Rejects with EADDRINUSE otherwise. */

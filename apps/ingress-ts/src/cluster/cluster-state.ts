@@ -47,6 +47,7 @@ export interface ClusterStateOptions {
   /** Whether to watch Namespace objects, which `--watch-namespace-selector` needs. */
   readonly watchesNamespaces: boolean
   readonly resyncPeriodMs: number
+  /** The Gateway API objects, which are watched separately and merged into the snapshot and the changes. */
   readonly gateways?: GatewayObjects | undefined
   readonly onError: (error: WatchError) => void
   /** Called when RBAC starts to allow listing IngressClasses, after forbidding it at startup. */

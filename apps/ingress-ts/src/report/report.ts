@@ -45,6 +45,7 @@ export function createReporter(
   const warnAboutExpiry = createExpiryReport(log)
   const problemReporter = createProblemReporter(context, pipeline, systemClock.nowMs)
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: context.pod }
+  // Whether nginx has accepted at least one configuration.
   let hasAccepted = false
   const clusterMetrics = createClusterMetrics(metrics, pipeline, requestMetrics)
   const reportAccepted = ({ ingresses, problems, certificates }: Accepted): void => {
@@ -52,7 +53,8 @@ export function createReporter(
     hasAccepted = true
     clusterMetrics.invalidate()
     metrics.accepted()
-    // `true` marks the list as partial, so that the warnings about other certificates are not repeated later.
+    // `true` marks the list as partial. Otherwise the warnings already logged for unlisted certificates would be
+    // forgotten, and logged again later.
     warnAboutExpiry(certificates.map(certificateDetails), wallMs(), true)
     problemReporter.add(problems)
     // COMPAT: each new or changed Ingress gets a `Sync` Event (ingress-nginx 1.15 store.go).
@@ -120,8 +122,8 @@ export function createReporter(
           error: lastFailure,
           failures: result.failures,
         })
-        // If no object is found to cause a rejection, `failed` follows `rejected` for the same attempt. Count it only
-        // once.
+        // When nginx rejects a configuration and no object can be identified as the cause, the same attempt reports
+        // `rejected` and then `failed`. Count it only once.
         if (previousKind !== 'rejected') reportFailure(lastFailure)
         break
       }

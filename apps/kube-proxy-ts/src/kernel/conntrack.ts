@@ -24,8 +24,8 @@ export interface Conntrack<Group extends FlowGroup = FlowGroup> {
    */
   list(family: IpFamily, isStale: (flow: TrackedFlow) => boolean): Promise<readonly Group[]>
   /**
-   * Deletes groups from one `list` result, and returns those that it deleted. The others need another round. Entries
-   * that are already gone are ignored.
+   * Deletes groups from one `list` result, and returns those that it deleted. If any are left, the flow cleaner runs
+   * again. Entries that are already gone are ignored.
    */
   remove(family: IpFamily, groups: readonly Group[]): Promise<readonly Group[]>
 }

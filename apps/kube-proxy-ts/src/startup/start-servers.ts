@@ -40,7 +40,8 @@ export async function startServers(context: ProxyContext): Promise<void> {
     ...(configuration.healthzBindAddress === '' ? [] : [start('healthz', () => serveHealth(serverOptions))]),
     ...(configuration.metricsBindAddress === '' ? [] : [start('metrics', () => serveMetrics(serverOptions))]),
   ]
-  // An address that is in use must not delay the rules, unless the configuration makes it fatal.
+  // Wait for the servers only if a bind failure is fatal. Otherwise an address that is in use would delay the first
+  // sync of the proxy rules.
   if (configuration.bindAddressHardFail) await Promise.all(servers)
 }
 

@@ -19,5 +19,6 @@ export async function waitForFirstAnswer(context: DemoContext): Promise<void> {
     (text) => /^[0-9.]+$/.test(text),
     15_000,
   )
+  // `eventually` returns `10.96.0.1 after 120 ms` on success, and `OUTPUT, still after 15020 ms` on a timeout.
   if (!/^[0-9.]+ after /.test(answer)) throw new DemoError(`no name resolves through ${server}: ${answer}`)
 }

@@ -29,7 +29,8 @@ const withEveryBackend = oncePer((model: Model) =>
 
 /**
  * Returns the model and request to simulate. If the client's credentials are known, every backend gets an endpoint,
- * because nginx would otherwise answer 503 before it runs the access checks.
+ * because nginx would otherwise answer 503 before it runs the access checks. The request then also gets a dummy
+ * password, because the simulation stops without one. `authHops` checks the real credentials.
  */
 export function simulationOf(model: Model, request: WebRequest): readonly [Model, SimulatedRequest] {
   const simulated = { ...request, clientAddress: request.clientIp?.text ?? outsideAddress }

@@ -13,6 +13,8 @@ import type { WebRequest } from './web-request.ts'
 /**
  * Follows the request to the backend of the matching rule. The result is a list of hops, the steps that `explain`
  * prints. Implementation-specific paths, and annotations that may affect routing or access, yield `unknown` hops.
+ *
+ * @param closestIngress - the Ingress whose host matches the request best. It is reported if no path matches.
  */
 export function bySpecification(
   context: ExplainContext,

@@ -5,7 +5,7 @@ import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { type ConnectionEnd, PlaceError, parsePlace as parse } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 
-/** Calls `read`, and rethrows a `PlaceError` as an `ArgumentError`. */
+/** Calls `read`, and rethrows a `PlaceError` (a malformed, ambiguous or unknown object name) as an `ArgumentError`. */
 export function asArgument<T>(read: () => T): T {
   try {
     return read()

@@ -83,8 +83,8 @@ function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: E
 }
 
 /**
- * Returns a headless Service's endpoints in the requested topology zone. If there are none, `prefer` falls back to all
- * endpoints.
+ * Answers a query for `TOPOLOGY_ZONE.pin._zone.SERVICE…` or `TOPOLOGY_ZONE.prefer._zone.SERVICE…` with a headless
+ * Service's endpoints in that topology zone. If there are none, `prefer` falls back to all endpoints.
  */
 function zonalEntries(
   service: ClusterService,

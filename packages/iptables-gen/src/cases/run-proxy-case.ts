@@ -135,8 +135,8 @@ async function checkSync(
         differ(expected.rulesTotal, await driver.rulesTotal(family)),
       )
     if (driver.sync === undefined || expected === undefined) continue
-    // These details apply only to upstream kube-proxy. kube-proxy-ts plans its writes differently, so only its
-    // resulting state is checked.
+    // The remaining expectations describe what a sync writes, and apply only to upstream kube-proxy. kube-proxy-ts
+    // plans its writes differently, so only its resulting state is checked.
     const found = await driver.sync(family)
     for (const part of ['mode', 'chainsWritten', 'chainsDeleted', 'rulesLastSync'] as const)
       if (expected[part] !== undefined)
@@ -196,9 +196,10 @@ async function checkRules(
     })
 }
 
-// Compares the KUBE-* chains of the first iptables-restore input with the installed ones, in both directions. It
-// ignores all other chains, the canary and the kubelet's chains. It also ignores an empty KUBE-FIREWALL that the input
-// omits, because the setup of the jumps creates it.
+// Compares the KUBE-* chains in the scenario's `ruleset` (the iptables-restore input of the first sync) with the
+// installed ones. Both missing and extra chains count. It ignores KUBE-PROXY-CANARY and the kubelet's chains. It also
+// ignores an empty KUBE-FIREWALL that `ruleset` omits, because that chain is created separately, together with the jump
+// rules to it.
 function rulesetDifference(expected: SavedTables, found: SavedTables): string | undefined {
   const differences: string[] = []
   for (const table of ['filter', 'nat']) {
@@ -215,6 +216,7 @@ function rulesetDifference(expected: SavedTables, found: SavedTables): string | 
   return differences.length === 0 ? undefined : differences.join('\n')
 }
 
+/** Compares the expected chains with the installed ones, both in the form that iptables-save prints. */
 async function checkSaved(driver: CaseDriver, expectedRules: SavedState, name: string, probes: Probes): Promise<void> {
   for (const [family, tables] of Object.entries(expectedRules)) {
     const found = await driver.saved(parseFamily(family))

@@ -13,7 +13,7 @@ export interface Tally {
    */
   readonly noLocalEndpoints: { readonly internal: number; readonly external: number }
   /**
-   * The Services with a health check node port, by `namespace/name`. The map keeps its identity until one of them
+   * The Services with a health check node port, by `namespace/name`. The same Map object is reused until one of them
    * changes.
    */
   readonly healthChecks: ReadonlyMap<string, HealthCheck>

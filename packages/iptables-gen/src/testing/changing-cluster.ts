@@ -13,15 +13,18 @@ export interface ServiceMutation {
   readonly index: number
   readonly kind: 'service' | 'endpoints' | 'gone'
   readonly type: 'ClusterIP' | 'NodePort' | 'LoadBalancer'
+  /** Whether a NodePort or LoadBalancer Service has `externalTrafficPolicy: Local`. */
   readonly isLocal: boolean
+  /** Whether the Service has `sessionAffinity: ClientIP`. */
   readonly isSticky: boolean
   readonly hasTwoPorts: boolean
+  /** The last octet of each endpoint's address. Odd ones are on the node `edge-1`, and even ones on `edge-2`. */
   readonly endpoints: readonly number[]
 }
 
 /**
- * The number of possible changes. The factors are the Services, 4 entries for the kind of change, 3 Service types, 2^3
- * combinations of flags and 2^9 subsets of endpoints. `changeOf` accepts any integer below it.
+ * The number of codes that `changeOf` accepts, counting from 0. It multiplies the choices: the Service, 4 for the kind
+ * of change, 3 Service types, 2^3 combinations of flags and 2^9 subsets of endpoints.
  */
 export const changeCount: number = serviceCount * 4 * 3 * 8 * 512
 

@@ -5,17 +5,17 @@ import { readFrame } from '../generate/routing/render-routed.ts'
 import type { NginxState } from '../generate/shared-memory/changes.ts'
 
 /**
- * Returns the state that a running nginx will have once the data of `wanted` is pushed to it. The fields `text`,
- * `frame` and `rendered` (its settings classes: the named locations that routes share) come from `text`, and all others
- * from `wanted`.
+ * Returns the state that a running nginx will have once the data of `wanted` is pushed to it. It is a copy of `wanted`
+ * with three fields taken from the running nginx.conf: `text`, `frame` (which identifies the text without its settings
+ * classes) and `rendered` (its settings classes). A settings class is a named location that routes with equal settings
+ * share.
  *
  * @param text - the nginx.conf that the running workers have loaded
  *
  * @deprecated Since 0.2.0. There is no public successor.
  */
 export function foundState<S extends NginxState>(text: string, wanted: S): S {
-  // `frame` identifies nginx.conf without its settings classes. If nginx.conf uses no routing table, `frame` is the
-  // whole text.
+  // If nginx.conf uses no routing table, `frame` is the whole text.
   const { frame, classes } = readFrame(text) ?? { frame: text, classes: [] }
   return { ...wanted, text, frame, rendered: classes }
 }

@@ -30,6 +30,7 @@ export function servingBackends(
   const backends = backendsByName(model)
   const main = backends.get(upstream ?? '')
   if (main === undefined) return []
+  // `alternatives` names the backend's canaries. Only the first is used.
   const canaryBackend = backends.get(main.alternatives[0] ?? '')
   const onlyMain = [{ backend: main, probability: 1 }]
   if (canaryBackend === undefined || canaryBackend.endpoints.length === 0) return onlyMain
@@ -51,6 +52,7 @@ export function backendsByName(model: Model): ReadonlyMap<string, Backend> {
   return index
 }
 
+/** The probability that the canary gets the request, with the reason. */
 type Share = Omit<ServingBackend, 'backend'>
 
 /** Decides by the affinity cookie. Its value has the form `ENDPOINT|BACKEND`, and keeps a client on that backend. */
@@ -98,7 +100,8 @@ function canaryShare({ canary }: Backend, request: SimulatedRequest): Share | un
 function headerDecision(value: string, wanted: string | undefined, pattern: string | undefined): 0 | 1 | undefined {
   if (wanted !== undefined) return value === wanted ? 1 : undefined
   if (pattern !== undefined) {
-    // If the pattern does not compile, the request goes to the main backend. The translation reports such a pattern.
+    // If the pattern does not compile, the request goes to the main backend. Such a pattern is reported earlier, when
+    // the Ingress is translated.
     const compiled = compilePattern(pattern, false)
     if (compiled === undefined) return 0
     return compiled.test(value) ? 1 : undefined

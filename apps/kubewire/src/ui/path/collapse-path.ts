@@ -4,8 +4,8 @@
 import type { Card, Path, Wire } from './path.ts'
 
 /**
- * Limits each column to `maxCards` cards, preferring the lit ones (those that the request passes). Columns whose cards have
- * fixed rows are not collapsed.
+ * Limits each column (`layer`) to `maxCards` cards, preferring those that the request passes (`isLit`). Columns whose
+ * cards have fixed rows are not collapsed.
  */
 export function collapsePath(path: Path, maxCards = 8): Path {
   const columns = new Map<number, Card[]>()
@@ -43,7 +43,12 @@ function moreCard(layer: number, surplus: readonly Card[]): Card {
   }
 }
 
-/** Redirects the wires of collapsed cards to the card that replaces them, and merges duplicates. */
+/**
+ * Redirects the wires (the lines between cards) of collapsed cards to the card that replaces them, and merges
+ * duplicates.
+ *
+ * @param replacements - maps the ID of each collapsed card to the ID of the card that replaces it
+ */
 function rewire(wires: readonly Wire[], replacements: ReadonlyMap<string, string>): readonly Wire[] {
   const byEnds = new Map<string, Wire>()
   for (const wire of wires) {

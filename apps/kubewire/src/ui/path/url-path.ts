@@ -25,6 +25,10 @@ import { collapsePath } from './collapse-path.ts'
 import type { ObjectIndex } from './object-index.ts'
 import { type Card, type CardLine, type PathAnswer, plainCard, type Tone, type Wire } from './path.ts'
 
+/**
+ * A diagram under construction. Wires are the lines between cards. A card's `layer` is its column, and `isLit` means
+ * that the request passes it. The request's own card has the ID `question`.
+ */
 interface Drawing {
   readonly cards: Card[]
   readonly wires: Wire[]
@@ -166,6 +170,10 @@ function drawServers(drawing: Drawing, servers: readonly SourceNode[], trace: Tr
   return chosen
 }
 
+/**
+ * Adds cards for the chosen location and its neighbours. Returns the ID of the chosen location's card, or else
+ * `server`, the ID of the server's card.
+ */
 function drawLocations(drawing: Drawing, trace: Trace, server: string): string {
   const chosen = trace.location[0]
   const locations = (trace.server?.children ?? []).filter(({ name }) => name === 'location')
@@ -253,6 +261,7 @@ function backendCard(id: string, backend: Backend, why: string | undefined): Car
   }
 }
 
+/** Adds a final card for a request that reaches no backend, such as one that nginx redirects or denies. */
 function drawAnswer(drawing: Drawing, trace: Trace, from: string): void {
   const { outcome } = trace
   const status = outcome.kind === 'answer' ? outcome.status : undefined

@@ -22,7 +22,8 @@ export function dnsChanges(
   const changesIn = (zonesOf: typeof forwardZones): readonly EffectChange[] =>
     diffEffects(dnsEffects(before, corefileFor(before), zonesOf), dnsEffects(after, corefileFor(after), zonesOf))
   const forward = changesIn(forwardZones)
-  // PTR records mostly repeat the forward zones, so they are compared only if the forward zones have no difference.
+  // The reverse zones (PTR records) mostly repeat the other zones, so they are compared only if those have no
+  // difference.
   return [
     ...(corefile === undefined ? configurationChanges(before, after) : []),
     ...(forward.length > 0 ? forward : changesIn(listClusterZones)),
@@ -85,6 +86,7 @@ function dnsEffects(
     answers.set(key, answer)
     answer.data.add(comparedData(record))
   }
+  // The zones of the k8s_gateway plugin cannot be listed, so its hostnames are queried one by one.
   const hostnames = hostnameEffects(server, snapshot)
   server.close()
   const records = [...answers.values()].map(({ subject, question, data }) => ({

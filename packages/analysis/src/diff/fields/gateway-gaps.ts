@@ -51,7 +51,7 @@ export function errorEffects(
       })),
     ),
   ]
-  // The routes that ingress-ts itself serves.
+  // The routes that ingress-ts itself serves. `foreignGateways` are the Gateways of other controllers.
   const managedRoutes = new Set(
     gateways
       .filter(({ ref }) => !foreignGateways.has(printRef(ref)))

@@ -18,6 +18,7 @@ import { differingObjects, workloadsOf } from './workloads.ts'
 
 /** A connection that exists on both sides, with a function that follows it on one side. */
 export interface ConnectionCheck {
+  /** The host, Service or workload that the report's entry is about. */
   readonly subject: string
   /** The heading of the entry in the report, such as `TCP 80`. */
   readonly question: string
@@ -45,7 +46,9 @@ export function connectionChecks(
   const changed = differingObjects(inputs)
   if (changed.size === 0) return { checks: [], omittedUrls: 0 }
   const namespaces = new Set([...changed.values()].map(({ metadata }) => metadata?.namespace || 'default'))
-  // A publication is one backend of an Ingress or route rule, and its `question` is a sample request for that rule.
+  // A publication is one backend of an Ingress or route rule, and its `question` is a sample request for that rule. An
+  // Ingress has one for HTTP and one for HTTPS. The secondary one (`isOtherScheme`), such as HTTP for an Ingress with
+  // TLS, is skipped.
   const oldUrls = new Set(publicationsOf(inputs[0]).map(({ question }) => question.to))
   const ranked = publicationsOf(inputs[1])
     .filter(({ question, isOtherScheme }) => !isOtherScheme && oldUrls.has(question.to))

@@ -297,7 +297,8 @@ function memberOf(value: TemplateValue, name: string): TemplateObject[string] {
     throw new Error(`can't evaluate field ${name}`)
   }
   const object = value as TemplateObject
-  // A missing key of a map is allowed, but a missing field of a struct is an error.
+  // A missing key of a Go map is allowed, but a missing field of a struct is an error. The field `isStructure` marks an
+  // object as a struct.
   if (!Object.hasOwn(object, name) && object['isStructure'] === true) throw new Error(`can't evaluate field ${name}`)
   return object[name]
 }

@@ -37,8 +37,8 @@ export interface PortView {
   /** All endpoints of the port, including those that this node does not use. */
   readonly all: readonly EndpointInfo[]
   /**
-   * The number of distinct ready endpoint addresses on this node, over all ports of the EndpointSlices. Present only
-   * with a health check node port.
+   * The number of distinct ready endpoint addresses on this node, counted over all ports of the Service's
+   * EndpointSlices. It is set only if the Service has a `healthCheckNodePort`, which reports this number.
    */
   readonly localReady?: number
   /** The hash that ends the names of the port's chains. */

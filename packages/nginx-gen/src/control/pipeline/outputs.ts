@@ -43,7 +43,7 @@ export interface PatternUse {
 }
 
 /**
- * The version of an Ingress that is served (`ingress`), which may be an older one than that in the cluster (`wanted`).
+ * `wanted` is the Ingress as it is in the cluster. `ingress` is the version that is served, which may be an older one.
  */
 export interface ServedIngress {
   readonly ingress: Ingress
@@ -88,7 +88,7 @@ export class Outputs {
   readonly translated: PipelineTable<ChosenIngress>
   /** Called when an entry of `translated` has changed. */
   onTranslated: (key: string, chosen: ChosenIngress | undefined) => void = () => {}
-  /** The routes and listeners that claim host names on the address of the Ingresses. */
+  /** The routes and listeners that claim host names on the address that Gateways share with Ingresses. */
   readonly gatewayClaimants: PipelineTable<Claimant>
   /** The listeners whose hostname belongs to another object, by `listenerId`. */
   readonly takenListeners: PipelineTable<TakenListener>
@@ -111,8 +111,8 @@ export class Outputs {
    */
   readonly diagnostics: PipelineTable<Problem>
   /**
-   * The servers, by lower-case host. In this table and in `attachments`, the values as of the last commit have the
-   * access checks that nginx applies now.
+   * The servers, by lower-case host. The last committed values of this table and of `attachments` show which access
+   * checks the running nginx applies.
    */
   readonly servers: PipelineTable<Server>
   /** Each route as it is attached to a listener, by routing table key and route. */
@@ -163,7 +163,7 @@ export class Outputs {
     for (const problem of problems) this.diagnostics.put(printProblem(problem), problem)
   }
 
-  /** Adds to `tableNames` the names for which `needsListing` is true. */
+  /** Adds host names of the Lua routing table to `tableNames`, but only those for which `needsListing` is true. */
   putTableNames(names: readonly TableName[], needsListing: (name: TableName) => boolean): void {
     for (const one of names) if (needsListing(one)) this.tableNames.put(JSON.stringify(one), one)
   }

@@ -1,6 +1,8 @@
-// Sends routes, endpoints and certificates to nginx's shared memory for the synchronizer, and writes the files that
-// they refer to. The pipeline keeps this data in tables. After a push, the pushed values are *committed* there, so that
-// each table's remaining changes are what nginx has not received yet.
+// Sends routes, endpoints and certificates to nginx's shared memory, and writes the files that they refer to. Used by
+// synchronizer.ts.
+//
+// The pipeline, which computes this data from the cluster's objects, keeps it in tables that track their changes. After
+// a push, the pushed values are *committed*, so a table's uncommitted changes are what nginx has not received yet.
 
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
 import { type DataChange, isEmptyChange } from '../../generate/shared-memory/changes.ts'
@@ -12,7 +14,10 @@ import type { Accepted, SyncPort } from './sync-port.ts'
 
 /** Pushes the pipeline's data to nginx. */
 export class DataPusher {
-  /** The certificates that were pushed. The synchronizer reports them and then clears the list. */
+  /**
+   * The hosts whose certificate a push has changed, each with its new certificate. The synchronizer reports them and
+   * then clears the list.
+   */
   pushedCertificates: Accepted['certificates'] = []
   readonly #pipeline: Pipeline
   readonly #port: SyncPort
@@ -45,7 +50,10 @@ export class DataPusher {
     this.pushedCertificates = [...this.pushedCertificates, ...certificates]
   }
 
-  /** Pushes a change to the running workers. It is also added to `next`, the configuration that is being loaded. */
+  /**
+   * Pushes a change to the running workers. If a reload is in progress, the change is also added to `next`, the
+   * configuration that is being loaded.
+   */
   async pushChange(change: DataChange, files: readonly NamedFile[], next: NextConfig | undefined): Promise<void> {
     const certificates = newCertificates(this.#pipeline)
     next?.amend(change, files)

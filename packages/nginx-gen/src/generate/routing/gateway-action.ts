@@ -16,7 +16,8 @@ import { redirectsLate } from './target-features.ts'
 
 /**
  * Returns the action for one target (weighted backend) of a rule, or `undefined` if requests are forwarded unchanged.
- * `headers` are the request headers that nginx sets itself.
+ * `headers` are the "managed" request headers, which nginx sets itself. A filter changes such a header through a
+ * variable.
  */
 export function actionOf(
   rule: ResolvedRule,
@@ -56,6 +57,8 @@ export function actionOf(
       filters.externalAuth && filters.externalAuth.before?.redirect === undefined
         ? authOf(filters.externalAuth, managed, settings)
         : undefined,
+    // The rule solves ACME challenges and is exempt from an access rule. Lua then accepts only the requests that an
+    // ACME server sends.
     isChallenge: isExempt || undefined,
   }
   const isEmpty = Object.values(action).every((value) => value === undefined)
@@ -75,6 +78,8 @@ function authOf(
   const addressVariables = addressHeaders.map(headerVariable)
   const firstUnsafe = changes.findIndex(({ name }) => addressVariables.includes(`$${valueVariable(name, managed)}`))
   return {
+    // Common headers, such as `cookie`, reach the auth service through variables. Each pair is the variable to fill and
+    // the variable to copy from.
     sent: requestHeaders.filter(isUsualAuthHeader).map((name) => [sentVariable(name), valueVariable(name, managed)]),
     changesBefore: firstUnsafe === -1 ? changes.length : firstUnsafe,
     path: rewrite?.path && pathOf(rewrite.path),

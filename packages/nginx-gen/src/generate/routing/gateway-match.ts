@@ -37,8 +37,8 @@ export interface GatewayMatch {
   /** The route hostnames that cover the host, most specific first. */
   readonly hostnames: readonly string[]
   /**
-   * The matches that the request satisfies, in order of precedence. The first one wins. Empty if that one must not
-   * serve the host, because another namespace owns it.
+   * The matches that the request satisfies, in order of precedence. The first one wins. The list is empty if the
+   * winning route has no hostnames and another namespace owns the host.
    */
   readonly matches: readonly MatchEntry[]
   /** Returns every match of these hostnames, including those that the request does not satisfy. */
@@ -88,6 +88,7 @@ export function matchEntries(
   const listenerSocket = socket === challengeSocket ? 'http' : socket
   const listener = names.find((name) => hasEntry(listenerKey(listenerSocket, name)))
   if (listener === undefined) return undefined
+  // One entry for each route hostname that covers the host. The entry's `name` is that hostname.
   const entries = names.flatMap((name) => rulesEntry(rulesKey(socket, listener, name)) ?? [])
   // A host of a rejected Gateway (`closedKey`) must not fall through to catch-all rules. It is served only by rules
   // whose listener or route has a hostname.

@@ -13,11 +13,14 @@ import type { SettingsClass } from './settings-class.ts'
 /** The names of the settings classes in the running nginx. */
 export interface RunningClasses {
   readonly all: readonly string[]
-  /** The classes that the running routes use. */
+  /** The subset of `all` that the routes in the running nginx still send requests to. */
   readonly entered: readonly string[]
 }
 
-/** Remembers the classes in `used`, and returns the classes of the running nginx that should be kept in addition. */
+/**
+ * Remembers `used`, the classes of the new routes. Returns the other classes of the running nginx that should stay in
+ * nginx.conf.
+ */
 export type ClassKeeper = (
   used: ReadonlyMap<string, SettingsClass>,
   running: RunningClasses,
@@ -58,6 +61,7 @@ export function createClassKeeper(): ClassKeeper {
   }
 }
 
+/** Returns the variable that a `map` block defines, such as `$hsts`. */
 function variableOf(map: ConfigNode): string {
   const name = map.kind === 'block' ? map.args.at(-1) : undefined
   return name !== undefined && 'text' in name ? name.text : ''

@@ -49,11 +49,13 @@ export function serveTarget(
   const failure = conflictOf(context, namespace, target)
   if (failure !== undefined) {
     const denying = { weight: target.weight, filters: target.filters, failure }
-    // The key `''` has the settings of a rule without ExtensionRef filters.
+    // `context.features` is keyed by a rule's ExtensionRef filters. The key `''` has the settings of a rule without
+    // any.
     return { target: denying, features: context.features[''] as FeatureValues, isExempt: false }
   }
   const routeFeatures = ownFeatures(context, namespace, target)
   const combinedFeatures = policy === undefined ? routeFeatures : underPolicy(policy)(routeFeatures)
+  // A solver is a rule that only forwards ACME challenges.
   if (redirectsLate(target.filters, combinedFeatures) && !isSolver(rule, target))
     return { target, features: forRedirects(combinedFeatures), isExempt: false }
   // An ExternalAuth filter replaces the ConfigMap's `global-auth-url`.
@@ -63,8 +65,8 @@ export function serveTarget(
 }
 
 /**
- * Reports whether a redirect must wait for an access check: either source ranges without `satisfy: any`, or an
- * ExternalAuth filter that precedes the redirect in the rule.
+ * Reports whether the target has a redirect that must wait for an access check. The check is either source ranges
+ * without `satisfy: any`, or an ExternalAuth filter that precedes the redirect in the rule.
  */
 export function redirectsLate(
   { redirect, externalAuth: filter }: RuleTarget['filters'],

@@ -90,8 +90,8 @@ function isUrlInRouteData(
 }
 
 /**
- * Returns `text` as an argument. If the auth URL is in the routing table, the text before the first variable goes there
- * too.
+ * Returns `text` as the argument of a directive. If the auth URL is in the routing table, the part of `text` before its
+ * first variable is stored there too, under the name `route_auth_<name>`.
  */
 function argumentOf(name: string, text: string, value: ExternalAuth, context: RenderContext): Argument {
   return isUrlInRouteData(value, context) ? perRoutePrefix(`route_auth_${name}`, text) : interpolated(text)
@@ -150,8 +150,9 @@ function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirec
   const proxySettings = featureOf(location.features, proxy)
   const buffers = { ...proxySettings, ...(value.cacheKey === undefined ? {} : { buffering: 'on' as const }) }
   const certificate = server.clientAuth?.kind === 'verify' ? server.clientAuth : undefined
-  // A backend can enter any location with X-Accel-Redirect. So checked and unchecked URLs are kept in different
-  // variables. Otherwise a location that skips the destination check could be used to fetch a URL that needs it.
+  // URLs that skip the destination check are kept in a different variable from those that need it. A backend can enter
+  // any location with X-Accel-Redirect, so a shared variable would let it fetch a URL through a location that skips the
+  // check.
   const target = argumentOf(isDirect ? 'direct_url' : 'url', withPath(value.url), value, context)
   const header = (name: string, text: string): ConfigNode =>
     directive('proxy_set_header', name, text === '' ? literal('') : word(text))

@@ -6,7 +6,8 @@ import type { ObjectRef } from '@kubewire/kube-model'
 
 /**
  * The fields of an HTTP session that use the same nginx variables in every location. The first identifies the socket,
- * and ends with nginx's port. Only the last three can contain a tab.
+ * and ends with nginx's port. `$kubewire_filter_login` is `external` for a route with an ExternalAuth filter. Only the
+ * last three fields can contain a tab.
  *
  * In the full record, three location-specific fields precede these: `@` followed by the location's access rules, the
  * client address, and the subject of the client certificate.
@@ -55,16 +56,17 @@ export interface RequestSession extends CommonSession {
   /** The backend that received the request. For a canary, this differs from the rule's backend. */
   readonly backend: string
   /**
-   * Tokens for the protections that the worker applied. `undefined` for workers of version 0.3.0, which do not report
-   * them.
+   * The access rules that the worker applied, as tokens such as `basic`, `external`, `certificate`, or `any` for
+   * `satisfy any`. `undefined` for workers of version 0.3.0, which do not report them.
    */
   readonly applied: readonly string[] | undefined
   /**
-   * The kinds of authentication that the request passed, plus `certificate` if its server requested a client
-   * certificate.
+   * The kinds of authentication that the request passed (`basic`, `external`), plus `certificate` if its server
+   * requested a client certificate.
    */
   readonly logins: readonly string[]
   readonly hasVerifiedCertificate: boolean
+  /** The subject of the client certificate. */
   readonly subject: string | undefined
   /**
    * All request headers, with values only for those that a route match tested. `undefined` if no match tested a header.
