@@ -59,6 +59,7 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
 
 /** The nginx instances to take over (HTTP and TCP/UDP), and the default certificate that is being generated. */
 interface StartupState {
+  /** The HTTP nginx. */
   readonly found: RunningNginx | undefined
   readonly foundStreamNginx: RunningNginx | undefined
   readonly fallbackCertificate: Promise<string>
@@ -72,6 +73,7 @@ async function run(
   const extension = flags.extension === '' ? undefined : await loadInitialExtension(flags.extension)
   const nginxVersion = nginxVersionOf(flags['nginx-binary'], log)
   const files = await prepareRunDirectory(context, found !== undefined)
+  // Carries events back to the controller, such as an exit of nginx or new addresses for a DNS name.
   const feedback = createFeedback()
 
   // Watch
@@ -83,6 +85,7 @@ async function run(
   // Apply
   const applying = startApplying(context, { ...watched, pipeline, files, feedback, found, foundStreamNginx })
   const { controller } = applying
+  // Lets nginx's workers ask whether their open connections are still authorized.
   const sessions = await startSessions(context, applying, { pipeline, files })
 
   // Report
@@ -190,12 +193,14 @@ async function followCluster(
     if (!shutdown.signal.aborted) throw error
   }
   if (!shutdown.signal.aborted) log.info('informer caches are synced')
-  // `previous` marks an update that cannot affect the configuration, such as a status update.
+  // `previous` is set only for an update that cannot affect the configuration, such as a status update. All other
+  // changes are passed to the controller.
   const changes = state.changes$.subscribe((change) => {
     if (change.previous === undefined) controller.note(change)
   })
   shutdown.defer('changes', () => changes.unsubscribe())
   feedback.changes$.subscribe(controller.note)
+  // `losses$` emits when nginx has exited, or has rejected an update of its dynamic data.
   feedback.losses$.subscribe((kind) => controller.synchronizer.dispatch({ kind }))
   feedback.ingressClasses$.subscribe(() => {
     log.info('IngressClasses are readable now, honouring spec.ingressClassName')

@@ -10,7 +10,7 @@ import { localPath, type Repository } from './start-release.ts'
 
 /**
  * Returns digests of the release's inputs, the host names in them, and the namespace in which it may create
- * NetworkPolicies.
+ * NetworkPolicies (`*` for any). `digest` covers all inputs, and `values` has one digest for each value.
  *
  * @param isDeployed - whether a Flux or Argo CD object or kubewire.yaml names the release. If none does, it is not
  * known where the release is installed, so its policies are not reported.
@@ -32,7 +32,8 @@ export function unrenderedContent(
     sourceTexts.some((text) => /^kind: *NetworkPolicy/m.test(text)) || values.some((text) => /networkPolic/i.test(text))
   const hosts = hostsIn([...sourceTexts, ...values, ...(helm?.set ?? []), ...(helm?.setString ?? [])].join('\n'))
   return {
-    // Users' snapshots of `routes()` contain this digest, so its inputs must stay the same.
+    // Users' snapshots of `routes()` contain this digest, so its inputs must stay the same. `relevant` is the release's
+    // spec without the fields that cannot affect networking.
     digest: digestOf([
       release.relevant,
       release.remote,

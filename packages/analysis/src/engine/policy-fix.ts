@@ -52,7 +52,7 @@ export function allowOnly(
     policyTypes: [direction === 'egress' ? 'Egress' : 'Ingress'],
     [direction]: [rule],
   }
-  // The name is invalid in Kubernetes, so it cannot collide with a real policy.
+  // `(new)` is not a valid object name, so it cannot collide with that of a real policy.
   const added = {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
@@ -77,6 +77,7 @@ function peerFor(peerEnd: Peer, namespace: string, labelsOf: (pod: KnownPod) => 
   const inNamespace = (name: string): PolicyPeer => ({
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } },
   })
+  // An `unseen` peer is a Pod that is not in the input, such as an ingress controller.
   if (peerEnd.kind === 'unseen') return inNamespace('ITS-NAMESPACE')
   if (peerEnd.kind === 'address') {
     const { ip } = peerEnd

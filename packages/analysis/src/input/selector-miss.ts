@@ -34,7 +34,8 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
   const wanted = Object.entries(selector)
   const hasSameName = ({ object }: KnownPod): boolean => keyOf(object) === keyOf(service)
   if (wanted.length === 0) return undefined
-  // A typo or the Service's own name outweighs one matching label.
+  // Scores a candidate. A label that differs only by a typo, or a workload that has the Service's name, counts for more
+  // than one matching label.
   const similarity = (pod: KnownPod): number => {
     let score = 0
     for (const [key, value] of wanted) {

@@ -46,6 +46,8 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
   const snapshot: GatewaySnapshot = input.snapshot
   const controllers = controllersOf(input, options)
   const { value: model } = controllers[0].translation
+  // The errors that ingress-ts reports for its own Gateways and, for the Gateways of other controllers, those that
+  // every conformant implementation would report.
   const routeErrors = [
     ...gatewayFaults(model),
     ...(routesOf(snapshot).length === 0 ? [] : specErrors(resolveOtherGateways(snapshot, model.gateway?.resolution))),

@@ -43,8 +43,10 @@ export function nameServers(
 
 /**
  * Returns the addresses at which this server is reachable from outside the cluster: the external IPs of the Services
- * that it is an endpoint of. With `hasHeadless`, a headless Service contributes its endpoints. If the server backs no
- * Service, its own addresses are returned.
+ * that it is an endpoint of. If the server backs no Service, its own addresses are returned.
+ *
+ * @param hasHeadless - whether k8s_external has the `headless` option, with which a headless Service contributes its
+ * endpoints
  */
 export function externalServerAddresses(
   index: ZoneIndex,

@@ -7,9 +7,13 @@ import type { PacketState } from '../packet.ts'
 /** The effect of a target on a simulated packet. */
 export type TargetEffect =
   | { readonly kind: 'continue'; readonly packet: PacketState }
+  /** `returns` is false for a goto (`-g`), after which the packet does not return to the current chain. */
   | { readonly kind: 'jump'; readonly chain: string; readonly returns: boolean }
   | { readonly kind: 'return' }
-  /** Ends the traversal of this table at this hook. */
+  /**
+   * Ends the traversal of this table at this hook. `assumes` describes an assumption that the result depends on, such
+   * as that a proxy listens on a TPROXY port.
+   */
   | { readonly kind: 'accept'; readonly packet: PacketState; readonly assumes?: string }
   | { readonly kind: 'drop' }
   | { readonly kind: 'reject'; readonly with: string }

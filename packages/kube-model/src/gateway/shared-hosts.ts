@@ -1,6 +1,7 @@
 // Handles Gateways from different namespaces that share an address and port. A request goes to the listener with the
-// most specific hostname, so one Gateway could take over another's hosts. An older route keeps the hosts that it names,
-// and the newer listener is rejected. Otherwise the route gets a condition that reports the loss. Called by resolve.ts.
+// most specific hostname, so one Gateway could take over another's hosts. If a route that names such a host is older
+// than that listener, the listener is rejected. Otherwise the route loses the host, and gets a condition that says so.
+// Called by resolve.ts.
 
 import { creationTimeMs, printRef } from '../objects/meta.ts'
 import { conditionIfPresent, lostHostCondition } from './conditions.ts'
@@ -17,7 +18,7 @@ export function takenListeners({ route, listeners }: AttachedRoute): readonly Ta
     overlaps(route, listener)
       // A route without a hostname is not protected, or it would block every other namespace on the address.
       .filter(({ hostname }) => hostname !== anyHostname)
-      // Both the route and its Gateway must be the older ones.
+      // Both the route and its Gateway must be older than the shadowing listener, the one that would take the host.
       .filter(({ shadowing }) => shadowing.isNewer && createdMs() <= shadowing.createdMs)
       .map(({ hostname, shadowing }) => ({
         id: shadowing.id,

@@ -8,6 +8,8 @@ import { type ClusterSnapshot, type ObjectCollection, snapshotKinds } from '../s
 /**
  * Indexes objects by kind and name, ignoring Gateway API objects. No two objects of a kind may have the same namespace
  * and name.
+ *
+ * @param before - the previous snapshot, whose unchanged collections are reused
  */
 export function indexObjects(objects: readonly KubeObject[], before?: ClusterSnapshot): ClusterSnapshot {
   const byKind = groupBy(objects, ({ kind }) => kind)

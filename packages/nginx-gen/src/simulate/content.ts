@@ -8,8 +8,10 @@ import type { RequestOutcome } from './trace.ts'
 import { expand, type RequestState } from './variables.ts'
 
 /**
- * Returns the directive that serves the request, and the outcome. `levels` contains the directives of `http`, the
- * server and the locations, with the innermost last.
+ * Returns the directive that serves the request, and the outcome.
+ *
+ * @param levels - the directives of `http`, the server and the locations, with the innermost last
+ * @param locationText - the path, regex or name of the selected location, without its modifier
  */
 export function contentOf(
   levels: readonly (readonly SourceNode[])[],

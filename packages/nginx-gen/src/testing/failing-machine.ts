@@ -31,6 +31,8 @@ export class FailingMachine extends SyncSimulation {
 
   constructor(objects: readonly KubeObject[]) {
     super(objects)
+    // `port` is the synchronizer's interface to nginx and the clock. Its functions are replaced with ones that can
+    // fail.
     const { port } = this
     const { writeFiles, reload, pushAll, pushChange } = port
     const failIfDown = async (...parts: readonly (typeof outages)[number][]): Promise<void> => {

@@ -53,6 +53,7 @@ export function commentOf(rule: Rule | undefined): string | undefined {
 const maxFullRules = 10
 const contextRules = 2
 
+/** Returns a card's lines. The rules at `appliedPositions`, which start at 1, are highlighted (`isLit`). */
 function linesOf(
   chainRules: readonly Rule[],
   appliedPositions: ReadonlySet<number>,

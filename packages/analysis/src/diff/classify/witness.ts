@@ -25,7 +25,8 @@ export interface SampleDescription {
 const maxFields = 5
 
 /**
- * Builds the example for a pair of answers, with up to five changed fields of the objects involved.
+ * Builds the example for a request's old and new result (`oldAnswer`, `newAnswer`), with up to five changed fields of
+ * the objects involved.
  *
  * @param otherObjects - further objects to examine if none of the objects in the answers has changed
  */

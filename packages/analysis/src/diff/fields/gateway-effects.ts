@@ -19,7 +19,10 @@ export interface GatewayDiff {
   readonly notCompared: readonly string[]
   /** Whether the diff is a migration: only one side has Ingresses. In that case the sample requests cover all hosts. */
   readonly isConversion: boolean
-  /** The hosts that move between an Ingress and a Gateway, each as the subject `host NAME`. */
+  /**
+   * The hosts that move between an Ingress and a Gateway. Each is written as `host NAME`, the heading (`subject`) under
+   * which the diff groups that host's changes.
+   */
   readonly moved: ReadonlySet<string>
 }
 
@@ -48,6 +51,7 @@ export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff 
   }
 }
 
+/** Returns one "effect", a path and a value for the diff to compare, for each field of the object's spec. */
 function specEffects(object: GatewayRoute): readonly ObservedEffect[] {
   // Converts lists to objects, so that each field is compared separately. Listeners are keyed by name, so that
   // reordering them is not a change.

@@ -87,8 +87,8 @@ export function closingQuote(bytes: Buffer, open: number): number {
   return Number.NEGATIVE_INFINITY
 }
 
-// Reports whether offset `offset` is directly inside the API object's own `metadata`. Some kinds also embed the
-// metadata of other objects, such as a Pod template.
+// Reports whether the byte at `offset` is directly inside the API object's own `metadata`, and not in embedded metadata
+// such as that of a Pod template.
 function isInMetadata(bytes: Buffer, start: number, offset: number, metadataDepth: number): boolean {
   let depth = 0
   // Whether the latest string at the API object's top level was `"metadata"`.

@@ -60,7 +60,10 @@ function putParents({ outputs, settings, tables }: GatewayStageParts): void {
   }
 }
 
-/** Assigns the listeners to nginx's ports, without those whose hostname belongs to another object. */
+/**
+ * Assigns the listeners to nginx's ports. A listener whose hostname belongs to another object (`takenListeners`) is
+ * omitted.
+ */
 function putPorts(parts: GatewayStageParts): void {
   const { outputs, settings, tables } = parts
   const { context, model, reader } = settings()
@@ -72,7 +75,7 @@ function putPorts(parts: GatewayStageParts): void {
   const resources = new Resources(context, reader, model)
   const ports = gatewayPorts(resolution.gateways, context.snapshot, model.options.gateway, resources)
   // `denied` is set if an access restriction in the main ConfigMap cannot be applied, and says why every route must
-  // then answer 503. An empty Ingress has no annotations, so reading one shows the ConfigMap's effect alone.
+  // then answer 503. `reader({})` parses an Ingress without annotations, so its result depends only on the ConfigMap.
   const gateway = { resolution, ports, features: resources.features, denied: reader({}).denied, loaded: [] }
   const withGateway = withGatewayParts(model, gateway, { ...resources, backends: [] })
   tables.gateways.put('', gateway)

@@ -8,7 +8,9 @@ export interface Guilty<T, R> {
   readonly refusal: R
 }
 
-/** The result of `findGuilty`. */
+/**
+ * The result of `findGuilty`. `guilty` lists the items that make the test fail, in the order in which they were found.
+ */
 export interface Guilt<T, R> {
   readonly guilty: readonly Guilty<T, R>[]
   /** Whether the test passes without the items that were found. */

@@ -38,6 +38,8 @@ export function renderPassthrough(model: Model, paths: ConfigPaths, recordsSessi
   // The HTTPS server, which terminates TLS for all names that are not passed through.
   const httpsServer = word(`127.0.0.1:${options.passthroughProxyPort}`)
   const hosts = servers.map((server) => passthroughHost(server, options, paths)).filter((host) => host !== undefined)
+  // If the HTTPS server reads forwarding headers, the first hop connects to it from one of two loopback addresses, to
+  // signal whether the hop's own peer is a trusted proxy.
   const source = renderHopSource(sharedSource(model), options.httpsPort, {
     variable: targetVariable,
     terminating: httpsServer.text,
@@ -77,8 +79,8 @@ function passthroughHost(
   }
   if (parseIp(passthrough.address) !== undefined)
     return { host, target, pass: [directive('proxy_pass', literal(target))], nodes: [] }
-  // The DNS lookup counts against the quota of a namespace. Use that of the Ingress for `/`, which is the last location
-  // because they are sorted longest first.
+  // The controller limits nginx's DNS lookups per namespace. This one counts against the namespace of the Ingress for
+  // `/`, which is the last location because locations are sorted longest first.
   const namespace = locations.at(-1)?.route.ingress?.namespace ?? 'default'
   return { host, target, pass: renderNamedTarget(passthrough, namespace, options), nodes: [] }
 }

@@ -31,9 +31,9 @@ export interface RenderModel {
    */
   readonly hoists: boolean
   /**
-   * How much of the configuration is moved into Lua (see read/flags/form.ts). This is a form with a routing table only
-   * while a settings class (a named location shared by all routes with equal settings) is rendered, and never for a
-   * host that has its own server block.
+   * How much of the configuration is moved into Lua (see read/flags/form.ts). The forms with a routing table (`routed`
+   * and `route-data`) are set only while a settings class is rendered: a named location that all routes with equal
+   * settings share. A host that has its own server block is never rendered in those forms.
    */
   readonly form: ConfigForm
   /** The location defaults that are written in the `http` block. */
@@ -66,7 +66,7 @@ export interface RenderedSettings {
   readonly server: readonly ConfigNode[]
   /** Redirects that apply to the whole host, such as that of `app-root`. */
   readonly redirects: readonly HostRedirect[]
-  /** Values that Lua reads from the routing table, instead of their being written into the directives. */
+  /** Values that Lua reads from the routing table, and that are therefore not in the directives. */
   readonly data?: RouteData | undefined
   readonly http: readonly ConfigNode[]
 }
@@ -96,7 +96,8 @@ export function renderModelOf(
         rendered: new WeakMap(),
         servers: unchangedServers(previous, model, backends),
       }
-    // An extension's annotations may depend on parts of a location that the cache key does not cover.
+    // The annotations that an extension adds (`extraFamilies`) may depend on parts of a location that the cache key
+    // does not cover, so the cache is dropped if there are any.
     const rendered = model.options.extraFamilies.length === 0 ? previous.rendered : new WeakMap()
     return { ...previous, model, paths, backends, rendered }
   }
@@ -138,7 +139,8 @@ function unchangedServers(
   backends: RenderModel['backends'],
 ): RenderModel['servers'] {
   const isSameBackend = (name: string): boolean => deepEqual(previous.backends.get(name), backends.get(name))
-  // Thousands of locations share a few feature objects, so each pair of them is compared only once.
+  // Thousands of locations share a few `features` objects (parsed annotation values), so each pair of them is compared
+  // only once.
   const isSameFeatures = oncePerObject((current: FeatureValues) =>
     oncePerObject((old: FeatureValues) => deepEqual(old, current)),
   )

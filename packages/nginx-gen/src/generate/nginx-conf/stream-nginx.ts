@@ -25,7 +25,10 @@ import { renderTempPaths } from './temp-paths.ts'
 
 /** The environment of the TCP/UDP nginx. */
 export interface StreamNginxOptions {
-  /** The run directory, which contains `control/` and `tables/`. */
+  /**
+   * The run directory. Its `control/` contains the status socket, and its `tables/` contains the njs script and the
+   * data that the script reads.
+   */
   readonly directory: string
   /**
    * The source of the njs script that picks endpoints, or `undefined` if the njs module is not installed. Without the

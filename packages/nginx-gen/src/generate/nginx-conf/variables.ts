@@ -116,7 +116,8 @@ function renderFullForwardedFor(model: Model): readonly ConfigNode[] {
   const { settings } = model
   if (!settings['use-forwarded-headers'] || !settings['compute-full-forwarded-for']) return []
   // `$proxy_add_x_forwarded_for` would append the address that the realip module has substituted, instead of the
-  // peer's.
+  // peer's. With SSL passthrough, the peer may be nginx's own stream server (`hasHidingHop`).
+  // `$kubewire_realip_remote_addr` then has the address of the real peer.
   const peer = hasHidingHop(model) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
   const last = settings['use-proxy-protocol'] ? '$proxy_protocol_addr' : peer
   const header = headerVariable('X-Forwarded-For')

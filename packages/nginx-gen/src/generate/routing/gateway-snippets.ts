@@ -1,6 +1,6 @@
-// Inspects the snippets in the controller's ConfigMap to decide how they combine with Gateway API routes. Routes are
-// served from shared named locations (settings classes), which inherit or include these snippets. Used when Gateways
-// are rendered and when their status is written.
+// Inspects the snippets in the controller's ConfigMap to decide how they combine with Gateway API routes. Routes with
+// equal settings share one named location (a "settings class"), which inherits or includes these snippets. Used when
+// Gateways are rendered and when their status is written.
 
 import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { Settings } from '../../read/config-map/registry.ts'

@@ -20,7 +20,10 @@ export interface RejectedClaim extends NameClaim {
 export interface Ownership {
   /** The rejected claims of each object, keyed by `printRef` of the object. */
   readonly rejected: ReadonlyMap<string, readonly RejectedClaim[]>
-  /** The owners to store in the ConfigMap (see owner-record.ts), so that the next decision agrees with this one. */
+  /**
+   * The owners to store in a ConfigMap (the "record", see owner-record.ts), so that the next decision agrees with this
+   * one.
+   */
   readonly owners: readonly RecordedOwner[]
   /**
    * For each namespace that has a route without hostnames: the hostnames of other namespaces' routes, whose requests
@@ -153,8 +156,8 @@ function absentOwner({ name, kind, namespace, guests }: RecordedOwner): Entry {
 }
 
 /**
- * Reports whether a claim can own a name. Canaries, `spec.tls` entries and ACME solvers cannot, since they serve no
- * site themselves.
+ * Reports whether a claim can own a name. Canaries, `spec.tls` entries and ACME HTTP-01 solvers (`isChallenge`) cannot,
+ * since they serve no site themselves.
  */
 function mayOwn({ claim }: Entry): boolean {
   return claim.source !== 'canary' && claim.source !== 'tls' && !claim.isChallenge
@@ -220,7 +223,8 @@ function blocksClaim(owner: Entry, entry: Entry, grants: Grants): boolean {
   const isFromIngress = ({ claim }: Entry): boolean => claim.source !== 'route' && claim.source !== 'listener'
   const { source, match, isChallenge } = entry.claim
   if (grants.admits(owner, entry.namespace)) return false
-  // A listener blocks other listeners, and the routes that are neither ACME solvers nor attached in its namespace.
+  // A listener blocks other listeners. It also blocks a route, unless the route is an ACME solver or is attached to a
+  // Gateway in the listener's namespace.
   if (owner.claim.source === 'listener') {
     if (isFromIngress(entry) || isChallenge) return false
     return !grants.isAttachedTo(entry, owner.namespace)
@@ -278,8 +282,9 @@ function decide(
 }
 
 /**
- * A route without hostnames must not get the hosts of other namespaces' routes. A host is exempt if its owner shares it
- * with the route's namespace, or has attached it to a Gateway in that namespace.
+ * Returns, for each namespace that has a route without hostnames, the hosts of other namespaces' routes that this route
+ * must not serve. A host is not listed if its owner shares it with that namespace, or has attached it to a Gateway
+ * there.
  */
 function findForeignHosts(
   routeEntries: readonly Entry[],

@@ -49,10 +49,16 @@ export interface ControllerOptions {
   readonly httpPort: number
   /** The port on which nginx serves HTTPS. Default: 443. */
   readonly httpsPort: number
+  /** With SSL passthrough, the port of the HTTPS server behind the passthrough listener. Default: 442. */
   readonly passthroughProxyPort: number
   /** The loopback port of the built-in default backend, which returns 404. Default: 8181. */
   readonly defaultServerPort: number
+  /**
+   * The loopback port for `/nginx_status` over TCP, and for nginx's DNS queries to the controller over UDP. Default:
+   * 10246.
+   */
   readonly statusPort: number
+  /** The loopback UDP port that the TCP/UDP nginx uses internally. Default: 10247. */
   readonly streamPort: number
   readonly healthzPort: number
   readonly profilerPort: number
@@ -119,7 +125,9 @@ export interface ControllerOptions {
         readonly sessionsDirectory?: string | undefined
       }
     | undefined
-  /** Enables Gateway API. Only `renderRouted` renders its routes. */
+  /**
+   * Enables Gateway API. Its routes need dynamic routing, so `renderRouted` renders them and `renderConfig` does not.
+   */
   readonly gateway?: GatewayOptions | undefined
 }
 

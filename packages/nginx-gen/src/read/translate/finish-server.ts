@@ -1,5 +1,5 @@
 // The last step in building a server, called by model-parts.ts: it orders the locations, chooses the certificate and
-// adds the host-wide settings. If several Ingresses set the same one, the oldest wins.
+// adds the host-wide settings. If several Ingresses specify the same host-wide setting, the oldest Ingress wins.
 
 import { type Problem, printRef } from '@kubewire/kube-model'
 import { catchAllHost, type Server } from '../model/server.ts'
