@@ -11,6 +11,7 @@ interface KnownFields {
 }
 
 const paths = (prefix: string, names: string): readonly string[] => names.split(' ').map((name) => prefix + name)
+/** Returns the paths of fields in an Argo CD source, both under `source` and under `sources`. */
 const ofSources = (prefix: string, names: string): readonly string[] =>
   ['source.', 'sources.'].flatMap((source) => paths(source + prefix, names))
 
@@ -60,7 +61,8 @@ const known: { readonly [kind: string]: KnownFields } = {
   },
 }
 
-// An image override of the ingress controller matters, because its version determines the defaults for snippets.
+// Reports whether an image override names the ingress controller. Such an override matters, because the controller's
+// version determines the defaults for snippets.
 const namesController = (images: unknown): boolean =>
   stringsOf(images).some((image) => /ingress-(?:nginx|ts)/.test(image))
 // With `preserveValues`, a value that is deleted from the spec stays in the cluster. With `disableHooks`, the hook

@@ -18,7 +18,8 @@ import type { IngressUnderTest } from '@kubewire/nginx-gen/testing'
  * - Part of the input, such as a Helm chart, was not rendered.
  * - The response is a 503 because the backend's Pods are not in the files.
  *
- * `controller` is the simulated ingress controller, and `isServed` says whether it serves the request.
+ * `controller` is the simulated ingress controller, and `isServed` says whether one of its rules matches the request.
+ * `isComplete` declares that the files are the whole cluster.
  */
 export function servingDoubt(
   input: Input,

@@ -36,6 +36,7 @@ export interface Instance {
   /** The SHA-512 of the parsed configuration, which ignores comments and whitespace. */
   readonly hash: string
   readonly files: PluginFiles
+  /** The custom plugins: those of the `-extension` file, and those of `InstanceOptions.plugins`. */
   readonly extension: LoadedExtension
   /** Resolves when the clusters have synced or `startup_timeout` has passed. */
   waitForClusters(): Promise<void>
@@ -51,6 +52,7 @@ export interface InstanceOptions extends UpstreamOptions {
   readonly log: DaemonLog
   readonly metrics: MetricStore
   readonly defaultPort: number
+  /** The path of the `-extension` file, which defines custom plugins. Empty if there is none. */
   readonly extension: string
   readonly plugins: LoadedExtension['plugins']
   /** Returns a new reference to the API server connections and watches, which are shared across reloads. */

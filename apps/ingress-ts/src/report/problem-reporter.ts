@@ -55,6 +55,7 @@ export function createProblemReporter(
     add: (problems) => {
       for (const problem of problems) if (isAboutBackend(problem)) newlyDeferred.push(problem)
       const others = problems.filter((problem) => !isAboutBackend(problem))
+      // `withOutcomes` adds to the errors of a rejected Ingress what is served instead, such as its last good version.
       for (const problem of withOutcomes(others, pipeline)) report(problem)
     },
     poll: () => {

@@ -38,8 +38,9 @@ export interface ClusterDocument {
 
 /** The flags of `kubewire ui` that configure the simulated daemons. */
 export interface DocumentFlags {
-  /** The raw flag values. `--set` is omitted, because it may contain secrets. */
+  /** The raw values of the command's flags. `--set` is emptied, because it may contain secrets. */
   readonly ingress: object
+  /** The options of the ingress controller, parsed from the flags. */
   readonly ingressOptions?: IngressOptions
   readonly 'cluster-cidr': readonly string[]
   readonly 'masquerade-all': boolean

@@ -50,8 +50,8 @@ export const local: PluginDefinition<{ readonly usesPrefix: boolean }> = defineP
       const queryZone = query.name.slice(query.name.length - zone.length)
       return replied(zoneReply(query.name, name, zone, queryZone, query.type))
     },
-    // Other names pass unchanged, so the server may answer repeated queries for them from stored bytes, without calling
-    // this plugin.
+    // This plugin does not change the answers for other names, so the server may bypass it and send pre-encoded
+    // responses for them.
     isTransparent: true,
   }),
 })

@@ -60,6 +60,7 @@ const pluginsOfMachineFiles = ['autopath', 'forward', 'loadbalance']
 /**
  * Parses the Corefile and starts its plugins.
  *
+ * @param ports - the I/O that plugins use, such as the clock and the log
  * @throws Error when the Corefile or a zone file is invalid, a plugin cannot start, or no block serves plain DNS
  */
 export function startOfflineServer(corefile: string, ports: Ports, options: OfflineOptions = {}): OfflineServer {

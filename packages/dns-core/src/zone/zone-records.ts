@@ -75,8 +75,8 @@ function readText(text: string, state: ParserState, readFile: ReadZoneFile): Zon
           tokens[0].text === '$INCLUDE'
             ? includedRecords(line, { ...state, origin, ttlSeconds }, readFile)
             : generatedRecords(line, { ...state, origin }, readFile)
-        // An error in the directive itself needs this line's position. One in the resulting records already has its
-        // own.
+        // An error in the directive itself is reported at this line. An error in an included or generated record
+        // already contains its own position.
         if ('directiveError' in inner) return fail(inner.directiveError)
         if ('error' in inner) return inner
         for (const record of inner.records) records.push(record)

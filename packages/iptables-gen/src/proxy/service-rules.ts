@@ -1,6 +1,6 @@
 // Resolves one Service and its EndpointSlices into ports with endpoints, and generates their iptables rules. The
-// ruleset builder stores only the resolved ports. The Service's own chains and its rules in the shared chains are
-// generated on demand, by the functions in sections/.
+// ruleset builder stores only the resolved ports. The functions in sections/ generate the rest on demand: the Service's
+// own chains, such as KUBE-SVC-…, and its rules in the chains that all Services share, such as KUBE-SERVICES.
 
 import { compareText, type EndpointSlice, type Problem, type Service } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
@@ -22,7 +22,7 @@ export interface ServiceRules extends TablePart {
   readonly slices: readonly EndpointSlice[]
   /** The ports, sorted in the order of their rules. */
   readonly ports: readonly PortView[]
-  /** The number of endpoints over all ports, including unused ones. */
+  /** The number of endpoints over all ports, including those that this node does not use. */
   readonly endpointCount: number
   readonly problems: readonly Problem[]
   /**

@@ -26,9 +26,11 @@ export interface Assumed {
 export const nothingAssumed: Assumed = { established: [], missedRules: [] }
 
 /**
- * Returns the assumption that a match succeeds. An unsupported module may keep per-rule state, so assumptions about
- * one, and about `-m physdev`, apply only to the rule that `ruleId` identifies. The exception is `-m owner`, which
- * gives the same result in every rule.
+ * Returns the assumption that a match succeeds.
+ *
+ * An unsupported (`opaque`) module may keep separate state for each rule, so the assumption then applies only to the
+ * rule `ruleId`. `-m physdev` is limited in the same way. `-m owner` is not, because it gives the same result in every
+ * rule.
  */
 export function assumptionOf(match: Match, packet: PacketState, ruleId: string): MatchAssumption {
   const isNegated = 'negated' in match && match.negated === true

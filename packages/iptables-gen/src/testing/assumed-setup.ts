@@ -68,8 +68,9 @@ export function withPlaceholderLoadBalancer(
 }
 
 /**
- * Returns the reason why a packet that the generated rules drop or reject might be delivered in the real cluster, if
- * there is one.
+ * Called for a packet that the generated rules drop or reject. Returns why the real cluster might still deliver it, or
+ * `undefined` if the result is certain. `isExternal` selects `externalTrafficPolicy` instead of
+ * `internalTrafficPolicy`.
  */
 export function whyNotKnown(
   service: Service,

@@ -100,7 +100,8 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
 }
 
 /**
- * Reports whether the servers of Ingresses get a request on the shared address, although a listener covers its host.
+ * Reports whether a request on the shared address goes to the Ingresses, even though a Gateway listener covers its
+ * host.
  */
 function isLeftToIngresses(
   model: Model,
@@ -117,14 +118,16 @@ function isLeftToIngresses(
   // No listener or route names this host, so an Ingress's alias or an Ingress without a host takes precedence.
   const aliases = model.servers.flatMap((server) => server.aliases).flatMap(aliasPatterns)
   if (aliases.some((alias) => matchesHost(alias, host))) return true
-  // If the host's Ingress has only ACME challenge paths, look its other paths up on the catch-all host.
+  // An Ingress that has only ACME challenge paths does not own the rest of its host. Look such a request up on the
+  // catch-all host instead.
   const hasSolverIngress = hasRoutes && solversOf(model).get(host) !== undefined
   const ingressMatch = matchRoute(lookupIn(table), {
     ...request,
     host: hasSolverIngress ? catchAllHost : host,
     variable: () => '',
   })
-  // A redirect comes from an Ingress. No match means that an Ingress's server block is the default server.
+  // `class` means that the routing table has a location for the request. Both other results belong to an Ingress:
+  // `redirect` comes from one, and `none` means that the server block of one is the default server.
   if (ingressMatch.kind !== 'class') return true
   return Boolean(ingressMatch.set['ingress_name'])
 }
@@ -134,7 +137,8 @@ function matchedRules(gateway: GatewayModel, matches: readonly MatchEntry[]): Ga
   const routes = routesByName(gateway)
   return matches.flatMap((match, position) => {
     const [kind, namespace, name, ruleIndex] = match.source
-    // A GRPCRoute match that wins a tie with an HTTPRoute is in the routing table twice: once more for gRPC calls only.
+    // A GRPCRoute match that wins a tie with an HTTPRoute has a second entry in the routing table, for gRPC calls only.
+    // List its rule only once.
     const isRepeated = matches.findIndex(({ source }) => source === match.source) < position
     if (kind === 'GRPCRoute' && isRepeated) return []
     const route = routes.get(printRef({ kind, namespace, name }))
@@ -143,7 +147,10 @@ function matchedRules(gateway: GatewayModel, matches: readonly MatchEntry[]): Ga
   })
 }
 
-/** Traces the request once for each weighted backend of the winning rule. */
+/**
+ * Traces the request once for each weighted backend of the winning rule. `isChallenge` marks an ACME challenge for a
+ * host that an Ingress serves.
+ */
 function traceBranches(
   model: Model,
   { features }: GatewayModel,
@@ -181,6 +188,7 @@ export function isPassedThrough({ gateway }: Model, { scheme, localPort }: Gatew
   })
 }
 
+/** Maps each Ingress host to its ACME challenge paths, or to `undefined` unless those are its only paths. */
 const solversOf = oncePerObject(
   ({ servers }: Model) => new Map(servers.map((server) => [server.host, solverPaths(server)])),
 )
@@ -257,6 +265,7 @@ function traceTarget(
     for (const [header, name] of Object.entries(target.identity ?? {}))
       identityHeaders[header] = name && variable(name, state)
     applyRouteData(target.data, lookupIn(runningConfig(model).table), state)
+    // `class` is the settings class: the named location that all routes with equal settings share.
     return { kind: 'enter', location: target.class, what: `the rule enters ${target.class}` }
   }
   const { httpPort, httpsPort } = model.options

@@ -1,5 +1,7 @@
 // Draws the diagram of a trace in the web UI. Each step is a card (a button), placed over an SVG of the wires
-// (connecting lines). The arrow keys move between cards.
+// (connecting lines). A card or wire is "lit" if the traced request passes it. The arrow keys move between cards.
+//
+// `h` creates an HTML element, and `s` an SVG element.
 
 import type { Path } from '../path/path.ts'
 import { type ArrowKey, cardTowards } from '../view/choose-card.ts'

@@ -28,6 +28,7 @@ export const canaryWithoutMain: LintRule = {
         object,
         path,
         message: `${message}; ${fallback}`,
+        // Unless the input is known to be complete, `ifIncomplete` turns the finding into a note with that text.
         ...(hasMain(snapshot, object)
           ? {}
           : { ifIncomplete: 'the main Ingress of this canary is not in the files; it must be defined elsewhere' }),

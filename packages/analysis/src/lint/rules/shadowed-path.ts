@@ -1,5 +1,5 @@
 // Lint rule `shadowed-path`: reports two Ingress rules with the same host and path. The controller serves the older
-// one, and its translation reports the other as a conflict.
+// one. The rule relies on the `NGX_CONFLICT` problem that the controller reports for the other.
 
 import { printRef } from '@kubewire/kube-model'
 import type { LintRule } from '../lint-rule.ts'

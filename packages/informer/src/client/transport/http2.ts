@@ -45,6 +45,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
   session.setLocalWindowSize(connectionWindowBytes)
 
   const openExchanges = new Set<Http2Exchange>()
+  // A retired connection takes no new requests, and is closed once its open requests have finished.
   let isRetired = false
   const destroy = (error: Error): void => {
     isRetired = true

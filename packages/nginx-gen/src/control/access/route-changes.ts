@@ -33,8 +33,8 @@ export interface MatchChange {
 }
 
 /**
- * Returns the matches of `wanted` whose checks have changed. A match that the running route does not cover is treated
- * as having had no checks.
+ * Compares the route that nginx serves now (`running`) with the one that it should serve (`wanted`), and returns the
+ * matches whose checks differ. A match that `running` does not cover is treated as having had no checks.
  */
 export function routeChanges(
   running: RouteAttachment | undefined,
@@ -50,6 +50,7 @@ export function routeChanges(
         const after = targetAccess(wanted, { rule, match, target }, settings.running)
         const hasAnnotation = annotationsOfTarget(wanted, target)
         const wasServed = runningMatch !== undefined
+        // Compare only the route's own changes, not those of checks that it inherits from the main ConfigMap.
         return compareAccess(before, withoutInheritedChanges(before, after, hasAnnotation, settings, wasServed))
       })
       // Report one change for the match. Added protection on any of its targets takes priority.

@@ -39,6 +39,7 @@ export function createSessionRules(
     settings: () => baseModel.settings,
     isShared: (port) => [httpPort, httpsPort, passthroughProxyPort].includes(Number(port)),
     serverNamed: (name) => {
+      // A group is a set of Ingresses that are translated together. All Ingresses with the same host are in one group.
       const group = ingress.hostsOfGroup(ingress.groups.firstOnHost(name) ?? '')
       const server = (group && serversOfGroup(group).get(name)) ?? serversOfBaseConfig(baseModel).get(name)
       return server && toSessionServer(server)
@@ -67,6 +68,7 @@ export function createSessionRules(
     },
     hasService: (origin) =>
       parseOrigin(origin).services.some(({ name, namespace }) => view.snapshot().services.get(name, namespace)),
+    // Whether the TCP or UDP ConfigMap lists a port, such as `TCP 9000`.
     isListed: (key) => streamModel.stream.some(({ protocol, port }) => `${protocol} ${port}` === key),
     streamHost: (key) => streamHosts(streamModel).get(key),
   }
@@ -79,6 +81,7 @@ const toSessionServer = oncePerObject(
     snippet: server.snippet,
     hasCertificate: server.certificate !== undefined,
     isPassthrough: server.passthrough !== undefined,
+    // A solver is a server that has only ACME challenge paths.
     isSolver: solverPaths(server) !== undefined,
   }),
 )
@@ -109,10 +112,13 @@ const serversOfBaseConfig = oncePerObject(({ servers }: Model) => indexServers(s
  */
 const patternAliases = oncePerObject(({ servers }: Model) => {
   const rank = ({ match, name }: NamePattern): number => (match === 'regex' ? 0 : name.length)
-  return servers
-    .flatMap((server) => aliasesOf(server).map((pattern) => ({ pattern, server })))
-    .filter(({ pattern }) => pattern.match !== 'exact' && pattern.match !== 'unclaimed')
-    .sort((a, b) => rank(b.pattern) - rank(a.pattern))
+  return (
+    servers
+      .flatMap((server) => aliasesOf(server).map((pattern) => ({ pattern, server })))
+      // `unclaimed` is the catch-all name, `_`.
+      .filter(({ pattern }) => pattern.match !== 'exact' && pattern.match !== 'unclaimed')
+      .sort((a, b) => rank(b.pattern) - rank(a.pattern))
+  )
 })
 
 const portsByListener = oncePerObject((baseModel: Model) => {
@@ -145,8 +151,8 @@ const streamHosts = oncePerObject((model: Model): ReadonlyMap<string, StreamHost
 })
 
 /**
- * Presents the pipeline's table as a `RouteTable`. It is a proxy, because a copy after every change would take time in
- * proportion to the cluster's size.
+ * Presents the pipeline's table as a `RouteTable`. It uses a JavaScript `Proxy`, because copying the table after every
+ * change would take time in proportion to the cluster's size.
  */
 export function asRouteTable(routes: PipelineTable<string>): RouteTable {
   const entryOf = (key: string | symbol): string | undefined => routes.peek(String(key))[0]

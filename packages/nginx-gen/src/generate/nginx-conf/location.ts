@@ -3,6 +3,7 @@
 // no host, path or backend, so locations with equal settings get identical text and can share it.
 //
 // A "family" is a group of related annotations, and a location's `features` are the parsed values of each family.
+// `render` is the model together with the paths and caches that rendering needs.
 
 import {
   type Argument,
@@ -115,10 +116,12 @@ function deniedSettings(location: Location, server: Server, render: RenderModel)
 function renderSettingsPart(location: Location, server: Server, render: RenderModel): RenderedSettings {
   const context = renderContext(location, server, render)
   const outputs = [
+    // Records each request, so that the controller can close it if it is still open when newer rules would deny it.
     ...renderSessionRecord(context),
-    // DUMMY
     ...renderFamilies(location.features, context, render.model.options.extraFamilies),
   ]
+  // `withSnippetContext` drops generated directives that a snippet sets again. `withTlsPool` gives a location with
+  // backend TLS settings a separate connection pool.
   const { body, http } = withTlsPool(withSnippetContext(renderSettings(outputs, context, render)), context, render)
   const variables = renderReadVariables(body, server, render.model)
   // The values that Lua applies from the routing table, and that are therefore not among the directives.
@@ -220,6 +223,7 @@ function renderContext(
 }
 
 function locationArguments({ route }: Location): Argument[] {
+  // `privatePattern` replaces the names of the regex's groups with generated ones.
   if (route.match === 'regex') return [literal('~*'), list('', regex('^'), regex(privatePattern(route.path)))]
   return route.match === 'exact' ? [exactSign, literal(route.path)] : [literal(route.path)]
 }

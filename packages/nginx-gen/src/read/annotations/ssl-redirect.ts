@@ -10,7 +10,8 @@ import { at, defineAnnotation } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
 /**
- * When and how a location redirects to HTTPS. `ifCertificate` is `ssl-redirect`, and `always` is `force-ssl-redirect`.
+ * When and how a location redirects to HTTPS. The fields are the values of `ssl-redirect`, `force-ssl-redirect`,
+ * `preserve-trailing-slash` and `use-port-in-redirects`, in that order.
  */
 export interface SslRedirect {
   readonly ifCertificate: boolean
@@ -83,7 +84,8 @@ export const sslRedirect: BuiltInFamily<SslRedirect> = {
   gatewayApi: '',
   changesBackends: () => false,
   protections: () => ({}),
-  // `isBuiltIn` is the catch-all server's default `/` location, which the ConfigMap does not redirect.
+  // `isBuiltIn` is true for the catch-all server's default `/` location, to which the ConfigMap's redirect settings do
+  // not apply.
   resolve: (read, { settings, isBuiltIn }) => ({
     ifCertificate: read(sslRedirectAnnotation) ?? (settings['ssl-redirect'] && !isBuiltIn),
     always: read(forceSslRedirect) ?? (settings['force-ssl-redirect'] && !isBuiltIn),

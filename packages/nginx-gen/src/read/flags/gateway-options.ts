@@ -21,8 +21,8 @@ export interface GatewayOptions {
   /** For offline analysis: treats an HTTPS listener as working even if its Secret is not among the manifests. */
   readonly assumesCertificates?: boolean
   /**
-   * The error messages for what nginx rejected. Secrets and ConfigMaps are keyed by `versionKey`, and regexes by their
-   * anchored form, which `wholeMatch` returns.
+   * nginx's error message for each Secret, ConfigMap or route regex that it rejected. The key is the `versionKey` of a
+   * Secret or ConfigMap, or the anchored regex that `wholeMatch` returns.
    */
   readonly rejected?: { readonly [version: string]: string }
 }

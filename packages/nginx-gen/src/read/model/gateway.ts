@@ -45,7 +45,7 @@ export interface GatewayModel {
 export interface Challenge {
   readonly host: string
   readonly path: string
-  /** The Ingress's name for the host: the host itself, or a wildcard that matches it. */
+  /** The host as the Ingress writes it: `host` itself, or a wildcard that matches it. */
   readonly serverName: string
 }
 
@@ -57,7 +57,10 @@ export interface GatewayPort {
   readonly scheme: 'http' | 'https'
   /** The port on which nginx listens. `undefined` if the Gateway shares the address of the Ingresses. */
   readonly localPort: number | undefined
-  /** The name by which the Gateway API resolver identifies this port. */
+  /**
+   * The `socket` of this port's listeners: a key for the address and port on which they are served. The Lua router uses
+   * `socketName` instead.
+   */
   readonly socket?: string
   /** The listeners on this port that accept traffic. */
   readonly listeners: readonly ResolvedListener[]
@@ -73,11 +76,14 @@ export interface GatewayPort {
   readonly clientPairFile: string | undefined
   readonly parameters?: GatewayParameters
   readonly policy?: GatewayPolicy | undefined
-  /** Whether the Gateway's Service targets a `GatewayPassthrough`, which forwards HTTPS connections to this port. */
+  /**
+   * Whether connections first reach a `GatewayPassthrough`, which forwards the HTTPS ones to this port. The Gateway's
+   * Service then targets the passthrough's port.
+   */
   readonly isBehindPassthrough?: boolean
   /**
-   * Offline tools give every Gateway its own port. This marks a Gateway that could share the address of the Ingresses
-   * in a real cluster. It therefore treats forwarded headers as Ingresses do.
+   * Marks a Gateway that has its own port only because offline tools give one to every Gateway. In a real cluster it
+   * could share the address of the Ingresses, so it treats forwarded headers as Ingresses do.
    */
   readonly isAssumedShared?: boolean
 }
@@ -159,8 +165,8 @@ export function extensionKey(namespace: string | undefined, references: readonly
 }
 
 /**
- * The key in a route's `FeatureValues` under which the annotations that an ExtensionRef or a Gateway set explicitly are
- * listed.
+ * A special key in a route's `FeatureValues`. Its value is a list of annotation names: those that an ExtensionRef or a
+ * Gateway set explicitly.
  */
 export const explicitKeys = 'given-keys'
 

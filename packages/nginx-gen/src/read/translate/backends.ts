@@ -38,6 +38,7 @@ export function collectBackends(
   drafts.set(defaultBackendName, { ...fallback, affinityMode: undefined, alternatives: [], isOrdinary: true })
   const owners = defaultBackendOwners(ingresses)
   for (const parsed of ingresses) {
+    // `path` is the field path of the reference in the Ingress, not a URL path.
     for (const { backend, path, name } of parsed.backendRefs) {
       if (name === undefined) {
         problems.push(backendProblem(parsed, path, 'the backend is not a Service', 'the path is ignored'))
