@@ -15,6 +15,8 @@ const defaultAccess: ClusterAccess = { qps: 0, burst: 0, maxInflight: 0 }
  * Opens the connections, and returns the functions with which the plugins start their watches. A plugin without a
  * kubeconfig of its own uses the connection of the `kubernetes` plugin, preferably the one in its server block. Rejects
  * with an error that names the plugin that failed to connect.
+ *
+ * @param clusters - this configuration's reference to the API server connections and watches, which are shared
  */
 export async function connectPlugins(
   plans: readonly ServerPlan[],

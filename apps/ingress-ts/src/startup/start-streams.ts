@@ -29,6 +29,7 @@ interface StreamParts {
   readonly busyPorts: BusyPorts
   /** The TCP/UDP nginx that a previous controller left running, if any. */
   readonly found: RunningNginx | undefined
+  /** Called after nginx has exited and before it is started again, to recreate the links in the run directory. */
   readonly beforeRestart: () => void
   /** Called when the set of served ports has changed. */
   readonly onPorts: () => void

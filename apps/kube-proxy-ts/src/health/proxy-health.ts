@@ -69,6 +69,7 @@ export function isNodeEligible(node: Node | undefined): boolean {
 /**
  * Builds the response of `/healthz`, or of `/livez` if `isEligible` is `undefined`.
  *
+ * @param isEligible - the result of `isNodeEligible`
  * @param wallClockOffsetMs - how far the wall clock is ahead of the monotonic clock of `nowMs` and `health`. It is
  * added to the printed times.
  */

@@ -38,8 +38,9 @@ export const ignoredControllerFlags: object = Object.fromEntries(
 )
 
 /**
- * Converts the flags that were given into controller options, on top of those of the environment. Other options stay
- * unset, so that they can be taken from a controller among the input objects.
+ * Converts the flags that were given into controller options. They override the options that the selected environment
+ * of kubewire.yaml declares. Other options stay unset, so that they can be taken from a controller among the input
+ * objects.
  */
 export function ingressOptionsOf(
   values: object & { readonly environment?: Environment },

@@ -28,8 +28,8 @@ const tuningAnnotations = annotations
   .map((name) => `annotations[${JSON.stringify(nginxPrefix + name)}]`)
 
 /**
- * Returns the fields that differ. It omits those that cannot affect access, and those that `before` lists in
- * `harmlessValues`.
+ * Returns the fields that differ. It omits those that cannot affect access, and those that match
+ * `before.harmlessValues`, a list of paths to ignore such as `image.tag`.
  */
 export function editedFields(before: Input, after: Input): readonly EditedField[] {
   const { harmlessValues = [] } = before
@@ -59,8 +59,8 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
 }
 
 /**
- * Returns the values that differ between two lists of named digests, except the `harmless` paths. Several definitions
- * of one name are compared in order.
+ * Returns the values that differ between two lists, except the `harmless` paths. Each list item has a name, such as
+ * that of an object, and the digests of its values by path. Several definitions of one name are compared in order.
  */
 export function editedValues(
   before: readonly NamedDigests[],

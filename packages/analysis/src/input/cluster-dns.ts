@@ -157,7 +157,9 @@ const kubeadmCorefile = `.:53 {
 }
 `
 
-/** Returns the cluster's zones without the reverse zones, which list the same objects again. */
+/**
+ * Returns the cluster's forward lookup zones. The reverse zones are omitted, because they list the same objects again.
+ */
 export function forwardZones(server: DnsServer): readonly ListedZone[] {
   return listClusterZones(server).filter(({ zone }) => !/(?:^|\.)(?:in-addr|ip6)\.arpa\.$/.test(zone))
 }

@@ -46,6 +46,7 @@ export interface LintOptions {
   readonly ingress?: IngressOptions
   /** The current date as `YYYY-MM-DD`. Without it, suppressions do not expire. */
   readonly today?: string
+  /** Called with the name of a rule when it runs. */
   readonly onRule?: (id: string) => void
 }
 
@@ -75,8 +76,8 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   // directory is a part. Otherwise, or with `isComplete`, the whole input is one part.
   const parts = (options.isComplete ? undefined : whole.directories?.()) ?? [whole]
   const results = parts.map((part) => lintPart(part, rules, options))
-  // A part borrows Gateways and similar objects from other directories, and has no position for them. The part that
-  // defines such an object reports its findings.
+  // A part may include Gateways and similar objects from other directories, and has no file position for those. Their
+  // findings are dropped here, because the part that defines such an object reports them too.
   const isOfBorrowedObject = ({ object, position }: RuleFinding): boolean =>
     parts.length > 1 && object.kind in gatewayKinds && position === undefined
   // Every Kustomize overlay repeats the findings of its base.
@@ -153,6 +154,7 @@ interface PartResult {
   readonly findings: readonly RuleFinding[]
   /** The Ingresses that no simulated controller serves. */
   readonly otherIngresses: readonly Ingress[]
+  /** The Gateways that the simulated controller does not handle, each as `namespace/name of class CLASS`. */
   readonly foreignGateways: readonly string[]
 }
 

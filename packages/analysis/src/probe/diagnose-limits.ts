@@ -14,7 +14,10 @@ export interface BackendReply {
   readonly limits: ResponseLimits | undefined
 }
 
-/** Returns a failing hop if one of the limits explains the controller's reply, and undefined otherwise. */
+/**
+ * Returns a failing hop (one step of the explained connection) if one of the limits explains the controller's reply,
+ * and undefined otherwise.
+ */
 export function diagnoseLimits(
   controller: string,
   route: ObjectRef | undefined,
@@ -38,7 +41,8 @@ export function diagnoseLimits(
       // Round up to a power of two, in KiB.
       `${2 ** Math.ceil(Math.log2(headerBytes / 1024))}k or more`,
     )
-  // nginx retries after a timeout, so its 504 may arrive after the probe has stopped waiting.
+  // nginx retries after a timeout, so its 504 may arrive after the probe has stopped waiting (`silent`). The probe
+  // waits `checkSeconds` for each connection.
   if ((status === 504 || outcome === 'silent') && limits.readSeconds < checkSeconds)
     return exceeds(
       'proxy-read-timeout',

@@ -47,8 +47,8 @@ interface Status {
 }
 
 /**
- * Returns the readiness probe of the Pod's first running but unready container. Returns undefined if there is none, or
- * it does not connect to the Pod.
+ * Returns the readiness probe of the Pod's first running but unready container. Returns undefined if there is no such
+ * probe, or if the probe does not connect to the Pod's own address.
  */
 export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
   const { containerStatuses = [] } = (pod.object as { readonly status?: Status }).status ?? {}

@@ -28,6 +28,7 @@ export interface ClusterService {
   readonly externalAddresses: readonly string[]
   readonly externalName: string
   readonly ports: readonly ClusterPort[]
+  /** The object's resourceVersion. */
   readonly version: string
 }
 
@@ -36,6 +37,7 @@ export interface EndpointAddress {
   readonly address: string
   readonly family: RecordFamily
   readonly hostname: string
+  /** The name in the endpoint's `targetRef`, usually that of a Pod. */
   readonly targetName: string
   readonly zone: string
 }

@@ -18,8 +18,8 @@ import { changedObjects } from '@kubewire/kube-model/internal/input'
 import { recordFamily } from '../kube/go-ip.ts'
 
 /**
- * The objects with a missing or invalid address. Only these can lack records if their Namespace exists, so only these
- * need a full check.
+ * The Services and EndpointSlices with a missing or invalid address. As long as every Namespace exists, all other
+ * objects get their records, so only these need a full check.
  */
 export interface RecordlessCandidates {
   readonly snapshot: ClusterSnapshot

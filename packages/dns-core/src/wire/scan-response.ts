@@ -36,7 +36,10 @@ const maxMessageBytes = 1232
 const soaNumberBytes = 20
 const emptyList: readonly never[] = []
 
-/** For each offset of the current message at which a label starts, the length of the name from there; otherwise 0. */
+/**
+ * Indexed by offset in the message that is being scanned. Where a label starts, it holds the uncompressed length of the
+ * name from that label on. Elsewhere it holds 0.
+ */
 const nameLengths = new Uint8Array(maxMessageBytes)
 
 /** Validates a response and locates its records. Returns `undefined` if it needs the full decoder. */
@@ -136,7 +139,10 @@ function scanName(bytes: Uint8Array, start: number): number {
   return at + (size === 0 ? 1 : 2)
 }
 
-/** Returns the length of the name that the pointer at `at` leads to, or 0 unless that is a label before `limit`. */
+/**
+ * Returns the length of the name that the compression pointer at `at` leads to. Returns 0 if its target is not the
+ * start of a label before the offset `limit`.
+ */
 function pointedNameLength(bytes: Uint8Array, at: number, limit: number): number {
   const target = readUint16(bytes, at) - pointerTag
   return target >= 0 && target < limit ? (nameLengths[target] as number) : 0

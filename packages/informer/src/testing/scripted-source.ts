@@ -40,7 +40,7 @@ export interface ScriptedSource<T extends KubeObject> extends ResourceSource<T> 
   silently(change: () => void): void
   /** Sends a bookmark with the current version to the open watches. */
   bookmark(): void
-  /** Sends an arbitrary frame to the open watches. */
+  /** Sends an arbitrary frame (one event of a watch stream) to the open watches. */
   frame(frame: WatchFrame<T>): void
   /** Makes the next watch request fail with 410. */
   expire(): void

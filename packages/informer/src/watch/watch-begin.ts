@@ -86,9 +86,9 @@ export function beginPage<T>(
 }
 
 /**
- * Starts a probe, which checks before a watch resumes that the server has not lost history. The probe lists only the
- * landmark (the object that changed last), or without a landmark any one object. It is needed because a watch from a
- * version that the server has not reached stays silent instead of failing (kube-apiserver 1.36).
+ * Starts a probe: a small list request that checks, before a watch resumes, that the server has not lost history. It
+ * lists only the object that changed last (`landmark`), or any one object if that is unknown. The probe is needed
+ * because a watch from a version that the server has not reached stays silent instead of failing (kube-apiserver 1.36).
  */
 export function beginProbe<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const deadlineMs = context.nowMs + context.settings.connectTimeoutMs

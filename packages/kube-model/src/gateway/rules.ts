@@ -18,20 +18,22 @@ import type {
   ServiceBackend,
 } from './resolution.ts'
 
-/** Resolves the references from a rule to other objects. */
+/** Resolves the references from a rule to other objects. A `Fault` is an error for a status condition. */
 export interface RuleLookups {
   /** Resolves a backendRef. `extensions` are the ExtensionRef filters that apply to it. */
   backend(reference: GatewayReference, extensions?: readonly GatewayReference[]): ServiceBackend | Fault
+  /** Checks a list of ExtensionRef filters, and returns the error if they cannot be used. */
   extensions(references: readonly GatewayReference[]): Fault | undefined
 }
 
-/** A route's resolved rules, and the errors for its conditions. `unresolved` is for `ResolvedRefs`. */
+/** A route's resolved rules, and the errors for its status conditions. */
 export interface RouteRules {
   readonly rules: readonly ResolvedRule[]
   /** The error for `Accepted`, if no rule is valid or one sets `retry.backoff`. */
   readonly rejection: Fault | undefined
   /** The error for `PartiallyInvalid`, if only some rules are invalid. */
   readonly dropped: Fault | undefined
+  /** The error for `ResolvedRefs`, if a reference cannot be resolved. */
   readonly unresolved: Fault | undefined
 }
 

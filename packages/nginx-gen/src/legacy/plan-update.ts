@@ -42,7 +42,7 @@ export function planUpdate(running: NginxState | undefined, wanted: NginxState):
     routes: changedEntries(running.data.routes, wanted.data.routes),
   }
   // `rendered` lists the settings classes in nginx.conf, and `classes` those that routes use. `frame` identifies the
-  // rest of nginx.conf.
+  // rest of nginx.conf. `routed` has the hosts that Lua serves from the routing table in shared memory.
   const runningClasses = new Set(running.rendered)
   const isNewClass = (name: string): boolean => !runningClasses.has(name)
   if (running.frame !== wanted.frame || wanted.classes.some(isNewClass)) {
@@ -143,7 +143,8 @@ function reasonsOf(running: NginxState, wanted: NginxState, isNewClass: (name: s
   })
   const changedRoutes = Object.entries(wanted.data.routes).filter(([key, text]) => running.data.routes[key] !== text)
   const hostReasons = changedRoutes
-    // A key that starts with `P` is a part of a large entry, and would repeat its host.
+    // A large entry is split into parts with the keys `P1 KEY`, `P2 KEY` and so on. Skip them, so that the host is
+    // listed only once.
     .filter(([key, text]) => !key.startsWith('P') && classesIn(text).some(isNewClass))
     .slice(0, maxReasons)
     .map(([host]) => `host ${host.split(' ').at(-1)} has settings that are new`)

@@ -98,7 +98,10 @@ export function withFullTranslation(cluster: SimulatedCluster): readonly [object
   ]
 }
 
-/** Clears the files and the objects that they were loaded from, which the pipeline keeps outside its model. */
+/**
+ * Prepares a model for comparison. It clears `files` and the Secrets and ConfigMaps that they come from
+ * (`gateway.loaded`), because the pipeline keeps both outside its model.
+ */
 function comparable({ gateway, ...model }: Model): object {
   return { ...model, gateway: gateway && { ...gateway, loaded: [] }, files: [] }
 }

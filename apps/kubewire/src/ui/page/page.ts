@@ -49,6 +49,8 @@ window.addEventListener('hashchange', () => emit({ kind: 'moved', address: parse
 
 send({ kind: 'load' })
 emit({ kind: 'moved', address: parseAddress(location.hash) })
+// Polls the server, and reloads the input when the server's version of it (`generation`) changes. `isLive` says whether
+// the server responded.
 void followChanges(
   () => state.summary?.generation,
   () => send({ kind: 'load' }),

@@ -86,8 +86,8 @@ export function lostEndpoints(inputs: Inputs): readonly AccessEntry[] {
 }
 
 /**
- * Returns an entry for each rule that now refers to a different port of a Service that is not in the input. The result
- * is `unknown` on both sides, so comparing the results would miss the change.
+ * Returns an entry for each rule whose backend port has changed, if the backend's Service is not in the input. The
+ * connection's result is then `unknown` on both sides, so comparing the results would miss the change.
  */
 function uncheckedPorts(inputs: Inputs): readonly AccessEntry[] {
   const [before, after] = inputs

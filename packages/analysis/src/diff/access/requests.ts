@@ -140,8 +140,9 @@ function modelsOf({ input, model, otherControllers }: DiffSide): ControllerModel
 }
 
 /**
- * Returns samples for the routes of the simulated Gateways and, with `hasAllControllers`, of all other Gateways. A
- * Gateway that is not in the input (`isAssumed`) is sampled only over HTTPS.
+ * Returns samples for the routes of the simulated Gateways. With `hasAllControllers`, it adds those of all other
+ * Gateways, which are evaluated by the Gateway API specification alone. A Gateway that is not in the input
+ * (`isAssumed`) is sampled only over HTTPS.
  */
 function sampledRoutes(side: DiffSide, hasAllControllers: boolean): readonly Sample[] {
   const gateways = hasAllControllers ? new Set([...specifiedGateways(side).values()].flat()) : []
@@ -182,6 +183,8 @@ export function requestEntries(
   const isMigration = isConversion(inputs)
   const lostProtections = (requestFinding: RequestFinding): readonly EffectChange[] => {
     const witness = requestWitness(inputs, requestFinding)
+    // `lostOnRule` gives entries of the form `PATH: PROTECTION`, and `lostOnRequest` one of the form `PROTECTION on
+    // REQUEST`.
     if (!isOfSimulatedRoute(requestFinding)) return lostOnRule(inputs, requestFinding, witness)
     // A conversion from Ingress to Gateway API removes every annotation, so listing the removed ones would not show
     // what is lost.
@@ -287,6 +290,7 @@ function requestWitness(
   )
   const credentials = printCredentials(client.credentials).flatMap((value) => ['--credentials', value])
   const isDirect = from !== undefined && request.proxyAddress === undefined
+  // `isAtOneAddress` means that another Ingress class or Gateway serves the same URL at a different address.
   const canExplain = isDirect && !isAtOneAddress && !hasWrongPassword && !needsAssumptions(inputs[1], newAnswer)
   const explain = canExplain ? [...printed.explain, '--from', from, ...credentials] : undefined
   const description = { client: printClient(client), request: printed.request, explain }

@@ -1,8 +1,10 @@
 // Derives the guards of a simulated request: the protections that still apply after the client is admitted, such as
 // rate limits and TLS to the backend. `diff` and `ingress compare` report a guard that is removed or weakened.
 //
-// - `level`: a higher one is more permissive.
-// - `isImplicit`: the guard's removal is not reported.
+// A `Guard` may have these fields:
+//
+// - `level`: a higher level is more permissive.
+// - `isImplicit`: a higher level is reported, but the guard's removal is not.
 // - `onlyWithRoutes`: its loss is reported only if a Gateway API route is involved.
 // - `partOf`: its loss is not reported separately if this broader guard is lost too.
 // - `toLossCommand`: turns the request's `curl` command into one that demonstrates the loss.
@@ -109,8 +111,8 @@ export function clientAddressGuard(snatServices: readonly Service[]): Guard {
 }
 
 /**
- * Returns a guard for the `satisfy` mode. Programs select this loss by name, so it is reported in addition to the
- * entries for the clients that are newly admitted.
+ * Returns a guard for nginx's `satisfy` mode. A change from `all` to `any` is reported in addition to the entries for
+ * the newly admitted clients, because programs that read the report look for the name `satisfy`.
  */
 function satisfyGuard({ satisfiesAny }: Protections): Guard {
   const text = satisfiesAny ? 'one check suffices' : 'every check must pass'

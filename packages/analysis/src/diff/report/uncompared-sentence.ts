@@ -1,5 +1,5 @@
-// Rewrites the lines of `notCompared` as sentences for a pull request comment. Programs parse the lines, so their own
-// format cannot change.
+// Rewrites the lines of `notCompared`, which describe the input that `diff` could not compare, as sentences for a pull
+// request comment. The lines themselves must keep their format, because programs parse them.
 
 /** For each title of a `notCompared` line, why the effect of its items is unknown. */
 const reasons = new Map([

@@ -1,5 +1,6 @@
-// Lint rule `auth-signin-loop`: reports a sign-in page that requires the authentication that it provides, so that
+// Lint rule `auth-signin-loop`: reports an `auth-signin` page that is itself protected by the same `auth-url`, so that
 // clients without a session are redirected in a loop. It simulates a request to each path, and then to its sign-in URL.
+// The simulation assumes that every backend has an endpoint (`withEndpoints`).
 
 import { sortedObjects } from '@kubewire/kube-model'
 import { protectedSignIn } from '../../layers/external-auth.ts'

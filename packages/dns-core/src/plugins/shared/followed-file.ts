@@ -1,5 +1,5 @@
 // Detects changes to a file that a plugin polls (a zone, hosts or weight file), and to the files that it includes. A
-// load is retried until it has read all of them.
+// load that could not read all of these files is repeated at the next poll. `Ports` is the plugins' interface for I/O.
 
 import type { Ports } from '../../chain/ports.ts'
 
@@ -10,6 +10,7 @@ export class FollowedFile {
   /** Whether the last load failed. A missing file is not a failure if no file was ever read. */
   isFailing = false
   #hasExisted = false
+  /** The stamp (size and modification time) of each file, by path. */
   readonly #stamps = new Map<string, string | undefined>()
 
   /** Starts a new load and returns true, unless the last load read every file and none has changed since. */

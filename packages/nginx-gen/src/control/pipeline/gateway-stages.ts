@@ -1,9 +1,9 @@
 // Adds the stages for Gateway API to the incremental pipeline. They resolve the listeners, attach each route to them,
 // and render the routes into nginx's routing table.
 //
-// A stage computes one *cell* for each key, and publishes the results in pipeline tables (../graph/graph.ts). Each
-// route and each routing table entry has its own cell, so editing a route recomputes only that route and the entries
-// that contain it.
+// A stage has one *cell* for each key: a computation that runs again when something that it has read changes. Cells
+// publish their results in pipeline tables (../graph/graph.ts). Each route and each routing table entry has its own
+// cell, so editing a route recomputes only that route and the entries that contain it.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -32,8 +32,9 @@ export interface GatewayStages extends GatewayTables {
   /** Reports whether a route may refer to a Service, which needs a ReferenceGrant across namespaces. */
   permits(route: ObjectRef, service: ObjectRef): boolean
   /**
-   * Returns `gateway` with the attached routes added to each listener, and with `routes` in its resolution. `isSorted`
-   * orders each listener's routes by precedence; a status only counts them, so it can skip that.
+   * Returns `gateway` with the attached routes added to each listener, and with `routes` in its `resolution`.
+   * `isSorted` orders each listener's routes by precedence. A status only counts the routes, so it does not need them
+   * sorted.
    */
   complete(gateway: GatewayModel, routes: readonly ResolvedRoute[], isSorted: boolean): GatewayModel
 }

@@ -12,8 +12,10 @@ import { isSameIngress } from './same-ingress.ts'
 import type { NamedExtension } from './state-options.ts'
 
 /**
- * The versions of an Ingress that can be translated, in order of preference. `wanted` is the one in the cluster. A
- * denial makes the Ingress's paths answer 503 (see read/translate/denial.ts).
+ * The versions of an Ingress that can be translated, in order of preference. `wanted` is the one in the cluster, and
+ * `last-good` the last one that nginx accepted. A `denial` makes the Ingress's paths answer 503 (see
+ * read/translate/denial.ts). A `prefix-denial` also shortens each regex path to its literal prefix, in case nginx
+ * cannot compile it.
  */
 export type IngressVersion = 'wanted' | 'last-good' | 'denial' | 'prefix-denial'
 
@@ -38,8 +40,8 @@ export type Quarantined = { readonly key: string; readonly reason: string } & (
   | {
       readonly kind: 'content'
       /**
-       * The settings that it was tested with. It may merely conflict with one of them, so different settings release
-       * it.
+       * The main ConfigMap's settings when nginx rejected the content. The cause may only be a conflict with one of
+       * them, so the entry is released when the settings change.
        */
       readonly settings?: SettingTexts
     }

@@ -29,8 +29,8 @@ export interface WorkerAnswer extends WorkerInstructions {
    */
   readonly refusals: readonly (string | false)[]
   /**
-   * For each entry of `refusals`, the values that the worker stores with the session. `heir` is the Ingress or route
-   * that has taken the session over.
+   * For each entry of `refusals`, the values that the worker stores with the session. `cause` is the kind of denial,
+   * one of `refusalCauses`. `heir` is the Ingress or route that now serves the session in place of its original one.
    */
   readonly notes: readonly Partial<Record<'site' | 'cause' | 'heir', string | undefined>>[]
   /** The sites whose sessions the worker must submit again. `undefined` means all sites. */
@@ -38,8 +38,8 @@ export interface WorkerAnswer extends WorkerInstructions {
   /** How long a session continues after it is denied. */
   readonly graceSeconds: number
   /**
-   * `worker-shutdown-timeout`, if set. The Lua code enforces it, because nginx does not in a worker that started before
-   * it was set.
+   * `worker-shutdown-timeout`, if set. The Lua code enforces it, because nginx does not apply it to a worker that
+   * started before the setting was made.
    */
   readonly timeoutSeconds?: number
 }
@@ -73,6 +73,7 @@ interface Site {
 /** Answers the queries of all workers, and tracks which sites each must check again. */
 export class WorkerAnswers {
   readonly #workers = new Map<number, Worker>()
+  /** Records which rules each site has looked up, so that a change of the rules affects only those sites. */
   readonly #reads = new RuleReads<Site>()
 
   /** The number of cached rule lookups. */
@@ -123,6 +124,7 @@ export class WorkerAnswers {
 
   // Updates a worker's state for a new query, and works out which changed sites the response must list.
   #catchUp({ pid, sequence, closedSites }: WorkerQuery, rules: SessionRules): Worker {
+    // `follow` switches to the current rules, and returns the sites for which a lookup now gives a different result.
     for (const { name, worker } of this.#reads.follow(rules)) {
       worker.sites.delete(name)
       worker.changed.push(name)

@@ -43,13 +43,16 @@ export class NextConfig implements RenderedConfig {
   readonly data: { readonly [K in keyof DynamicData]: Record<string, string> }
   /** The routes that were pushed after rendering. The new workers may have missed them. */
   readonly laterRoutes: Record<string, string | null> = {}
-  /** The changes of access checks that take effect with this configuration, oldest first. */
+  /**
+   * The changes to the tables `servers` and `attachments` that take effect with this configuration, oldest first. They
+   * may change which clients have access.
+   */
   readonly access: AccessUpdate[]
 
   constructor(pipeline: Pipeline, running: RenderedConfig | undefined) {
     const { baseConfig, outputs, settings, options } = pipeline
-    // Keep unused classes only if they are still valid: the settings are unchanged, and the class names no file, which
-    // may be removed.
+    // Keep an unused settings class only if it is still valid: the settings are unchanged, and it refers to no file,
+    // since that file may be removed.
     const earlierClasses = running?.settings === settings ? running.classes : []
     const namesFile = (settingsClass: SettingsClass): boolean =>
       JSON.stringify(settingsClass).includes(options.filesDir)

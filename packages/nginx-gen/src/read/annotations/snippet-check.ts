@@ -39,6 +39,6 @@ function forbiddenName(tree: ConfigTree): string | undefined {
   return undefined
 }
 
-/** Describes, for the reference, how every snippet annotation differs from that of ingress-nginx. */
+/** The text for the annotation reference that says how snippet annotations differ from those of ingress-nginx. */
 export const snippetDifference =
   'Lua, include, root and alias need --allow-unsafe-snippet-directives; argument values are only checked when nginx loads the snippet'

@@ -5,8 +5,8 @@ import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import { mayOverlap, type NamePattern } from './name-pattern.ts'
 
 /**
- * Finds the entries whose pattern can match the same host as a given pattern. A regex or prefix alias (`www.*`) only
- * receives hosts that nothing else matches, so it overlaps only an identical alias.
+ * Finds the entries whose host name pattern (`claim`) can match the same host as a given pattern. A regex or prefix
+ * alias (`www.*`) only receives hosts that nothing else matches, so it overlaps only an identical alias.
  */
 export class NameIndex<T extends { readonly claim: NamePattern }> {
   readonly #byName = new Map<string, T[]>()

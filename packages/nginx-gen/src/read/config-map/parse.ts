@@ -97,7 +97,10 @@ export function parseSettings(
   return withProblems(parsed, problems)
 }
 
-/** Reports an OWASP core rule set that is missing, outdated, or of another major version than the snippet expects. */
+/**
+ * Reports an OWASP core rule set that is missing, outdated, or of a different major version than `modsecurity-snippet`
+ * expects.
+ */
 function coreRulesProblems(
   parsed: Settings,
   hasBlockingRules: boolean,
@@ -125,7 +128,9 @@ function coreRulesProblems(
   return problems
 }
 
-/** Turns a warning into the error for a key whose protection cannot be applied. */
+/**
+ * Turns a warning about an access-restricting key into an error, which says that the protected Ingresses answer 503.
+ */
 function failClosed(problem: Problem): Problem {
   return { ...problem, severity: 'error', fallback: 'the Ingresses that it protects answer 503', effect: 'denies' }
 }
@@ -160,7 +165,8 @@ export function parseSetting(setting: Setting<unknown>, text: string): unknown {
   if (text.includes(rejectedValue)) return undefined
   if (setting.value.multiline) return setting.value.parse(text)
   const trimmed = text.trim()
-  // COMPAT: an empty value does not always mean the default. For a boolean it is false (mapstructure, weakly typed).
+  // COMPAT: an empty value does not always mean the default (`fallback`). For a boolean it means false, because
+  // ingress-nginx decodes it with mapstructure in weakly typed mode.
   if (trimmed === '') return setting.value === flag ? false : (setting.value.parse('') ?? setting.fallback)
   return parseValue(setting.value, trimmed, false)
 }

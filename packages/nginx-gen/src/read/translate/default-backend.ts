@@ -63,6 +63,7 @@ function withSubstitute(
       affinityMode: undefined,
       canary: undefined,
       alternatives: [],
+      // A backend is "ordinary" if it does not exist only as a canary.
       isOrdinary: true,
     })
   }
@@ -73,7 +74,10 @@ function withSubstitute(
   return { ...location, features, backend: isReplaced ? name : location.backend }
 }
 
-/** Different Services can give the same name, as `shop/eu-api` and `shop-eu/api` do. The later one gets a suffix. */
+/**
+ * Returns the name of a custom default backend. Different Services can give the same name, as `shop/eu-api` and
+ * `shop-eu/api` do. The later one then gets a suffix.
+ */
 function substituteName(namespace: string, service: string, backends: ReadonlyMap<string, BackendDraft>): string {
   const name = `${substitutePrefix}${namespace}-${service}`
   const suffixed = `${name}_${namespace}`

@@ -1,9 +1,9 @@
 // Maps the listeners of Gateways to nginx ports, and builds the HTTP and HTTPS ports of the model. Used when Gateways
 // are translated and their Services are planned.
 //
-// A "socket" here is the name of a port that listeners can share. It is `http` or `https` for a Gateway on the address
-// of the Ingresses. A Gateway with its own Service has its own socket names, and a ConfigMap records the nginx port of
-// each.
+// A "socket" here is the name of a port that listeners can share. It is `http` or `https` for a Gateway that shares the
+// address of the Ingresses. A Gateway with its own Service has names such as `shop/edge:443`, and a ConfigMap records
+// the nginx port of each.
 
 import { type ClusterSnapshot, type ConfigMap, deepEqual, groupBy, type Secret } from '@kubewire/kube-model'
 import {
@@ -113,7 +113,8 @@ export function recordedPorts(configMap: ConfigMap | undefined): ReadonlyMap<str
 }
 
 /**
- * Adds the certificates, files and policy that a port needs to the model, and returns what the port refers to them by.
+ * Adds what a port needs to the model. The methods return the certificate, the name of the file, or the policy.
+ * `pairFile` puts a certificate and its key into one file.
  */
 export interface PortResources {
   certificate(secret: Secret): Certificate
@@ -127,7 +128,7 @@ export interface AssignedSocket {
   readonly gateway: ResolvedGateway
   readonly socket: string
   readonly accepted: readonly [ResolvedListener, ...ResolvedListener[]]
-  /** `undefined` if the Gateway shares the address of the Ingresses. */
+  /** The port on which nginx listens. It is `undefined` if the Gateway shares the address of the Ingresses. */
   readonly localPort: number | undefined
 }
 
@@ -144,7 +145,7 @@ export function assignedSockets(
       const accepted = listeners as AssignedSocket['accepted']
       if (sharesAddress(options, gateway.object))
         return { gateway, socket, accepted, localPort: undefined } as AssignedSocket
-      // Offline tools (`assumedClasses`) have no record of ports, so they number them consecutively.
+      // Only offline tools set `assumedClasses`. They have no record of ports, so they number them consecutively.
       const localPort = options.assumedClasses === undefined ? recorded.get(socket) : assumedPort++
       return localPort === undefined ? [] : { gateway, socket, accepted, localPort }
     }),
@@ -188,8 +189,8 @@ export function gatewayPorts(
 }
 
 /**
- * For offline tools: reports whether a Gateway could share the address of the Ingresses, because the options do not
- * decide that and nothing in the Gateway needs its own Service.
+ * Reports whether an offline tool may assume that a Gateway shares the address of the Ingresses. That is so if the
+ * options say nothing about sharing, and nothing in the Gateway needs its own Service.
  */
 function isAssumedShared(
   { assumedClasses, shared = [], serviceType }: GatewayOptions,

@@ -197,7 +197,8 @@ export class Resources implements PortResources {
     this.#context = context
     this.#reader = reader
     this.#model = model
-    // The key `''` has the settings of a rule without ExtensionRef filters.
+    // The key `''` stands for a rule without ExtensionRef filters. Its settings are based on `model.plain`, those of an
+    // Ingress without annotations.
     this.features = { '': withRouteDefaults(model.plain) }
   }
 
