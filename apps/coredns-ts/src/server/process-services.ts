@@ -28,7 +28,8 @@ export function createProcessServices(options: DnsServeOptions): ProcessServices
   const { log, defaultPort, extension, plugins = [], fatal } = options
   const metrics = createMetricStore(metricDefinitions)
   const processMetrics = createMetrics()
-  // Initialize these series to 0, because Prometheus' rate() would otherwise miss their first increase.
+  // This metric counts what is dropped to stay within the memory limit. Initialize its series to 0, because Prometheus'
+  // rate() would otherwise miss their first increase.
   for (const kind of ['query', 'connection', 'log']) metrics.add('kubewire_dns_shed_total', [kind], 0)
   log.onDrop = () => metrics.add('kubewire_dns_shed_total', ['log'])
 
@@ -62,6 +63,8 @@ export function createProcessServices(options: DnsServeOptions): ProcessServices
 /**
  * Returns the function with which each loaded configuration gets its reference ("lease") to the shared API server
  * connections and watches.
+ *
+ * @param trackContact - wraps a connection so that its watches update `kubewire_apiserver_silence_seconds`
  */
 function watchClusters(
   { log, cluster: defaultAccess }: DnsServeOptions,

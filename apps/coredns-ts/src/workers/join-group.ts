@@ -13,7 +13,7 @@ export interface Group {
   reportChange(): void
   /** Reports that this worker is listening. The primary process prints `startText` once all workers are. */
   reportServing(startText: string): void
-  /** Registers the handler for requests from the primary process. Earlier requests are ignored. */
+  /** Registers the handler for requests from the primary process. Requests that arrive before this call are ignored. */
   answerWith(member: GroupMember): void
 }
 
@@ -58,6 +58,7 @@ export function joinGroup(isFirst: boolean, onShutDown: () => void): Group {
   }
 }
 
+/** Replies to a request to reload, or to send (`tell`) the report that `fact` names. The reply's kind is `told`. */
 async function answer(member: GroupMember, message: Extract<ToWorker, { kind: 'tell' | 'reload' }>): Promise<void> {
   const value = message.kind === 'reload' ? await member.reload() : await member.report(message.fact)
   send({ kind: 'told', id: message.id, value })

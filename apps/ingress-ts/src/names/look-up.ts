@@ -21,7 +21,7 @@ export interface HostLookupResult {
  */
 export type LookUp = (host: string, isAbsoluteFirst: boolean) => Promise<HostLookupResult>
 
-/** The TTL for a name without addresses, and for an entry of /etc/hosts. */
+/** The TTL of a result that has none from DNS: a name without addresses, or an entry of /etc/hosts. */
 const negativeTtlSeconds = 2
 
 /** Creates a lookup function that uses the system's name servers. */

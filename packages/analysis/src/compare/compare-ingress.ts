@@ -138,8 +138,8 @@ function describeConfigMap(
 }
 
 /**
- * Returns Kubewire's simulated Lua without its response for a backend that has no endpoints. The running nginx.conf
- * does not list endpoints, so both sides must assume that they exist.
+ * Returns the simulation of Kubewire's Lua code, changed to assume that every backend has endpoints. The running
+ * nginx.conf does not list endpoints, so both sides must make that assumption.
  */
 function withEndpoints(model: Model): LuaPort {
   return (code, state) => {
@@ -178,6 +178,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
     if (theirs === undefined || ours === undefined) throw new Error('both sides are asked')
     const cause = theirs.uncertainty ?? ours.uncertainty
     const sample = { subject, question: requestText, running: printResult(theirs), kubewire: printResult(ours) }
+    // `witness` is the example request that the report shows, with both results.
     if (cause !== undefined) return { verdict: 'not compared', cause, witness: sample }
     const [first] = findings.get(requestText) ?? []
     if (first !== undefined) return explainRequestDifference(first, theirs, ours, context)

@@ -26,7 +26,8 @@ export function translateInput(snapshot: ClusterSnapshot, options: IngressOption
 // Returns a warning for each Ingress of another class. A controller ignores these silently, but a user of the offline
 // tools needs to know why they have no effect.
 function ignoredIngressWarnings(snapshot: ClusterSnapshot, { accepted, refused, problems }: Translation): Problem[] {
-  // An Ingress whose hosts all belong to other namespaces is in neither `accepted` nor `refused`.
+  // This controller also selects an Ingress whose hosts all belong to other namespaces. Such an Ingress is in neither
+  // `accepted` nor `refused`, so it is found by its problem code.
   const withoutOwnedHosts = problems.flatMap(({ code, object }) => (code === 'NGX_HOST_OWNED' ? object : []))
   const selected = new Set([...accepted, ...refused, ...withoutOwnedHosts].map(printRef))
   return sortedObjects(snapshot.ingresses)

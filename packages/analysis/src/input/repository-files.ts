@@ -110,8 +110,8 @@ export function skippedObject(name: string, object: KubeObject, reason: SkipReas
 }
 
 /**
- * Returns the reason to skip an object: it is encrypted, or it deploys other objects, as a HelmRelease does. Otherwise
- * returns `undefined`.
+ * Returns the reason to skip an object: `encrypted`, or `release` if it deploys other objects, as a HelmRelease does.
+ * Otherwise returns `undefined`.
  */
 export function whySkipObject(object: KubeObject): SkipReason | undefined {
   const { kind, apiVersion = '' } = object

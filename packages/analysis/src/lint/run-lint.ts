@@ -39,6 +39,8 @@ export function runLint(
     return check(input.snapshot, objects).flatMap(
       ({ ifIncomplete, needsComplete, ...lintFinding }): readonly RuleFinding[] => {
         const mayBeIncomplete = !isComplete || isHiddenByRbac(input, id, lintFinding.object.namespace)
+        // A finding that depends on a missing object has `needsComplete` if it should be dropped for an incomplete
+        // input, or `ifIncomplete` with the text of the note that replaces it.
         if (needsComplete && mayBeIncomplete) return []
         const caveat = ifIncomplete ?? placeholderCaveat(lintFinding.message)
         const note = mayBeIncomplete && caveat !== undefined ? ({ severity: 'note', message: caveat } as const) : {}

@@ -98,6 +98,7 @@ export function diagnoseReply(
   if (isSuccess(reply)) return undefined
   const { stage, name, object, route, requestedPath = check.path } = responder
   const { status, outcome } = reply
+  // The replies to two retries of the request: with HTTP and HTTPS swapped, and with `Host: localhost`.
   const { otherScheme, otherHost } = observations
   const isPlain = check.kind === 'http'
   const peerProtocol = reply.peerProtocol ?? protocolFromRetry(isPlain, otherScheme)
@@ -295,7 +296,7 @@ function notConnectedHop(
   const { pod, check } = backend
   const { sockets, forwarded } = observations
   const isRefused = direct.outcome === 'refused'
-  // Without a socket list, a refused connection is the only sign that nothing listens.
+  // Without a socket list, a refused port-forward (`forwarded`) is the only sign that nothing listens.
   if (sockets === undefined && forwarded?.outcome === 'refused') return notListening(name, backend, undefined)
   if (sockets === undefined && isRefused && pod) {
     if (forwarded === undefined)

@@ -55,6 +55,7 @@ export function diagnoseProbe(
     diagnosePath(plan, clientPath, observations.backends, candidateCauses),
   )
   const works = diagnoses.length > 0 && diagnoses.every((one) => one.works)
+  // Take the worst client's path. If only some clients fail, the verdict is normally `partly`.
   const observed = combineShares(
     diagnoses.map(({ hops }) => hops),
     'client Pods',
@@ -114,6 +115,7 @@ export function printProbed(probed: Probed, options: { readonly isVerbose?: bool
  * Returns the `unknown` hop for a connection in which nothing failed, but which was not observed to work end to end.
  */
 function unconfirmed(gaps: ReadonlySet<string>): ProbedHop {
+  // `edits` are candidate fixes for the offline engine to simulate, and are not part of the result.
   const { edits: _, ...hop }: UntriedHop = unknown('client', {
     what: 'predicted only: the configuration allows it, but the connection was not seen to its end',
     fix:
@@ -134,8 +136,8 @@ function candidateCausesOf({ hops }: Diagnosis): CandidateCauses {
 }
 
 /**
- * Combines the predicted and observed hops into one path. A predicted failure that was refuted is appended to `notes`.
- * So is an `unknown` prediction that an observed failure made irrelevant.
+ * Combines the predicted and observed hops into one path. Two kinds of prediction are appended to `notes`: a failure
+ * that the probe refuted, and an `unknown` verdict that an observed failure made irrelevant.
  */
 function merge(
   predicted: readonly Hop[],

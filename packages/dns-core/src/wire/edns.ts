@@ -22,10 +22,13 @@ const defaultUdpSize = 4096
 /** Returns the OPT record for a reply, or `undefined` if neither the query nor a plugin requires one. */
 export function negotiateOpt(query: Query, reply: Reply): ReplyOpt | undefined {
   const { edns } = query
+  // `repeatedOptions` are options of the query that the `rewrite` plugin wants echoed.
   const options = reply.ednsOptions ?? reply.repeatedOptions
   if (edns === undefined && options === undefined) return undefined
   const wantsDnssecOk = edns?.dnssecOk === true || reply.saysDnssecOk === true
   return {
+    // `reply.udpSize` is the limit of the `bufsize` plugin, and `reply.ednsSize` the size in the reply's own OPT
+    // record.
     udpSize: reply.udpSize ?? edns?.udpSize ?? reply.ednsSize ?? defaultUdpSize,
     extendedRcode: reply.rcode >> 4,
     // COMPAT: a BADVERS response gets a new OPT record, which does not copy the query's DO bit.

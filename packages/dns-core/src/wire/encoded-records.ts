@@ -7,7 +7,10 @@ import { headerBytes, recordFieldsBytes, typeAndClassBytes } from './layout.ts'
 import { readUint16, skipName } from './reader.ts'
 import { writeUint32 } from './write-record.ts'
 
-/** Copies the message to the start of `out`, with its TTLs replaced and its addresses rotated. */
+/**
+ * Copies the upstream response to the start of `out`. If `ttlSeconds` is set, it replaces every TTL. The address
+ * records are rotated so that the one at index `firstAddress` comes first.
+ */
 export function writeEncodedRecords(out: Uint8Array, encoded: EncodedRecords): void {
   const { message, end, addressCount, firstAddress, ttlSeconds } = encoded
   const questionEnd = skipName(message, headerBytes) + typeAndClassBytes

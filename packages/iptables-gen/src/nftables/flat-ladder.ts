@@ -1,5 +1,5 @@
-// Defines how the flat nftables layout picks a random endpoint without a rule for each Service. Used by
-// flat-static-chains.ts and flat-layout.ts.
+// Defines how `--nftables-layout flat`, which has shared maps instead of rules for each Service, picks a random
+// endpoint. Used by flat-static-chains.ts and flat-layout.ts.
 //
 // The N endpoints of a destination (a Service address and port) occupy slots 0 to N-1 of a shared map. A "ladder" is a
 // sequence of rules, each of which draws a random slot number. If the slot is empty, the next rule draws again. For

@@ -1,9 +1,13 @@
-// An in-memory model of how `nft -f` changes the `kube-proxy` table, for tests of the planner. It checks that a
-// transaction would be accepted and shows the resulting table. Rules are treated as plain text.
+// An in-memory model of how `nft -f` changes the `kube-proxy` table, for tests of the transactions that `planNftLoad`
+// prints. It checks that a transaction would be accepted and shows the resulting table. Rules are treated as plain
+// text.
 
-/** The modelled table: each chain's hook and rule text, and each set's or map's definition and elements by key. */
+/** The modelled table, by name of chain, set or map. */
 export interface NftLoadModel {
   readonly chains: Map<string, { readonly hook: string; readonly rules: readonly string[] }>
+  /**
+   * The sets and maps. `head` is the definition without the elements, and `elements` has each one's text by its key.
+   */
   readonly containers: Map<string, { readonly head: string; readonly elements: Map<string, string> }>
 }
 

@@ -1,6 +1,7 @@
-// Decides whether an invalid object in a generator's input must be skipped. Called by read-item.ts. An object is
-// "unusable" if a generator cannot determine what it means. Other invalid objects are still used, because a program
-// without a cluster may reasonably omit a field such as `pathType`.
+// Decides whether an invalid object must be skipped by the generators (`generateRules`, `generateNginx` and
+// `createResolver`). Called by read-item.ts. An object is "unusable" if a generator cannot determine what it means.
+// Other invalid objects are still used, because a program without a cluster may reasonably omit a field such as
+// `pathType`.
 
 import type { DecodedFields, UndeclaredField, WrongValue } from '../api/decode-fields.ts'
 import type { FieldPath } from '../decode/document.ts'
@@ -10,7 +11,7 @@ import type { KubeObject } from '../objects/meta.ts'
 import type { Service } from '../objects/service.ts'
 import { quoteFound } from '../problem.ts'
 
-/** An error message, with the path of the field that it is about. */
+/** Why an object is unusable: an error message, and the path (`steps`) of the field that it is about. */
 export interface UnusableObject {
   readonly steps: FieldPath
   readonly message: string

@@ -104,6 +104,7 @@ function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): 
   const pods = assumedPods(objects)
   const exact = kind === 'Pod' ? pods.filter((pod) => pod.name === name) : []
   const owned = pods.filter(({ origin, labels }) => {
+    // `origin` names the Pod or workload in the input that this Pod comes from, such as `Deployment shop/tea`.
     const source = byRef.get(origin) ?? {}
     const owners = [refOf(source), ...(source.metadata?.ownerReferences ?? [])]
     // A Deployment's ReplicaSets are named `DEPLOYMENT-TEMPLATEHASH`.

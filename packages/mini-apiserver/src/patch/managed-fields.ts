@@ -30,11 +30,12 @@ export function ownedType({ typeName }: ApiKind): FieldType {
 }
 
 /**
- * Returns the managed fields of a new object. Its creator owns every field that differs from an empty object, except
- * for a status subresource.
+ * Returns the managed fields of a new object. Its creator owns every field that differs from an empty object, but not
+ * `status` if the kind has a status subresource.
  */
 export function ownAllFields(object: ApiObject, kind: ApiKind, manager: string, nowMs: number): JsonObject[] {
   const type = ownedType(kind)
+  // With `true`, the paths include the enclosing objects and lists, which an update owns but an apply does not.
   const empty = fieldPaths({ metadata: {}, ...kind.emptyBody }, type, true)
   // The server resets the status of a new object, so the creator does not own it.
   const hasStatus = kind.subresources.some(({ name }) => name === 'status')

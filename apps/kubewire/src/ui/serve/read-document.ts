@@ -37,6 +37,7 @@ export async function readDocument(
   return {
     source: isCluster ? clusterName : (values.environment?.name ?? paths.join(', ')),
     isCluster,
+    // `objects` has the kinds that the DNS, proxy and ingress libraries read, and `others` the rest, such as workloads.
     objects: redacted.filter(isReadKind),
     others: redacted.filter((object) => !isReadKind(object)),
     problems,
@@ -45,6 +46,7 @@ export async function readDocument(
     skipped: (input.skipped ?? []).map(({ values: _, ...rest }) => rest),
     positions: [...positions],
     today,
+    // `unreadFindings` reports the input that was unreadable, rejected or duplicated.
     findings: [...unreadFindings(linted.problems), ...linted.findings],
     flags,
   }

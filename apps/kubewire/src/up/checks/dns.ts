@@ -1,5 +1,6 @@
-// The DNS checks of `kubewire up` for examples/shop. In the full demo, the client Pod queries the DNS Service's cluster
-// IP, so each check also exercises the proxy rules.
+// The DNS checks of `kubewire up` for examples/shop. When the demo runs with network namespaces and kube-proxy-ts, the
+// client Pod queries the DNS Service's cluster IP, so each check also exercises the proxy rules. A check with
+// `isInTour` is also printed after startup, as a command for the user to try.
 
 import { type DemoCheck, sortedLines } from './check.ts'
 import { dnsCheck } from './dns-check.ts'

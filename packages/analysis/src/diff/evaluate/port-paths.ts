@@ -39,7 +39,7 @@ export function portPaths(side: DiffSide): readonly PortPath[] {
   ]
 }
 
-/** Returns the result for a client that can connect. */
+/** Returns the result for a client that can connect. `guards` are the protections that still apply to it. */
 function openAnswer(
   servedBy: string,
   fields: Pick<AccessAnswer, 'backends' | 'guards' | 'objects' | 'nodePort'>,
@@ -134,8 +134,8 @@ function hostPortPaths({ objects }: Input): readonly PortPath[] {
 /** Returns a path for each backend of a TLSRoute, TCPRoute or UDPRoute. */
 function routeStreams(input: Input): readonly PortPath[] {
   if (routesOf(input.snapshot).length === 0) return []
-  // The second argument lists Gateways to exclude. With `undefined`, all Gateways are resolved, from the specification
-  // alone.
+  // Resolve all Gateways, whichever controller they belong to: `undefined` excludes none. `assumed` has the
+  // placeholders for Gateways that a route refers to but the input lacks.
   const { resolution, assumed } = resolveOtherGateways(input.snapshot, undefined)
   return resolution.gateways.flatMap(({ ref, object, listeners }) => {
     const { isInternal, filters, allowed, denied, objects } = gatewayExposure(input, ref)

@@ -8,7 +8,10 @@ import type { HostRequests } from './sample-requests.ts'
 
 const schemeHeader = 'x-forwarded-proto'
 
-/** Returns one address for each group of proxies from which at least one of the models trusts `X-Forwarded-Proto`. */
+/**
+ * Returns sample addresses of proxies from which at least one of the models trusts `X-Forwarded-Proto`. Addresses that
+ * are in exactly the same lists of trusted CIDRs share one sample.
+ */
 export function trustedProxies(models: readonly Model[]): readonly string[] {
   // Each list has the trusted CIDRs of one controller ConfigMap or one Gateway.
   const lists = models.flatMap(({ settings, gateway }) => [

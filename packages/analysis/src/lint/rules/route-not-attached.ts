@@ -19,6 +19,7 @@ export const routeNotAttached: LintRule = {
         ? unhandledParents(snapshot, route)
             .filter(({ isMissing }) => isMissing)
             .map(({ path, message }) =>
+              // The last argument is the milder message for files that may not describe the whole cluster.
               finding(route.object, path, `${message}; it does not attach`, notInFiles(message)),
             )
         : finding(route.object, 'spec', 'the route has no parentRefs, so it gets no requests'),

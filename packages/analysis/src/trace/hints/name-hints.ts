@@ -49,11 +49,13 @@ export async function nameHints(
 
 /** Runs the DNS step of the `explain` engine for a hypothetical Pod, and returns the cause that it finds. */
 async function whyNoAddress(context: ExplainContext, name: string): Promise<readonly Explanation[]> {
+  // An `unseen` client is a Pod that is not in the input.
   const from = { kind: 'unseen', name: 'a Pod', ip: undefined } as const
   const lookup = await lookUp(context, from, name, 'default')
   if (lookup.addresses.length > 0) return []
   // Any port will do, because the path fails before the port is used.
   const target = readTarget({ to: `${name}:1` })
+  // Run the engine from its step `name`, and report the first `dns` or `backend` hop that does not pass.
   return failureStep(follow(context, [next('name', { from, target, lookup })]), 'dns', 'backend')
 }
 

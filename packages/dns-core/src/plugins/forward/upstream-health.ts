@@ -14,7 +14,8 @@ export interface UpstreamHealth {
   /** The memory account of the queries that wait for this upstream. Absent if there is no memory limit. */
   readonly memory: FairHolder | undefined
   /**
-   * Sends a query, and reserves `bytes` while it waits. Resolves to `undefined` if the reservation fails or is evicted.
+   * Sends a query, and reserves `bytes` of memory while it waits. Resolves to `undefined` if the reservation fails or
+   * is evicted. With `acceptsEncoded`, the reply's records may stay in wire format.
    */
   exchange(query: Query, useTcp: boolean, acceptsEncoded: boolean, bytes: number): Promise<ExchangeResult | undefined>
   /** Records how long a reply took. */

@@ -84,7 +84,7 @@ export function variablesOf(
     for (const { name, expression } of variables) values[name] = evaluate(expression, scope)
     if (!conditions.every((condition) => evaluate(condition, scope) === true)) return 'unmet'
   } catch {
-    // CoreDNS treats an evaluation error as a mismatch that never falls through.
+    // As in CoreDNS, an evaluation error results in SERVFAIL, even with `fallthrough`.
     return 'failed'
   }
   return Object.fromEntries(

@@ -4,7 +4,9 @@
 const newline = 0x0a
 const carriageReturn = 0x0d
 
-/** The maximum line length. An API object is at most 3 MiB, and a watch event is only slightly larger. */
+/**
+ * The default limit on a line's length. It is far above any valid watch event, since an API object is at most 3 MiB.
+ */
 const longestLineBytes = 64 * 1024 * 1024
 
 /** An incremental line splitter. */

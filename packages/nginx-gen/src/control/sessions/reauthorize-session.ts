@@ -1,8 +1,9 @@
 // Re-authorizes an open session (a WebSocket, a gRPC stream, a TCP connection) after a configuration change.
 // worker-answers.ts calls it for each session that an nginx worker reports.
 //
-// A session may continue if the rule that nginx would now choose admits its client, and either that rule leads to the
-// same Service or the session's own Ingress or route still matches.
+// A session's *owner* is the Ingress or route that accepted it, or has since taken it over. A session may continue if
+// the rule that nginx would now choose admits its client, and either that rule leads to the same Service or a rule of
+// the owner still matches.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { printOrigin, type RequestSession, type Session } from '../../read/model/session.ts'
@@ -39,16 +40,17 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
   const sameServiceRules = possible.filter(({ hasSameService }) => hasSameService)
   const admitting = sameServiceRules.find((rule) => rule.check() === undefined)
   if (admitting !== undefined) {
-    // If the session's own object no longer matches, the object of the admitting rule takes the session over.
+    // If no rule of the owner matches any more, the Ingress or route of the admitting rule becomes the new owner.
     const changesOwner = ownRule === undefined && admitting.isCertain
     return changesOwner ? { heir: admitting.owner } : {}
   }
-  // Any rules that lead to the same Service deny the client. That ends the session, unless nginx would now choose a
-  // rule of the session's own object that leads to another Service.
+  // No rule that leads to the same Service admits the client. If there is such a rule, its denial ends the session,
+  // unless nginx would now choose a rule of the owner that leads to another Service.
   const ownerChangedService = !chosen.hasSameService && isOwner(session, chosen.owner)
   if (sameServiceRules.length > 0 && !ownerChangedService) return { refusal: sameServiceRules.at(-1)?.check() }
 
-  // No rule that leads to the same Service decides, so the session depends on its own Ingress or route.
+  // Otherwise the owner must still have a matching rule, and a route must have any ReferenceGrant that it needs for the
+  // session's Service.
   if (ownRule === undefined) return { refusal: { cause: 'gone', object: owner } }
   const mayNeedGrant = owner.kind !== 'Ingress' && services.length > 0
   if (mayNeedGrant && !rules.permits(printOrigin(ownRule.owner ?? owner, services)))
@@ -60,12 +62,13 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
 /** Lists the matching rules in the order of lua/kubewire/route.lua and of nginx's server name matching. */
 function findRequestRules(session: RequestSession, rules: SessionRules): readonly MatchingRule[] {
   const port = String(session.port)
-  // Ingress rules are skipped on a Gateway's own port, except for an Ingress's session: a snippet can make its server
-  // listen on any port.
+  // A port that is not shared belongs to one Gateway, so Ingress rules are skipped there. The exception is a session
+  // that an Ingress owns, because a snippet can make that Ingress's server listen on any port.
   if (session.owner?.kind !== 'Ingress' && !rules.isShared(port)) return findRouteRules(session, port, rules).candidates
   const { candidates, isNamed } = findRouteRules(session, session.protocol, rules)
   const { named, aliased, hostless } = findIngressRules(session, rules)
-  // A route with a hostname for this host ranks above aliases and catch-all Ingresses. A route without one ranks last.
+  // If a listener or route names this host (`isNamed`), the routes rank above aliases and Ingresses without a host.
+  // Otherwise they rank last.
   if (isNamed) return [...named, ...candidates, deadEnd, ...aliased, ...hostless]
   return [...named, ...aliased, ...hostless, ...candidates]
 }

@@ -51,17 +51,20 @@ export class Synchronizer {
   text: string
   #state: NginxSyncState
   readonly #pipeline: Pipeline
+  /** Performs the side effects, such as running `nginx -t`, reloading and reporting. */
   readonly #port: SyncPort
   readonly #options: SynchronizerOptions
   /** What `text` was rendered from; `undefined` until this controller has loaded or adopted a configuration. */
   #running: RenderedConfig | undefined
-  /** The configuration that is being loaded. It is set from its test until the next rendering. */
+  /** The configuration that is being loaded. `#test` sets it, and the next `#render` clears it. */
   #next: NextConfig | undefined
   #reloadCauses: readonly ReloadCause[] = []
   /** Records the last rendered state as accepted. It is called once nginx serves that state. */
   #accept: ReturnType<typeof checkpoint> | undefined
   readonly #runningCommands = new Set<Promise<void>>()
+  /** Repeats the `nginx -t` test of each quarantined object, and releases the object once it passes. */
   readonly #retries: Retries
+  /** While reloads keep failing, makes a path return 503 if its new access check still waits for a reload. */
   readonly #guard: AccessGuard
   readonly #updater: PipelineUpdater
   readonly #pusher: DataPusher
@@ -105,10 +108,7 @@ export class Synchronizer {
     }
   }
 
-  /**
-   * Starts the retests of quarantined objects that are due, and the denial of unprotected paths if reloads keep
-   * failing. Call it every second.
-   */
+  /** Runs the timed work of `#retries` and `#guard`, if any is due. Call it every second. */
   tick(): void {
     if (this.#isClosed) return
     this.#retries.runDue(() => this.dispatch({ kind: 'changed' }))
@@ -177,6 +177,7 @@ export class Synchronizer {
     return { kind: 'rendered', wanted }
   }
 
+  /** Takes over, without a reload, an nginx that another controller process started. */
   async #adopt(): Promise<NginxSyncEvent> {
     const { baseConfig, outputs, settings, quarantine } = this.#pipeline
     await this.#port.takeOver()
@@ -218,8 +219,8 @@ export class Synchronizer {
     const files = await this.#pusher.writeNewFiles()
     if (scope === 'changes') await this.#pusher.pushChange(pendingChange(outputs), files, this.#next)
     else await this.#pusher.pushAll(scope, this.#next)
-    // After a reload, the pipeline may already differ from what nginx loaded, so `#reload` commits the access rules
-    // instead.
+    // Record that nginx now applies the changed access checks. After a reload, `#reload` does that instead, because the
+    // pipeline may already differ from what nginx loaded.
     const followsReload = this.#next !== undefined
     if (!followsReload) commitAccess(outputs, pendingAccess(outputs))
     await this.#guard.release()
@@ -273,6 +274,10 @@ export class Synchronizer {
     return rejection === undefined ? { kind: 'tested' } : { kind: 'rejected', message: rejection.message }
   }
 
+  /**
+   * Finds what made `nginx -t` fail with `message`, and leaves it out. It tries a new `--extension` module first, then
+   * the unused settings classes, and then the cluster's objects.
+   */
   async #isolate(message: string): Promise<NginxSyncEvent> {
     const { baseConfig, used, classes, files } = this.#next as NextConfig
     const extension = this.#updater.newExtension()

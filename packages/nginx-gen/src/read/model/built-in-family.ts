@@ -28,7 +28,7 @@ export interface ProtectedRule {
   readonly settings: Settings
   /** Whether `no-auth-locations` exempts the rule's path from authentication. */
   readonly isExempt: boolean
-  /** Returns the content of a file that `resolve` added. */
+  /** Returns the content of a file, such as an htpasswd file, that the family's `resolve` method added. */
   readonly readFile: (name: string) => string
 }
 
@@ -45,6 +45,9 @@ export interface BuiltInFamily<V> extends Family<V> {
    * Returns the protections that the value gives a rule. `kubewire diff` reports a change that removes or weakens one.
    */
   protections(value: V, rule: ProtectedRule): Partial<Protections>
-  /** Returns the settings that `render` omits in this context because Lua applies them from the routing table. */
+  /**
+   * Returns the settings that the family's `render` method leaves out of nginx.conf in this context, because Lua
+   * applies them from the routing table.
+   */
   routeData?(value: V, context: RenderContext): RouteData | undefined
 }

@@ -15,7 +15,9 @@ export interface ParsedIngress extends RuleParts, BackendScope {
   readonly ref: ObjectRef
   readonly namespace: string
   readonly name: string
+  /** The parsed annotations: one value for each annotation family (group of related annotations). */
   readonly features: FeatureValues
+  /** If set, the reason why the Ingress's paths return 503 to every request. */
   readonly denied: string | undefined
   readonly problems: readonly Problem[]
   /** Whether the Ingress was rejected, so that none of it is served. */
@@ -32,9 +34,15 @@ export interface ReadContext {
   readonly options: ExtendedOptions
   /** The access-restricting ConfigMap keys that could not be applied. The paths that they would protect are denied. */
   readonly unapplied?: readonly string[]
-  /** Returns nginx's error for a key of `GatewayOptions.rejected`. If set, it is used instead of that option. */
+  /**
+   * Returns the error with which nginx rejected a Secret, ConfigMap or regex. If set, this function replaces the table
+   * `GatewayOptions.rejected`, and takes the same keys.
+   */
   readonly rejectionOf?: (key: string) => string | undefined
-  /** Returns why the snapshot contains an earlier version of a Secret instead of the latest one, if it does. */
+  /**
+   * If the snapshot has the Secret's last good certificate and key instead of its latest version, returns the error in
+   * that latest version.
+   */
   readonly renewalErrorOf?: (secret: Secret) => string | undefined
 }
 
@@ -55,6 +63,7 @@ export interface BackendDraft extends Backend {
    */
   affinityMode: CookieAffinity['mode'] | undefined
   canary: CanaryPolicy | undefined
+  /** The names of this backend's canary backends. */
   alternatives: string[]
   /**
    * Whether a non-canary Ingress created the backend. If not, it is reachable only as the canary of another backend.
