@@ -5,7 +5,10 @@ import { parseCidr } from '@kubewire/kube-model'
 import * as v from 'valibot'
 import { mapping, mappingOf, scalar, sequenceOf } from './schema.ts'
 
-/** The sections of the `kubewire diff` report, named as in its JSON output. */
+/**
+ * The sections of the `kubewire diff` report, named as in its JSON output. `exposed` lists what is newly reachable from
+ * outside, `cut` the connections that no longer work, and `opened` those that NetworkPolicy now allows.
+ */
 export const diffSections = ['exposed', 'lostProtections', 'cut', 'opened', 'changes', 'notCompared'] as const
 
 /** The severities of findings, the highest first. */

@@ -24,7 +24,10 @@ export interface ServerState {
   readonly pageCap: number
 }
 
-/** Creates the context that a kind's defaulting and validation rules receive during a write. */
+/**
+ * Creates the context that a kind's defaulting and validation rules receive during a write. With `trustsAddresses`,
+ * cluster IPs and node ports outside the server's ranges are accepted.
+ */
 export function writeContext(
   state: ServerState,
   request: { readonly user: string; readonly isDryRun: boolean; readonly trustsAddresses?: boolean },

@@ -46,7 +46,7 @@ export function createCorefileWatch(
   // The hash of the Corefile and the extension at the previous poll.
   let lastSeenHash = ''
   let loadedExtension: LoadedExtension | undefined
-  // The same hash for the running configuration.
+  // The hash of the Corefile and the extension that are currently served.
   let servedHash = ''
   // The time since the last failed reload, or `undefined` if the last load succeeded.
   let sinceFailureMs: number | undefined

@@ -25,6 +25,7 @@ export interface ControllerParts extends NginxParts {
   /** The nginx that a previous controller left running, if any. */
   readonly found: RunningNginx | undefined
   readonly report: (report: SyncReport) => void
+  /** Syncs the TCP/UDP nginx, a second instance that runs alongside the HTTP nginx. */
   readonly streams: StreamSync & { progress(): object }
 }
 
@@ -125,8 +126,8 @@ export function createController(parts: ControllerParts): SyncController {
       if (pipeline.note(change)) synchronizer.dispatch({ kind: 'changed' })
     },
     progress: () => {
-      // A sync counts once both nginx instances have applied it. An irrelevant change starts no sync, so when idle,
-      // report the latest resource versions.
+      // A sync counts once both nginx instances have applied it. A change that does not affect the configuration starts
+      // no sync, so an idle controller reports the latest resource versions that it has seen.
       const isIdle = synchronizer.state.phase === 'idle' && syncs > 0
       if (isIdle && streams.isSettled()) Object.assign(progress, { syncs, versions: state.seenVersions() })
       const quarantined = pipeline.quarantine.list('ingress').map(({ key }) => key)

@@ -181,8 +181,8 @@ export function pullRequestSides(target: string): readonly [string, string] {
   try {
     const env = { GIT_INDEX_FILE: join(scratch, 'index') }
     const index = resolve(git(['rev-parse', '--git-path', 'index']) ?? '')
-    // Keep the index's modification time. git rereads a file that is as new as the index, and with a newer copy it
-    // could miss an edit.
+    // The copy must keep the index's modification time. git rereads any file that is not older than the index, so a
+    // copy with a later time could make it miss an edit.
     if (existsSync(index)) cpSync(index, env.GIT_INDEX_FILE, { preserveTimestamps: true })
     const added = runGit(['-c', 'core.splitIndex=false', 'add', '--all'], undefined, env)
     const { status, stdout, stderr } = added.status === 0 ? runGit(['write-tree'], undefined, env) : added

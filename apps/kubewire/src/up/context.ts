@@ -23,9 +23,9 @@ export interface DemoContext {
   readonly queryDns?: (query: Query, usesTcp: boolean) => Promise<Reply | string>
   /** Converts a check's description, such as `[client] dig …`, into a command that the user can paste. */
   commandLine(action: string): string
-  /** Runs a program in a namespace and waits for it. A non-zero exit status does not throw. */
+  /** Runs a program in a network namespace and waits for it. A non-zero exit status does not throw. */
   run(namespace: DemoNamespace, command: readonly [string, ...string[]]): Promise<CommandResult>
-  /** Runs `kubewire` itself in a namespace. */
+  /** Runs `kubewire` itself in a network namespace. */
   runSelf(namespace: DemoNamespace, args: readonly string[]): Promise<CommandResult>
   /** Runs a program on the host. */
   runOnHost(command: readonly [string, ...string[]]): Promise<CommandResult>

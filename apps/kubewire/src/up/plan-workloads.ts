@@ -97,8 +97,8 @@ function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: strin
   return steps
 }
 
-// Returns a step for each Pod that has no address and is not being deleted, while addresses last. They are .100 to .199
-// of the node's Pod networks, which examples/shop does not use.
+// Returns a step for each Pod that has no address and is not being deleted, until the addresses run out. The addresses
+// are .100 to .199 in the node's Pod networks, a range that examples/shop does not use.
 function startSteps(pods: readonly Pod[]): WorkloadStep[] {
   const used = new Set(pods.flatMap((pod) => pod.status?.podIP ?? []))
   const steps: WorkloadStep[] = []

@@ -78,6 +78,8 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
   return comparisonOf('packets', results, {
     limits: limitations,
     read: inputNotes,
+    // Each entry is `[change, affectedObjects?]`. No objects are listed, because these changes affect all of
+    // kube-proxy.
     changes: version ? changes.map((change) => [change]) : [],
   })
 }

@@ -8,8 +8,9 @@ import type { CauseGroup, ComparedSample, Comparison } from './comparison.ts'
 const titles = { different: 'Different', notCompared: 'Not compared' } as const
 
 /**
- * Formats a comparison. JSON lists every sample that differs or was not compared. Unless `isVerbose` is set, text and
- * Markdown show at most one sample for each host or Service under each cause.
+ * Formats a comparison. JSON lists every sample that differs or was not compared, grouped by cause (a group's
+ * `witnesses`). Unless `isVerbose` is set, text and Markdown show at most one sample for each host or Service under
+ * each cause.
  */
 export function printComparison(result: Comparison, format: 'text' | 'markdown' | 'json', isVerbose = false): string {
   if (format === 'json') return printJson(result)

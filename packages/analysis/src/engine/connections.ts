@@ -7,7 +7,10 @@ import { allMatch, type Peer, typicalDnsPod } from '../policy/network-policy.ts'
 import { type ExplainContext, peerOf } from './explain-context.ts'
 import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
-/** A destination of connections: a Service port, the cluster DNS or the internet. */
+/**
+ * A destination of connections: a Service port, the cluster DNS or the internet. `subject` names the Service or other
+ * destination in reports. `isExposed` is true for a NodePort or LoadBalancer Service.
+ */
 export interface Callee {
   readonly subject: string
   /** The protocol and port, for example `TCP 80`. */
@@ -78,7 +81,7 @@ export function policyAccessOf(
     return allMatch(directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).isAllowed))
   })
   if (matches.includes(true) && matches.includes(false)) return 'partly allowed'
-  // A string is the reason why a match is undecided.
+  // A decision is true, false, or a string that says why it could not be made.
   if (matches.some((match) => typeof match === 'string')) return 'not known'
   return matches[0] ? 'allowed' : 'denied'
 }

@@ -21,7 +21,10 @@ export interface Cause {
   readonly position?: Position
 }
 
-/** One step of a connection, such as the DNS lookup, a Service or a NetworkPolicy check. */
+/**
+ * One step of a connection, such as the DNS lookup, a Service or a NetworkPolicy check. The stages `egress` and
+ * `ingress` are the two directions of NetworkPolicy. The ingress controller's stage is `route`.
+ */
 export interface Hop {
   readonly stage: 'client' | 'dns' | 'service' | 'egress' | 'ingress' | 'route' | 'backend'
   /** `reaches` if the connection gets past this hop. */

@@ -29,7 +29,8 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
   const target = readTarget(question)
   const context = createExplainContext(toInput(source), options, question)
   const clients = readClients(context, question)
-  // `readClients` returns a hop, which has a `stage`, if it cannot find the client's Pods.
+  // If `readClients` cannot find the client's Pods, it returns a `Hop` (a step of the connection) that says why. Only a
+  // `Hop` has a `stage`.
   if ('stage' in clients) throw new ArgumentError(clients.what)
   // The plan lists the steps to follow: each client starts by resolving the host name.
   const plan = [
@@ -38,8 +39,8 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
       'client Pods',
     ),
   ]
-  // The result becomes `unknown` if it depends on input that could not be read, or on which of two undated objects is
-  // older.
+  // The result becomes `unknown` if it depends on input that could not be read, or on the creation order of competing
+  // objects that have no creation timestamp.
   const path = accountForUnreadInput(
     context.input,
     forEachCreationOrder(context, target.host, 'verdict', (orderContext) => follow(orderContext, plan)),

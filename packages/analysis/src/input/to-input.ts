@@ -25,6 +25,7 @@ export function toInput(source: Source): Input {
   if ('snapshot' in source) return source
   const { objects, problems } = receivedObjects(source)
   const [problem] = problems
+  // An empty `path` means that the object is too large. The only other problem is a missing `kind`.
   if (problem?.path === '') throw new ArgumentError(`${printRef(problem.object)}: ${problem.message}`)
   if (problem !== undefined)
     throw new ArgumentError(`${printRef(problem.object)} has no kind; set it, or pass files to readManifests`)

@@ -22,6 +22,7 @@ export function noEndpoints(
     const hint = nearMatch === undefined ? '' : `; ${nearMatch.text}`
     if (nearMatch?.isCertain || slicesOf(snapshot, service).length > 0)
       return finding(service, 'spec.selector', message + hint)
+    // The last argument is the text of the note that replaces the finding if the input may be incomplete.
     return finding(
       service,
       'spec.selector',

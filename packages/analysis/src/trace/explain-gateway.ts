@@ -116,6 +116,10 @@ function printBranch({ trace: { outcome }, target }: GatewayBranch): string {
   )
 }
 
+/**
+ * Returns the explanation steps for one weighted backend. `isExempt` means that the route's rule is exempt from an
+ * access rule because it only answers ACME challenges.
+ */
 function branchSteps(
   model: Model,
   request: SimulatedRequest,

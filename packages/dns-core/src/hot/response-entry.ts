@@ -34,7 +34,10 @@ export interface ResponseEntry {
   readonly condition: ResendCondition | undefined
   /** The next entry with the same hash. */
   next: ResponseEntry | undefined
-  /** A block that many entries share. This entry's question starts at `at`, followed by its other two parts. */
+  /**
+   * A buffer that many entries share. This entry's question starts at offset `at`, followed by its flags and counts,
+   * and then its records.
+   */
   readonly memory: Uint8Array
   readonly at: number
   readonly questionLength: number
@@ -76,7 +79,7 @@ export const flagsAndCountsBytes = 8
 /** Marks an entry that matches a query regardless of its DO, AD and CD bits. */
 export const anyDnssecBits = -1
 
-/** Copies up to this size use a loop. Longer ones use `Uint8Array.set`. */
+/** `copy` uses a loop for up to this many bytes, and `Uint8Array.set` for more. */
 const maxLoopBytes = 256
 
 /** Reports whether two entries answer the same question. */

@@ -76,7 +76,10 @@ interface Stores {
   readonly keepsZones: boolean
 }
 
-/** Creates an empty index that is not synced yet. Set `keepsZones` if zonal names are enabled. */
+/**
+ * Creates an empty index that is not synced yet. `keepsZones` stores each endpoint's topology zone, which is needed for
+ * DNS names that select endpoints by topology zone.
+ */
 export function createZoneIndex(options: { readonly keepsZones?: boolean } = {}): ZoneIndex {
   // A store's *groups* are its secondary keys. A slice can be found by its Service, and by each of its addresses.
   const sliceGroups = (slice: ClusterSlice): string[] => [

@@ -69,7 +69,7 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
         return failed(rcode.SERVFAIL, `trimzone: overshot qname: ${query.name}for zone ${firstDomain}`)
       const walked = walk(query, context, baseOf(query.name, firstDomain), path)
       return whenReady(walked, ({ outcome, isHit, skippedCount }) => {
-        // CoreDNS's metrics name the plugin that writes the response.
+        // The `plugin` label of CoreDNS's metrics is the plugin that writes the response.
         context.answeredBy.plugin = 'autopath'
         if (isHit) ports.metrics.add('coredns_autopath_success_total', [context.server.server])
         // `repeat` means that the cache allows this response to be stored pre-encoded, and resent without running the
@@ -125,7 +125,7 @@ function walk(query: Query, context: Context, base: string, path: readonly Name[
 
 /**
  * Reports whether the later plugins are certain to answer NXDOMAIN, because the cluster has no such namespace or
- * Service.
+ * Service. `searched` has the kubernetes plugin's index, for the queries that `autopath` generates.
  */
 function isKnownAbsent(name: Name, type: number, { searched: cluster }: ServerFacts): boolean {
   return cluster !== undefined && coveringAncestorOf(foldName(name), type, cluster) !== undefined
@@ -159,6 +159,7 @@ function createSearchState(
   const search: SearchState = { server, successes, changeCount: 0, searchPathOf }
   const cluster = server.searched
   cluster?.index.onChange(() => search.changeCount++)
+  // `skipped` stands for the plugins that a pre-encoded response bypasses. They can affect which names exist too.
   cluster?.skipped?.onChange?.(() => search.changeCount++)
   return search
 }

@@ -10,7 +10,8 @@ import { upstreamReply } from '../wire/upstream-reply.ts'
 
 /**
  * Decodes an upstream's response. A datagram that ends inside a record becomes an empty truncated reply, so that the
- * client retries over TCP (CoreDNS plugin/pkg/proxy).
+ * client retries over TCP (CoreDNS plugin/pkg/proxy). With `acceptsEncoded`, the records may stay in wire format, in
+ * `Reply.encoded`.
  *
  * @beta
  */

@@ -53,7 +53,7 @@ export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod
   const pods: AssumedPod[] = []
   const usedIps = new Set(objects.map((object) => (object as Pod).status?.podIP))
   const allocateAddressIndex = (key: string): number => {
-    // Finding a free address in a nearly full range is slow, so very large inputs continue in the following networks.
+    // Finding a free address in a nearly full range is slow, so very large inputs get consecutive addresses beyond it.
     const isNearlyFull = usedIps.size > addressCount * 0.75
     const index = isNearlyFull
       ? addressCount + usedIps.size
@@ -90,7 +90,7 @@ function ownersOf({ kind = '', metadata = {} }: KubeObject): string[] {
   )
 }
 
-// The size of the upper half of a /16, minus its last 256 addresses.
+// The number of addresses in the placeholder range: the upper half of 10.244.0.0/16, minus its last 256 addresses.
 const addressCount = 0x7f00
 
 // The IPv4 addresses start at 10.244.128.0, and larger numbers continue in 10.245.0.0/16 and beyond.

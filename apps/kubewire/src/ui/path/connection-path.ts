@@ -1,5 +1,6 @@
-// Converts a packet trace into the web UI's diagram. Chains become cards (boxes), jumps become wires (lines), and the
-// endpoints come last. What the packet passes is highlighted ("lit"). Chains that it could have jumped to are dimmed.
+// Converts a packet trace into the web UI's diagram. Chains become cards (boxes) in layers (columns), jumps become
+// wires (lines), and the endpoints come last. The packet's path is highlighted ("lit"). Chains that it could have
+// jumped to are dimmed.
 
 import { explainPacket, type Outcome, printSaveRule, type Ruleset, type Trace } from '@kubewire/iptables-gen'
 import { type Explanation, joinHostPort, printPercent } from '@kubewire/kube-model'
@@ -62,7 +63,7 @@ function packetCard({ packet }: Trace, index: ObjectIndex): CardDraft {
   }
 }
 
-// Slightly less than 1, to allow for rounding errors in summed probabilities.
+// A probability from this value up counts as certain. It is below 1 to allow for rounding errors in sums.
 const certain = 0.9999
 
 /** Returns the wires that the packet takes. Where the path branches, each is labelled with its probability. */

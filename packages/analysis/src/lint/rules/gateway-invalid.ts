@@ -11,7 +11,7 @@ export const gatewayInvalid: LintRule = {
   summary: 'a Gateway, ListenerSet, listener or BackendTLSPolicy is rejected or has an unresolved reference',
   docs: 'The controller would report the same reason in the status of the object. Listeners need a distinct port and hostname, and for HTTPS a certificate. ingress-ts serves the protocols HTTP, HTTPS, TCP, UDP, and TLS in the mode `Passthrough`. A Secret in another namespace needs a ReferenceGrant.',
   example: exampleRoute({ listener: 'protocol: HTTPS, port: 443' }),
-  // Errors of routes and ignored TLS options have their own rules.
+  // Other lint rules report errors in routes, and TLS options that the controller ignores.
   check: (snapshot) =>
     gatewayFindings(snapshot, ({ object, type }) => !object.kind.endsWith('Route') && type !== ignoredOptionsCondition),
 }

@@ -42,8 +42,10 @@ const noAttempt: Attempt = {
 }
 
 /**
- * Tries the upstreams until one replies, or the attempts or the time run out. `progress.upstream` is set to the
- * upstream that is currently being queried.
+ * Tries the upstreams until one replies, or the attempts or the time run out.
+ *
+ * @param acceptsEncoded - whether the reply's records may stay in wire format, in `Reply.encoded`
+ * @param progress - its `upstream` is set to the upstream that is currently being queried
  */
 export async function queryUpstreams(
   group: UpstreamGroup,
@@ -59,7 +61,8 @@ export async function queryUpstreams(
   let useTcp = config.forceTcp || (query.transport !== 'udp' && !config.preferUdp)
   let attempts = 0
   let failovers = 0
-  // These two count the upstreams in the current round that were unhealthy, or had no memory for the query.
+  // A round is one pass over all upstreams. These count the upstreams that the current round has skipped because they
+  // were unhealthy, or because the memory budget had no room for the query.
   let downCount = 0
   let outOfMemoryCount = 0
   const bytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)

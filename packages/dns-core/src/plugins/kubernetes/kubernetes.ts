@@ -79,9 +79,9 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
     },
     metadata: (query, labels) => kubernetesMetadata(index, options, query, labels),
     close: () => watch.close(),
-    // `isTransparent` lets the server bypass this plugin with pre-encoded responses. `treatsAlike` reports whether one
-    // such NXDOMAIN may cover all names below `suffix`. That requires that no zone begins below the suffix, and that
-    // none of those names falls through.
+    // `isTransparent` lets the server resend stored ("pre-encoded") responses without calling this plugin.
+    // `treatsAlike` reports whether one stored NXDOMAIN may answer all names below `suffix`. It may if no zone begins
+    // below the suffix, and none of those names falls through.
     isTransparent: true,
     treatsAlike: (suffix) =>
       !hasZoneUnder(suffix, options.zones) &&

@@ -105,7 +105,7 @@ function writableView(config: LoadedKubeConfig): LoadedKubeConfig {
 // cannot cancel it and does not set KUBERNETES_EXEC_INFO. The view always has a user, because client-node would
 // otherwise not apply the cluster's CA.
 function withoutExecPlugin(config: LoadedKubeConfig): LoadedKubeConfig {
-  // A custom implementation without this optional method gets no view, and `config` itself must not be modified.
+  // Without `getCurrentContext`, `contextView` would return the caller's own object, which must not be modified.
   if (config.getCurrentContext === undefined) return config
   const view = contextView(config)
   view.getCurrentUser = () => {

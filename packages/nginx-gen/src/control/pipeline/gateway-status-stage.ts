@@ -16,7 +16,8 @@ export function addStatusStage(parts: GatewayStageParts): (key: string, served: 
     tables.routes.put(key, route)
     reportErrors(parts, resolutionFaults({ ...emptyResolution, routes: [route] }))
   }
-  // Adds a condition to a GRPCRoute if an HTTPRoute takes precedence for some of its calls.
+  // A GRPCRoute and an HTTPRoute tie if both match a call with equal precedence. If the HTTPRoute wins such a tie, this
+  // stage adds a `MatchConflict` condition to the GRPCRoute (`withLostTies`).
   const tieStage = graph.stage('grpc-ties', (key) => {
     // `peek` reads without recording a dependency, because the table's `onChange` already schedules this stage.
     const [served] = grpcRoutes.peek(key)

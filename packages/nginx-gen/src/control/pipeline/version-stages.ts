@@ -96,8 +96,10 @@ export function addVersionStages(parts: StageParts): VersionStages {
 }
 
 /**
- * Chooses the first usable version of an Ingress: the current one, the last good one, or a denial. `wanted` is absent
- * if the Ingress does not exist or is not this controller's, and `chosen` is absent if no version is usable.
+ * Chooses the first usable version of an Ingress: the current one, the last good one, or a denial.
+ *
+ * `wanted` is the Ingress as it currently is in the cluster. It is absent if the Ingress does not exist or is not this
+ * controller's. `chosen` is absent if no version is usable.
  */
 function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chosen?: ChosenIngress } {
   const { view, quarantine, outputs } = parts

@@ -24,8 +24,8 @@ export interface StateRendererOptions {
   readonly routes: 'data' | 'static'
   readonly filesDir: string
   /**
-   * The certificate and key, as PEM, to serve if no default certificate is configured. It is only written to a file, so
-   * it may still be a promise.
+   * The certificate and key, as PEM, to serve if no default certificate is configured. It may be a promise, because the
+   * content is not needed until its file is written.
    */
   readonly fallbackCertificate: string | Promise<string>
   /** Returns the addresses of an ExternalName Service's DNS name. */

@@ -73,13 +73,16 @@ function renderOwnServer(
   const { model } = render
   const firstPort = group[0] as GatewayPort
   const source = gatewaySource(firstPort, model)
+  // The scheme and port that the client used at a proxy in front of nginx.
   const origin = renderForwardedOrigin(firstPort, source, model)
   const router = [...origin.router, luaRoute('route_gateway')]
   const head = [
     ...group.flatMap((port) => renderListen(port, model)),
     ...common,
     ...renderAcceptedHeaders(acceptedHeaders(model)),
-    // Directives inherited from `http` are not repeated, because a server-snippet may set them too.
+    // nginx's realip module tries twice to find the client's address: with the server's directives (`renderFirstTry`),
+    // and then with each location's (`withSecondTry`). The server does not repeat directives that it inherits from
+    // `http`, because a server-snippet may set them too.
     ...(isInherited(source, model) ? [] : renderFirstTry(source)),
     lua('ssl_certificate_by_lua_block', `kubewire.gateway_certificate(${model.settings['ssl-reject-handshake']})`),
     ...renderValidation(firstPort.clientValidation, common, router, render),
@@ -96,8 +99,8 @@ function renderGatewayVariables(render: RenderModel): readonly ConfigNode[] {
   // Lua can set only variables that some directive reads, so this unused map reads them.
   const written = [...stateNames.map((name) => `$gateway_${name}`), '$pass_access_scheme', '$pass_port']
   const reader = block('map', [interpolated(written.join('')), '$gateway_state'], [])
-  // The variables of headers with the client's address are maps, because `set` would read the address before the realip
-  // module has replaced it.
+  // A header that contains the client's address gets its variable from a `map`, because `set` would read the address
+  // before the realip module has replaced it.
   const addresses = render.headers
     .filter(hasClientAddress)
     .map(({ name, value }) => block('map', [literal(''), `$${managedVariable(name)}`], [directive('default', value)]))
@@ -141,7 +144,10 @@ export function renderSharedServers(
   })
 }
 
-/** Renders a server for the route hostnames that a wildcard or regex `server-alias` would otherwise match. */
+/**
+ * Renders a server whose `server_name` lists hostnames that must reach the Lua router, such as route hostnames that a
+ * wildcard or regex `server-alias` would otherwise match.
+ */
 export function renderListingServer(
   names: readonly ConfigNode[],
   classes: readonly SettingsClass[],

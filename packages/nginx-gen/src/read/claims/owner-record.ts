@@ -20,6 +20,7 @@ export interface RecordedOwner {
 
 type RecordOptions = Pick<Partial<ControllerOptions>, 'configMap' | 'hostOwnersConfigMap'>
 
+/** The values of KIND. `NamePattern` describes all but `listener`; `unclaimed` is the catch-all host. */
 const kinds = ['exact', 'one-label', 'subdomains', 'prefix', 'regex', 'unclaimed', 'listener'] as const
 
 /** The maximum size of the record, just under the 1 MiB limit of a ConfigMap. */

@@ -55,10 +55,14 @@ const cacheSize: ValueParser<string> = {
 }
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
- * (`notSimulated`). A `protective` key restricts access, so an invalid value is replaced by the last good value, or
- * else by the result of `invalid`.
+ * The definition of each key, mostly as `plain(parser, default, description)`. `flagAs` and `textAs` also render the
+ * value as the named directive.
+ *
+ * - `harmless`: the key cannot affect which clients are admitted.
+ * - `simulated`: it can, and `kubewire diff` shows the effect.
+ * - `notSimulated`: it can, but `kubewire diff` cannot show the effect.
+ * - `protective`: the key restricts access, so an invalid value is replaced by the last good value, or else by the
+ *   result of `invalid`.
  */
 export const tlsSettings: SettingTable<TlsSettings> = {
   'ssl-protocols': {
