@@ -43,8 +43,8 @@ export async function serve(options: ProxyServeOptions): Promise<void> {
   const node = await awaitNode(nodeInformer, { nodeName, usesPodCidrs, clock, log, signal: shutdown.signal })
   const { nodeIps, families, isTcpLiberal } = await prepareNode(node, options)
 
-  // Report health and metrics. Watch the Node first, so that if it is deleted during startup, the proxy exits before it
-  // reports healthy.
+  // Report health and metrics. `exitOnNodeChange` comes first, so that if the Node is deleted during startup, the proxy
+  // exits before it reports healthy.
   const familyNames = families.map(({ family }) => familyName(family))
   const metrics = createProxyMetrics(familyNames, configuration.mode, registry)
   const state = { health: initialHealth, hasSynced: false }

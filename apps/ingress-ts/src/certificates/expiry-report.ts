@@ -9,7 +9,8 @@ const soonMs = 10 * 24 * 60 * 60 * 1000
 
 /**
  * Logs the warnings that have not been logged yet. `isPartial` means that `certificates` lists only some of the served
- * certificates. Without it, any certificate that is not listed is forgotten, and is warned about again if it returns.
+ * certificates. A call without `isPartial` forgets the certificates that it does not list, so they are warned about
+ * again if they return.
  */
 export type ExpiryReport = (certificates: readonly CertificateDetails[], nowMs: number, isPartial?: boolean) => void
 

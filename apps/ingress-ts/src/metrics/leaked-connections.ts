@@ -51,6 +51,7 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
  */
 function leakedShare(gauges: Gauges, realConnections: number): Gauges {
   const clientConnections = gauges.active - 1
+  // The number of leaked connections: nginx counts them as active, but the kernel does not have them.
   const active = clientConnections - realConnections
   if (active <= 0) return noLeak
   const shareOf = (count: number): number => Math.round((count * active) / clientConnections)

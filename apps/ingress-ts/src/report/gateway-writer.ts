@@ -38,6 +38,8 @@ export interface GatewayWriter {
 
 export function createGatewayWriter({ cluster, log, pipeline, controllerService }: GatewayWriterParts): GatewayWriter {
   let isLeader = false
+  // `statuses.check` schedules a status check of the listed routes, or of all routes for `undefined`. Objects of other
+  // kinds, such as Gateways, are checked every time, even for `[]`.
   const statuses = createGatewayStatusWriter({ cluster, log, pipeline, isLeader: () => isLeader })
   const infrastructure = createWriteLoop('the Service or ports of a Gateway', log, (queue) => {
     // The empty list selects no routes, because only the model is needed here.

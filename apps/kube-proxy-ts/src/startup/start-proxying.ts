@@ -17,6 +17,8 @@ import { watchKernel } from './watch-kernel.ts'
 /**
  * Starts syncing. No rule is written until both Services and EndpointSlices are fully listed. Resolves after the first
  * sync attempt.
+ *
+ * @param isTcpLiberal - whether the sysctl `nf_conntrack_tcp_be_liberal` is set
  */
 export async function startProxying(
   context: ProxyContext,
@@ -26,6 +28,7 @@ export async function startProxying(
 ): Promise<void> {
   const { options, cluster } = context
   const { configuration, shutdown } = options
+  // nfacct provides the kernel's named packet counters, which back two metrics in iptables mode.
   const nfacct = createNfacct()
   const hasNfacct = configuration.mode === 'iptables' && (await nfacct.ensure())
   if (hasNfacct) collectCounters(context.metrics, nfacct)

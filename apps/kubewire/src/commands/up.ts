@@ -74,8 +74,8 @@ async function runOnce(start: Start, path: string, output: Output): Promise<Exit
   const copy = await mkdtemp(join(tmpdir(), 'kubewire-'))
   const shutdown = untilSignal()
   try {
-    // One check of examples/shop edits a manifest, so that example runs from a copy. Other input is used in place,
-    // because it may refer to files outside its directory.
+    // One check of examples/shop edits the manifest `editedFile`, so input that has this file runs from a copy. Other
+    // input is used in place, because it may refer to files outside its directory.
     const isEdited = existsSync(join(path, editedFile))
     if (isEdited) await cp(path, copy, { recursive: true })
     const demo = await start(isEdited ? copy : path, shutdown.signal)
@@ -86,6 +86,7 @@ async function runOnce(start: Start, path: string, output: Output): Promise<Exit
       await demo.close()
     }
   } finally {
+    // Remove the signal handlers.
     shutdown.forget()
     await rm(copy, { recursive: true, force: true })
   }

@@ -39,8 +39,9 @@ else {
  * The checks run concurrently. Each output line therefore starts with the number of its check, and is truncated so that
  * the pipe writes it atomically. A line `cut N` follows a line that lost N bytes.
  *
- * The checks count against the container's memory limit, so only the first may start Node.js. wget is not used, because
- * BusyBox's always follows redirects. `timeout` is not used, because BusyBox's leaves a zombie under most entry points.
+ * The checks count against the container's memory limit, so only the first check may start Node.js. wget is not used,
+ * because BusyBox's wget always follows redirects. `timeout` is not used, because BusyBox's `timeout` leaves a zombie
+ * process under most container entrypoints.
  */
 const shellScript = String.raw`
 set -f; export LC_ALL=C; unset NODE_OPTIONS; method=$1 headers=$2; shift 2; IFS='

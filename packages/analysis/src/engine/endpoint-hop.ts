@@ -92,6 +92,8 @@ function podHop(
       fix: 'make it listen on 0.0.0.0',
     })
   const selectorProblem = call && wideSelectorProblem(context, pod, port, call)
+  // `lacksPort` is true only if the Pod declares other application ports and its spec does not mention this one. A Pod
+  // that declares no port therefore passes.
   if (selectorProblem === undefined && !lacksPort(pod, port)) {
     if (!declaredPorts(pod).some((one) => one.port === port))
       noteAssumption(

@@ -15,5 +15,6 @@ export interface RuleFinding extends Omit<LintFinding, 'ifIncomplete'> {
    * cluster or inferred, since they have no file.
    */
   readonly position?: Position
+  /** Set if a `lint.kubewire/RULE` annotation suppresses the finding. `until` is its last day, as `YYYY-MM-DD`. */
   readonly suppression?: { readonly until: string; readonly reason: string }
 }

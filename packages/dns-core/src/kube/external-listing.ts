@@ -19,6 +19,7 @@ export function listExternal(source: ExternalSource, zone: Name): readonly DnsRe
   const services = [...source.index.services()]
   const seenOwners = new Set<Name>()
   return services.flatMap((service) => {
+    // `hasHeadless` is the `headless` option of k8s_external.
     const usesEndpoints = source.hasHeadless && service.externalAddresses.length === 0 && service.kind === 'headless'
     return usesEndpoints ? endpointListing(source, service, zone) : addressListing(source, service, zone, seenOwners)
   })

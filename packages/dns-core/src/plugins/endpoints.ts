@@ -37,6 +37,7 @@ export const health: PluginDefinition<HealthConfig> = definePlugin({
   args: { min: 0, max: 1 },
   properties: { lameduck: { min: 1, max: 1, syntax: 'DURATION', summary: 'Keeps serving this long before shutdown.' } },
   configure: (input) => ({ address: addressOf(input, ':8080'), lameduckMs: lameduckOf(input) }),
+  // A transparent plugin leaves the answers of later plugins unchanged, so pre-encoded responses may bypass it.
   create: () => ({ isTransparent: true }),
 })
 
@@ -97,6 +98,7 @@ export const prometheus: PluginDefinition<PrometheusConfig> = definePlugin({
 export const reload: PluginDefinition<ReloadConfig> = definePlugin({
   name: 'reload',
   summary: 'Reloads the Corefile when it changes.',
+  // As in CoreDNS, the errors of this plugin are printed without a file position.
   hasPlainProblems: true,
   syntax: '[INTERVAL] [JITTER]',
   args: { min: 0, max: 2 },

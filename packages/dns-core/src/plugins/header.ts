@@ -23,6 +23,7 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
     query: { min: 2, max: 9, syntax: 'set|clear FLAG...', summary: 'Flags of the query.' },
     response: { min: 2, max: 9, syntax: 'set|clear FLAG...', summary: 'Flags of the reply.' },
   },
+  // `configure` validates the lines of the block itself, with its own error messages.
   checksItself: true,
   // COMPAT: only the first directive that has rules is used (CoreDNS plugin/header/setup.go).
   configure(input) {

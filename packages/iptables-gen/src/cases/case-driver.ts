@@ -49,6 +49,7 @@ export interface CaseDriver {
   rulesTotal(family: 4 | 6): Promise<Readonly<Record<string, number>>>
   /** Returns the counts of Service ports that have a Local traffic policy and no local endpoint. */
   noLocalEndpoints(family: 4 | 6): Promise<{ readonly internal: number; readonly external: number }>
+  /** Reports whether the proxy is in large-cluster mode, in which per-endpoint rules have no comments. */
   isLargeCluster?(): Promise<boolean>
   /** Sends an HTTP request to a health check node port over IPv4. */
   request(request: Pick<CaseRequest, 'port' | 'path'>): Promise<{

@@ -108,6 +108,7 @@ function printStatement(statement: NftStatement, family: NftTable['family'], for
       const targets = statement.to.map(({ address, port }, i) => `${i} : ${address} . ${port}`)
       return `${printDnat(family, form)} numgen random mod ${targets.length} map { ${targets.join(', ')} }`
     }
+    // DNAT to a random endpoint from a named map. `translate` has its endpoints in the rule instead.
     case 'draw': {
       const key = printFields(statement.fields, family, statement.protocol)
       return `${printDnat(family, form)} ${key} . numgen random mod ${statement.slots} map @${statement.map}`
@@ -118,6 +119,7 @@ function printStatement(statement: NftStatement, family: NftTable['family'], for
       const clear = statement.clears === undefined ? '' : `meta mark set meta mark ^ ${hex(statement.clears)} `
       return `${clear}masquerade fully-random`
     }
+    // Adds the client's address to a set, for session affinity.
     case 'remember':
       return `update @${statement.set} { ${printFields(['saddr'], family)} }`
   }

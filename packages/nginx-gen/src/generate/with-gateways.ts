@@ -45,7 +45,11 @@ export function withGateways<T extends WithProblems<Model>>(
     lostListeners.length === 0
       ? initialResolution
       : createResolverWithout(lostListeners)(snapshot, resolveOptions(context, reader, extensions))
+  // `claimants` are the routes and listeners that claim host names on the address of the Ingresses. `attachments`
+  // records the hosts for which a route attaches to a Gateway of another namespace. An ACME solver in that namespace
+  // may answer challenges for those hosts.
   const attachments = new Set(claimants.flatMap(attachmentKeys))
+  // The valid listeners on the HTTP port that Gateways share with Ingresses.
   const sharedHttp = unrestricted.gateways
     .flatMap((gateway) => listenersBySocket(gateway).get('http') ?? [])
     .filter(({ fault: error }) => error === undefined)
@@ -95,8 +99,8 @@ export function withGateways<T extends WithProblems<Model>>(
     ({ routes }) => routes,
     (name) => hasIngressHost(model, name),
   )
-  // `denied` says why an access restriction in the ConfigMap cannot be applied, if so. An empty Ingress is read to get
-  // it, because that has no error of its own.
+  // If an access restriction in the ConfigMap cannot be applied, `denied` is the reason. `reader({})` gets it by
+  // reading an empty Ingress, which cannot have an error of its own.
   const gateway = { resolution, ports, streams, passthrough, features, denied: reader({}).denied, loaded: [...loaded] }
   const value = withGatewayParts(model, gateway, { ...resources, backends })
   const problems = gatewayFaults(value).map((error) => gatewayProblem(error, options.gateway))

@@ -77,7 +77,10 @@ export type PageEvent =
   | { readonly kind: 'object-read'; readonly ref: ObjectRef; readonly text: string }
   | { readonly kind: 'object-closed' }
 
-/** A side effect: a request to the worker, or (`go`) an update of the URL fragment. */
+/**
+ * A side effect: a request to the worker, or (`go`) an update of the URL fragment. With `isNew`, `go` adds a browser
+ * history entry instead of replacing the current one.
+ */
 export type PageEffect =
   | { readonly kind: 'ask'; readonly sequenceNumber: number; readonly traceRequest: TraceRequest }
   | { readonly kind: 'check' }

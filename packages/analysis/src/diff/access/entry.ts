@@ -4,7 +4,10 @@
 import type { DiffFinding } from '../classify/classify.ts'
 import type { EffectChange } from '../report/effect.ts'
 
-/** A change, with the section of the diff (such as `exposed` or `cut`) that `classify` assigned to it. */
+/**
+ * A change, with the section of the diff that `classify` assigned to it, such as `cut` for connections that no longer
+ * work.
+ */
 export interface AccessEntry {
   readonly section: DiffFinding['section']
   readonly change: EffectChange

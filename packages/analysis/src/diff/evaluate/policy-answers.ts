@@ -56,8 +56,8 @@ export function podPolicies(
     if (policies.length === 0) return answers.allowed
     const peer = other.peers[sideIndex]
     const { namespaceLabels } = other
-    // The other end may be a made-up client or server. Its namespace is then not in the input, so it brings the labels
-    // itself.
+    // The other end may be a synthetic Pod in a namespace that is not in the input. `namespaceLabels` then has the
+    // labels of that namespace.
     const environment = {
       ...context.policies.environment,
       ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }),

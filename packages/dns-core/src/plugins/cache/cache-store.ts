@@ -30,6 +30,7 @@ export class CacheStore {
   private readonly cacheKeysByEvictionKey = new Map<string, Set<string>>()
   /** The zones of the kubernetes and k8s_external plugins. `follow` sets them. */
   private clusterZones: { readonly options: ZoneOptions; readonly externalZones: readonly Name[] } | undefined
+  /** The recent cluster changes, so that a reply that became outdated while it was in flight is not stored. */
   readonly changes: RecentChanges = new RecentChanges()
 
   private readonly maxQueueBytes: number
@@ -93,8 +94,8 @@ export class CacheStore {
     const cacheType = cacheTypeOf(item.replyClass)
     const queue = this.queues[cacheType]
     this.remove(cacheType, key)
-    // The new item may change which item `get` returns. So the item in the other cache must no longer be resent as a
-    // pre-encoded response, which would bypass `get`.
+    // The new item may change which item `get` returns. `supersede` evicts the pre-encoded responses made from the item
+    // in the other cache, because they are sent without calling `get`.
     const oppositeItem = this.peek(key)
     if (oppositeItem !== undefined) supersede(oppositeItem)
     if (cacheType === 'success' && replacesDenial) this.remove('denial', key)

@@ -1,5 +1,6 @@
-// Builds the routing table entry that makes a path answer 503 while its new access check waits for a failing reload.
-// sync/access-guard.ts pushes the entry to nginx's shared memory, and lua/kubewire/denied_paths.lua reads it.
+// Builds the routing table entry that makes a path answer 503 when it has gained an access check that needs a reload,
+// and reloads are failing. sync/access-guard.ts pushes the entry to nginx's shared memory, and
+// lua/kubewire/denied_paths.lua reads it.
 //
 // The entry lists every path that an affected host has in the wanted configuration (the one that the reload would
 // load), not only the denied paths. A request is then denied only if the path that it would match after the reload is

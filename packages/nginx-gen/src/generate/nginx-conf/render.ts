@@ -51,6 +51,7 @@ export function createRenderer(): Renderer {
         model,
         { ...defaultConfigPaths, ...definedOptions(paths) },
         previous,
+        // Whether the directives that locations have by default may be written once, in the `http` block.
         mayHoist(model),
       )
       previous = render
@@ -64,8 +65,9 @@ export function createRenderer(): Renderer {
  * `withBlocksOnly` contains only the hosts that keep a server block.
  */
 export function renderTree(render: RenderModel, router?: Router, withBlocksOnly: RenderModel = render): ConfigTree {
-  // Some proxy setups need a second try at finding the client's address, with realip directives in every location (see
-  // real-ip.ts).
+  // nginx's realip module looks for the client's address twice: with the server's directives, and then with the
+  // location's. `withSecondTry` adds the latter to the locations if the ConfigMap's proxy settings (`sharedSource`)
+  // need them. See real-ip.ts.
   const http = withSecondTry([renderHttp(withBlocksOnly, router)], sharedSource(render.model))
   return [...renderMain(render), ...http, ...renderStream(render)]
 }

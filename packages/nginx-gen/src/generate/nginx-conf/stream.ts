@@ -1,5 +1,6 @@
 // Renders the `stream` block: the ports of the TCP and UDP ConfigMaps, the stream listeners of Gateways, and SSL
-// passthrough. Called by render.ts. stream-nginx.ts reuses parts of it for the separate TCP/UDP nginx.
+// passthrough. Called by render.ts. stream-nginx.ts reuses parts of it for the TCP/UDP nginx, a second process that
+// ingress-ts runs next to the HTTP nginx.
 
 import { parseIp } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, literal, raw } from '../../language/syntax/node.ts'
@@ -32,6 +33,8 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
   const hasPorts = model.stream.length + gatewayPorts.length > 0 || options.sslPassthrough
   const isNeeded = hasPorts || snippets.length > 0 || hasLogToTest(model)
   if (!isNeeded) return []
+  // The njs script records open SSL passthrough connections, so that those that newer access rules reject can be
+  // closed.
   const recordsSessions = paths.streamScript !== undefined && recordsPassthrough(model)
   return [
     block(
@@ -92,9 +95,9 @@ export function renderStreamServers(model: Model, paths: ConfigPaths, mode: Stre
 }
 
 /**
- * Reports whether the ConfigMap changes a stream log setting, in which case the `stream` block is written even without
- * stream ports. The streams run in the TCP/UDP nginx, but the controller detects and ignores an invalid setting only by
- * running `nginx -t` on the HTTP nginx's configuration.
+ * Reports whether the ConfigMap changes a stream log setting. The controller finds and ignores invalid settings by
+ * running `nginx -t` on the HTTP nginx's configuration only. That configuration then needs a `stream` block with the
+ * setting, even though the streams run in the TCP/UDP nginx.
  */
 function hasLogToTest({ settings, options }: Model): boolean {
   const keys = ['log-format-stream', 'stream-access-log-path'] as const

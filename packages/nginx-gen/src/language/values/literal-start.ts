@@ -21,13 +21,17 @@ export function literalStart(pattern: string): string {
 export function literalEnd(pattern: string): string {
   if (hasTopLevelAlternation(pattern) || mayHideAlternation.test(pattern)) return ''
   const [, backslash, suffix = ''] = literalsBeforeEnd.exec(pattern.slice(-maxSearchedLength)) ?? []
-  // After a backslash or a cut, the leading word characters may be the rest of an escape, like the `d` of `\d`.
+  // If a backslash precedes the suffix, or only the end of a long pattern was searched, the suffix may start with the
+  // rest of an escape, like the `d` of `\d`. Its leading word characters are then dropped.
   const mayStartInEscape = backslash !== '' || pattern.length > maxSearchedLength
   const certainSuffix = mayStartInEscape ? suffix.replace(/^[\w-]*/, '') : suffix
   return certainSuffix.replaceAll('\\', '').toLowerCase()
 }
 
-/** Matches inline options, comments, verbs, quoting and unusual character classes, which could hide a `|`. */
+/**
+ * Matches PCRE syntax in which `hasTopLevelAlternation` could miss a `|`: inline options, comments, verbs such as
+ * `(*ACCEPT)`, `\Q` quoting and unusual character classes.
+ */
 const mayHideAlternation = /\(\?(?!:|P?<\w)|\(\*|\\[Qc]|\[\^?\]|\[[:.=]\w/
 
 /** Matches the literal characters before a final `$` (group 2), and a backslash that precedes them (group 1). */

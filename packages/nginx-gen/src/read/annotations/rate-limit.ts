@@ -143,8 +143,8 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
   render: (value, context) => {
     const { settings, hasRouteData = false } = context
     const key = settings['limit-conn-zone-variable']
-    // `limitsId` names the zones and variables. It depends on the limits, because nginx.conf can contain both the old
-    // and the new limits while they change.
+    // `limitsId` names the zones and variables. It is a hash of the limits, so that old and new limits get different
+    // names: during a change, nginx.conf can contain both. For a shared zone, the Ingress's id is not part of the hash.
     const hashed = hasRouteData ? { ...value, id: '' } : value
     const limitsId = hashText(JSON.stringify([hashed, key])).slice(0, 16)
     const isCountedByLua = countsConnections(context)

@@ -40,6 +40,7 @@ export interface Model {
 
 /** A host name that is served from the Lua routing table instead of a server block. */
 export interface TableName extends NamePattern {
+  /** Whether the name comes from a Gateway API route, not from an Ingress. */
   readonly isRoute?: boolean
 }
 

@@ -127,8 +127,9 @@ export function parametersOf(snapshot: GatewaySnapshot, options: GatewayOptions,
 }
 
 /**
- * Returns the entry that stores a class's last good parameters in the ConfigMap of Gateway ports, where they survive
- * restarts and all replicas see them. Returns no entry if the class has no usable parameters.
+ * Returns the entry that stores a class's last good parameters, or no entry if the class has no usable parameters. The
+ * entry goes into the ConfigMap in which the leader records the ports of Gateways, so it survives restarts and all
+ * replicas see it.
  */
 export function lastGoodEntry(
   snapshot: GatewaySnapshot,
@@ -168,7 +169,10 @@ function classEntries(
   return { values, error, isUsable: !losesRanges }
 }
 
-/** Reports whether a Gateway already has a port. Only such a Gateway may use the last good parameters of its class. */
+/**
+ * Reports whether the leader has already recorded a port for one of the Gateway's listeners. Only such a Gateway may
+ * use the last good parameters of its class.
+ */
 function isRunning(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): boolean {
   const sockets = Object.values(portsConfigMapOf(snapshot, options)?.data ?? {})
   return gateway.spec?.listeners.some((listener) => sockets.includes(ownSocket(gateway, listener))) ?? false

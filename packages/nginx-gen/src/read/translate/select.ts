@@ -60,8 +60,12 @@ export function createSelector(
 }
 
 /**
- * Returns a predicate that reports whether an Ingress belongs to this controller's class. `spec.ingressClassName`
- * decides first if `hasIngressClasses` is set, then the class annotation, and otherwise `watchWithoutClass`.
+ * Returns a predicate that reports whether an Ingress belongs to this controller's class. The first of these that
+ * applies decides:
+ *
+ * - `spec.ingressClassName`, if the controller can read IngressClasses (`hasIngressClasses`);
+ * - the class annotation;
+ * - the option `watchWithoutClass`.
  */
 export function ownClass(snapshot: ClusterSnapshot, options: ControllerOptions): (ingress: Ingress) => boolean {
   const classes = new Set<string>()
