@@ -19,7 +19,8 @@ export function loadFiles(values: FileValues, hooks: ReadHooks = {}): Input {
   const input = readFound(found, values.namespace, hooks)
   const { skipped = [] } = input
   if (input.objects.length > 0) return input
-  // An empty result is not an error if a manifest was invalid, or a release, encrypted or remote part was skipped.
+  // An empty result is not an error if a manifest was invalid. Nor is it one if something that may contain objects was
+  // skipped: a release, an encrypted or remote part, or a release with a field that is not evaluated (`field`).
   const hasInvalidManifest = input.problems.length > found.problems.length
   const hasSkippedObjects = skipped.some(({ reason }) => ['release', 'encrypted', 'remote', 'field'].includes(reason))
   if (hasInvalidManifest || hasSkippedObjects) return input
@@ -39,6 +40,7 @@ export function readFound(
     validate: validateObject,
     onFile: ({ name, text }) => hooks.progress?.(`reading ${name}`, text.length > largeFileBytes),
   })
+  // `followed` has the Flux and Argo CD objects that were rendered, or that `found.skipped` already lists.
   const skipped = [...found.skipped, ...(input.skipped ?? []).filter(({ name }) => !found.followed.has(name))]
   return {
     ...input,

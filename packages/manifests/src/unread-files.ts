@@ -19,9 +19,9 @@ export interface UnreadFile {
 
 /** The absolute paths that rendering read. */
 export interface ReachedPaths {
-  /** The paths that were read, with each directory (such as a chart) expanded to all files below it. */
+  /** The paths in `named`, with each directory (such as a chart) expanded to all files below it. */
   readonly used: ReadonlySet<string>
-  /** The paths that were read, without that expansion. */
+  /** The files and directories that rendering read. A directory is a single entry, without the files below it. */
   readonly named: ReadonlySet<string>
 }
 

@@ -19,7 +19,10 @@ import type { DatagramAddresses, DatagramReceiver, DatagramSocket, UdpBackend } 
 /** The process-wide settings for opening sockets. */
 export interface ListenSocketOptions {
   readonly backend: UdpBackend
-  /** With `-workers`, this is true only in the first worker, because the others share its ports. */
+  /**
+   * Whether to check that no other program uses the port (`checkFree`). With `-workers`, only the first worker checks,
+   * because the others share its ports.
+   */
   readonly checksPortIsUnused: boolean
 }
 
@@ -103,7 +106,13 @@ export async function listenUdp(
   }
 }
 
-/** Returns the handler for the datagrams of one socket. `current` gives the endpoint of the running configuration. */
+/**
+ * Returns the handler for the datagrams of one socket.
+ *
+ * @param current - returns the endpoint of the running configuration
+ * @param wildcard - the server address that plugins see for a listener without `bind`: `::` if the machine has an IPv6
+ * address, and otherwise `0.0.0.0`
+ */
 function receiverOf(current: () => ListenEndpoint, family: 4 | 6, wildcard: string): DatagramReceiver {
   const queryTransport = queryTransportOf('udp', family)
   /**

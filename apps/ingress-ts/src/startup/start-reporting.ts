@@ -1,5 +1,5 @@
 // The "report" step of `serve`. Sets up the log, Events and metrics of each sync, the receivers of request metrics and
-// spans, and the writers of statuses.
+// OpenTelemetry spans, and the writers of statuses.
 
 import { join } from 'node:path'
 import { keyOf } from '@kubewire/kube-model'
@@ -55,6 +55,7 @@ export async function startReporting(
   shutdown.defer('problem reports', () => clearInterval(polling))
   const report = (result: SyncReport): void => {
     reporter.report(result)
+    // Queue the updates that this sync requires in the ConfigMap of host owners.
     owners.note()
     if (result.kind !== 'accepted') return
     gateways?.onAccepted(result)

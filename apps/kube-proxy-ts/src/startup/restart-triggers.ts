@@ -27,7 +27,10 @@ export function exitOnNodeChange({ options, nodeInformer, nodeName }: ProxyConte
   check()
 }
 
-/** Exits the process when its configuration file is rewritten in place, unless the restart might fail. */
+/**
+ * Exits the process when its configuration file is rewritten in place. The process keeps running if it might not start
+ * again with the new file, for example because the file is invalid (see `restartObstacles`).
+ */
 export function followConfigFile({ options, metrics, nodeInformer, nodeName }: ProxyContext): void {
   if (options.configFile === undefined) return
   const subscription = watchConfig({

@@ -98,9 +98,11 @@ export function isKnownScript({ code = '' }: SourceNode): boolean {
 }
 
 /**
- * Simulates the HTTPS redirect of ingress-nginx with the TypeScript copy of Kubewire's Lua code. The certificates and
- * the redirect status are not in the running nginx.conf, so they come from `model`. Before 1.12 the redirect settings
- * are arguments of the Lua call; later versions use nginx variables.
+ * Returns the simulator's handler for the Lua blocks of ingress-nginx. It simulates only the HTTPS redirect, by passing
+ * the location's settings to `modelLua`, which simulates Kubewire's own Lua code.
+ *
+ * The certificates and the redirect status are not in the running nginx.conf, so they come from `model`. Before 1.12
+ * the redirect settings are arguments of the Lua call; later versions use nginx variables.
  */
 export function upstreamLua(model: Model, httpsPort: number): LuaPort {
   return (code, state) => {

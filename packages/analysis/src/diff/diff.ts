@@ -87,6 +87,8 @@ export function ingressResult(
 ): DiffResult {
   const inputs = [sides[0].input, sides[1].input] as const
   const gateways = diffGateways(sides)
+  // `lost` has the lost protections on hosts with Gateway API routes, `ofRoutes` the other changes on those hosts, and
+  // `ofIngresses` the changes on hosts with only Ingresses.
   const requests = requestChanges(inputs, findings)
   const routeChanges = [
     ...requests.lost,
@@ -102,6 +104,8 @@ export function ingressResult(
   const otherClassIngresses = [...oldController.ignoredIngresses, ...newController.ignoredIngresses].map(keyOf)
   const changes = [
     ...ingressChanges(oldController, newController),
+    // Also compare what the controller's model omits: Ingresses with errors, TLS Secrets that are not in the input and,
+    // with `comparesOtherClasses`, the Ingresses and ConfigMaps of other controllers.
     ...diffEffects(
       foreignEffects(oldController, comparesOtherClasses),
       foreignEffects(newController, comparesOtherClasses),

@@ -47,6 +47,7 @@ export function ingressEntryPoints(
     return {
       name: name === '' ? 'the Ingress controller' : `the controller of class ${name}`,
       hasOtherController: name !== '' && controller !== main,
+      // The class is served on the main controller's own address.
       sharesAddress: controller === main,
       rank,
       pods,

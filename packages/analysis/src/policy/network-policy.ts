@@ -89,8 +89,8 @@ export interface PolicyEnvironment {
   /** The ranges that may contain Pod addresses. */
   readonly podNetworks: readonly Cidr[]
   /**
-   * A message that makes `ipBlock` matches of Pods undecided. Set if the network plugin (Cilium) does not match Pods by
-   * address by default.
+   * Set if the network plugin (Cilium) by default does not apply `ipBlock` to Pods. Where an `ipBlock` may match a Pod,
+   * the result is then undecided, with this message.
    */
   readonly ipBlockCaveat: string | undefined
 }

@@ -35,6 +35,7 @@ export type LookupResult =
 export interface ZoneLookup {
   readonly index: ZoneIndex
   readonly options: ZoneOptions
+  /** This DNS server's own IP addresses. They determine the zone's name servers. */
   readonly localAddresses: readonly string[]
   /** The zone that contains the query name, in lower case. */
   readonly zone: Name
@@ -81,8 +82,8 @@ export function lookupZone(zoneLookup: ZoneLookup, query: Query): Eventually<Loo
     case rrType.IXFR:
       return { kind: 'refused' }
     case rrType.NS:
-      // Only the apex has NS records, and only if the query spells it in lower case. Other NS queries are handled
-      // below.
+      // Only the apex has NS records, and only if the query spells it in lower case. Any other NS query leaves the
+      // `switch`, and is treated like an unsupported type.
       if (name === zoneLookup.zone && zoneLookup.queryZone === zoneLookup.zone)
         return nameServerAnswer(zoneLookup, query)
   }
@@ -113,6 +114,7 @@ function findEntries(zoneLookup: ZoneLookup, name: Name): EntryLookup {
   if (!isExposed(index, options, request.namespace)) return missing
   switch (request.kind) {
     case 'namespace':
+      // `tree` is the label before the zone, as in `shop.svc.ZONE` or `shop.pod.ZONE`.
       return request.tree === 'pod' && options.podMode === 'disabled' ? missing : noEntries
     case 'pod':
       return podEntries(index, options, request, queryZone)

@@ -31,6 +31,7 @@ interface ExternalConfig {
   /** The `apex` option: the label under which each zone's name server lives, such as `dns` in `ns1.dns.ZONE`. */
   readonly nameServerLabel: string
   readonly ttlSeconds: number
+  /** The `headless` option: whether a headless Service resolves to its endpoints. */
   readonly hasHeadless: boolean
   readonly fallthrough: readonly Name[]
 }
@@ -94,6 +95,7 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
     externalServerAddresses(externalSource.index, config.hasHeadless, localAddresses)
   return {
     externalZones: config.zones,
+    // `join` is called once all plugins of the server block have been created.
     join(plugins) {
       const plugin = plugins.find(({ plugin: other }) => isKubernetes(other))?.plugin
       if (plugin === undefined || !isKubernetes(plugin)) return

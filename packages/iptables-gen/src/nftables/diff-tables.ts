@@ -22,6 +22,7 @@ export function diffNftTables(installed: NftTable | undefined, wanted: NftTable)
   return {
     isNewTable: installed === undefined,
     containers: containersFor(chains, containers, toDeclare),
+    // `fresh` is for new chains that are generated on demand. Here, all new chains are in `chains`.
     fresh: [],
     chains: chains.map((chain) => ({ chain, isNew: !installedChains.has(chain.name) })),
     elements: [...containers.values()].flatMap((container) =>
@@ -55,6 +56,7 @@ export function containersFor(
     for (const { when, action } of rules) {
       for (const condition of when) if ('set' in condition) include(condition.set)
       if ('map' in action) include(action.map)
+      // `remember` adds the client's address to a set, for session affinity.
       if (action.kind === 'remember') include(action.set)
     }
   return [...containers.values()]

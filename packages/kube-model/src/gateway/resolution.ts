@@ -38,8 +38,8 @@ export interface ResolveOptions {
    */
   readonly socketOf?: (gateway: Gateway, listener: Listener) => string | Fault
   /**
-   * For a listener that `socketOf` rejects, returns the socket that its clients reach anyway. The default is one socket
-   * for each Gateway and port.
+   * For a listener that `socketOf` rejects, returns the socket at which its clients still arrive. The listener reserves
+   * its hostname there (`heldSocket`). The default is one socket for each Gateway and port.
    */
   readonly reachedSocketOf?: (gateway: Gateway, listener: Listener) => string | undefined
   readonly checkCertificate?: (secret: Secret) => string | undefined

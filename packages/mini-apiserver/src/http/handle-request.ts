@@ -35,6 +35,7 @@ export function unauthorized(): ApiStatusError {
 
 async function route(state: ServerState, request: ApiRequest): Promise<ApiResponse> {
   const parsedRoute = parseRoute(request.path)
+  // A `plain` route is a non-resource path.
   if (parsedRoute.kind === 'plain') {
     if (!mayReadPath(request.user, parsedRoute.path)) throw forbiddenPath(request)
     return handlePlain(state, request, parsedRoute.path)

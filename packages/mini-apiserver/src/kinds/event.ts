@@ -84,6 +84,7 @@ function validateEventsV1(event: ApiObject, _context: unknown, old?: ApiObject):
   return causes
 }
 
+/** Returns the fields that a field selector can use, each with a function that reads it from an Event. */
 function selectableOf(objectField: 'involvedObject' | 'regarding'): { [field: string]: (event: ApiObject) => string } {
   const fields = ['kind', 'namespace', 'name', 'uid', 'apiVersion', 'resourceVersion', 'fieldPath']
   const reporter = objectField === 'regarding' ? 'reportingController' : 'reportingComponent'

@@ -121,6 +121,7 @@ function asPatchProblem(error: unknown, patched: JsonObject, patch: Json, type: 
   return invalid({ group: '', kind: '' }, '', [cause])
 }
 
+/** Moves `apiVersion` and `kind` to the front, for the object that the error message quotes. */
 function goOrder({ apiVersion, kind, ...rest }: JsonObject): JsonObject {
   return { apiVersion, kind, ...rest }
 }

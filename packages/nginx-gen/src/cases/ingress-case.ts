@@ -156,7 +156,9 @@ export interface ConfigSpec {
   readonly absent?: readonly string[]
   readonly blocks?: readonly BlockSpec[]
   readonly absentDirectives?: readonly string[]
+  /** The `server` blocks that must appear in this order, each identified by its first `server_name`. */
   readonly serverOrder?: readonly string[]
+  /** Whether nginx must accept the file. `runIngressCase` skips this check, because it needs nginx. */
   readonly valid?: boolean
   readonly maxBytes?: number
 }

@@ -157,13 +157,17 @@ function joinClaimants(
   return [...ingresses.map((ingress) => ingressClaimant(ingress, prefix)), ...(gateways?.claimants ?? [])]
 }
 
+/** Translates the part of the model that depends only on the flags and the main ConfigMap. */
 function baseOf(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): TranslationBase {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const data = name === '' ? undefined : snapshot.configMaps.get(name, namespace)?.data
   return translateBase(snapshot, { ...defaultExtendedOptions, ...definedOptions(options) }, data)
 }
 
-/** Returns the Ingresses of this controller's class: those that are selected, and those that selection rejects. */
+/**
+ * Returns the Ingresses of this controller's class. `selected` has those that `selectIngresses` accepts, and `invalid`
+ * those that it rejects, for example a catch-all Ingress under `--disable-catch-all`.
+ */
 function ownIngresses({ snapshot, options }: TranslationBase['context']): {
   readonly selected: readonly Ingress[]
   readonly invalid: readonly Ingress[]

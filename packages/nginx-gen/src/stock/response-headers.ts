@@ -58,8 +58,8 @@ function rewrite(scope: Block, inherited: Inherited): Block {
   const ownHeaders = headersIn(children)
   const headers = lastOfEachName([...inherited.headers, ...ownHeaders])
   const ownNative = directivesNamed(children, nativeDirectives)
-  // The block inherits the directives whose name it does not use itself. It must repeat them, because it would lose
-  // them once this function adds one of the same name.
+  // In the original tree, a block without its own `add_header` inherits those of its parents, and likewise for each
+  // `*_hide_header`. That stops once this function adds a directive of the same name, so the block must repeat them.
   const inheritedNames = nativeDirectives.filter((name) => directivesNamed(ownNative, [name]).length === 0)
   const repeated = directivesNamed(inherited.native, inheritedNames)
   const forChildren = { headers, native: [...repeated, ...ownNative] }

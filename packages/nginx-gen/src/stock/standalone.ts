@@ -29,6 +29,9 @@ export function standalone(tree: ConfigTree, model: Model, defaultCertificate: s
 /** The inputs, other than the server itself, that determine how a server is adapted. */
 interface ServerContext {
   readonly statusAddress: string
+  /**
+   * The path of the default certificate if the model has none, so that the file does not exist. Otherwise `undefined`.
+   */
   readonly missingCertificate: string | undefined
   readonly hasCertificates: boolean
 }
@@ -42,8 +45,9 @@ const standaloneServer = oncePerObjectAndInput((server: Block, context: ServerCo
 })
 
 /**
- * Adapts a server for a model without a default certificate (`path`). If no host has a certificate, the server loses
- * its HTTPS listeners. Otherwise, an HTTPS server without its own certificate is made to reject TLS handshakes.
+ * Removes a server's references to the default certificate at `path`, which does not exist. If no host has a
+ * certificate, the server loses its HTTPS listeners. Otherwise, an HTTPS server without its own certificate is made to
+ * reject TLS handshakes.
  */
 function withoutDefaultCertificate(server: Block, { hasCertificates }: ServerContext, path: string): Block {
   const isTlsListener = (node: ConfigNode): boolean => hasArgument(node, 'listen', 'ssl')

@@ -172,6 +172,7 @@ export function createEngine(document: ClusterDocument): Engine {
   const gatewayRoutes = (): { rules: ReturnType<typeof servedRules>; streams: ReturnType<typeof servedStreams> } => {
     if (routesOf(snapshot).length === 0) return { rules: [], streams: [] }
     const { value: model } = ingress()
+    // Here, `assumed` has the keys of the Gateways that are not in the input.
     const { resolution, assumed } = resolveOtherGateways(snapshot, model.gateway?.resolution)
     const rules = [...servedRules(model), ...servedRules({ gateway: { ports: resolution.gateways } })]
     const gateways = [...(model.gateway?.resolution.gateways ?? []), ...resolution.gateways]
@@ -179,6 +180,8 @@ export function createEngine(document: ClusterDocument): Engine {
   }
   const paths = sortedObjects(snapshot.ingresses).flatMap(servedPaths(input, flags.ingressOptions))
   const clients = podIndex(input.objects).all.map(({ ref }) => clientName(ref))
+  // Maps each IP address that was invented for the simulation to a placeholder such as `‹IP of shop/tea›`.
+  // `withoutAddresses` substitutes the placeholders, so that the page never shows an invented address.
   const assumed = isCluster ? new Map<string, string>() : assumedAddresses(input.objects, snapshot)
   const callersOf = once(() => callersOfServices(input))
   const { rules, streams } = gatewayRoutes()

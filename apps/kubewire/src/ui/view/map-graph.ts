@@ -45,6 +45,7 @@ export interface MapGraph {
 /** A Service with its survey: its callers, and the verdicts of its entry points. */
 export type Surveyed = MapService & ServiceSurvey
 
+/** One client's connection to a Service: from outside through an entry point, or from a group of Pods. */
 interface Call {
   readonly service: Surveyed
   readonly client: Box
@@ -116,6 +117,8 @@ function callsOf(service: Surveyed): readonly Call[] {
         connection: { from: '', to: url },
       }),
     ),
+    // `called` has the Service's ports, grouped by the clients that they allow. A caller's `scope` says whether it is
+    // the workload `example` or that workload's whole namespace. Wider groups, such as "any Pod", have no `scope`.
     ...service.called.flatMap(({ ports, callers }) =>
       callers.flatMap(({ name, scope, access, example }): readonly Call[] => {
         if (access === 'denied') return []

@@ -133,7 +133,7 @@ const tlsGuard: Guard = { name: 'TLS', text: 'configured' }
 
 /**
  * Returns the network path of a request through the given listeners of a Gateway, or `undefined` if no route rule
- * matches.
+ * matches. `gateway.isAssumed` means that the Gateway is not in the input.
  */
 export function routePath(
   input: Input,
@@ -150,6 +150,7 @@ export function routePath(
   const { allowed, denied, authentication, ...exposure } = gatewayExposure(input, gateway.ref)
   const objects = [...exposure.objects, route]
   const match = matches.find((one) => path.startsWith(one.path)) ?? matches[0]
+  // Count the match conditions besides a path prefix: an exact path, a method, each header and each query parameter.
   const conditions = [match?.pathType === 'Exact', match?.method, match?.headers, match?.queryParams].flat()
   const rule = {
     path: match?.path || '/',

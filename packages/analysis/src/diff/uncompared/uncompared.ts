@@ -17,8 +17,9 @@ import { foreignAnnotationChanges } from './object-values.ts'
 import { pairedName } from './remote-bases.ts'
 
 /**
- * The parts of an input that are compared as text and not simulated, keyed by their title in the report. `allObjects`
- * contains the objects of the old and the new input.
+ * The parts of an input that are compared as text and not simulated, keyed by their title in the report. Each function
+ * returns the name of every object or file in its part, with digests of its values. `allObjects` contains the objects
+ * of the old and the new input.
  */
 const parts: {
   readonly [title: string]: (input: Input, allObjects: readonly KubeObject[]) => readonly NamedDigests[]
@@ -38,7 +39,9 @@ const parts: {
 
 const uncomparedBetween = oncePer((before: Input) => oncePer((after: Input) => uncomparedChanges([before, after])))
 
-/** Returns the result of `uncomparedChanges`, cached because `diff` needs it for each component. */
+/**
+ * Returns the result of `uncomparedChanges`. It is cached, because the DNS, proxy and ingress comparisons each need it.
+ */
 export function uncomparedOf([before, after]: readonly [Input, Input]): ChangedValues {
   return uncomparedBetween(before)(after)
 }

@@ -18,8 +18,8 @@ import type { Graph } from './graph.ts'
 /** The live state of the cluster, which the daemon supplies from its informers. */
 export interface ClusterView {
   /**
-   * Returns the current objects. The collections may change in place. When a kind is added, the pipeline must be given
-   * a `PipelineChange` of kind `kinds`.
+   * Returns the current objects. The collections may change in place. When the daemon starts to watch another kind of
+   * object, it must send the pipeline the change `{ kind: 'kinds' }`.
    */
   snapshot(): GatewaySnapshot
   slicesOf(service: ObjectKey): readonly EndpointSlice[]
@@ -27,8 +27,8 @@ export interface ClusterView {
   unreadSecrets(): ReadonlySet<ObjectKey>
   readonly resolve: ResolveName
   /**
-   * Reports whether nginx cannot open a port, such as `TCP 5432`. When the answer changes, the pipeline must be given a
-   * `PipelineChange` of kind `busyPorts`.
+   * Reports whether nginx cannot open a port, such as `TCP 5432`. When the answer changes, the daemon must send the
+   * pipeline the change `{ kind: 'busyPorts' }`.
    */
   readonly isPortBusy?: (port: string) => boolean
 }

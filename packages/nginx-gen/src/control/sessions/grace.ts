@@ -1,5 +1,5 @@
-// The grace period for which an open session may continue after it has lost its access, or after a reload has replaced
-// its worker.
+// The grace period of a session, which is a long-running request or connection. It starts when the session is no longer
+// authorized, or when a reload has replaced its nginx worker.
 
 import type { Settings } from '../../read/config-map/registry.ts'
 
@@ -10,8 +10,8 @@ import type { Settings } from '../../read/config-map/registry.ts'
 export const defaultTimeoutMs = 240_000
 
 /**
- * Returns how long a session continues after it loses its access. The delay keeps sessions alive when an object is
- * deleted and recreated.
+ * Returns how long a session continues once it is no longer authorized. The delay keeps sessions alive when an object
+ * is deleted and recreated.
  */
 export function graceMs(settings: Settings): number {
   return msOf(settings['worker-shutdown-timeout']) || defaultTimeoutMs

@@ -92,7 +92,8 @@ export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet
  * Such a backend must not be pushed while old routes still use the name. Also commits all new backends.
  */
 function reassignedBackends({ backends }: Outputs): readonly string[] {
-  // nginx may have the new backends from this push on, so later calls must compare with their current Services.
+  // This push may deliver the new backends to nginx. Commit them now, so that a later call notices if one of their
+  // names has moved to a Service in another namespace.
   backends.commitValues(added(backends))
   return backends.changes().flatMap(([name, backend]) => {
     const before = backends.committed(name)?.service

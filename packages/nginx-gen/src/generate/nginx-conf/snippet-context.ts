@@ -11,7 +11,10 @@ import type { Server } from '../../read/model/server.ts'
  */
 const computedVariables = ['best_http_host', 'pass_access_scheme', 'pass_port']
 
-/** The variables that record a session for later re-authorization. A snippet must not change them. */
+/**
+ * The variables that record how a long-running request was authorized, so that it can be checked again later. A snippet
+ * must not change them.
+ */
 const sessionVariables = ['kubewire_session', 'kubewire_login']
 
 /** Matches the tuning directives that nginx accepts only once per block. */
@@ -20,7 +23,7 @@ const singleValued =
 
 /**
  * Adjusts a location's directives to its snippets. Drops a generated directive if a snippet sets the same single-valued
- * one, and restores protected variables after a snippet that sets them.
+ * one. If a snippet sets one of the `computedVariables` or `sessionVariables`, the old value is restored after it.
  */
 export function withSnippetContext(body: readonly ConfigNode[]): readonly ConfigNode[] {
   const texts = body.filter((node) => node.kind === 'raw').map(({ text }) => text)

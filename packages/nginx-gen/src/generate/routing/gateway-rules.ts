@@ -52,12 +52,15 @@ export interface RenderedMatch extends StoredMatch, Contender {
 /** The Gateway, port and ConfigMap settings that a route is rendered with. */
 export interface RulesContext {
   readonly gateway: Pick<GatewayModel, 'features' | 'denied'>
+  /** The file with the client certificate and key that the Gateway presents to backends. */
   readonly clientPairFile: string | undefined
   /** Whether the port validates client certificates. */
   readonly validatesClients: boolean
+  /** The settings that the Gateway's `parametersRef` applies to all its routes. */
   readonly policy: GatewayPolicy | undefined
   readonly settings: Settings
   readonly headers: readonly RequestHeader[]
+  /** Splits a target into its settings class and its entry in the routing table. */
   readonly split: SplitTarget
 }
 
@@ -120,9 +123,9 @@ class RouteOutput {
   }
 
   /**
-   * Stores the list of headers that nginx sets for a target, and that clients must not send with underscores instead of
-   * hyphens. Cached, because a list may have thousands of headers, and a route has up to 2,048 pairs of a match and a
-   * target.
+   * Stores the names of the reserved headers of a target, and returns the key of that list. A header is reserved if
+   * nginx sets it: clients must not send it with underscores instead of hyphens. The key is cached, because a list may
+   * have thousands of headers, and a route has up to 2,048 pairs of a match and a target.
    */
   storeReservedHeaders(settingsClass: SettingsClass, { action, key: actionKey }: StoredAction): string {
     const cacheKey = `${settingsClass.name} ${actionKey}`
@@ -202,6 +205,7 @@ function renderMatch(match: ResolvedMatch, route: ObjectRef, isGuarded: boolean,
   return render(entry, grpcOnlyCopy)
 }
 
+/** A target's action (its filters as data), with its JSON `text` and its `key` among the shared entries. */
 interface StoredAction {
   readonly action: ActionEntry | undefined
   readonly key: string | undefined

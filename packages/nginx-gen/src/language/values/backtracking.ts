@@ -154,6 +154,7 @@ function choice(options: readonly Part[]): Part {
   }
 }
 
+/** Returns, for each group of alternatives, the sum of their match counts for a subject of this length. */
 function groupTotals(
   groups: readonly (readonly { matchCount: MatchCount }[])[],
   all: readonly { matchCount: MatchCount }[],

@@ -23,7 +23,7 @@ import type { IngressReader } from './read-ingress.ts'
 
 const namesOf = ({ annotations }: Family<unknown>): readonly string[] => annotations.flatMap(({ names }) => names)
 
-/** The access annotations that an ExtensionRef or a Gateway's `parametersRef` can set. */
+/** The annotations for authentication and source ranges that an ExtensionRef or a Gateway's `parametersRef` can set. */
 export const accessAnnotations: readonly string[] = [externalAuth, basicAuth, sourceRanges]
   .flatMap(namesOf)
   .filter((name) => !/^auth-(snippet|keepalive)/.test(name))
@@ -84,6 +84,7 @@ export function readExtension(
     )
   for (const key of skipVerifyKeys) values.delete(key)
 
+  // This key sends the client's certificate to the backend. The value `false` is treated like an absent key.
   const passText = values.get(passCertificateKey) ?? 'false'
   const passesCertificate = flag.parse(passText.trim())
   if (passesCertificate === undefined)
@@ -154,8 +155,9 @@ export function readAnnotations(
 }
 
 /**
- * Returns the features (the parsed annotations) with a list, under `explicitKeys`, of the access annotations and
- * `passCertificateKey` that `values` sets. Equal results share one object.
+ * Returns a copy of the features (the parsed annotations) that records which keys the user has set. Its `explicitKeys`
+ * entry lists those of `accessAnnotations` and `passCertificateKey` that are in `values`. Equal results share one
+ * object.
  */
 function withExplicitKeys(features: FeatureValues, values: ReadonlyMap<string, string>): FeatureValues {
   const keys = [...accessAnnotations, passCertificateKey].filter((key) => values.has(key))
