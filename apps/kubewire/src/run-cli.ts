@@ -90,8 +90,8 @@ async function runCommandLine(
 }
 
 /**
- * Returns the flag values for a command, with an environment of kubewire.yaml applied unless the command chooses its
- * own.
+ * Returns the flag values for a command. If the command has `--env` and does not select environments itself, this
+ * selects one from kubewire.yaml, and makes its sources the command's input.
  */
 async function valuesFor(command: CliCommand, parsed: object, given: ReadonlySet<string>): Promise<object> {
   // Leave `--allow-downloads` undefined if it was not given. `-k` downloads by default, and only an explicit `false`

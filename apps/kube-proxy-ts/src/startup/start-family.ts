@@ -50,7 +50,7 @@ export interface RunningFamily {
   readonly request: () => void
   /** Reports whether the NodePort addresses have changed since the last sync. */
   readonly haveAddressesChanged: () => boolean
-  /** Compares the kernel's rules with the installed ones, if the backend supports that. */
+  /** Checks that the kernel still has the rules that the backend installed. Absent if the backend cannot check that. */
   readonly audit: RuleBackend['audit']
 }
 
@@ -78,6 +78,7 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
   let nodePortAddresses = generatorOptions().nodePortAddresses
   const healthPorts = startHealthPorts(context, family, () => nodePortAddresses)
   const flows = createUdpFlowTracker()
+  // `removal` removes the rules that other proxy modes and iptables variants left behind.
   const { backend, removal } = createBackend(context, usable, {
     serviceCidrs: watched.serviceCidrs,
     flows,
@@ -133,8 +134,8 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
     lastSync = lastSync.then(async () => {
       // A health check node port that could not be opened counts as a failure, so that the runner retries.
       if (await syncRules()) return healthPorts.isComplete
-      // Record a pending sync for `/healthz`, because the failed one may not have come from `request`, which records
-      // that.
+      // Tell `/healthz` that a sync is pending. `request` does that too, but the failed sync may have started without
+      // it.
       state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())
       if (!proxier.hasServices()) onFailureWithoutServices()
       return false

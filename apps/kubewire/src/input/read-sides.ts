@@ -285,6 +285,8 @@ async function readEnvironments(
   })
   const settings = oldSide.config.settings.diff
   const unread = unreadChanges(filesOf(sides[0]), filesOf(sides[1]), settings)
+  // A masked change is an edit of a Helm chart or values file that later values files override or turn off in every
+  // environment.
   const masked =
     values.env === ''
       ? maskedChanges(sides, pairs, (environment) => loadWholeEnvironment(environment, environmentOptions(values)))

@@ -44,6 +44,7 @@ export function auditVersions(
         ? [...ingressChanges(input, findController(input, options), version)].map((found) => adviceOf(...found))
         : changesSince(program, version, configurations[program].join('\n')).map((change) => adviceOf(change))
     const lines = advice.map(printAdvice)
+    // In an audit entry, `here` is the support status in Kubewire, and `elsewhere` is the equivalent in Gateway API.
     const entry = { kind: 'behaviour', name: 'version-change', object: version.source, here: 'changed' } as const
     return {
       markdown: markdownList(`## Changes since ${program} ${version.number}`, lines),

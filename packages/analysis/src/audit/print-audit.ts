@@ -39,6 +39,7 @@ export function printAudit(
 
 const maxObjectsPerRow = 5
 
+/** The values of an entry's `here`, which is the feature's support status in ingress-ts. */
 const statuses: readonly HereStatus[] = ['supported', 'changed', 'refused', 'unavailable', 'unknown']
 
 function summary(entries: readonly AuditEntry[]): string {

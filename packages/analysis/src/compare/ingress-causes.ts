@@ -1,6 +1,7 @@
 // Explains the differences that `compareIngress` finds: whether one is intended or caused by a version change, and how
 // to fix it. `theirs` is the running ingress-nginx, and `ours` is Kubewire. The findings come from the code of `diff`,
-// where they are the old and the new side. A result's `witness` is the example that the report shows.
+// so `oldAnswer` is that of ingress-nginx, and `newAnswer` that of Kubewire. A result's `witness` is the example that
+// the report shows, and `knownAs` adds the version changes that explain it.
 
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { backendsByName, type Model, settings } from '@kubewire/nginx-gen'

@@ -20,7 +20,10 @@ export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string 
   )
 }
 
-/** Returns a plan that follows every backend of these rules and combines the results. */
+/**
+ * Returns a plan (the remaining steps of the connection, see plan.ts) that follows every backend of these rules and
+ * combines the results. `model` is `undefined` unless ingress-ts serves the Gateway.
+ */
 export function toRouteBackends(
   context: ExplainContext,
   { model }: ParentGateway,
@@ -67,7 +70,8 @@ export function toRouteBackends(
       const protocol = ref.kind === 'UDPRoute' ? 'UDP' : 'TCP'
       const plan = [next('backend', { from, reference: { owner: ref, field: origin.field, service, port, protocol } })]
       if (failure === undefined) return plan
-      // Run the `backend` step anyway, because it gives a more precise cause for a missing Service or port.
+      // The target is known to fail, but the `backend` step gives a more precise cause for a missing Service or port.
+      // So run it first, and report `failure` only if its first hop succeeds.
       return [
         after(plan, (hops) =>
           hops[0]?.verdict === 'reaches'

@@ -9,8 +9,8 @@ import type { KnownPod } from '../input/pod-index.ts'
 import { shellArg } from '../report/escape.ts'
 
 /**
- * Returns the assumptions, with the one most likely to be false first. In reports of unreachable Services, most causes
- * that the objects do not show are in the backend's process.
+ * Returns the assumptions, with the one most likely to be false first. Those about the backend's process lead, because
+ * in reports of unreachable Services it is the most common cause that the objects do not show.
  */
 export function assumptionsOf(
   context: ExplainContext,
@@ -58,8 +58,8 @@ export function assumptionsOf(
 
 /**
  * Returns the assumption that the backend passes its readiness probe, if the input is manifests and readiness matters.
- * If the client is a peer of the backend, it adds a warning: Pods that must reach each other to become ready never
- * start.
+ * If the client is a Pod of the backend's own workload, it adds a warning: Pods that must reach each other to become
+ * ready never start.
  */
 function readiness(
   { input, snapshot, pods }: ExplainContext,

@@ -88,8 +88,9 @@ const contendersByHost = oncePer((input: Input) =>
 const farFutureMs = 4e12
 
 /**
- * Returns timestamps that reverse the default precedence of undated objects. By default an undated Ingress counts as
- * the oldest and the last name wins, whereas an undated route counts as the newest and the first name wins.
+ * Returns timestamps that reverse the default precedence of undated objects. By default, an undated Ingress counts as
+ * the oldest, and among several the one whose name sorts last wins. An undated route counts as the newest, and among
+ * several the one whose name sorts first wins.
  */
 const reversedTimestamps = oncePer((input: Input): ReadonlyMap<string, number> => {
   const undated = contendersIn(input)
@@ -106,7 +107,10 @@ const reversedTimestamps = oncePer((input: Input): ReadonlyMap<string, number> =
 })
 
 const withReversedOrder = oncePer((input: Input) => withTimestamps(input, reversedTimestamps(input)))
-/** Returns the input with the reversed timestamps, except that `oldest` gets the earliest one. */
+/**
+ * `withOldest(input)(oldest)` returns the input with the reversed timestamps, except that `oldest` gets the earliest
+ * one.
+ */
 const withOldest = oncePer((input: Input) =>
   oncePer((oldest: KubeObject) =>
     withTimestamps(input, new Map([...reversedTimestamps(input), [nameOfObject(oldest), 1000]])),

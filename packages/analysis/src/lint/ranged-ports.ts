@@ -8,6 +8,7 @@ import { type ClusterSnapshot, type IpFamily, type Service, snapshotOf, sortedOb
 export interface RangedPorts {
   readonly service: Service
   readonly family: IpFamily
+  /** The settings of each Service port, such as its addresses and traffic policies. */
   readonly ports: readonly PortView['facts'][]
 }
 

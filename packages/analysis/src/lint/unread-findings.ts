@@ -14,7 +14,10 @@ const ruleNames: { readonly [code: string]: string } = {
   CLI_UNKNOWN_FIELD: 'unknown-field',
 }
 
-/** Reports whether a problem from reading the input belongs in a lint report. Notes about inferred values do not. */
+/**
+ * Reports whether a problem says that input was unreadable, rejected or duplicated, and so belongs in a lint report.
+ * Notes about inferred addresses and endpoints (`CLI_ASSUMED_*`) do not.
+ */
 export function isUnread({ code }: Problem): boolean {
   return code.startsWith('MODEL_') || code in ruleNames
 }

@@ -29,8 +29,9 @@ export const metadata: PluginDefinition<{ readonly zones: readonly Name[] }> = d
       },
       // The server calls this when it chooses a block, so that `view` can read labels before the chain runs.
       metadata: collect,
-      // Queries and replies pass unchanged. So the server may bypass this plugin with pre-encoded responses
-      // (`isTransparent`), and one of those may cover all names below a suffix (`treatsAlike`).
+      // The plugin always calls the next one (`isWrapper`), and changes neither query nor reply. So the server may
+      // bypass it with pre-encoded responses (`isTransparent`), and one pre-encoded NXDOMAIN may answer all names below
+      // a suffix (`treatsAlike`).
       isTransparent: true,
       isWrapper: true,
       treatsAlike: () => true,

@@ -4,7 +4,10 @@ import type { Reply } from '../message/reply.ts'
 import type { Message } from './decode-message.ts'
 import { aaFlag, adFlag, raFlag, rcodeMask, tcFlag } from './layout.ts'
 
-/** Converts an upstream's decoded message to a `Reply`. The caller must check its ID and question. */
+/**
+ * Converts an upstream's decoded message to a `Reply`. The caller must check its ID and question. If `encoded` is set,
+ * it has the records in wire format, and the three sections are empty.
+ */
 export function upstreamReply({
   flags,
   answer,

@@ -52,7 +52,7 @@ export function needsRouteLocalnet(
   families: readonly IpFamily[],
 ): boolean {
   if (configuration.mode !== 'iptables' || !families.includes(4)) return false
-  // Only `nodeIps` affects `localhostNodePorts`, so the other fields are placeholders.
+  // Of the node's state, only `nodeIps` affects `localhostNodePorts`, so the other fields are placeholders.
   const nodeState = {
     nodeName: '',
     node: undefined,

@@ -16,7 +16,8 @@ type Test = (args: readonly string[], packet: PacketState) => boolean | undefine
  * option.
  */
 const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
-  // `-f` needs no module, so its key starts with the space. It matches later fragments, never a first packet.
+  // `-f` needs no module, so the module part of its key is empty. It matches only the second and later fragments, so
+  // never a first packet.
   [' -f', () => false],
   ['tcp --syn', () => true],
   // The first packet of a TCP connection has only SYN set, so masking its flags gives SYN or nothing.
@@ -107,7 +108,7 @@ function evaluateRecent(args: readonly string[], packet: PacketState): boolean |
 
 /**
  * Evaluates `--src-type LOCAL --limit-iface-out` and similar, which Calico writes. An address that is not local to the
- * node is not local to any interface either.
+ * node is not local to any interface either. For an address of the node, the result is unknown.
  */
 function isLocalToInterface(args: readonly string[], packet: PacketState): boolean | undefined {
   const [, negation, side] = /^(! )?--(src|dst)-type LOCAL --limit-iface-(?:in|out)$/.exec(args.join(' ')) ?? []

@@ -37,7 +37,9 @@ export interface BuiltNftTable extends NftTable {
   changesSince(before: NftTable): NftChanges | undefined
   /** The part that all Service ports share: the static chains, and the shared sets and maps with their elements. */
   readonly frame: NftTable
-  /** One function for each Service port that has chains or sets of its own. The function creates them. */
+  /**
+   * One function for each Service port that has chains or sets of its own. Calling it generates those chains and sets.
+   */
   readonly lots: readonly (() => NewParts)[]
 }
 
@@ -253,6 +255,7 @@ function computeTableChanges(
   content: SharedContent,
   options: NftOptions,
 ): NftChanges {
+  // One function for each new Service, which generates its chains and sets.
   const fresh: (() => NewParts)[] = []
   const draft = {
     containers: new Map<string, NftSet>(),

@@ -27,7 +27,10 @@ const declaredChains = {
   nat: [chainNames.services, chainNames.nodePorts, chainNames.postrouting, chainNames.markMasq],
 } as const
 
-/** Builds the static chains. Returns `before` itself if nothing changed, so that callers can compare by identity. */
+/**
+ * Builds the static chains. If they equal `before`, the previous result, it returns that object, so that callers can
+ * compare by identity.
+ */
 export function buildStaticTables(context: SectionContext, before: StaticTables | undefined): StaticTables {
   const first = runSections(firstSections, context)
   const last = runSections(lastSections, context)

@@ -19,7 +19,10 @@ export interface SourceNode {
 // A cache, because locations with equal settings share their nodes.
 const locationNodeCache = new WeakMap<ConfigNode, SourceNode[]>()
 
-/** Converts a tree for `simulateSource`. The result can be reused for any number of requests. */
+/**
+ * Converts a tree for `simulateSource`. The result can be reused for any number of requests. `parent` is the name of
+ * the enclosing block, such as `location`.
+ */
 export function sourceTree(tree: ConfigTree, parent = ''): readonly SourceNode[] {
   return tree.flatMap((node): SourceNode[] => {
     switch (node.kind) {

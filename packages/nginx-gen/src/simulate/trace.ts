@@ -7,6 +7,7 @@ export interface TraceStep {
   readonly phase: 'listen' | 'server' | 'rewrite' | 'location' | 'access' | 'content' | 'error-page'
   readonly node: SourceNode | undefined
   readonly what: string
+  /** The reason for the step, such as why this location was selected. */
   readonly why?: string
   /**
    * A machine-readable tag for an event that the trace's other fields do not show. `enters-class` is the Lua router's

@@ -16,7 +16,10 @@ export const editedFile = '40-data.yaml'
 const ingressesPath = '/apis/networking.k8s.io/v1/namespaces/shop/ingresses'
 const addedAddress = '10.244.1.13'
 
-/** The order matters, because a check may depend on the changes that earlier ones made. */
+/**
+ * The order matters, because a check may depend on the changes that earlier ones made. The ` after ` in `expected`
+ * matches the elapsed time that `eventually` appends to a result, as in `404 after 120 ms`.
+ */
 export const changeChecks: readonly DemoCheck[] = [
   {
     name: 'a new endpoint gets connections',

@@ -23,7 +23,8 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
   const byPort = (side: DiffSide): ReadonlyMap<string, readonly PortPath[]> =>
     groupBy(portPaths(side), ({ subject, portLabel }) => `${subject} ${portLabel}`)
   const [oldPorts, newPorts] = [byPort(before), byPort(after)]
-  // The kind `entry` tells `classify` to compare whether an external client is admitted.
+  // The kind `entry` tells `classify` to compare whether an external client is admitted. `mayBeServedUnseen` reports
+  // whether only the new side has an unrendered part, such as a remote chart, that might serve the client.
   const context = {
     kind: 'entry',
     oldWorkloads: () => portsOfWorkloads(before.input),
@@ -55,7 +56,8 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
     return firstOfEach(findings, ({ finding }) => [finding.section, finding.protection]).map(
       ({ client, oldAnswer, newAnswer, finding }) => {
         const { section, protection } = finding
-        // If the kind of front end changed, for example to a public load balancer, show that instead of the results.
+        // If something else now serves the client, such as a public load balancer, show that change instead of the old
+        // and new answers.
         const isOtherFrontEnd = protection === undefined && oldAnswer.rule?.servedBy !== newAnswer.rule?.servedBy
         const [from, to] = isOtherFrontEnd
           ? [oldAnswer.rule?.servedBy, newAnswer.rule?.servedBy]

@@ -13,8 +13,8 @@ interface ListenerOwner {
 }
 
 /**
- * Returns a step for each of these that applies: ModSecurity rules, a snippet that nginx may reject, and a listener
- * that the cluster reports as not programmed.
+ * Returns a warning, as a step of the explanation, for each of these that applies: ModSecurity inspects the request,
+ * the Ingress has a snippet that nginx may reject, or the cluster reports the listener as not programmed.
  */
 export function runtimeWarnings(
   snapshot: GatewaySnapshot,

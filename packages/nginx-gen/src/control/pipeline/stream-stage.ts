@@ -15,13 +15,16 @@ import type { StageParts } from './stage-parts.ts'
 
 /** The configuration and files that the TCP/UDP nginx should have. */
 export interface WantedStreams {
-  /** Its nginx.conf. If there are no streams, it opens no port and that nginx need not run. */
+  /** Its nginx.conf. If there are no streams, the configuration opens no port, and the TCP/UDP nginx need not run. */
   readonly text: string
   readonly hasStreams: boolean
   /** Whether the HTTP nginx also reads some of the stream tables, for TLS passthrough to headless Services. */
   readonly hasPassthrough: boolean
   readonly tables: StreamTables
-  /** The model that `tables` was rendered from. `text` may still have listeners and backends that it lacks. */
+  /**
+   * The model that `tables` was rendered from. `text` may still have listeners and backends that were removed from the
+   * model.
+   */
   readonly model: Model
 }
 
@@ -90,7 +93,8 @@ function withGatewayStreams(model: Model, streams: readonly GatewayStream[]): Mo
  */
 function withRemovedStreamsRestored({ gateway }: Model, before: readonly GatewayStream[]): readonly GatewayStream[] {
   const byLocalPort = new Map(before.map((stream) => [stream.localPort, stream]))
-  // Drop an old stream if the HTTP nginx now uses its local port.
+  // Drop an old stream if the HTTP nginx now uses its local port. `own` has the passthrough ports of a Gateway with its
+  // own address.
   for (const port of [...(gateway?.ports ?? []), ...(gateway?.passthrough ?? []).map(({ own }) => own)])
     byLocalPort.delete(port?.localPort ?? 0)
   for (const stream of gateway?.streams ?? []) {

@@ -21,12 +21,14 @@ export interface SessionRules {
   serverNamed(name: string): SessionServer | undefined
   /**
    * Returns the servers with a wildcard or regex alias that may match a host, in the order in which nginx tries them.
+   * `isCertain` is false for a regex that JavaScript cannot compile, but that may match in nginx.
    */
   serversAliasing(host: string): readonly { readonly server: SessionServer; readonly isCertain: boolean }[]
   /** Returns the canary of an Ingress backend. */
   canaryOf(backend: string): { readonly name: string; readonly service: ObjectRef | undefined } | undefined
-  /** Reports whether the routing table has an entry. `rulesEntry` returns the entry in parsed form. */
+  /** Reports whether the routing table has an entry with this key. */
   hasEntry(key: string): boolean
+  /** Returns the routing table entry with this key, in parsed form. */
   rulesEntry(key: string): RulesEntry | undefined
   /** Returns the Gateway port of a listener, given its key in the routing table (`listenerKey`). */
   port(listener: string): Pick<GatewayPort, 'gateway' | 'policy' | 'clientValidation'> | undefined
@@ -44,7 +46,10 @@ export interface SessionRules {
   hasService(origin: string): boolean
   /** Reports whether the TCP or UDP ConfigMap lists a port, such as `TCP 9000`. */
   isListed(port: string): boolean
-  /** Returns what a stream listener has for a protocol, port and hostname, such as `TCP 20000 *`. */
+  /**
+   * Returns the route, Services and source ranges of a TLS, TCP or UDP listener. `key` is the protocol, port and
+   * hostname, such as `TCP 20000 *`.
+   */
   streamHost(key: string): StreamHost | undefined
 }
 

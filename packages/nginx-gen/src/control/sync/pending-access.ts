@@ -45,8 +45,8 @@ export function pendingAccess({ servers, attachments }: Outputs): AccessUpdate {
  * to the routing table in nginx's shared memory.
  */
 export function pushedAccess({ servers, attachments, data }: Outputs, running: WantedBaseConfig): AccessUpdate {
-  // A large routing table entry is stored in parts, whose keys start with `P<n> `. An entry counts as unpushed while
-  // any of its parts is.
+  // `data.routes` is the routing table, so its uncommitted changes have not been pushed yet. A large entry is stored in
+  // parts, whose keys start with `P<n> `. It counts as unpushed while any of its parts is.
   const unpushed = new Set(data.routes.changes().map(([key]) => key.replace(/^P\d+ /, '')))
   const isServedFromRoutingTable = (host: string, current: Server | undefined): boolean => {
     if (hostsWithBlocks(running).has(host)) return false
@@ -106,6 +106,10 @@ export function findPendingAccess(
 type RecordChange = (object: ObjectRef | undefined, change: AccessChange | undefined) => void
 type Indexes = readonly (readonly [string, DenialIndex])[]
 
+/**
+ * Returns the paths to deny, by host and exact alias, for each Ingress host on which a path has gained a protection.
+ * Every access change is also passed to `recordChange`.
+ */
 function deniedHosts(
   { outputs, settings: { context } }: Pipeline,
   settings: SettingsPair,
@@ -129,6 +133,7 @@ function deniedHosts(
   })
 }
 
+/** Like `deniedHosts`, for the matches of Gateway API routes. The keys are those of their routing table entries. */
 function deniedRules({ outputs }: Pipeline, settings: SettingsPair, recordChange: RecordChange): Indexes {
   const gains = outputs.attachments.changes().flatMap(([key, current]) => {
     if (current === undefined) return []

@@ -39,8 +39,8 @@ import { renderVariables } from './variables.ts'
  */
 export interface Router extends RenderedServer {
   /**
-   * An additional server block that claims those hosts of the routing table that another block could otherwise match.
-   * `names` are the names that it lists.
+   * An additional server block whose `server_name` lists hosts of the routing table, so that another block cannot match
+   * them instead. `names` are the names that it lists.
    */
   readonly listing?: { readonly server: ConfigNode; readonly names: readonly NamePattern[] } | undefined
 }
@@ -49,7 +49,8 @@ export interface Router extends RenderedServer {
 export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
   const { model, paths } = render
   const listedNames = router?.listing?.names ?? []
-  // nginx takes the first regex `server_name` that matches, so the order of the servers matters (see server-order.ts).
+  // nginx takes the first regex `server_name` that matches, so the order of the servers matters. `early` goes before
+  // the block `router.listing`, and `late` after it (see server-order.ts).
   const { early, late } = orderServers(model.servers, listedNames)
   const servers = [
     ...early.map((server) => renderServer(server, render)),
@@ -177,6 +178,7 @@ function renderResponse({ settings, global }: Model): ConfigNode[] {
       ? [directive('proxy_intercept_errors', 'on')]
       : []),
     ...globalErrorDirectives(settings),
+    // `geo` only defines a constant here. lua/kubewire/redirect.lua reads it for redirects to HTTPS.
     block('geo', ['$redirect_code'], [directive('default', settings['http-redirect-code'])]),
   ]
 }

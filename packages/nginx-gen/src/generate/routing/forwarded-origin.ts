@@ -37,8 +37,8 @@ export function renderForwardedOrigin(
   return {
     http: renderMaps(id, source, readsProxyPort),
     // By itself, `use-forwarded-headers` changes only the scheme that is sent to backends. Redirects also use the
-    // forwarded values if the Gateway sets `usesForwardedProto`, or if an offline tool assumes that it shares the
-    // address of the Ingresses.
+    // forwarded values if the Gateway's parameters set `use-forwarded-proto`, or if an offline tool assumes that the
+    // Gateway shares the address of the Ingresses.
     router: [
       directive('set', '$pass_access_scheme', `$gateway_scheme_${id}`),
       ...(usesForwardedProto || isAssumedShared ? forRedirects : []),
@@ -56,11 +56,13 @@ const portNumber = '6553[0-5]|655[0-2][0-9]|65[0-4][0-9]{2}|6[0-4][0-9]{3}|[1-5]
  * port 443 then means HTTPS
  */
 function renderMaps(id: string, source: ClientSource, readsProxyPort: boolean): readonly ConfigNode[] {
+  // The peer opens the connection and sends any PROXY header. The sender wrote the HTTP headers. They differ behind a
+  // load balancer that uses the PROXY protocol, because it only relays those headers.
   const senderTrust = `$gateway_trusts_${id}`
   const peerTrust = `$gateway_trusts_peer_${id}`
   const proxyPort = `$gateway_proxy_port_${id}`
   // Each map's key joins several variables with colons, so that one regex can test them together. In a key, `1` means
-  // that the sender is trusted.
+  // that the sender or peer is trusted.
   const map = (key: string, variable: string, ...entries: readonly ConfigNode[]): ConfigNode =>
     block('map', [interpolated(key), variable], entries)
   const proxyPortMap = map(

@@ -66,7 +66,10 @@ export type SplitTarget = (route: Route, features: FeatureValues, transport: Tar
 
 const maxCachedTransports = 256
 
-/** Creates a `SplitTarget` function that renders each distinct set of settings only once. */
+/**
+ * Creates a `SplitTarget` function that renders each distinct set of settings only once. `splitOnce` is a cached
+ * `splitSettings`, which separates the settings class from the values that are stored with the route.
+ */
 export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): SplitTarget {
   // The ConfigMap's `hsts` applies only to Ingresses.
   const model = { ...base.model, settings: { ...base.model.settings, hsts: false } }
@@ -195,7 +198,8 @@ function renderPass(
   const pool = renderPool(module, tls, render)
   const protocol = isHttp2 ? 'grpc' : 'http'
   const scheme = tls === undefined ? protocol : `${protocol}s`
-  // `grpc_pass` does not accept a URI.
+  // Lua sets `$gateway_target` to the path and query when a filter rewrites the path. `grpc_pass` does not accept a
+  // URI.
   const uri = hasAction && !isHttp2 ? '$gateway_target' : ''
   body.push(directive(`${module}_pass`, `${scheme}://${pool.name}${uri}`))
   return { body, http: [pool.node] }

@@ -16,15 +16,15 @@ import { renderKeepalive } from '../nginx-conf/upstreams.ts'
 
 /**
  * The settings of a BackendTLSPolicy, or `'unverified'` for TLS that accepts any server certificate and presents no
- * client certificate.
+ * client certificate. `pairFile` contains the client certificate and its private key.
  */
 export type RouteUpstreamTls =
   | { readonly hostname: string; readonly caFile: string | undefined; readonly pairFile: string | undefined }
   | 'unverified'
 
 /**
- * Renders the `upstream` for one protocol and one set of TLS settings. Each combination needs its own, because nginx
- * reuses an idle connection by address alone.
+ * Renders the `upstream` for one nginx module (`proxy` or `grpc`) and one set of TLS settings. Each combination needs
+ * its own, because nginx reuses an idle connection by address alone.
  */
 export function renderPool(
   module: string,

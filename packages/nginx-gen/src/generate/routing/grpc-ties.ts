@@ -33,8 +33,8 @@ export interface Contender {
 export const grpcContentType = { name: 'content-type', pattern: '(?i)^application/grpc(?:[+; ].*)?$' } as const
 
 /**
- * Reports whether any rule of a route has authentication or source ranges. A failing rule also counts if it has a
- * filter that may be an access rule.
+ * Reports whether any rule of a route has authentication or source ranges. A rule whose requests fail (its target has a
+ * `failure`) also counts, if it has a filter that may be an access rule.
  */
 export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: GatewayModel['features']): boolean {
   const hasProtectingFilter = ({ index }: ResolvedRule): boolean => {

@@ -36,6 +36,7 @@ export function errorLocation(
     [
       directive('internal'),
       ...withoutModsecurity(settings, options),
+      // Counts the request for the error page as a hop, so that it cannot feed a proxy loop.
       ...luaEndLoop('count_hop', options),
       directive('proxy_intercept_errors', 'off'),
       ...headers.map(([name, value]) => directive('proxy_set_header', name, word(value))),

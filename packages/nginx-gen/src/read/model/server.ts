@@ -13,7 +13,10 @@ export interface Server {
   /** A host name, a wildcard such as `*.example.org`, or `_` for the catch-all server. */
   readonly host: string
   readonly aliases: readonly string[]
-  /** The locations in file order: longest path first, and paths of equal length in descending order. */
+  /**
+   * The locations in the order of nginx.conf: longest path first, and paths of equal length in reverse alphabetical
+   * order.
+   */
   readonly locations: readonly Location[]
   /** Whether all paths of the host are matched as regexes, because one of its locations requires that. */
   readonly usesRegex: boolean
@@ -33,6 +36,7 @@ export interface Server {
    * Set by the daemon if the passthrough Service is headless. `passthrough` then contains only the Service's DNS name.
    */
   readonly passthroughBackend?: StreamBackend
+  /** Whether the same name with or without `www.` redirects to this host (`from-to-www-redirect`). */
   readonly redirectsFromWww: boolean
 }
 
@@ -58,6 +62,7 @@ export type ClientAuth =
 /** The settings for TLS to the backend (`proxy-ssl-*`). The file names refer to `Model.files`. */
 export interface ProxyTls {
   readonly caFile: string | undefined
+  /** The file with the client certificate and its private key. */
   readonly pairFile: string | undefined
   readonly ciphers: string
   readonly protocols: string
@@ -77,8 +82,9 @@ export interface WwwRedirect {
 /** A host name, or a pattern that matches several. */
 export interface NamePattern {
   /**
-   * `one-label` is the wildcard of an Ingress rule, `subdomains` is that of an alias or route, and `prefix` is an alias
-   * such as `shop.*`. `unclaimed` is the catch-all, for requests that match no other name.
+   * `one-label` is the `*.example.org` of an Ingress rule. `subdomains` is the same wildcard in an alias or route,
+   * where `*` also matches several labels. `prefix` is an alias such as `shop.*`. `unclaimed` is the catch-all, for
+   * requests that match no other name.
    */
   readonly match: 'exact' | 'one-label' | 'subdomains' | 'prefix' | 'regex' | 'unclaimed'
   /** The name as written, in lower case unless it is a regex. It is `_` for `unclaimed`. */

@@ -37,11 +37,14 @@ export function createIngressReader(context: ReadContext): IngressReader {
   const defaults = resolveAll(new AnnotationReading({}, context))
   const catchAll = new AnnotationReading(undefined, context)
   const builtIn = resultOf(undefined, resolveAll(catchAll), catchAll)
+  /** Caches values by their JSON text, so that Ingresses with equal values share one object. */
   const byValues = new Map<string, FeatureValues>()
-  /** Caches values by annotation text. It holds only those that depend on nothing else. */
+  /** Caches values by the text of the annotations. It contains only values that depend on nothing but that text. */
   const byText = new Map<string, FeatureValues>()
   const read = (ingress: Ingress, isLastGood: boolean): ParsedIngress => {
     const annotationText = annotationCacheKey(ingress.metadata?.annotations, context.options.annotationsPrefix)
+    // Named capture groups in the Ingress's regexes are renamed, and so are the references to them. The values then
+    // depend on more than the annotation text.
     const hasCaptures = captureNames(ingress, context.options.annotationsPrefix).size > 0
     const cached = hasCaptures ? undefined : byText.get(annotationText)
     if (cached !== undefined && whyIngressTooLarge(ingress, byteLength(annotationText)) === undefined)
@@ -78,9 +81,10 @@ export function createIngressReader(context: ReadContext): IngressReader {
 }
 
 /**
- * Makes all paths of a denial, the replacement for a rejected Ingress (see denial.ts), return 503. They use the default
- * backend, so the denial affects no backend that other Ingresses use. `hostGuard` names the feature with which the
- * rejected Ingress protected its whole host, if any. That feature is set to reject every request.
+ * Makes all paths of a denial return 503. A denial is the synthetic Ingress that replaces a rejected one (see
+ * denial.ts). Its paths use the default backend, so it affects no backend that other Ingresses use. `hostGuard` names
+ * the feature with which the rejected Ingress protected its whole host, if any. That feature is set to reject every
+ * request.
  */
 function applyDenial(parsed: ParsedIngress, hostGuard: HostGuard | undefined): ParsedIngress {
   const denied = 'the Ingress is rejected'
