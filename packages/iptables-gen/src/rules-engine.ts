@@ -1,6 +1,6 @@
-// Combines the daemon's ruleset builder and planners for `generateRules`, and adds caches. The daemon prints only
-// differences and so does not keep generated rules. `generateRules` may have to print everything in each call, so here
-// a Service's rules and their text are cached until the Service changes.
+// Combines the ruleset builder and planners of kube-proxy-ts for `generateRules`, and adds caches. kube-proxy-ts prints
+// only differences and so does not keep generated rules. `generateRules` may have to print everything in each call, so
+// here a Service's rules and their text are cached until the Service changes.
 
 import type { WithProblems } from '@kubewire/kube-model'
 import { createCachingTableBuilder } from './nftables/build-table.ts'
@@ -35,7 +35,8 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
   const printChain = oncePer(({ name, rules }: Chain) =>
     [...rules.map((rule) => `-A ${name}${printRestoreArguments(rule, family)}`), ''].join('\n'),
   )
-  // A `PartMaker` generates a Service's own chains and its rules in the shared chains. This wrapper caches both.
+  // A `PartMaker` generates a Service's own chains (`own`), and its rules in the chains that all Services use, such as
+  // KUBE-SERVICES (`shared`). This wrapper caches both.
   const cachingMaker = oncePer((maker: PartMaker<TablePart>) => ({
     ...maker,
     own: oncePer(maker.own),

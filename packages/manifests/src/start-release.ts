@@ -39,8 +39,8 @@ export interface Repository {
   /** The namespace for charts whose release has none. */
   readonly namespace: string | undefined
   /**
-   * Adds a directory's files to the tree. It is set only for an environment of kubewire.yaml, whose tree starts empty
-   * and grows as directories turn out to be deployed.
+   * Adds a directory's files to the tree. It is set only when rendering an environment that kubewire.yaml defines. The
+   * tree then starts empty, and grows as directories turn out to be deployed.
    */
   readonly explore?: (directory: string) => void
 }
@@ -53,6 +53,7 @@ export interface ReleasePart {
   readonly reads?: readonly string[]
   /** Waits for the rendering, and returns the manifests. */
   readonly file: () => ManifestFile
+  /** The remote parts that are not rendered, such as a kustomization's remote base or a chart's dependency. */
   readonly skipped?: readonly Skipped[]
   readonly templates?: () => NonNullable<Input['templates']>
 }
@@ -142,8 +143,8 @@ export function startRelease(
 }
 
 /**
- * Starts rendering a kustomization. For a directory without one, `generatedFields` has the fields of the generated
- * kustomization.
+ * Starts rendering a kustomization. If the directory has no kustomization file, one is generated from
+ * `generatedFields`.
  */
 export function kustomizationPart(
   repository: Repository,
@@ -227,8 +228,9 @@ export function chartPart(repository: Repository, directory: string | undefined,
 }
 
 /**
- * Deals with a local chart's dependencies. `source` is a copy to render instead of the chart, if one is needed.
- * `absent` lists the dependencies that are neither in the chart's `charts` directory nor downloaded.
+ * Prepares a local chart for rendering with or without its dependencies. `source` is a copy to render instead of the
+ * chart, if one is needed. `absent` lists the dependencies that are neither in the chart's `charts` directory nor
+ * downloaded.
  */
 function prepareLocalChart(
   { workspace, root, allowsDownloads, explore }: Repository,
@@ -237,8 +239,8 @@ function prepareLocalChart(
   // Fetching dependencies writes into the chart, so work on a copy.
   if (allowsDownloads)
     return { source: { chart: copyInto(workspace.directory(), directory), updatesDependencies: true }, absent: [] }
-  // Only for an environment of kubewire.yaml is a chart rendered without the dependencies that it would have to
-  // download.
+  // If kubewire.yaml defines the environment, render the chart without the dependencies that it would have to download.
+  // Otherwise, render it unchanged.
   const isEnvironment = explore !== undefined
   const absent = isEnvironment ? absentDependencies(directory, root) : []
   return { source: absent.length > 0 ? { chart: offlineChart(workspace, directory, absent) } : undefined, absent }

@@ -44,7 +44,8 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
     }
   }
   const openMissing = async (specs: ReadonlyMap<string, HttpSocketSpec>): Promise<void> => {
-    // Open the sockets that conflict with no open one first, so that a failure is found before anything is closed.
+    // A new socket can conflict with an open one, which must then be closed first. Open such sockets last, so that a
+    // failure to bind any other is found before anything is closed.
     const hasConflict = (spec: HttpSocketSpec): boolean =>
       [...open.values()].some((openSocket) => conflictsWith(openSocket.spec, spec))
     const conflictsLast = [...specs].sort(([, a], [, b]) => Number(hasConflict(a)) - Number(hasConflict(b)))
@@ -53,7 +54,8 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
       if (!open.has(key)) open.set(key, await openHttpSocket(spec, routes, log))
     }
   }
-  // Completes a switch: closes the unused sockets, updates the routes of the others, and restarts the health metrics.
+  // Completes a switch: closes the unused sockets, updates the routes of the others, and restarts the timer that feeds
+  // the `coredns_health_*` metrics.
   const commit = async (specs: ReadonlyMap<string, HttpSocketSpec>): Promise<void> => {
     await closeWhere((_spec, key) => !specs.has(key))
     for (const [key, spec] of specs) open.get(key)?.update(spec)

@@ -28,10 +28,10 @@ export function answerPreEncoded(
   const startMs = reusesEndTime ? previousEndMs : performance.now()
   const { preEncoded, count } = queryHandler
   const replyBytes = preEncoded.answer(bytes, requestBytes, queryTransport, out, sender)
-  // Queries without a pre-encoded response are timed and counted by `answerBytes`.
   previousEndMs = performance.now()
+  // Queries without a pre-encoded response are timed and counted by `answerBytes`.
   if (replyBytes === 0) return 0
-  // Both fields describe the query that has just been answered.
+  // `preEncoded.answer` has just set these two fields to the query's metric labels and its DO bit.
   const { answered: labels, isDnssecOk } = preEncoded
   count.countInGroup(labels, isDnssecOk, queryTransport, requestBytes, replyBytes, previousEndMs - startMs)
   return replyBytes

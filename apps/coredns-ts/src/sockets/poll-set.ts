@@ -1,5 +1,5 @@
-// One epoll set for the short-lived descriptors of the batched backend, which calls libc directly instead of using
-// Node's sockets. They are client TCP connections and upstream UDP sockets. Adding a descriptor costs one system call,
+// One epoll set for the short-lived descriptors of the batched backend: client TCP connections and upstream UDP
+// sockets. That backend calls libc directly instead of using Node's sockets. Adding a descriptor costs one system call,
 // and creates no Node handle.
 
 import { type Libc, linux } from './libc.ts'

@@ -138,6 +138,8 @@ async function readBytes(request: Request, url: URL, options: StreamOptions): Pr
   try {
     for await (const chunk of request as AsyncIterable<Buffer>) {
       if (length + chunk.length > maxMessageBytes) return undefined
+      // Reserve the bytes in the memory budget `buffers`. If it is used up, report that through `onShed`, and throw so
+      // that the connection is closed.
       if (!options.buffers.take(chunk.length)) {
         options.onShed()
         throw new Error('no memory for the request body')

@@ -42,11 +42,13 @@ export function createClusterMetrics(
       const { quarantine, outputs } = pipeline
       if (isStale) {
         metrics.certificates(servedCertificates(model))
-        // `lastGood` holds the last version of each Ingress that nginx accepted.
+        // An orphan is an Ingress with a path that lacks its Service or endpoints. `lastGood` holds the last version of
+        // each Ingress that nginx accepted.
         metrics.orphans(() => orphansOf(model, quarantine.lastGood.ingresses.values()))
         if (requestMetrics !== undefined) isServed = servedSeries(model)
       }
       isStale = false
+      // Remove the request series and the admission webhook's counters (`forgetChecks`) of what is no longer served.
       requestMetrics?.sweep(isServed)
       metrics.forgetChecks((key) => quarantine.lastGood.ingresses.has(key))
       metrics.quarantined(quarantine.list('ingress').map(({ ingress }) => nameOf(ingress)))

@@ -16,9 +16,12 @@ import { createLeftoverRemoval, type LeftoverRemoval, removingAfterApply } from 
 export interface BackendParts {
   /** Only set in nftables mode. */
   readonly serviceCidrs: Informer<ServiceCidr> | undefined
-  /** Tracks stale UDP flows. It is given the rules of an earlier proxy, to learn which UDP destinations they served. */
+  /**
+   * Tracks stale UDP flows. It is given the rules of an earlier proxy, to learn which UDP destinations those rules
+   * served.
+   */
   readonly flows: UdpFlowTracker
-  /** Called when conntrack may have UDP flows that the removed rules created. */
+  /** Called when conntrack may have UDP flows that were created by the removed rules of another proxy mode. */
   readonly onStaleFlows: () => void
   /** Called when a nat table that was unreadable can be read, so that a full sync can delete its stale chains. */
   readonly onNatReadable: () => void
@@ -32,6 +35,8 @@ export function createBackend(
   const { flows, onStaleFlows } = parts
   const { log } = context.options
   let areOldRulesActive = true
+  // Obsolete chains are those of IPVS or userspace mode. Assume that they exist until the first listing shows
+  // otherwise.
   let mayHaveObsoleteChains = true
   const removal = createLeftoverRemoval(async () => {
     const listings: string[] = []
@@ -51,8 +56,7 @@ export function createBackend(
     areOldRulesActive = mayBeActive(leftovers)
     return leftovers
   }, context)
-  // The callback receives the first listing of the kernel's rules, which shows what the previous proxy left. Obsolete
-  // chains are those of IPVS or userspace mode.
+  // The callback receives the first listing of the kernel's rules, which shows what the previous proxy left.
   const backend = backendOf(context, usable, parts, (listing) => {
     flows.inherit(listing)
     mayHaveObsoleteChains = listsObsoleteChains(listing)

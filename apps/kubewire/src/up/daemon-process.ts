@@ -43,7 +43,7 @@ export async function startDaemon(options: DaemonOptions): Promise<DaemonProcess
   const child = spawn(program, programArgs, {
     stdio: ['ignore', log.fd, log.fd],
     env: { ...process.env, ...env },
-    // Use a separate process group, so that Ctrl-C does not reach the daemon and the demo can shut down in order.
+    // Use a separate process group, so that Ctrl-C does not reach the daemon and `kubewire up` can shut down in order.
     detached: true,
   })
   await log.close()
@@ -78,6 +78,7 @@ async function endProcess(child: ChildProcess, ended: Promise<string>): Promise<
   clearTimeout(timer)
 }
 
+/** Polls the URL. Returns `undefined` once it is ready, or else the reason for giving up. */
 async function waitUntilReady(
   namespace: string | undefined,
   url: string,

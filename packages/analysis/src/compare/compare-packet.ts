@@ -11,8 +11,9 @@ import type { PacketDestination, PacketSource } from './sample-packets.ts'
 /** What both sets of rules do with the packet of one client. */
 export interface PacketResults {
   readonly client: PacketSource
-  /** Undefined if the saved rules have none for this IP family. */
+  /** The result under the rules saved from the running node. Undefined if there are none for this IP family. */
   readonly running: PacketResult | undefined
+  /** The result under Kubewire's rules. */
   readonly generated: PacketResult
 }
 
@@ -28,7 +29,10 @@ export interface DestinationContext {
   readonly changes: readonly VersionChange[]
 }
 
-/** Returns the report's entry for one packet: the same, different, or not compared. */
+/**
+ * Returns the report's entry for one packet: the same, different, or not compared. In the last two cases, `witness`
+ * describes the packet and both results.
+ */
 export function comparePacket(
   { client, running, generated }: PacketResults,
   context: DestinationContext,

@@ -9,7 +9,7 @@ import { otherRoutes, vendorObjectForHost } from '../input/vendor-objects.ts'
 /**
  * Returns why the simulation is inconclusive, or undefined. There are two reasons:
  * - an object of another product's routing API names the host;
- * - the host is not served, and some input was not rendered.
+ * - the host is not served, but an input that could not be rendered, such as a remote Helm chart, may serve it.
  */
 export function requestUncertainty(
   { objects, skipped = [] }: Input,

@@ -106,14 +106,16 @@ function translate(config: Dns64Config, { edns }: Query, aaaaReply: Reply, aRepl
     answer: aReply.answer.map((record) => translateRecord(config.prefix, record, maxTtl)),
     authority: aReply.authority,
     additional: aReply.additional,
-    // COMPAT: in CoreDNS the A reply already has an OPT record, so the synthesized reply gets one of its own.
+    // COMPAT: for an EDNS query, CoreDNS's A reply already has an OPT record. The synthesized reply therefore gets its
+    // own, with the options of the A reply, or else those that it echoes from the query (`repeatedOptions`).
     ...(edns === undefined
       ? {}
       : {
           ednsOptions: aReply.ednsOptions ?? aReply.repeatedOptions ?? [],
           saysDnssecOk: edns.dnssecOk || aReply.saysDnssecOk === true,
         }),
-    // Keep a later plugin's change to RD, because CoreDNS shares one query message between both lookups.
+    // If a later plugin changed the RD (recursion desired) flag during the AAAA lookup, keep that change, because
+    // CoreDNS shares one query message between both lookups.
     ...(aaaaReply.recursionDesired === undefined ? {} : { recursionDesired: aaaaReply.recursionDesired }),
   }
 }

@@ -103,7 +103,7 @@ interface ReusableState {
   readonly indexes: ReusableIndexes
   /** The Namespaces that objects refer to but the input lacks, which are assumed to exist. */
   readonly assumed: readonly KubeObject[]
-  /** The Services and slices that may get no records. */
+  /** The Services and EndpointSlices that might get no DNS records. Only these are checked for that problem. */
   readonly recordlessCandidates: RecordlessCandidates
 }
 
@@ -138,6 +138,8 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
     previousState && input.hasSameNames ? previousState.assumed : assumeNamespaces(input.objects).map(withApiDefaults)
   const snapshot = indexObjects(input.objects.concat(assumedNamespaces), previousState?.snapshot)
   const indexes = new ReusableIndexes(snapshot, previousState?.indexes)
+  // `ports` are not network ports, but the plugins' interface to the outside: clock, files, cluster objects and log.
+  // `input.others` are custom resources that share their kind with a built-in one, such as Knative Services.
   const ports = {
     ...offlinePorts({ localAddresses, snapshot, objects: input.objects.concat(input.others) }),
     sharedIndex: indexes.open.bind(indexes),

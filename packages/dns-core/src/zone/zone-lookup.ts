@@ -89,8 +89,8 @@ function followAlias(query: ZoneQuery, owner: Name, alias: DnsRecord): Eventuall
         if (referral !== undefined) return { ...referral, answer }
       }
     }
-    // The apex's SOA and NS records are not in `records`. A query for that SOA, and any NS query, is therefore resolved
-    // through the whole server too.
+    // The apex's SOA and NS records are not in `records`. So two more cases are resolved through the whole server: an
+    // SOA query whose CNAME target is the apex, and any NS query.
     const isApexQuery = type === rrType.NS || (type === rrType.SOA && folded === zone.origin)
     if (!zone.records.has(folded) || isApexQuery) return resolveExternally(query, answer, target)
     const cnames = recordsOf(zone, folded, rrType.CNAME)

@@ -11,9 +11,10 @@ interface Entry {
 }
 
 /**
- * Returns one result for each key with differing values, in file order. Overridden values are not searched.
+ * Returns one result for each key that a mapping repeats with a different value, in file order. Only the last value of
+ * a repeated key is searched for nested repetitions.
  *
- * @param start - the offset of `text` in its stream
+ * @param start - the offset of `text` in its YAML stream, which may have several documents
  */
 export function findRepeatedKeys(
   root: YamlNode,
@@ -24,6 +25,7 @@ export function findRepeatedKeys(
   const found: RepeatedKey[] = []
   const offsetOf = ({ key }: Entry): number => start + skipComments(text, key.start)
   const visit = (node: YamlNode, path: FieldPath): void => {
+    // js-yaml reports some nodes twice, one inside the other. `unwrap` returns the inner one.
     const { children, value } = unwrap(node)
     if (Array.isArray(value)) {
       for (const [at, child] of children.entries()) visit(child, [...path, at])

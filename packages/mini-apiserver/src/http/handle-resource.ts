@@ -45,7 +45,10 @@ export function verbOf(method: string, route: ResourceRoute, query: URLSearchPar
   }
 }
 
-/** Handles a request for an object, a collection or a subresource. Failures are thrown as `ApiStatusError`. */
+/**
+ * Handles a request for an object, a collection or a subresource. Failures are thrown as `ApiStatusError`. In the
+ * response, `kind` is the type of response, and `of` is the Kubernetes kind.
+ */
 export async function handleResource(
   state: ServerState,
   request: ApiRequest,

@@ -9,10 +9,11 @@ import { type GatewayOptions, versionKey } from '../read/flags/gateway-options.t
 import type { GatewayModel } from '../read/model/gateway.ts'
 import { regexesOf } from '../read/model/gateway.ts'
 
+/** Maps an object's `versionKey`, or a regex, to the reason why nginx rejects it. */
 type Rejected = NonNullable<GatewayOptions['rejected']>
 
 /**
- * Finds the objects loaded for Gateways that make nginx reject the configuration. Returns the entries to add to
+ * Finds the Secrets and ConfigMaps of Gateways that make nginx reject the configuration. Returns the entries to add to
  * `GatewayOptions.rejected`, which are empty if the cause lies elsewhere.
  *
  * @param test - runs `nginx -t` on a configuration without Ingresses, in which the given objects are treated as invalid
@@ -27,6 +28,7 @@ export async function findRejectedObjects(
   const suspects = loaded.map(versionKey)
   const rejection = suspects.length === 0 ? undefined : await test({})
   if (rejection === undefined) return {}
+  // `findGuilty` bisects the suspects. To test only those in `kept`, mark all the others as rejected.
   const { guilty: culprits } = await findGuilty(suspects, rejection, (kept) =>
     test(Object.fromEntries(suspects.filter((key) => !kept.includes(key)).map((key) => [key, 'under test']))),
   )

@@ -1,6 +1,6 @@
-// Renders a host of the routing table as the equivalent `server` block, the one that `renderConfig` would produce. No
-// request is simulated in that block. A trace uses it only to show the host, path, Ingress and settings, which the
-// shared server and locations of dynamic routing do not name.
+// With dynamic routing, hosts are entries of a Lua routing table. They share one `server` block and its locations,
+// which name no host, path, Ingress or settings. So that a trace can show those, this file renders a host as the
+// equivalent `server` block, the one that `renderConfig` would produce. No request is simulated in that block.
 
 import { mayHoist } from '../generate/nginx-conf/inherit.ts'
 import { defaultConfigPaths } from '../generate/nginx-conf/paths.ts'
@@ -16,6 +16,10 @@ import { runningConfig } from './running-config.ts'
 import { effectiveDirectives, httpLevel, sourceTree } from './source-tree.ts'
 import type { Trace } from './trace.ts'
 
+/**
+ * The data for the server blocks of one model. `inherited` has the location defaults that are written once in the
+ * `http` block.
+ */
 const hostBlocks = oncePerObject((model: Model) => {
   const render = renderModelOf(model, defaultConfigPaths, undefined, mayHoist(model))
   return {

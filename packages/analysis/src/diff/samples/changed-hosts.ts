@@ -44,8 +44,8 @@ const accessKeys = Object.entries(settings).flatMap(([key, { access }]) => (acce
  * of the controller's Services that hide client addresses (SNAT), and pattern aliases.
  */
 function globalState(input: Input, model: Model): unknown {
-  // Omit `configMap` and `gateway`, whose objects are compared by their content instead, and `keyMatches`, which is a
-  // function.
+  // Omit the options `configMap` and `gateway`, because the objects that they refer to are compared by content instead.
+  // Omit `keyMatches`, because it is a function.
   const { keyMatches: _keyMatches, gateway: _gateway, configMap: _configMap, ...flags } = model.options
   const values = Object.entries(model.settings).filter(([key]) => accessKeys.includes(key))
   const snatServices = servicesWithSnat(frontServices(input, model), model)
@@ -60,6 +60,7 @@ function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<strin
     if (known === undefined) states.set(hostnameOf(name), [state])
     else known.push(state)
   }
+  // A callee is a Service port with its endpoints. Its `subject` has the form `Service shop/tea`.
   const portsByService = groupBy(workloadsOf(input).callees.values(), ({ subject }) => subject)
   const serviceState = (name: string | undefined, namespace: string | undefined): unknown => {
     const { ports, externalName } = input.snapshot.services.get(name ?? '', namespace)?.spec ?? {}
@@ -68,6 +69,7 @@ function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<strin
   for (const model of models) {
     const backends = backendsByName(model)
     for (const server of model.servers) {
+      // The state of each location's backend, and of that backend's canaries (`alternatives`).
       const backendStates = server.locations
         .flatMap(({ route }) => [route.backend, ...(backends.get(route.backend)?.alternatives ?? [])])
         .map((name) => backends.get(name))

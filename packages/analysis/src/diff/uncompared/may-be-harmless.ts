@@ -17,13 +17,16 @@ export function suggestsAccess(path: string): boolean {
   return accessWords.test(path.replaceAll(/(?<=[a-z])(?=[A-Z])|[\W_]+/g, ' '))
 }
 
-/** Words that are too common for `suggestsAccess`. A path that contains one is still never suggested as harmless. */
+/**
+ * Words that hint at access control, but are too common for `suggestsAccess` to rely on. They are enough to keep a path
+ * from being suggested as harmless.
+ */
 const suspiciousWords =
   /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\b(?:ports?|http\.paths)\b/i
 
 /**
- * Reports whether a path may be suggested as harmless: it names no setting that affects access, and has no word that
- * suggests one.
+ * Reports whether the path of a value, such as `image.tag`, may be suggested as harmless: it names no setting that
+ * affects access, and has no word that suggests one.
  */
 export function mayBeHarmless(path: string): boolean {
   if (suggestsAccess(path) || suspiciousWords.test(path)) return false

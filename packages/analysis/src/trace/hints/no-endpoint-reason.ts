@@ -8,7 +8,10 @@ import { follow } from '../../engine/hops.ts'
 import { next } from '../../engine/plan.ts'
 import { failureStep } from './failure-step.ts'
 
-/** Returns one step with the reason, or none if the request does not fail in one of these two cases. */
+/**
+ * Returns one explanation step with the reason for the 503. Returns no step unless the location is denied or its
+ * backend has no endpoints.
+ */
 export function noEndpointReason(
   context: ExplainContext,
   { kind, location, targets }: Decision,
@@ -22,8 +25,8 @@ export function noEndpointReason(
     backend.service ?? (ingress && { kind: 'Service', namespace: ingress.namespace ?? '', name: serviceName })
   if (service === undefined) return []
   const port = /^\d+$/.test(backend.port) ? Number(backend.port) : backend.port
-  // Run the `explain` engine from its `backend` step to find the cause. A peer of kind `unseen` is a Pod that is not in
-  // the input.
+  // To find the cause, let the `explain` engine follow the connection from the controller, starting at its `backend`
+  // step, which resolves the Service port. A peer of kind `unseen` is a Pod that is not in the input.
   const from = { kind: 'unseen', name: 'the controller', ip: undefined } as const
   const reference = { owner: ingress ?? service, field: '', service, port }
   return failureStep(follow(context, [next('backend', { from, reference })]), 'service', 'backend')

@@ -9,7 +9,7 @@ export interface HostsTable {
   /** The addresses by lower-case name. The wildcard in `*.NAME` matches one label. */
   readonly v4: ReadonlyMap<Name, readonly string[]>
   readonly v6: ReadonlyMap<Name, readonly string[]>
-  /** The names by lower-case reverse name. Wildcards are excluded. */
+  /** The host names by lower-case reverse name, such as `1.2.0.192.in-addr.arpa.`. Wildcards are excluded. */
   readonly names: ReadonlyMap<Name, readonly Name[]>
   /** The last three labels of each name, for `mayHaveNamesUnder`. */
   readonly endings: ReadonlySet<string>
@@ -20,7 +20,10 @@ export interface HostsTable {
 const maxFieldBytes = 1024
 const noAddresses: readonly string[] = []
 
-/** Parses lines of the form `ADDRESS NAME...`. Names outside `zones` and lines with an invalid address are skipped. */
+/**
+ * Parses lines of the form `ADDRESS NAME...`. Names outside `zones` and lines with an invalid address are skipped. If
+ * `hasReverse` is false, no entries for PTR queries are created.
+ */
 export function parseHosts(text: string, zones: readonly Name[], hasReverse: boolean): HostsTable {
   const v4 = new Map<Name, string[]>()
   const v6 = new Map<Name, string[]>()

@@ -1,5 +1,6 @@
 // Generates the KUBE-SVC and KUBE-SVL chains, which pick an endpoint, and the KUBE-SEP chains, which DNAT to it. These
-// make up most of a cluster's rules. registry.ts lists the generators in order.
+// make up most of a cluster's rules. An `OwnSection` generates chains that belong to a single Service port. registry.ts
+// lists the generators in order.
 
 import type { Match } from '../../match/registry.ts'
 import type { Rule } from '../../ruleset/rule.ts'
@@ -84,7 +85,8 @@ function dispatchRules(
   return [...affinityRules, ...randomChoiceRules]
 }
 
-// Matches are immutable, so all Services share these precomputed ones.
+// The precomputed results of `randomMatchFor`, indexed by the number of remaining endpoints. Matches are immutable, so
+// all Services share them.
 const randomMatches: readonly (readonly Match[])[] = Array.from({ length: 33 }, (_, remaining) =>
   makeRandomMatch(remaining),
 )

@@ -144,7 +144,9 @@ export const upstreaming: BuiltInFamily<UpstreamSettings> = {
   },
   render: (value, { location, options }) => {
     const upstream = hasLua(options) ? 'upstream_balancer' : '$proxy_upstream_name'
+    // `at` puts the directives in the location's `pass` section.
     const placed: Placed[] = [at('pass', ...renderPass(value, location.route.backend, upstream))]
+    // `perRoute` lets dynamic routing store the value in the routing table, so that changing it needs no reload.
     if (value.host !== undefined) placed.push(requestHeader('Host', perRoute('route_vhost', interpolated(value.host))))
     if (value.connection !== undefined) placed.push(requestHeader('Connection', interpolated(value.connection)))
     return placed

@@ -16,8 +16,10 @@ import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
 import { backendName, type LocationDraft, portText } from './rule-parts.ts'
 
 /**
- * Builds the servers by host, as mutable drafts. `builtIn` is a nameless stand-in for an Ingress, which supplies the
- * settings of the catch-all server's default `/` location.
+ * Builds the servers by host, as mutable drafts. The catch-all server (`_`) receives the requests that match no host.
+ *
+ * @param builtIn - a nameless stand-in for an Ingress, which supplies the settings of the catch-all server's default
+ * `/` location
  */
 export function buildServers(
   ingresses: readonly ParsedIngress[],
@@ -182,8 +184,8 @@ const positionsOf = oncePerObject((_: ServerDraft) => new Map([['Prefix /', 0]])
  */
 function addPath(server: ServerDraft, added: LocationDraft, problems: Problem[]): boolean {
   const { path, pathType } = added
-  // ingress-nginx compares only with the first location of the same path, so it can write a block twice, which blocks
-  // every later reload. This keeps the first of each path and type.
+  // ingress-nginx compares only with the first location of the same path. It can therefore write a duplicate
+  // `location`, which makes every later reload fail. This keeps the first location of each path and type.
   const positions = positionsOf(server)
   const position = positions.get(`${pathType} ${path}`) ?? server.locations.length
   positions.set(`${pathType} ${path}`, position)
