@@ -15,7 +15,8 @@ export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
   const sources = (isEmpty(spec['sources']) ? [spec['source']] : listOf(spec['sources'])).map(fieldsOf)
   const origin = sources
     .map(({ repoURL, path, chart, targetRevision = 'HEAD' }) =>
-      // Omit a chart's version here. A diff already sees it among the chart's values or in the rendered output.
+      // `origin` describes the sources, and `diff` reports a change of it. A chart's version is omitted, because `diff`
+      // already compares it with the chart's values, or sees its effect in the rendered output.
       chart === undefined ? `${path ?? 'values'} of ${repoURL} at ${targetRevision}` : `${chart} of ${repoURL}`,
     )
     .join(' and ')

@@ -5,6 +5,7 @@ import type { DaemonLog } from './daemon-log.ts'
 
 /** The running server, or group of workers, that signals act on. */
 export interface Running {
+  /** The lines to print at startup, which list the served zones and the version. */
   readonly startText: string
   reload(): Promise<unknown>
   /** Shuts down gracefully and resolves to the exit code. */

@@ -37,8 +37,10 @@ export interface DatagramAddresses {
 export interface DatagramReceiver {
   /**
    * The fast path: writes a pre-encoded response into `out` and returns its length, or returns 0 if there is none. The
-   * query is the first `length` bytes of `message`. `reusesEndTime` is true if the previous datagram of the same batch
-   * was just answered this way, so that its end time can serve as this one's start time. Neither buffer is retained.
+   * query is the first `length` bytes of `message`. Neither buffer is retained.
+   *
+   * @param reusesEndTime - true if the previous datagram of the same batch was just answered this way. The time at
+   * which that query ended then serves as this query's start time, which saves a clock read.
    */
   answerPreEncoded(
     message: Buffer,

@@ -44,7 +44,10 @@ export interface NginxFiles {
   readonly pidFile: string
   /** The directory for buffered bodies and cached authentication responses. */
   readonly tempDir: string
-  /** The directory for the Unix sockets of SSL passthrough, which the workers connect to. */
+  /**
+   * `stream/`, the directory for the Unix sockets of SSL passthrough, which the workers connect to. It is not
+   * `streams/`, which belongs to the TCP/UDP nginx.
+   */
   readonly streamDir: string
   /** The directory where the workers of both nginx instances record their sessions. */
   readonly sessionsDir: string
@@ -162,7 +165,7 @@ async function readOrCreateToken(file: string): Promise<string> {
 
 /**
  * Throws `StartError` if the directory cannot be created or written, as when a non-root user has no access to the
- * default.
+ * default run directory.
  */
 function makeRunDirectory(runDir: string): void {
   try {

@@ -8,7 +8,7 @@ import { createNginxProcess, type NginxOptions, type NginxProcess } from './ngin
 import type { RunningNginx } from './running-nginx.ts'
 import type { StreamFiles } from './stream-files.ts'
 
-/** A handle on the TCP/UDP nginx. */
+/** A handle on the TCP/UDP nginx. `quit` shuts it down, and `leave` lets it keep running when the controller exits. */
 export interface StreamNginx extends Pick<NginxProcess, 'pid' | 'hasOldWorkers' | 'quit' | 'leave'> {
   readonly files: StreamFiles
   /** The configuration that its workers run, or `undefined` if that is unknown or nginx is not running. */
@@ -23,7 +23,10 @@ export interface StreamNginx extends Pick<NginxProcess, 'pid' | 'hasOldWorkers' 
   status(): Promise<string>
 }
 
-/** nginx gives up on a port that is in use after 2.5 s without notifying the controller, so loading needs a timeout. */
+/**
+ * If a port is in use, nginx abandons the reload after 2.5 s and does not notify the controller. So `load` needs a
+ * timeout.
+ */
 const loadLimitMs = 10_000
 
 /** Creates the handle without starting nginx. `runningNginx` is an already running instance to take over. */
@@ -63,13 +66,13 @@ export function createStreamNginx(
         await nginx.start(configFile)
       } else nginx.reload()
       await waitForConfig(nginx, runDir, config.id, loadLimitMs).catch(async (error: unknown) => {
-        // Look for ports that another process uses. nginx's own ports would look busy too, so skip the search if its
-        // running configuration is unknown.
+        // Look for ports that another process uses. nginx's own ports would look busy too, so the search needs the
+        // running configuration, and is skipped if that is unknown.
         const running = nginx.pid === undefined ? '' : confirmed
         if (running !== undefined) await busyPorts.find(text, running)
-        // If a busy port caused the failure, nginx still runs the previous configuration, so restore `loaded`. Without
-        // the busy port, the desired configuration may equal that one, and a needless reload would end the UDP
-        // sessions.
+        // If a busy port caused the failure, nginx still runs the previous configuration, so restore `loaded`. The next
+        // configuration omits that port and may equal the previous one. It must then not cause a reload, which would
+        // end the UDP sessions.
         const hasBusyPort = listensOf(text).some(({ port }) => busyPorts.has(port))
         if (hasBusyPort && !unconfirmedIds.has(await runningConfigId(runDir))) loaded = confirmed
         throw error

@@ -1,6 +1,6 @@
-// Starts the supervision of nginx's workers, for `serve`. It enforces the memory budget of workers left over from
-// reloads, ends open sessions whose access was revoked, and registers the nginx process metrics, which must be
-// corrected after a worker crashes.
+// Starts the supervision of nginx's workers, for `serve`. It limits the memory of old workers that keep running after a
+// reload, and ends sessions (open requests and streams) whose access was revoked. It also registers the nginx process
+// metrics, which must be corrected after a worker crashes.
 
 import { join } from 'node:path'
 import { graceMs, type Pipeline, type WorkerInstructions } from '@kubewire/nginx-gen/internal'
@@ -25,8 +25,8 @@ export interface Sessions {
 
 const checkIntervalMs = 5000
 /**
- * How long after a call of `endStuck` the workers are told to close such connections. A worker with a revoked stream
- * polls the controller every second.
+ * For this long after a call of `endStuck`, the workers are told to close HTTP/2 connections with a revoked stream. A
+ * worker that has such a stream polls the controller every second.
  */
 const endStuckForMs = 5000
 
@@ -38,6 +38,8 @@ export async function startSessions(
 ): Promise<Sessions> {
   const { log, shutdown } = context
   const report = createSessionReport(context)
+  // The metric sources of the two nginx instances. nginx keeps counting the connections of a crashed worker as open, so
+  // `leak` subtracts them from the gauges.
   const sources = [
     { status: push.status, masterPid: () => nginx.pid, leak: createLeakCorrection(files.configFile) },
     {

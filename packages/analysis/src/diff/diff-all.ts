@@ -42,8 +42,9 @@ export function diff(
 ): NetworkDiff {
   const inputs = [toInput(before), toInput(after)] as const
   const { uncertainties, ...mainResult } = compare(inputs, options)
-  // If several directories, such as overlays, define one object, the first comparison sees only the last definition.
-  // Each such directory that changed is compared again, and its further changes are added.
+  // If several directories, such as overlays, define one object, the first comparison sees only the last definition. So
+  // each such directory (an environment) that changed is compared separately, and the changes that were not yet
+  // reported are added. `uncovered` lists the changed objects that get no such comparison.
   const { pairs, uncovered: uncoveredObjects } = environmentPairs(inputs)
   const environments = pairs.map(({ directory, inputs: environmentInputs }) => ({
     directory,
@@ -99,6 +100,7 @@ function compare(
   // The `doubtful` entries are connections that may be cut. They are listed under `changes` and as an uncertainty.
   const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', newUnrendered))
   const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
+  // `differing` has the changed settings that may affect access but were not simulated.
   const uncertainties = [...unsimulated.differing]
   if (doubtful.length > 0) {
     const subjects = doubtful.map(({ subject }) => subject)
@@ -131,7 +133,8 @@ function compare(
   const notCompared = [...new Set(componentResults.flatMap((part) => part.notCompared))].filter(
     (line) => !policyLines.includes(line),
   )
-  // If a protection is lost, a changed value may be the cause, so no value is suggested for `diff.harmlessValues`.
+  // `diff.harmlessValues` lists the values, such as `image.tag`, whose changes count as harmless. If a protection is
+  // lost, a changed value may be the cause, so none is suggested for that list.
   const suggestedValues = sections.lostProtections.length > 0 ? [] : uncomparedOf(inputs).paths
   const gaps = [
     ...uncertainties,

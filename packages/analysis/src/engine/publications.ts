@@ -22,7 +22,10 @@ import { nginxPrefix, rulesIn } from './ingress-rules.ts'
 import { next } from './plan.ts'
 import { type Question, readTarget } from './read-question.ts'
 
-/** One backend of an Ingress or route rule, with a sample request (`question`) for it. */
+/**
+ * One way in which a Service is exposed: a backend of an Ingress or route rule, with a sample request (`question`) for
+ * that rule.
+ */
 export interface Publication {
   readonly owner: ObjectRef
   readonly service: ObjectRef
@@ -50,7 +53,9 @@ export const publicationsOf: (input: Input) => readonly Publication[] = oncePer(
   ...routePublications(input),
 ])
 
-/** Follows a connection to a public name, skipping the client's DNS lookup. */
+/**
+ * Follows a connection to a host name that an Ingress, Gateway or Service publishes. It skips the client's DNS lookup.
+ */
 export function followPublished(context: ExplainContext, from: Peer, question: Question): FollowedPath {
   const target = readTarget(question)
   const pathContext: ExplainContext = { ...context, arrivals: [] }
@@ -112,8 +117,8 @@ function ingressPublications(ingress: Ingress): readonly Publication[] {
 
 function routePublications({ snapshot }: Input): readonly Publication[] {
   if (routesOf(snapshot).length === 0) return []
-  // Resolve every Gateway by the specification, including those that ingress-ts serves. `assumed` has the Gateways that
-  // are not in the input.
+  // With `undefined` as the list of ingress-ts's own Gateways, every Gateway counts as "other" and is resolved by the
+  // Gateway API specification alone. `assumed` has the Gateways that routes refer to but that are not in the input.
   const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)
   return resolution.gateways.flatMap(({ object, listeners }) => [
     ...servedStreams({ listeners }).map(({ route, hostname, port, backend: { port: servicePort, ...service } }) => ({
@@ -123,6 +128,7 @@ function routePublications({ snapshot }: Input): readonly Publication[] {
       question: { to: `${sampleHost(hostname)}:${validPort(port) ?? 443}${route.kind === 'UDPRoute' ? '/udp' : ''}` },
     })),
     ...servedRules({ gateway: { ports: [{ listeners }] } }).flatMap((rule) =>
+      // `weighted` keeps the backendRefs that have a positive weight.
       weighted(writtenRoute(snapshot, rule.route)?.spec?.rules?.[rule.index]?.backendRefs).map(
         ({ reference: { kind = 'Service', namespace = rule.route.namespace ?? '', name, port } }) => ({
           owner: rule.route,

@@ -1,5 +1,6 @@
-// Selects the ingress-nginx version changes that affect an input, for `audit` and `ingress compare`. For a setting that
-// makes the controller accept more, it translates the Ingresses with and without the setting to see which need it.
+// Selects the behaviour changes since an older ingress-nginx version that affect an input, for `audit` and `ingress
+// compare`. A change may have a `setting`: a ConfigMap key or flag that keeps the old behaviour, such as
+// `allow-snippet-annotations: true`. To see which Ingresses need a setting, they are translated with and without it.
 
 import { type ConfigMap, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
@@ -33,10 +34,12 @@ export function ingressChanges(
   const isSet = (change: VersionChange): boolean =>
     Object.hasOwn(data, change.setting?.[0] ?? '') || Object.keys(flagsOf([change])).some((name) => name in options)
   const unset = changesSince('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
-  // A change with a `setting` and no `symptoms` is one whose setting makes the controller accept more, so a translation
-  // reveals which Ingresses need it. The other changes are always returned, without Ingresses.
+  // A change is testable if it has a `setting` but no `symptoms` (the differences that it explains in a `compare`
+  // command). Such a setting makes the controller accept more, so a translation reveals which Ingresses need it. The
+  // other changes are always returned, without Ingresses.
   const testable = unset.filter(({ setting, symptoms }) => setting && !symptoms)
-  // A problem has an `effect` if something is rejected, denied or ignored. Without any, skip the extra translations.
+  // A problem has an `effect` if something is rejected, denied or ignored. If no problem has one, the extra
+  // translations are skipped.
   const hasErrors = translation.problems.some(({ effect }) => effect !== undefined)
   const problemsWith = (applied: readonly VersionChange[]): readonly Problem[] =>
     hasErrors ? withSettings(input, controller, applied).translation.problems : []

@@ -36,11 +36,12 @@ export type Answer =
       readonly plugin: string
       /** Set if the cache allows resending this reply without running the plugins. */
       readonly repeat?: ResendPermit
-      /** Restricts `repeat` to certain clients. */
+      /** Restricts the resending that `repeat` allows to certain clients. */
       readonly condition?: ResendCondition
       /**
-       * Whether the reply may depend on more than the cluster objects of the query name: a plugin looked up another
-       * name, such as a CNAME target, or marked the reply as cacheable. Never set together with `repeat`.
+       * Whether the reply may depend on more than the Kubernetes objects behind the query name. That is so if a plugin
+       * looked up another name, such as a CNAME target, or if the `cache` plugin stores such replies. Never set
+       * together with `repeat`.
        */
       readonly hasOtherInputs?: boolean
     }
@@ -134,8 +135,8 @@ function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[]
 function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string, ports: Ports): ZoneBlock[] {
   const viewsOf = ({ plugins }: RunningBlock): NamedPlugin[] =>
     plugins.filter(({ plugin }) => plugin.admits !== undefined)
-  // With views, the choice of block depends on the client, so no encoded response may be stored and resent to all
-  // clients.
+  // `clusterSourceOf` and `cacheSourceOf` below give the conditions for storing an encoded response and resending it to
+  // all clients. With views, the choice of block depends on the client, so they are omitted.
   const hasViews = members.some(({ block }) => viewsOf(block).length > 0)
   const zones = members.map(({ zone }) => zone)
   return members.map(({ zone, block }) => {
@@ -225,9 +226,11 @@ function createListener(
     const startMs = ports.nowMs()
     const answeredBy: Context['answeredBy'] = { plugin: '' }
     return whenReady(answer(inner, [...lookups, inner], answeredBy), (result) => {
-      // Record the looked-up names in the outer query, so that the cache evicts its reply when one of them changes.
+      // Record the looked-up names for the query that caused this lookup, so that the cache evicts that query's reply
+      // when one of them changes.
       outer.aliases = [...(outer.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
       const lookupResult = result.kind === 'reply' ? { reply: result.reply, plugin: result.plugin } : { plugin: '' }
+      // `askedItself` counts the internal lookup in the metrics.
       ports.askedItself?.(inner, result.facts, lookupResult, ports.nowMs() - startMs)
       return result.kind === 'reply' ? truncateReply(inner, result.reply) : undefined
     })
@@ -248,7 +251,10 @@ function createListener(
   }
 }
 
-/** COMPAT: drops a reply whose code is above 15 if it has no OPT record, which such a code needs. */
+/**
+ * COMPAT: drops a reply that has an extended RCODE (above 15) but no OPT record, which holds the upper bits of that
+ * code.
+ */
 function dropIfRcodeNeedsOpt(answer: Answer, query: Query): Answer {
   const cannotEncodeRcode =
     answer.kind === 'reply' && answer.reply.rcode > 15 && negotiateOpt(query, answer.reply) === undefined
@@ -263,8 +269,9 @@ function echoedOptionCodes({ plan }: RunningBlock): number[] {
 }
 
 /**
- * Echoes the query's options that any rewrite rule names, unless the reply is BADVERS or already has options. COMPAT:
- * this applies in every server block (CoreDNS edns.SetSupportedOption).
+ * Copies into the reply those EDNS options of the query whose code a `rewrite edns0 local` rule names. Does nothing if
+ * the reply is BADVERS or already has options. COMPAT: a rule has this effect in every server block, not only in its
+ * own (CoreDNS edns.SetSupportedOption).
  */
 function echoOptions(answer: Answer, query: Query, echoedCodes: ReadonlySet<number>): Answer {
   if (answer.kind !== 'reply' || answer.reply.rcode === rcode.BADVERS) return answer

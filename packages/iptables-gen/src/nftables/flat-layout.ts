@@ -27,9 +27,9 @@ import type { NftOptions } from './nft-options.ts'
 import { allowedSources, dispatchElements, natParts, noEndpointEntries } from './service-chains.ts'
 
 /**
- * The flat layout. `elementGroups` returns a port's elements, in one group for each address and port. The groups have
- * the same IDs as in kube-proxy's layout, so if two Services use one address and port, the same Service wins in both
- * layouts.
+ * The flat layout. `containers` are the shared sets and maps, and `ownParts` are the chains and sets of a single port.
+ * `elementGroups` returns a port's elements, in one group for each address and port. The groups have the same IDs as in
+ * kube-proxy's layout, so if two Services use one address and port, the same Service wins in both layouts.
  */
 export const flatLayout: TableLayout = {
   chains: flatChains,
@@ -101,6 +101,7 @@ function endpointElements(port: PortView): readonly ElementGroup[] {
       ],
     }),
   )
+  // `hasInternal` means that this node has an endpoint for traffic to the cluster IP.
   if (!hasInternal) return external
   const destination = ipDestination(port, clusterIp.text)
   return [
@@ -121,9 +122,10 @@ function slotEntries(
 }
 
 /**
- * Returns the elements for one pool of a destination's endpoints. Each endpoint gets a numbered slot in a shared map.
- * With more than four endpoints, the destination also has a size class, a number that says roughly how many slots are
- * filled. It is stored in binary, as membership in one set for each bit.
+ * Returns the elements for one pool of a destination's endpoints: the main pool (`endpoints`) or those on this node
+ * (`local`). Each endpoint gets a numbered slot in a shared map. With more than four endpoints, the destination also
+ * has a size class, a number that says roughly how many slots are filled. There is one set for each bit of that number,
+ * and the destination is added to the sets whose bit is 1.
  */
 function slotsOf(destination: Destination, pool: Pool, endpoints: readonly EndpointInfo[]): readonly ContainerEntry[] {
   const map = endpointMap(pool, destination.addressing, destination.protocol)
@@ -139,8 +141,9 @@ function slotsOf(destination: Destination, pool: Pool, endpoints: readonly Endpo
 }
 
 /**
- * Returns the elements for traffic without a usable endpoint. A `drop` stays in kube-proxy's verdict map. A rejection
- * becomes a set member, because adding a `goto` to a map makes the kernel validate the whole table.
+ * Returns the elements for traffic without a usable endpoint. Traffic to drop gets an element in kube-proxy's verdict
+ * map. Traffic to reject gets one in a set such as `flat/rejected-ips` instead, because adding a `goto` to a map makes
+ * the kernel validate the whole table.
  */
 function noEndpointElements(port: PortView): readonly ElementGroup[] {
   return noEndpointEntries(port).map((mapEntry) => {

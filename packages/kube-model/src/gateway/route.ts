@@ -79,6 +79,8 @@ export function resolveRoute(
   // pairs.
   const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
   const sizeError = scope.options.checkSize?.(ref, resolved.rules, copies)
+  // `rejection`, `dropped` and `unresolved` are the errors for the conditions Accepted, PartiallyInvalid and
+  // ResolvedRefs.
   const { rules, rejection, dropped, unresolved } =
     sizeError === undefined
       ? resolved
@@ -99,7 +101,8 @@ export function resolveRoute(
   const hasClientValidation = listeners.some(({ validatesClients }) => validatesClients)
   return {
     route: { ref, object, hostnames, rules, parents, ...(hasClientValidation && { hasClientValidation }) },
-    // A rejected route stays attached only if it has rules left that deny requests.
+    // An invalid rule that may restrict access is kept, and fails its requests. A rejected route stays attached only if
+    // it has such rules.
     listeners: rejection === undefined || rules.length > 0 ? listeners : [],
   }
 }

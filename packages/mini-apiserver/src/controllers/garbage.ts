@@ -21,11 +21,11 @@ interface StorageRef {
 
 /** Starts the garbage collector and returns a function that stops it. */
 export function runGarbageCollector(state: ServerState): () => void {
-  // Maps an owner's uid to its dependents.
+  // Maps an owner's uid to its dependents, which are keyed by resource and storage key.
   const dependents = new Map<string, Map<string, StorageRef>>()
   // The terminating owners that have an orphan or foreground finalizer, by uid.
   const terminatingOwners = new Map<string, StorageRef>()
-  // The uids of the deleted or terminating owners to process in the next turn.
+  // The uids of the deleted or terminating owners that are waiting to be processed. A zero-delay timer processes them.
   const dirty = new Set<string>()
   let cancel: (() => void) | undefined
 

@@ -1,6 +1,6 @@
 // Warns about Ingresses that are not selected because the input lacks something, such as their IngressClass. A
-// controller sees the whole cluster and ignores them silently, but a program that passes its own objects, as to
-// `generateNginx`, has more likely forgotten one.
+// controller sees the whole cluster, so it ignores such Ingresses silently. But a program that passes its own objects
+// to `generateNginx` has more likely forgotten an object.
 
 import { type ClusterSnapshot, type Problem, quoteFound, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
@@ -8,8 +8,8 @@ import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { ownClass } from '../read/translate/select.ts'
 
 /**
- * Returns a warning for each Ingress that is ignored because its class or its Namespace is missing or undeclared. An
- * Ingress whose IngressClass names another controller gets no warning.
+ * Returns a warning for each Ingress that is ignored because it names no class, or because its IngressClass or
+ * Namespace is not in the input. An Ingress whose IngressClass names another controller gets no warning.
  */
 export function unselectedProblems(snapshot: ClusterSnapshot, options: ControllerOptions): readonly Problem[] {
   const hasOwnClass = ownClass(snapshot, options)

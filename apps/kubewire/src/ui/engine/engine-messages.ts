@@ -8,11 +8,12 @@ import type { ServiceSurvey } from './survey-service.ts'
 import type { TraceRequest } from './trace-request.ts'
 
 /**
- * A message from the page to the worker. The reply to `ask` repeats its `sequenceNumber`, so that the page can discard
- * outdated replies.
+ * A message from the page to the worker. `ask` requests a trace, and `check` the input's problems and lint findings.
+ * The reply to `ask` is `answered`, or `refused` if the trace throws. It repeats the `sequenceNumber`, so that the page
+ * can discard outdated replies.
  */
 export type EngineRequest =
-  /** Fetches the input and creates a new engine for it. */
+  /** Fetches the input from the server and creates a new analysis engine for it. */
   | { readonly kind: 'load' }
   | { readonly kind: 'ask'; readonly sequenceNumber: number; readonly traceRequest: TraceRequest }
   | { readonly kind: 'check' }
@@ -21,7 +22,10 @@ export type EngineRequest =
 /** A message from the worker to the page. */
 export type EngineReply =
   | { readonly kind: 'loaded'; readonly summary: ClusterSummary }
-  /** Sent after `loaded`, once for each Service. */
+  /**
+   * Says who may call a Service, and whether it can be reached from outside. Sent after `loaded`, once for each
+   * Service.
+   */
   | { readonly kind: 'surveyed'; readonly ref: ObjectRef; readonly survey: ServiceSurvey }
   | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly answer: PathAnswer }

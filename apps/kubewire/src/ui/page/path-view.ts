@@ -119,8 +119,8 @@ function drawSample({ text, traceRequest }: SampleTrace): HTMLElement {
 function drawInspector(card: Card, openObject: (ref: ObjectRef) => void): readonly HTMLElement[] {
   return [
     h('p', { class: 'eyebrow' }, card.detailLabel ?? card.label),
-    // For a hop of `explain`, omit the title and note. The title would repeat the object's button, and the card already
-    // shows the whole note.
+    // Omit the title and note if the card is a hop (one step that `kubewire explain` prints). The title would repeat
+    // the object's button, and the card in the diagram already shows the whole note.
     ...(card.isHop ? [] : [h('h2', { class: 'mono' }, card.title)]),
     ...(card.isHop || card.note === undefined ? [] : [h('p', { class: 'quiet' }, card.note)]),
     ...objectChips(card.objects, openObject),

@@ -24,6 +24,10 @@ function certificatePath(context: DemoContext): string {
 // Prints the status and the redirect URL. `-k` skips certificate verification, which only the first check tests.
 const statusAndLocation = ['-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}'] as const
 
+/**
+ * A check with `isInTour` is also printed as a command to try. One with `needsNode` needs the network namespaces and
+ * kube-proxy-ts, and so cannot run without root.
+ */
 export const ingressChecks: readonly DemoCheck[] = [
   {
     name: 'HTTPS is served with the certificate of the Secret',

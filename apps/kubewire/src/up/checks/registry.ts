@@ -1,5 +1,6 @@
 // Selects the checks that `kubewire up` runs or shows, depending on the input and on what this machine can run. Checks
-// that modify the cluster come last. The full demo needs root, and has network namespaces and kube-proxy-ts.
+// that modify the cluster come last. With root, `kubewire up` runs the full demo (`isFullDemo`), which adds network
+// namespaces and kube-proxy-ts.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import type { DemoContext } from '../context.ts'

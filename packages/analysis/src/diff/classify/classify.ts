@@ -43,8 +43,8 @@ export interface ClassifyContext {
    */
   readonly kind: 'entry' | 'policy' | 'function'
   /**
-   * For `policy`: the client represents any client, or those that the old side explicitly excluded. Admitting it is a
-   * lost protection.
+   * For `policy`: the tested client stands for an arbitrary client, or for the clients that the old side's policies
+   * explicitly excluded. If the new side admits it, a protection is lost.
    */
   readonly isExcluded?: boolean
   /** Report two different denials as a change, even though the client is denied on both sides. */
@@ -92,7 +92,8 @@ export function classify(
   const hasNarrowed =
     newAnswer.outcome === 'not-admitted' || (newAnswer.outcome === 'partly' && oldAnswer.outcome !== 'not-admitted')
   if (hasNarrowed) return cut()
-  // Access has widened, or a certain admission has become `unknown`, which is only a change.
+  // From here on, either access has widened, or `admitted` has become `unknown`. The latter is reported only under
+  // `changes`.
   if (kind === 'function' || oldAnswer.outcome === 'admitted') return [finding('changes')]
   if (kind === 'policy')
     return isExcluded && newAnswer.outcome !== 'unknown'
@@ -195,8 +196,9 @@ function classifyAdmitted(
     oldAnswer.text === newAnswer.text
       ? { before: printWithPods(oldAnswer), after: printWithPods(newAnswer) }
       : { before: oldAnswer.text, after: newAnswer.text }
-  // `diff` also compares two Ingresses field by field, so their details are listed here only if nothing else changed.
-  // If a Gateway API route is involved, nothing else would report a lost setting.
+  // `diff` also compares two Ingresses field by field, so their changed headers and settings are listed here only if
+  // nothing else changed. If a Gateway API route is involved they are always listed, because nothing else would report
+  // a lost setting.
   const details =
     sections.length === 0 || involvesRoute(oldAnswer, newAnswer) ? changedDetails(oldAnswer, newAnswer) : []
   return [...losses, ...sections.map((section) => ({ section, ...texts })), ...details]
@@ -277,8 +279,9 @@ function isOtherBackend(
     path !== undefined && backend.path !== undefined && backend.path !== path
   // This is also true if `sameBackends` is empty.
   if (sameBackends.every(isOtherPath)) return true
-  // A workload that was renamed or moved to a new port exposes nothing new. So a further workload counts only if the
-  // old side had it, and a further port of the same workload only if the workload already had that port.
+  // A workload that was renamed or moved to a new port exposes nothing new. So a newly reached workload counts only if
+  // it existed on the old side. A newly reached port of the same workload counts only if the workload already had that
+  // port.
   return newTargets.some(({ workload, port }) => {
     const ports = oldWorkloads?.().get(workload)
     const wasTarget = oldTargets.some((one) => one.workload === workload)
@@ -291,16 +294,17 @@ function isSamePort(a: ReachedBackend, b: ReachedBackend): boolean {
 }
 
 /**
- * Returns one finding that lists the changed headers and settings and the new or stricter guards, or none if there are
- * none.
+ * Returns one finding that lists the changed headers and settings and the new or stricter guards. Returns an empty list
+ * if there is nothing to list.
  */
 function changedDetails(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): readonly DiffFinding[] {
   const gainedGuards = weakenedGuards(newAnswer, oldAnswer)
   const [oldDetails, newDetails] = [oldAnswer.details ?? {}, newAnswer.details ?? {}]
   const names = Object.keys({ ...oldDetails, ...newDetails }).filter((name) => {
     const [before = '', after = ''] = [oldDetails[name], newDetails[name]]
-    // Secrets differ only if both sides name some and have none in common: a listener may list the certificates of
-    // several hosts, and an Ingress may rely on another's certificate.
+    // The TLS Secrets count as changed only if both sides name at least one and the two lists have none in common. The
+    // reason is that a listener may list the certificates of several hosts, and an Ingress may rely on another's
+    // certificate.
     if (name === 'TLS Secret')
       return before !== '' && after !== '' && !after.split(',').some((one) => before.split(',').includes(one))
     // The settings of external authentication are compared only if both sides use it.

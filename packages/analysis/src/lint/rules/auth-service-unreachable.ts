@@ -41,8 +41,9 @@ spec: {ports: [{port: 4180}]}
       const problem = finding(object, path, `${what}: requests return 500; ${fix}`)
       // With `needsComplete`, the finding is reported only if the input is known to be the whole cluster.
       if (service.error === 'absent') return [{ ...problem, needsComplete: true }]
-      // A wrong port affects every controller, but a short name only ingress-nginx. If the input does not show which
-      // controller runs, `runsIngressNginx` returns `undefined`, and the finding may become a note.
+      // A wrong port affects every controller, but a short Service name affects only ingress-nginx. If the input does
+      // not show which controller runs, `runsIngressNginx` returns `undefined`. The finding is then only a note with
+      // the text of `ifIncomplete`, unless the input is known to be complete.
       const isAffected = service.error === 'port' || runsIngressNginx(objects)
       if (isAffected === undefined) return [{ ...problem, ifIncomplete: `${what}, although ingress-ts does; ${fix}` }]
       return isAffected ? [problem] : []

@@ -46,7 +46,8 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
     ignores: (query) => !ruleFor(rules, query)?.format.includes('{/'),
     isWrapper: true,
     acceptsEncoded: true,
-    // One pre-encoded response may cover all names below `suffix`, unless another rule applies to some of them.
+    // Reports whether one pre-encoded NXDOMAIN may answer all names below `suffix`. It may not if a log rule applies to
+    // only some of them.
     treatsAlike: (suffix) => !rules.some(({ zones }) => hasZoneUnder(suffix, zones)),
     loggerFor(query, reply) {
       const rule = ruleFor(rules, query)

@@ -21,7 +21,7 @@ interface EdnsRule {
   readonly data: OptionData
   /** Whether `append` adds the option even if the query already has one with this code. */
   readonly allowsDuplicates: boolean
-  /** Whether this is a `local` option, which replies echo. */
+  /** Whether this is a `local` option. If a query has such an option, the server copies it into the reply. */
   readonly isLocal: boolean
 }
 

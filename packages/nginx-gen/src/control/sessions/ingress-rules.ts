@@ -17,8 +17,9 @@ import { checkAdmission, type Refusal } from './refusal.ts'
 import type { SessionRules, SessionServer } from './session-rules.ts'
 
 /**
- * Returns the matching rules, grouped by host match (name, alias, catch-all), because HTTPRoutes take precedence over
- * some groups.
+ * Returns the matching rules in three groups, by how the host matched: by name or wildcard (`named`), by a server alias
+ * (`aliased`), or through the catch-all server (`hostless`). They are kept apart because HTTPRoutes take precedence
+ * over some groups.
  */
 export function findIngressRules(
   session: RequestSession,
@@ -70,7 +71,8 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
     // nginx prefers an exact match to all others.
     if (matches && location.route.match === 'exact') matched.unshift(candidateOf(location, true))
     else if (matches) matched.push(candidateOf(location, true))
-    // A regex that cannot be evaluated here counts as a possible match only if the session's own path is gone.
+    // A regex that only nginx can evaluate counts as a possible match, but only if the rule path that the session
+    // originally matched no longer exists.
     else if (matches === undefined && withSameRulePath.length === 0) matched.push(candidateOf(location, false))
   }
   return matched

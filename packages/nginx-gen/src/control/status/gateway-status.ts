@@ -66,8 +66,8 @@ export function planGatewayStatuses(
     if (typeof addressesOrError === 'string')
       return { addresses: [], fault: { reason: 'AddressNotAssigned', message: addressesOrError } }
     const addresses = addressesOrError.flatMap(toGatewayAddress)
-    // Gateways need the Lua routing table. A configuration that has no settings classes (the named locations that
-    // routes share) has no routing table either.
+    // Gateways need the Lua routing table. A configuration has that table only if it has settings classes (`classes`),
+    // which are the named locations that routes share.
     const hasRoutingTable = running.classes.length > 0
     if (!hasRoutingTable && gateway.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
       return {
@@ -82,7 +82,8 @@ export function planGatewayStatuses(
     }
   }
   // `routed` has the hosts that Lua routes; the others have server blocks. If an Ingress without a host has a server
-  // block, it takes every request for an unlisted host, so routes without hostnames get no requests.
+  // block, it takes every request for an unlisted host. Routes without hostnames then get no requests, so
+  // `withShadowedHosts` gives them a `HostnameConflict` condition.
   const hasCatchAllBlock = !running.routed.has(catchAllHost) && hasCatchAllIngress(model)
   const resolution = hasCatchAllBlock
     ? withShadowedHosts(gateway.resolution, gateway.ports, model, true)
@@ -101,7 +102,8 @@ function toGatewayAddress({ ip, hostname }: LoadBalancerIngress): GatewayProgres
 }
 
 /**
- * Returns a condition for a Gateway that is still accepted only because the last good parameters of its class apply.
+ * Returns a condition for a Gateway whose GatewayClass is no longer accepted, if the Gateway is still accepted with the
+ * last valid parameters of that class.
  */
 function lastGoodNotice({ object, conditions }: ResolvedGateway, { resolution }: GatewayModel): readonly Condition[] {
   const name = object.spec?.gatewayClassName
@@ -156,7 +158,8 @@ function pendingPorts(
   const hasEndpoints = ['ipv4', 'ipv6'].some(
     (family) => snapshot.endpointSlices.get(`${name}-${family}`, resolved.ref.namespace)?.endpoints?.length,
   )
-  // One Service port covers two sockets: the TLS passthrough port and the HTTPS port behind it.
+  // With TLS passthrough, one Service port covers two sockets: the passthrough port (`own.localPort`) and the HTTPS
+  // port behind it. So such a port is counted twice.
   const passthroughPorts = (model.passthrough ?? []).filter(({ own }) =>
     openPorts.some(({ localPort }) => localPort === own?.localPort),
   )

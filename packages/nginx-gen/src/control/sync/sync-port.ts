@@ -57,7 +57,9 @@ export type SyncReport =
    * set, its paths answer 503.
    */
   | { readonly kind: 'access-pending'; readonly object: ObjectRef; readonly isDenied: boolean }
+  /** nginx rejects the configuration with the extension from `file`, so that version of the extension is ignored. */
   | { readonly kind: 'extension-rejected'; readonly file: string; readonly message: string }
+  /** The start of nginx is waiting for `count` referenced Secrets to be read. */
   | { readonly kind: 'unread-secrets'; readonly count: number }
   /** Reported by the `SyncPort` implementation, which retries the push itself. */
   | { readonly kind: 'push-failed'; readonly error: unknown }
@@ -71,8 +73,11 @@ export interface SyncPort extends PatternCompiler {
   /** Called just before the synchronizer reads the cluster state that the next `accepted` report will describe. */
   beforeUpdate(): void
   /**
-   * Waits briefly for Secrets that were looked up for the first time, and starts resolving `externalNames` if given.
-   * Resolves to true if the pipeline, which translates cluster objects into configuration, should be updated again.
+   * Waits briefly for Secrets that were looked up for the first time. Resolves to true if the pipeline, which
+   * translates cluster objects into configuration, should be updated again.
+   *
+   * @param externalNames - the host names of ExternalName Services to start resolving, if they have changed
+   * @param hasStarted - whether the first sync has completed. Until then, the call also waits for those DNS lookups.
    */
   settle(externalNames: readonly string[] | undefined, hasStarted: boolean): Promise<boolean>
   writeFiles(files: readonly NamedFile[]): Promise<void>

@@ -67,6 +67,7 @@ export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel
     [
       directive('server_name', literal(from)),
       ...renderListeners(model, from),
+      // The TLS context: this server's certificate, if the default server's is not enough.
       ...renderRedirectContext(from, render),
       ...withoutErrorPages(model.settings),
       ...renderBlockedClients(render),
@@ -142,6 +143,7 @@ function renderBuiltInLocations(render: RenderModel): ConfigNode[] {
     block(
       'location',
       [literal(options.healthCheckPath)],
+      // `renderOwnBodyLimit` restores nginx's default body size limit, instead of the inherited `proxy-body-size`.
       [...renderOwnBodyLimit(render), directive('access_log', 'off'), directive('return', 200)],
     ),
     block(

@@ -39,7 +39,8 @@ import { isUserVariable, unknownVariable, withKnownVariables } from './variables
 
 // In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
 // `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// simulate that. `protective` marks an annotation that restricts access. read/model/annotation.ts describes the other
+// fields.
 const common = { group: 'access', scope: 'location' } as const
 const gatewayFilters =
   "HTTPRoute: an ExtensionRef of ingress-ts, the ExternalAuth filter (experimental), or the Gateway's parametersRef"
@@ -211,13 +212,14 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
   ],
   gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
   changesBackends: () => false,
+  // `isExempt` means that the path is in `no-auth-locations`. Authentication that `isMandatory` applies even there.
   protections: (value, { isExempt }) =>
     value === undefined || (isExempt && !value.isMandatory)
       ? {}
       : { authUrl: value.url, authHeaders: value.responseHeaders.map((name) => name.toLowerCase()) },
   resolve: (read, context): ExternalAuth | undefined => {
     const target = read(authUrl)
-    // COMPAT: global authentication does not apply to the built-in location of the catch-all server.
+    // COMPAT: global authentication does not apply to the built-in `/` location of the catch-all server.
     const isGlobal = !context.isBuiltIn && (read(enableGlobalAuth) ?? true)
     if (target === undefined) return isGlobal ? globalAuth(context.settings) : undefined
     const host = hostOfUrl(target)

@@ -68,8 +68,8 @@ export function gatewayStreams(
 /**
  * Builds the TLS listeners that share a port with HTTPS.
  *
- * @param isTaken - reports whether an Ingress serves a hostname. On the address of the Ingresses, such names are
- * skipped.
+ * @param isTaken - reports whether an Ingress serves a hostname. A Gateway that shares the address of the Ingresses
+ * does not get such names.
  */
 export function gatewayPassthrough(
   gateways: readonly ResolvedGateway[],
@@ -99,6 +99,7 @@ export function gatewayPassthrough(
   const sockets = assignedSockets(gateways, snapshot, options.gateway as GatewayOptions)
   return sockets.filter(isPassthrough).flatMap((assigned) => {
     const { accepted, localPort } = assigned
+    // A socket has no `localPort` (its own nginx port) if the Gateway shares the address of the Ingresses.
     if (localPort === undefined) {
       const servedNames = [...routesByName(assigned, routesOf)].filter(
         ([name, route]) => route !== undefined && !isTaken(name),

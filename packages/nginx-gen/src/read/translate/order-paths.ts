@@ -23,9 +23,9 @@ export function orderPaths(
   for (const { path, pathType } of drafts) if (pathType === 'Exact') exactPaths.add(path)
   const locations: Split[] = []
   for (const draft of sorted) addSplit(draft, exactPaths, locations)
-  // COMPAT: a rewrite target that differs from the path forces regexes, and this is checked after splitting. So even
-  // `/foo` with the target `/foo` does, because splitting gives the path `/foo/` (template enforceRegexModifier runs
-  // after updateServerLocations).
+  // COMPAT: a `rewrite-target` that differs from its path turns all paths of the host into regexes. This is checked
+  // after splitting, so it happens even for the Prefix path `/foo` with the target `/foo`: splitting gives the path
+  // `/foo/` (template enforceRegexModifier runs after updateServerLocations).
   const usesRegex = locations.some(({ draft, path }) => forcesRegex(featureOf(draft.features, rewrite), path))
   const usable = usesRegex ? locations.filter((split) => isUsable(split, host, problems)) : locations
   const finished = usable.map(({ draft, path, pathType }) => toLocation(draft, path, pathType, usesRegex))
