@@ -48,6 +48,7 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
   const chartName = textOf(chart['chart']) ?? ''
   const isLocal = kind === 'GitRepository'
   const layers = listOf(spec['valuesFrom']).map((entry) => valuesLayer(fieldsOf(entry), owner, find))
+  // Returns the arguments for `--set-string` (quoted values) or for `--set` (unquoted values).
   const setArguments = (isQuoted: boolean): readonly string[] =>
     layers.flatMap(({ text, targetPath }) => {
       if (text === undefined || targetPath === undefined) return []
@@ -108,6 +109,10 @@ function remoteChart(name: string, chartVersion: unknown, source: Fields): Relea
   return url === undefined ? undefined : { chart: name, repo: url, version }
 }
 
+/**
+ * Reads one `valuesFrom` entry. `text` is the value in the ConfigMap or Secret. If a required value is missing,
+ * `obstacle` says why the release cannot be rendered as it would be deployed.
+ */
 function valuesLayer(
   { kind, name, valuesKey = 'values.yaml', targetPath, optional }: Fields,
   { namespace }: Owner,

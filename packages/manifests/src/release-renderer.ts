@@ -1,6 +1,6 @@
-// Renders releases for render-repository.ts, and follows the Flux and Argo CD objects in their output. A release is a
-// directory or chart together with the settings that it is deployed with. One that fails is recorded as skipped, with
-// the reason.
+// Renders releases for render-repository.ts. A release is a directory or chart together with the settings that it is
+// deployed with. Flux and Argo CD objects in the output are followed, which means that the releases they describe are
+// rendered too. A release that fails is recorded as skipped, with the reason.
 
 import { join, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
@@ -41,6 +41,7 @@ export interface RenderedTree {
   readonly valuesFiles: Set<string>
   /** The absolute paths of the files and charts that were rendered, or whose values are in `skipped`. */
   readonly readPaths: string[]
+  /** The Helm templates of the charts that were rendered. */
   readonly templates: NonNullable<Input['templates']>[number][]
 }
 
@@ -83,16 +84,18 @@ export class ReleaseRenderer {
     templates: [],
   }
   readonly #queue = new ReleaseQueue()
-  /** Directories and files that have been rendered or read, or that a release covers. */
+  /** Directories and files that have been rendered or read, or that belong to the directory of a release. */
   readonly #done = new Set<string>()
   /**
-   * The files that were read on their own, by absolute path. An entry is removed when a release turns out to deploy it.
+   * The files that were read as plain manifests rather than through a release, by absolute path. An entry is removed
+   * when a release turns out to deploy the file.
    */
   readonly #standaloneFiles = new Map<string, ManifestFile>()
   /** Directories that failed to render on their own. */
   readonly #failed = new Set<string>()
   /** Files that were read on their own, and were then superseded by a release's rendering of them. */
   readonly #replaced = new Set<ManifestFile>()
+  /** The releases that `follow` has rendered, as JSON. */
   readonly #releases = new Set<string>()
   /**
    * The bootstrap releases that have been rendered, by `bootstrapKey`. A bootstrap release deploys the directory that
@@ -120,7 +123,7 @@ export class ReleaseRenderer {
     this.#add({ origin, file: () => file }, release, true)
   }
 
-  /** Reports whether a directory or file has been rendered or read, or is covered by a release. */
+  /** Reports whether a directory or file has been rendered or read, or belongs to the directory of a release. */
   isDone(path: string): boolean {
     return this.#done.has(path)
   }
@@ -189,7 +192,10 @@ export class ReleaseRenderer {
     }
   }
 
-  /** Adds a skipped entry if the release sets fields that rendering ignores. `files` is the release's output. */
+  /**
+   * Adds a skipped entry if the release sets spec fields that rendering ignores (`release.unread`). `files` is the
+   * release's output.
+   */
   #reportUnevaluatedFields({ release, path }: Job, files: readonly ManifestFile[]): void {
     const { unread = [], namespace = 'default' } = release
     if (unread.length === 0) return
@@ -266,6 +272,7 @@ export class ReleaseRenderer {
     }
   }
 
+  /** Waits until one file, kustomization or chart is rendered, adds it to the result, and queues the releases in it. */
   #add(
     { origin, reads = [origin], file: wait, skipped = [], templates }: ReleasePart,
     { variables, namespace, cluster }: Release,
@@ -290,8 +297,9 @@ export class ReleaseRenderer {
 }
 
 /**
- * Returns the digests that a diff compares for a release with fields that are not evaluated: one of its whole spec, and
- * those of the objects that these fields may change.
+ * Returns the digests that `diff` compares for a release with fields that are not evaluated (`unread`). The empty key
+ * has the digest of `relevant`, the part of the spec that can affect networking. The other keys cover the objects that
+ * the unevaluated fields may change.
  */
 function unevaluatedDigests(
   { relevant, unread = [] }: Release,

@@ -52,7 +52,7 @@ export function serveHealth(parts: HealthParts): Promise<Endpoints> {
 //
 // COMPAT: healthy means that the controller is not shutting down, nginx is running, and the backends have been pushed
 // at least once (ingress-nginx 1.15 checker.go). In addition, nginx must have a free connection, or it would answer
-// every request with 500, and the TCP/UDP nginx must be serving if it is needed.
+// every request with 500. If the second nginx, for TCP and UDP ports, is needed, it must be serving too.
 export async function whyUnhealthy(parts: HealthParts): Promise<string | undefined> {
   if (parts.isShuttingDown()) return 'the ingress controller is shutting down'
   if (parts.nginx.pid === undefined) return 'nginx is not running'

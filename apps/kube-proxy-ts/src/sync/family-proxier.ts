@@ -73,6 +73,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   const ip_family = family === 4 ? 'IPv4' : 'IPv6'
   const services = createServiceChanges(family)
   const slices = createSliceChanges(family)
+  // The `last-change-trigger-time` annotations of changed EndpointSlices, for the network programming latency metric.
   const triggerTimes = createTriggerTimes(clock.nowMs(), () => wallMs(clock) - clock.nowMs())
   // The keys of the Services that have a cluster IP of this family.
   const familyServices = new Set<string>()
@@ -82,7 +83,8 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   let applySettled: Promise<unknown> = Promise.resolve()
   let installed: BuiltRuleset | undefined
   let installedOptions: ProxyOptions | undefined
-  // Returns a check for stale UDP flows, based on the installed rules and the addresses on which they serve NodePorts.
+  // Returns a function that identifies stale UDP flows. It uses the installed rules, and the node addresses on which
+  // they serve NodePorts.
   const staleFinder = () =>
     flows.staleFinder(installedOptions ? servesNodePorts(installedOptions, localAddressTest(family)) : () => false)
   const cleaner = createFlowCleaner(options, { ...flows, staleFinder }, () => applySettled)
@@ -115,6 +117,8 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
       // Clusters with very many endpoints skip the periodic full sync.
       const isFullSyncDue = startMs - state.lastFullMs >= fullSyncPeriodMs && !state.isLargeCluster
       const isFull = !state.hasSynced || isFullSyncDue
+      // `accept` takes the pending changes and clears them. If this sync fails, the next one is a full sync, so no
+      // change is lost.
       const changedServices = services.accept()
       const { services: withChangedSlices } = slices.accept()
       const changed = { services: [...changedServices, ...withChangedSlices], slicesOf: slices.slicesOf }

@@ -14,9 +14,9 @@ const kubewire = process.argv[1] ?? ''
 const traceLineCount = 4
 
 /**
- * Prints the tour's commands. The checks and the trace are also run, and their output is shown.
+ * Prints the tour's commands. It also runs the demo's checks and one `explain` command, and shows their output.
  *
- * @param remedy - tells the user how to get the daemons that cannot run here
+ * @param remedy - if some daemons cannot run on this machine, a message that says how to get them running
  */
 export async function printTour({ context, api }: Demo, output: Output, remedy: string | undefined): Promise<void> {
   const terminal = context.isFullDemo && sudoPrefix() === '' ? 'another terminal as root' : 'another terminal'

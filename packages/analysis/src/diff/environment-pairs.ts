@@ -1,6 +1,6 @@
 // Handles objects that several directories define, such as the overlays for staging and production. Only the last
-// definition reaches the models, so `diff` would miss a change in another one. This file builds a separate pair of
-// inputs for each directory with such a change.
+// definition is simulated, so `diff` would miss a change in an earlier one. This file builds a separate pair of inputs
+// (old and new) for each directory with such a change.
 import type { KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { directoriesWith, environmentOf, nameOfObject, repeatedNames } from '../input/environments.ts'

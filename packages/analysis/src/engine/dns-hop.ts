@@ -1,6 +1,9 @@
 // The DNS step of `explain`. It checks that the client's query reaches the DNS Pods, and interprets the simulated
 // lookup from look-up.ts. If the name does not resolve, it finds the cause in the Service, the Pod's search list or the
-// Corefile. A *hop* is one reported result, and a `Plan` lists hops and the steps still to run.
+// Corefile.
+//
+// A *hop* is one reported result, and a `Plan` lists hops and the steps still to run. In a plan, `next` names a step to
+// run, `split` divides the connections among branches, and `after` runs a plan and passes its hops to a callback.
 
 import { type Explanation, keyOf, type ObjectRef, parseIp, printRef, type Service } from '@kubewire/kube-model'
 import { corefileOf } from '../input/cluster-dns.ts'
@@ -79,6 +82,8 @@ function interpretLookup(
   { from, target, lookup }: StepInputs['name'],
   intended: ObjectRef | undefined,
 ): Plan {
+  // `openAlias` is the target of a CNAME that the cluster DNS did not resolve to an address. `names` are the queries
+  // that the search list produced.
   const { steps, addresses, resolvedName, openAlias, isForwarded, names, namespace, zone } = lookup
   const { host: name } = target
   const serviceOf = (fullName: string): ObjectRef | undefined => intendedService(context, fullName, namespace, zone)
@@ -103,7 +108,6 @@ function interpretLookup(
       ),
     )
   }
-  // `openAlias` is the target of a CNAME that the cluster DNS did not resolve to an address.
   const alias = openAlias === undefined ? undefined : serviceOf(openAlias)
   const service = intended && context.snapshot.services.get(intended.name, intended.namespace)
   if (intended && service?.spec?.type === 'ExternalName') {

@@ -130,10 +130,11 @@ function statusHops(
 }
 
 /**
- * Returns a hop for each list of source ranges that denies the client or might. The lists come from the Gateway's load
- * balancer, the Gateway's parameters and the ConfigMap of ingress-ts.
+ * Returns a hop for each list of source ranges that denies the client, or might deny it. The lists come from the
+ * Gateway's load balancer, the Gateway's parameters and the ConfigMap of ingress-ts.
  *
- * @param hasService - True if the Gateway has a Service, whose step has already applied the load balancer's ranges.
+ * @param hasService - True if the Gateway has a Service. The Service step of `explain` has then already checked the
+ * load balancer's ranges.
  */
 export function sourceRangeHops(
   { snapshot }: ExplainContext,
@@ -219,7 +220,10 @@ export function authenticationHops({ snapshot }: ExplainContext, { gateway, mode
   ]
 }
 
-/** Returns the hop for a connection that matches no listener. `wanted` is the listener protocol that it needs. */
+/**
+ * Returns the hop for a connection that matches no listener. `wanted` is the listener protocol that the connection
+ * needs, such as `HTTPS`.
+ */
 export function noListener(
   context: ExplainContext,
   parent: ParentGateway,

@@ -49,6 +49,7 @@ interface UnservedPort {
   readonly portField: string
 }
 
+/** Returns an `unknown` hop for a Service whose endpoints cannot be determined without the objects of this `kind`. */
 function notKnown({ context, object, namespace }: UnservedPort, kind: string, message: string): Hop {
   return unknown('backend', {
     what: `the endpoints of ${printRef(object)} are not known`,
@@ -63,7 +64,7 @@ function areSlicesUnreadable({ context, namespace }: UnservedPort): boolean {
   return context.input.isCluster === true && !context.hasAll('EndpointSlice', namespace)
 }
 
-/** Explains a Service whose EndpointSlices are written by the user. */
+/** Explains a Service without a selector, for which Kubernetes creates no EndpointSlices. */
 function explainWithoutSelector(subject: UnservedPort): Hop {
   const { context, service, port, object, namespace, what, portField } = subject
   const slices = slicesOf(context.snapshot, service)
@@ -163,7 +164,11 @@ function explainUnreadyPods(
   return undefined
 }
 
-/** Explains a selector that matches no Pod, and suggests the labels of a Pod that it nearly matches. */
+/**
+ * Explains a selector that matches no Pod, and suggests the labels of a Pod that it nearly matches.
+ *
+ * @param selectsWorkload - whether the selector matches the Pod template of a workload, although it matches no Pod
+ */
 function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
   const { context, service, object, namespace, what } = subject
   const { selector = {} } = service.spec ?? {}

@@ -71,6 +71,8 @@ async function followInEachEnvironment(
   for (const input of environmentsOf(context, firstHops, hostHeader ?? host)) {
     const environmentContext = {
       ...createExplainContext(input, options, question),
+      // These are shared, so that the notes of all environments end up in one diagnosis. `unobserved` has the notes
+      // about assumptions that `--probe` can check.
       notes: context.notes,
       unobserved: context.unobserved,
     }
@@ -91,6 +93,7 @@ async function followInEachEnvironment(
   )
   // If the environments disagree, the combined hops belong to none of them and have no fix to verify.
   const decidingContext = followed.find((one) => one.hops === hops)?.context ?? context
+  // `arrivals` lists the backends that the connection reached.
   return { context: { ...context, arrivals: followed.flatMap((one) => one.context.arrivals) }, decidingContext, hops }
 }
 
@@ -119,8 +122,8 @@ function environmentsOf({ input, notes }: ExplainContext, hops: readonly Hop[], 
   const serving = definingDirectories.filter(({ objects }) => objects.some(namesHost))
   const chosen = (serving.length > 0 ? serving : distinct).slice(0, maxEnvironments)
   notes.add(`their directories: ${chosen.map(({ directory }) => directory).join(', ')}`)
-  // Only conflicting directories are excluded. The others are still needed, for example if an Ingress has its own
-  // directory.
+  // Each environment omits the other directories that define the same objects. It keeps unrelated directories, because
+  // an Ingress, for example, may be in a directory of its own.
   const conflicting = (one: Input): readonly Input[] =>
     directoriesWith(input, new Set(one.objects.map(nameOfObject).filter((name) => involved.has(name))))
   return chosen.map((one) => environmentOf(input, one, conflicting(one)))

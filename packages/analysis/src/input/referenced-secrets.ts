@@ -16,8 +16,8 @@ const secretAnnotation = /\/(?:auth|auth-tls|proxy-ssl)-secret$/
 const validReference = /^(?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*)$/
 
 /**
- * Returns the distinct Secrets that the Ingresses and ConfigMaps among `objects` reference, and that are not in that
- * list. Invalid names are skipped.
+ * Returns the distinct Secrets that are referenced by an Ingress or ConfigMap in `objects`, but are not in `objects`
+ * themselves. Invalid names are skipped.
  */
 export function missingSecrets(objects: readonly KubeObject[]): readonly SecretName[] {
   const missing = new Map<string, SecretName>()

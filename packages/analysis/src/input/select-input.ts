@@ -73,7 +73,8 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
       ...input.snapshot,
       services: kept.services,
       ingresses: kept.ingresses,
-      // If no route of a kind is left, any empty collection can represent it.
+      // `kept` has no collection for a kind whose routes were all filtered out. An empty collection of any kind can
+      // stand in, so that of Ingresses is used.
       ...Object.fromEntries(collections.map((name) => [name, kept[name] ?? emptySnapshot.ingresses])),
     },
     problems: input.problems.filter(({ object }) => isKept(byRef.get(printRef(object)) ?? {})),

@@ -24,7 +24,10 @@ export interface ProbeReply {
 
 /** The result of a DNS lookup on a client, with the client's resolver and proxy settings. */
 export interface ObservedLookup {
-  /** Absent if the client has no lookup tool. */
+  /**
+   * `missing` means that the name was not found, and `silent` that the lookup timed out. Absent if the client has no
+   * lookup tool.
+   */
   readonly outcome?: 'found' | 'missing' | 'silent'
   readonly addresses: readonly string[]
   readonly nameservers: readonly string[]
@@ -77,7 +80,10 @@ const plainToTls =
 /** Matches the errors with which webpack, Django, Rails, Vite, ASP.NET and Starlette reject a Host header. */
 const badHost = /Invalid Host header|DisallowedHost|Blocked hosts?:|host .* is not allowed|Invalid Hostname/i
 
-/** Parses the output of a connection check. Returns undefined if it shows neither a connection nor a known error. */
+/**
+ * Parses the output of a connection check whose `kind` is `tcp`, `http` or `https`. Returns undefined if it shows
+ * neither a connection nor a known error.
+ */
 export function parseReply(output: string, kind: string): ProbeReply | undefined {
   const text = output.replaceAll('\r', '')
   const response = /^(?:< )?HTTP\/[\d.]+ ([2-5]\d\d)\b/m.exec(text)
@@ -106,7 +112,7 @@ export function parseReply(output: string, kind: string): ProbeReply | undefined
     const [outcome] = failures.find(([, pattern]) => pattern.test(text)) ?? []
     return outcome && { outcome }
   }
-  // Without a tool for the request, the script only opens a TCP connection.
+  // The script only opens a connection for a TCP check, or if the container has no tool that can send the request.
   if (kind === 'tcp' || lacksTool(text)) return { outcome: 'open' }
   const [peerProtocol] = protocols.find(([, pattern]) => pattern.test(text)) ?? []
   return { outcome: timedOut.test(text) ? 'silent' : 'closed', ...(peerProtocol && { peerProtocol }) }

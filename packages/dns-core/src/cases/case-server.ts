@@ -21,8 +21,8 @@ export interface CaseServer {
 export interface CaseServerBench {
   start(scenario: DnsCase): Promise<CaseServer>
   /**
-   * The clock of a real server, whose answers reflect a change only after a delay. If absent, changes take effect at
-   * once.
+   * The real clock. It is set only for a live server, whose answers reflect a cluster change after a delay. If absent,
+   * changes take effect at once.
    */
   readonly live?: { nowMs(): number; pause(ms: number): Promise<void> }
   close(): Promise<void>

@@ -5,7 +5,11 @@ import { parseSelector, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 
-/** A kind to watch: either its name, such as `ConfigMap`, or an object that adds a namespace or selector. */
+/**
+ * A kind to watch: either its name, such as `ConfigMap`, or an object that adds a namespace or selector. In the object,
+ * `trim` reduces what is stored of each watched object, and `onlyFor` runs the watch only while an object of another
+ * watched kind meets a condition.
+ */
 export type PluginWatch =
   | string
   | ({

@@ -141,9 +141,12 @@ export class HotAnswers {
   /** Stores the result of the plugin chain, if it is safe to resend. */
   learn(query: Query, answer: Answer): void {
     if (answer.kind !== 'reply') return
+    // `facts` describes the listener, zone and view that handled the query. Its `hot` is set if responses of the
+    // kubernetes plugin may be pre-encoded, and its `cached` if those of the cache plugin may.
     const source = answer.facts.hot ?? answer.facts.cached
     // `skipped` describes the plugins that a pre-encoded response bypasses.
     if (!isPlainReply(query, answer.reply, source?.skipped?.maxUdpBytes)) return
+    // `repeat` is the cache's `ResendPermit` for this reply.
     if (answer.repeat !== undefined) this.learnCached(query, answer)
     else if (answer.plugin === 'kubernetes' && !answer.hasOtherInputs) this.learnCluster(query, answer)
   }
@@ -177,6 +180,7 @@ export class HotAnswers {
     return undefined
   }
 
+  /** Stores a response of the kubernetes plugin. */
   private learnCluster(query: Query, answer: ReplyAnswer): void {
     const { reply, facts: serverInfo } = answer
     const source = serverInfo.hot
@@ -195,12 +199,13 @@ export class HotAnswers {
     this.store(coversSubtree ? { ...query, name: ancestor } : query, answer, evictionKey, coversSubtree)
   }
 
+  /** Stores a response of the cache plugin. */
   private learnCached(query: Query, answer: ReplyAnswer): void {
     const { reply, facts: serverInfo, repeat } = answer
     if (serverInfo.cached === undefined || repeat === undefined) return
     const name = foldName(query.name)
-    // The CNAME that `autopath` adds copies the question's letter case, so it is learned only from a lower-case
-    // question.
+    // `needsCondition` marks responses that depend on the client, as those of `autopath` do. The CNAME that `autopath`
+    // adds copies the question's letter case, so it is learned only from a lower-case question.
     if (serverInfo.cached.needsCondition && (answer.condition === undefined || name !== query.name)) return
     if (this.seenNames?.add(name, query.type) === 'new') return
     if (serverInfo.cached.isShuffled && !isRotatable(reply)) return

@@ -3,6 +3,7 @@
 
 import { hasSameQuestion, type ResponseEntry } from './response-entry.ts'
 
+/** The size of a block, which is a byte array that stores the responses of several entries. */
 const blockBytes = 8192
 /** Estimated memory of an entry apart from its bytes. */
 const entryBytes = 400
@@ -16,8 +17,8 @@ export class ResponseTable {
   private readonly byHash = new Map<number, ResponseEntry>()
   private readonly byEvictionKey = new Map<ResponseEntry['evictionKey'], ResponseEntry[]>()
   /**
-   * The number of entries in each block. Entries share blocks, because the overhead of a typed array exceeds the size
-   * of most responses.
+   * The number of entries in each block, so that a block counts towards `bytes` only while it has entries. Entries
+   * share blocks, because the overhead of a typed array exceeds the size of most responses.
    */
   private readonly entryCountByBlock = new Map<Uint8Array, number>()
   private block = new Uint8Array(0)
@@ -28,7 +29,7 @@ export class ResponseTable {
     return this.byHash.get(hash)
   }
 
-  /** Reserves space for the bytes of a new entry. */
+  /** Reserves space for the bytes of a new entry. Returns the block (`memory`) and the offset in it (`at`). */
   allocate(length: number): { readonly memory: Uint8Array; readonly at: number } {
     if (this.blockUsedBytes + length > this.block.length) {
       this.block = new Uint8Array(Math.max(blockBytes, length))

@@ -11,6 +11,7 @@ import { isMulticlusterZone, type ZoneOptions } from './zone-options.ts'
  * TTL is capped at 300 s (CoreDNS plugin.SOA).
  */
 export function soaRecord(index: ZoneIndex, options: ZoneOptions, zone: Name, queryZone: Name): DnsRecord {
+  // `internal` is the serial of the ordinary cluster zones, such as `cluster.local`.
   const { internal, multicluster } = index.serials
   return {
     name: queryZone,

@@ -1,6 +1,6 @@
-// Parses and prints the zone-file text of DNSSEC, SSHFP, TLSA, CAA and RP records (RFC 4034, 5155, 4255, 6698, 8659,
-// 1183). `wire/rare-record.ts` converts their data to and from bytes. If it cannot, print-record.ts falls back to the
-// generic form of RFC 3597.
+// Parses and prints the zone-file text of the less common ("rare") record types: DNSSEC, SSHFP, TLSA, CAA and RP (RFC
+// 4034, 5155, 4255, 6698, 8659, 1183). `wire/rare-record.ts` converts their data to and from bytes. If it cannot,
+// print-record.ts falls back to the generic form of RFC 3597.
 
 import type { Name } from '../message/name.ts'
 import { typeName, typeNumber } from '../message/record-types.ts'

@@ -1,5 +1,5 @@
-// Lists kube-proxy's jumps and chains that have fixed names. The daemon's cleanup deletes them one by one from tables
-// that iptables-save cannot print.
+// Lists kube-proxy's jumps and chains that have fixed names. If iptables-save cannot print a table, for example because
+// it contains native nft rules, the daemon's cleanup deletes these by name instead.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import { chainNames } from '../proxy/chain-names.ts'

@@ -83,7 +83,7 @@ export interface StateRenderer {
   acceptIngresses(served: WantedState['served']): void
   /** Reports whether an Ingress has a last valid version. */
   hasGood(key: ObjectKey): boolean
-  /** Sets the extension for all later renderings. */
+  /** Sets the extension (the module that `--extension` loads) for all later renderings. */
   extend(extension: NamedExtension | undefined): void
   /**
    * Reverts to the last extension that nginx accepted. Returns the abandoned extension, or `undefined` if the accepted
@@ -128,6 +128,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
       .filter((key) => lastGoodIngresses.has(key))
     // A rejected update keeps the previous version active, as in ingress-nginx.
     const used = rejectedKeys.length === 0 ? kept : withLastGoodVersions(kept, new Set(rejectedKeys), lastGoodIngresses)
+    // `accepted` lists the Ingresses that passed the translation. nginx may still reject them.
     const { value: model, accepted } = used === kept ? translation : cachedRenderer.translator.translate(used)
     return {
       ...cachedRenderer.render(model, extension, classes),
@@ -157,6 +158,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     },
     accept: (state) => {
       lastGoodIngresses = state.served
+      // `entered` lists the settings classes that the routes of the running nginx send requests to.
       runningClasses = { ...runningClasses, entered: state.classes }
       goodSettings = state.settingTexts
       goodExtension = extension
@@ -213,8 +215,9 @@ function createCachedRenderer(parts: StateRendererOptions): CachedRenderer {
 }
 
 /**
- * The fields of a state that depend on whether there is a routing table. `classes` lists the settings classes in use,
- * and `rendered` those in nginx.conf. `frame` identifies the rest of nginx.conf, and `routed` has the table's hosts.
+ * The fields of a state that depend on whether there is a routing table. `classes` lists the settings classes that
+ * routes use, and `rendered` lists those in nginx.conf. `frame` identifies nginx.conf apart from its settings classes.
+ * `routed` lists the hosts that are served from the routing table.
  */
 type StateForm = Pick<NginxState, 'text' | 'frame' | 'classes' | 'rendered' | 'routed'> & {
   readonly table: RoutedConfig['table']

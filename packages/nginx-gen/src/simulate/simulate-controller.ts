@@ -9,7 +9,10 @@ import { simulateIngress } from './ingress.ts'
 import type { SimulatedRequest } from './request.ts'
 import type { Trace } from './trace.ts'
 
-/** The trace of one weighted share of the requests. `decision` classifies its outcome, such as proxied to a backend. */
+/**
+ * One of the paths that a request can take, with its probability and trace. A route with weighted backends has several.
+ * `decision` classifies the outcome, for example as proxied to a backend.
+ */
 export interface RequestBranch extends GatewayBranch {
   readonly decision: Decision
 }

@@ -64,7 +64,8 @@ export function blankAccessRules(ingresses: readonly Ingress[], prefix: string):
       effect: 'ignored',
     })
     const lacksType = Boolean(ingressAnnotations[`${prefix}/auth-secret`]) && !ingressAnnotations[`${prefix}/auth-type`]
-    // The translation denies and reports a blank `allowlist-source-range`, or a blank `auth-secret` with `auth-type`.
+    // A blank `allowlist-source-range`, or a blank `auth-secret` with `auth-type`, denies requests instead of admitting
+    // them. The translation already reports both.
     const alreadyReported = ['allowlist-source-range']
     if (ingressAnnotations[`${prefix}/auth-type`]?.trim()) alreadyReported.push('auth-secret')
     // With `auth-secret`, an empty `auth-type` gets its own warning below.

@@ -54,7 +54,7 @@ export class SyncSimulation extends SimulatedCluster {
   readonly reports: SyncReport[] = []
   /** The names of the files on disk. */
   readonly files: Set<string> = new Set()
-  /** The DNS names that the controller keeps resolving. */
+  /** The ExternalName hosts that the controller keeps resolving. */
   followed: readonly string[] = []
   hasOldWorkers = false
   nowMs = 0
@@ -169,10 +169,13 @@ export class SyncSimulation extends SimulatedCluster {
     })
   }
 
-  /** Records a violation for each route whose named location or file the running nginx lacks. */
+  /**
+   * Records a violation for each route whose settings class (a named location) or file the running nginx lacks. `after`
+   * is the name of the call that has just run.
+   */
   #checkRoutes(after: string): void {
     const loaded = readFrame(this.nginx?.text ?? '')?.classes ?? []
-    // Without a router, no server reads the routing table.
+    // A configuration without settings classes has no Lua router, so nothing reads the routing table.
     if (loaded.length === 0) return
     for (const [key, text] of Object.entries(this.nginx?.data.routes ?? {})) {
       if (classesIn(text).some((name) => !loaded.includes(name)))

@@ -10,7 +10,13 @@ export interface Suggestion {
   readonly hint: string
 }
 
-/** The form field to complete. */
+/**
+ * The form field to complete. Each belongs to one form:
+ * - `source`, `target`: the end-to-end trace.
+ * - `name`, `client`: the DNS query.
+ * - `from`, `to`, `node`: the connection through kube-proxy's rules.
+ * - `url`: the HTTP request.
+ */
 export type SuggestField = 'source' | 'target' | 'name' | 'client' | 'from' | 'to' | 'url' | 'node'
 
 /** Returns all suggestions for a field. */

@@ -8,7 +8,7 @@ import { type Peer, type PolicyPeer, selects, typicalDnsPod } from '../../policy
 import { firstOfEach } from './clients.ts'
 import type { Workloads } from './workloads.ts'
 
-/** One end of a connection. */
+/** One end of a sample connection, such as a workload or a synthetic Pod. */
 export interface Party {
   readonly name: string
   /** This end on the old and on the new side. */
@@ -16,8 +16,8 @@ export interface Party {
   /** The labels of the Pod's namespace, if the namespace is synthetic too. */
   readonly namespaceLabels?: Labels | undefined
   /**
-   * Set if the party stands for any client, or for clients that the old side's policies explicitly excluded. If the new
-   * side admits it, that is reported as a lost protection.
+   * Set if the party stands for an arbitrary client, or for clients that the old side's policies explicitly excluded.
+   * If only the new side admits it, `diff` reports a lost protection.
    */
   readonly isExcluded?: boolean
 }
@@ -114,8 +114,8 @@ export function podClasses(
     const examples = [...kept.slice(0, maxExamples), ...newPods.slice(0, maxExamples)].map((pod) =>
       workloadParty(sides, pod),
     )
-    // If another selector has these labels and more, this one allows more Pods. The synthetic Pod shows that, even if
-    // no workload of the input does.
+    // A selector is wider than one that has the same labels and more: `app=web` matches more Pods than
+    // `app=web,tier=front`. The synthetic Pod reveals that difference, even if no workload of the input does.
     const isWider = candidates.some((other) => other.name === name && isProperSubset(labels, other.labels))
     const lacksSpecificPods = oldPods.length + newPods.length === 0 || Object.keys(labels).length === 0
     return lacksSpecificPods || isWider || isExcluded ? [...examples, synthetic] : examples

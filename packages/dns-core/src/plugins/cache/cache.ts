@@ -55,8 +55,9 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       const labels = metricLabels(state, context)
       ports.metrics.add('coredns_cache_requests_total', labels)
       const key = cacheKey(query, name)
-      // A Pod's search list produces unlimited names below a few nonexistent ones, such as `com.svc.cluster.local`.
-      // Caching them would only evict useful denials.
+      // A Pod's search list turns every external name into queries such as `example.com.svc.cluster.local`, whose
+      // ancestor `com.svc.cluster.local` does not exist. Caching these countless NXDOMAINs would only evict useful
+      // ones.
       const isSearchMiss = isBelowMissingName(name, query.type, context.server)
       const staleMs = config.stale?.upToMs ?? 0
       const item = isSearchMiss ? undefined : store.get(key, ports.nowMs(), staleMs, config.prefersPositive)
@@ -69,12 +70,13 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       ports.metrics.add('coredns_cache_hits_total', cacheTypeLabels(state, context, cacheTypeOf(item.replyClass)))
       return serveItem(state, item, reply, query, context)
     },
-    // The server may bypass the cache with the kubernetes plugin's pre-encoded responses. For a reply that is not
-    // stored, the cache only sets the TTL, to the same value each time. Stored replies are marked `isCacheable`, and
-    // the cache decides how long they are resent.
+    // The server may bypass the cache with the kubernetes plugin's pre-encoded responses. This is safe for a reply that
+    // the cache does not store, because the cache only sets its TTL, to the same value each time. Stored replies are
+    // marked `isCacheable`, and the cache decides how long they are resent.
     isTransparent: true,
     acceptsEncoded: true,
-    // Names below `suffix` are handled alike unless one of the cache's zones begins there or further down.
+    // One pre-encoded NXDOMAIN may answer for all names below `suffix`, unless one of the cache's zones is at or below
+    // `suffix`.
     treatsAlike: (suffix) => !hasZoneUnder(suffix, config.zones),
     join(plugins) {
       const report = (count: number): void => ports.metrics.add('kubewire_cache_changes_total', [], count)
@@ -87,6 +89,8 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
 
 /** Reports whether the index of the kubernetes plugin shows that an ancestor of the name does not exist. */
 function isBelowMissingName(name: string, type: number, server: Context['server']): boolean {
+  // Both fields give access to that index: `hot` for direct queries, and `searched` for those that `autopath`
+  // generates.
   const cluster = server.hot ?? server.searched
   return cluster !== undefined && coveringAncestorOf(name, type, cluster) !== undefined
 }
@@ -273,8 +277,8 @@ function storeReply(
   // A verification with a timeout may finish after the client has been answered, so it counts as background too.
   const hasVerifyTimeout = (config.stale?.verifyTimeoutMs ?? 0) > 0
   const isBackground = mode === 'verify' ? hasVerifyTimeout : mode !== 'miss'
-  // A success from a background refresh removes a stored denial, which would otherwise hide it. With `prefer_positive`,
-  // any reply that contains the queried type does.
+  // A success from a background refresh removes a stored denial (NXDOMAIN or NODATA), which would otherwise hide it.
+  // With `prefer_positive`, the denial is removed by any reply that contains the queried type.
   const replacesDenial = config.prefersPositive ? replacesStale(query, reply, true) : isBackground
   const evicted = store.set(createItem(key, packed, classified, ports.nowMs()), evictionKeys, replacesDenial)
   if (evicted > 0)

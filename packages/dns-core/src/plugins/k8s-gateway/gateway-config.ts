@@ -1,6 +1,6 @@
 // Parses the `k8s_gateway` directive for k8s-gateway.ts. It accepts the properties of
-// github.com/k8s-gateway/k8s_gateway 1.8, that project's later `loadBalancerAddressPreference`, and Kubewire's own
-// `controllerService`.
+// github.com/k8s-gateway/k8s_gateway 1.8, and two more: `loadBalancerAddressPreference`, which that project added after
+// 1.8, and Kubewire's own `controllerService`.
 
 import { deepEqual, parseSelector, type Selector } from '@kubewire/kube-model'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'

@@ -33,8 +33,8 @@ export function planClassFinalizers(
     if (hasFinalizer === needsFinalizer) return []
     // The API server forbids adding a finalizer to an object that is being deleted.
     if (needsFinalizer && deletionTimestamp) return []
-    // A controller that watches only one namespace may not see every Gateway, so it removes the finalizer only if it
-    // must.
+    // A controller that watches only one namespace may not see every Gateway. It therefore removes the finalizer only
+    // if the class is being deleted or the last replica is stopping.
     const mustRemove = Boolean(deletionTimestamp) || isLastReplicaStopping
     if (hasFinalizer && options.watchNamespace && !mustRemove) return []
     const changed = hasFinalizer ? finalizers.filter((one) => one !== finalizer) : [...finalizers, finalizer]

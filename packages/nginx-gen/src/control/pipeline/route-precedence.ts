@@ -7,8 +7,10 @@ import { oncePerObject } from '../../read/model/once-per-object.ts'
 
 /** The sort key of a route. */
 export interface RouteRank {
+  /** The position of the route's kind in `routeKinds`, which begins with HTTPRoute. */
   readonly kind: number
   readonly createdMs: number
+  /** The route's `namespace/name`. */
   readonly key: string
 }
 

@@ -11,8 +11,8 @@ import { renderChoice, renderPass, type StreamMode } from './stream-target.ts'
 import { mapKey } from './variables.ts'
 
 /**
- * The connect timeout of stream servers. It does not follow `proxy-connect-timeout`, because that is an HTTP setting
- * and changing it must not reload the TCP/UDP nginx.
+ * The connect timeout of stream servers. It ignores `proxy-connect-timeout`, because changing an HTTP setting must not
+ * reload the TCP/UDP nginx (the second nginx process, which serves the TCP and UDP ports).
  */
 export const connectTimeout: ConfigNode = directive('proxy_connect_timeout', '5s')
 

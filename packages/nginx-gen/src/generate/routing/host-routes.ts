@@ -23,9 +23,11 @@ export interface RoutedHost {
 }
 
 /**
- * Builds the routing table entry of a server.
+ * Builds the routing table entry of a server. Each location is split into a route, which goes into the entry, and a
+ * settings class.
  *
  * @param settings - the rendered settings of each of its locations, in the same order
+ * @param splitOnce - splits rendered settings in that way, and caches the result
  */
 export function hostRoutes(
   server: Server,
@@ -71,9 +73,9 @@ export function movedHost({ to }: WwwRedirect, status: number): HostMoved {
 }
 
 /**
- * Adds the paths that nginx answers itself, such as the health check, to an entry. They replace the field `odd`, which
- * lists the prefixes that need not end in a slash, longest first. A path that is already a key of `entry.prefix` is
- * skipped.
+ * Adds the paths that nginx answers itself, such as the health check, to an entry. They go into `odd`, the entry's list
+ * of prefixes without a trailing slash (longest first), which is empty until then. A path that is already a key of
+ * `entry.prefix` is skipped.
  */
 export function withBuiltInPaths(
   entry: HostRoutes,
@@ -99,8 +101,8 @@ function redirectsOf(locations: readonly SplitLocation[]): HostRoutes['redirects
 }
 
 // Removes duplicate routes, and returns each location's index into the remaining ones. Duplicates occur because a
-// Prefix rule for `/a` produces the two locations `= /a` and `/a/`. Their routes are equal unless the second has
-// `slash`, the redirect that adds a missing slash.
+// Prefix rule for `/a` produces the two locations `= /a` and `/a/`. Their routes are equal, unless the route of `/a/`
+// has the field `slash`, which redirects `/a` to `/a/`.
 function withoutDuplicateRoutes(locations: readonly SplitLocation[]): {
   readonly routes: readonly RouteEntry[]
   readonly routeIndexes: readonly number[]

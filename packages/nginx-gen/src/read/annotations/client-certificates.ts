@@ -113,8 +113,8 @@ const authTlsMatchCn = defineAnnotation({
 })
 
 /**
- * The annotation family for client certificates. Its value is `undefined` without `auth-tls-secret`. `render` adds only
- * the headers for the backend; the verification itself is part of the server block.
+ * The annotation family for client certificates. `resolve` returns `undefined` if `auth-tls-secret` is not set.
+ * `render` adds only the headers for the backend; the verification itself is part of the server block.
  */
 export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
   name: 'client-certificates',

@@ -21,7 +21,7 @@ const localAddress = /^(?:127\.|0\.|169\.254\.|::1?$|fe[89ab][0-9a-f]:)/
 
 /** Returns why a destination is forbidden, or `undefined` if it is allowed. */
 export function whyForbidden({ address, port, use }: Destination, options: ControllerOptions): string | undefined {
-  // This also rejects IPv4-mapped addresses and leading zeros, which would be other spellings of loopback.
+  // `parseIp` also rejects IPv4-mapped addresses and leading zeros, which could otherwise disguise a loopback address.
   const ip = parseIp(address)?.text
   if (ip === undefined) return `${address} is not an IP address in standard form`
   if (options.allowedLocalPorts?.includes(String(port))) return undefined

@@ -7,14 +7,18 @@ export const budgets = {
    * The maximum estimated size of an Ingress or route after it is expanded for each of its paths, hosts and listeners.
    */
   expandedBytes: 8_388_608,
+  /** The maximum number of regexes in one `server-alias` annotation. */
   regexAliases: 32,
   /** The maximum number of backtracking steps that a regex in `server-alias` may need for a host of 64 characters. */
   aliasSteps: 2e8,
   /** The maximum number of Pod ports that the Gateways of one namespace may use. */
   gatewayPortsPerNamespace: 256,
-  /** The default of `--max-server-blocks`. */
+  /**
+   * The maximum number of hosts of one namespace that need their own server block. This is the default of
+   * `--max-server-blocks`.
+   */
   serverBlocksPerNamespace: 1000,
-  /** The default of `--max-password-cost`. */
+  /** The highest bcrypt cost of a basic authentication password. This is the default of `--max-password-cost`. */
   passwordCost: 12,
   /** The maximum number of named capture groups. Each one adds a variable to every request of every host. */
   captureNames: 32,

@@ -37,8 +37,8 @@ export function readPair(secret: Secret, options: Pick<ReadContext['options'], '
 }
 
 /**
- * Returns the certificate for `host` from the first of its Ingresses that has a `tls` section, or
- * `defaultCertificateId` if that gives no usable one. Returns `undefined` if none has a `tls` section.
+ * Returns the certificate for `host` from the first of `ingresses` that has a `tls` section, or `defaultCertificateId`
+ * if that Ingress has no usable certificate for the host. Returns `undefined` if no Ingress has a `tls` section.
  */
 export function certificateOf(
   host: string,
@@ -64,7 +64,10 @@ export function certificateOf(
   return undefined
 }
 
-/** Collects the certificates of all servers, aliases and www redirects. */
+/**
+ * Collects the certificates of all servers, aliases and www redirects. Here a `certificate` that is a string is
+ * `defaultCertificateId`, not an error message.
+ */
 export function tlsModel(
   servers: readonly { readonly server: Server; readonly certificate: Certificate | string | undefined }[],
   redirects: readonly { readonly redirect: WwwRedirect; readonly certificate: Certificate | string | undefined }[],
@@ -91,7 +94,10 @@ export function tlsModel(
   }
 }
 
-/** Returns a server's certificate for one of its other names, or `undefined` if it does not cover that name. */
+/**
+ * Returns a server's `certificate` if it also covers `alias`, which is a server alias or the source of a www redirect.
+ * Otherwise returns `undefined`. A string stands for the default certificate, which is passed as `fallback`.
+ */
 function aliasCertificate(
   alias: string,
   certificate: Certificate | string | undefined,
@@ -102,8 +108,8 @@ function aliasCertificate(
 }
 
 /**
- * Returns the name of the Secret for `host`: that of the `tls` entry that lists it, or else the first whose certificate
- * does.
+ * Returns the name of the Secret for `host`. It comes from the first `tls` entry that has the host in `hosts`, or else
+ * from the first entry whose certificate lists the host.
  */
 function secretFor(host: string, parsed: ParsedIngress, store: CertificateStore): string | undefined {
   const tls = parsed.ingress.spec?.tls ?? []
