@@ -204,8 +204,9 @@ export class HotAnswers {
     const { reply, facts: serverInfo, repeat } = answer
     if (serverInfo.cached === undefined || repeat === undefined) return
     const name = foldName(query.name)
-    // `needsCondition` marks responses that depend on the client, as those of `autopath` do. The CNAME that `autopath`
-    // adds copies the question's letter case, so it is learned only from a lower-case question.
+    // `needsCondition` is set if `autopath` precedes the cache. A response is then stored only with a `condition` on
+    // the clients that may get it. The CNAME that `autopath` adds copies the question's letter case, so it is learned
+    // only from a lower-case question.
     if (serverInfo.cached.needsCondition && (answer.condition === undefined || name !== query.name)) return
     if (this.seenNames?.add(name, query.type) === 'new') return
     if (serverInfo.cached.isShuffled && !isRotatable(reply)) return
